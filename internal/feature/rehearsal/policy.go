@@ -21,7 +21,8 @@ import (
 // inlineLimit is IAM's limit for the inline policies of a role, in characters without white space.
 const inlineLimit = 10_240
 
-// Policy returns the IAM policy that the stacks of a rehearsal's plan need for their whole life, with warnings about its gaps and its size.
+// Policy returns the IAM policy that the stacks of a rehearsal's plan need throughout their lifecycle. It also returns warnings about
+// permissions that the policy may lack and about the policy's size.
 func Policy(plans []plan.StackView) (iampolicy.Document, diag.Diagnostics) {
 	var warnings diag.Diagnostics
 	for _, v := range plans {

@@ -31,7 +31,8 @@ type Rehearsal struct {
 	Stacks []Stack `json:"stacks"`
 	// SlowestPath is the critical path: the steps that determine the duration. Each waits for the previous one.
 	SlowestPath []Step `json:"slowestPath"`
-	// Obstacles lists names that are already in use (errors), and quotas that may be exceeded and missing permissions (warnings).
+	// Obstacles has an error for each name that is already in use. It has a warning for each quota that may be exceeded and for each missing
+	// permission.
 	Obstacles diag.Diagnostics `json:"obstacles,omitempty"`
 }
 
@@ -40,7 +41,7 @@ type Stack struct {
 	Stack   string `json:"stack"`
 	Account string `json:"account,omitempty"`
 	Region  string `json:"region"`
-	// Outcome is deployed, not begun, not compared, left behind, failed or rolled back.
+	// Outcome is "deployed", "not begun", "not compared", "left behind", "failed" or "rolled back".
 	Outcome string `json:"outcome"`
 	// Steps are the operations that start, by wave. Rollback has the operations that revert them.
 	Steps    []Step `json:"steps,omitempty"`
@@ -68,7 +69,7 @@ type Step struct {
 	LogicalID string      `json:"logicalId"`
 	Type      string      `json:"type"`
 	Action    plan.Action `json:"action"`
-	// Wave is one more than the wave of the step whose end lets this step start.
+	// Wave is one more than the wave of the step that this step last waited for.
 	Wave int `json:"wave"`
 	// Start is when the step starts, and Seconds is how long it takes.
 	Start   float64 `json:"start"`
@@ -77,12 +78,12 @@ type Step struct {
 	Fails bool `json:"fails,omitempty"`
 }
 
-// Latency returns how long a CREATE, UPDATE or DELETE of a resource type takes with the provider that route names.
+// Latency returns how long a CREATE, UPDATE or DELETE of a resource type takes. The route argument selects the provider.
 type Latency func(typeName, operation, route string, wait provider.WaitMode) (typical, slow time.Duration)
 
 // Input is the deploy to simulate.
 type Input struct {
-	// Plan must have outlines, which Options.Rehearse requests.
+	// Plan must have an Outline for each stack. Setting Options.Rehearse makes the planner add the outlines.
 	Plan    []plan.StackView
 	Options request.Options
 	Latency Latency
@@ -120,12 +121,12 @@ func Play(in Input) (Rehearsal, error) {
 	return r, nil
 }
 
-// resource identifies a resource by the keyOf of its stack and its logical ID.
+// resource identifies a resource by its stack's key (see keyOf) and its logical ID.
 type resource struct{ stack, id string }
 
 func keyOf(v plan.StackView) string { return planaddrs.Stack(v).String() }
 
-// failing finds the resource that FailAt names.
+// failing returns the resource that is specified in FailAt.
 func (in Input) failing() (resource, error) {
 	var found []resource
 	var names []string

@@ -12,7 +12,7 @@ import (
 type timed struct {
 	plan.Operation
 	start, end time.Duration
-	// wave is one more than the wave of cause, the operation whose end let this one start.
+	// wave is cause.wave + 1. The cause field is the operation whose completion allowed this operation to start.
 	wave   int
 	cause  *timed
 	failed bool
@@ -55,7 +55,8 @@ func (s *scheduler) delay(t *timed, takes time.Duration) {
 	}
 }
 
-// run simulates the operations of one phase. Like the engine, it first starts the ready operations that most others wait for.
+// run simulates the operations of one phase. Among the ready operations, those with the most dependents start first, as they do in the
+// engine.
 func (s *scheduler) run(ops []plan.Operation) {
 	ops = plan.NewOrder(plan.Plan{Operations: ops}).ByRank()
 	left, waiting := dependents(ops)

@@ -31,8 +31,8 @@ func (c *Collection) Delete(ctx context.Context) error {
 	return nil
 }
 
-// deleteRun deletes a run and the objects with the given keys. It deletes the documents before the entry in the run log, so after an
-// interruption the next search finds the rest.
+// deleteRun deletes a run and the objects with the given keys. It deletes the run's entry in the run log last, so that the next search
+// still finds the run if the deletion is interrupted.
 func (c *Collection) deleteRun(ctx context.Context, h runlog.Header, keys []string) error {
 	log, err := runlog.ForgetterOf(c.log)
 	if err != nil {
@@ -56,8 +56,9 @@ func (c *Collection) deleteRun(ctx context.Context, h runlog.Header, keys []stri
 	return each(overflow, drop)
 }
 
-// deleteTemplates deletes templates, and checks for new runs both before and after. A submitter doesn't upload a template that already
-// exists, so a new run may start to depend on one in between. Such a template is restored.
+// deleteTemplates deletes templates, and checks for new runs both before and after the deletion. A client that submits a run skips the
+// upload of a template that already exists, so a new run may start to depend on a template between the two checks. deleteTemplates
+// restores such a template.
 func (c *Collection) deleteTemplates(ctx context.Context, keys []string) error {
 	rescan := func() error {
 		infos, err := c.listNewRuns(ctx)

@@ -21,7 +21,7 @@ const (
 	// templatesEvery is the minimum time between two passes that delete templates. Such a pass reads the documents of
 	// all runs.
 	templatesEvery = 7 * 24 * time.Hour
-	// clockSkew allows for processes whose clocks differ. outliving is longer, because a stack's run can still start
+	// clockSkew is the margin for processes whose clocks differ. The margin "outliving" is longer, because a stack's run can still start
 	// nested stacks after its deployment was closed as interrupted.
 	clockSkew = time.Hour
 	outliving = 24 * time.Hour
@@ -53,7 +53,7 @@ type Pass struct {
 // Done reports whether the pass has nothing left to do.
 func (p *Pass) Done() bool { return p.Phase == "" }
 
-// Begin starts a pass over what is older than age. An unfinished pass continues instead.
+// Begin starts a pass that deletes data older than age. If the previous pass is unfinished, that pass continues instead.
 func (p *Pass) Begin(now time.Time, age time.Duration) {
 	if p.Done() {
 		cutoff := now.Add(-max(age, MinAge))
@@ -84,8 +84,8 @@ func (p *Pass) Continue(ctx context.Context, objects objectstore.Store, log runl
 	return len(c.Runs), err
 }
 
-// scanStacks reads the documents of stacks and rollouts that can protect a run from deletion. It leaves out the state
-// under other prefixes: the janitor may not read it, and it names no run of a control plane.
+// scanStacks reads the stack and rollout documents that can protect a run from deletion. It skips state that is stored under other key
+// prefixes. The janitor has no permission to read that state, and that state never refers to a control plane's runs.
 func (c *Collection) scanStacks(ctx context.Context) error {
 	bounds := listing.Bounds{Delimiter: layout.HistoryDelimiter, Folders: []string{
 		layout.RunFolder.Prefix(), layout.LogPrefix, layout.Template.Prefix(), layout.Audit.Prefix(), layout.AuditOfRead.Prefix(),
@@ -135,14 +135,14 @@ func (p *Pass) deleteRuns(ctx context.Context, c *Collection, now time.Time) err
 	return err
 }
 
-// deployments returns all runs of the deployments that were created in a period and may have expired, newest first. It
-// includes runs of the period that were left behind when an interrupted collection deleted their deployment.
+// deployments finds the deployments that were created in a period and may have expired, and returns all their runs, newest first. It also
+// returns runs from that period whose deployment was already deleted by an interrupted garbage collection.
 func (c *Collection) deployments(ctx context.Context, since, before, cutoff time.Time) ([]runlog.Header, error) {
 	period, err := c.log.ListRuns(ctx, runlog.Filter{Since: since, Before: before})
 	if err != nil {
 		return nil, err
 	}
-	chosen := map[string]bool{} // by root
+	chosen := map[string]bool{} // keyed by the ID of the root run
 	end := before
 	for _, h := range period {
 		if h.RunID == h.Root {
@@ -166,7 +166,7 @@ func (c *Collection) deployments(ctx context.Context, since, before, cutoff time
 	return slices.DeleteFunc(around, func(h runlog.Header) bool { return !chosen[h.Root] }), err
 }
 
-// findOldTemplates begins the search for templates, or ends the pass if none is due.
+// findOldTemplates begins the search for old templates. If no such search is due, it ends the pass.
 func (p *Pass) findOldTemplates(ctx context.Context, c *Collection, now time.Time) error {
 	if now.Sub(p.TemplatesAt) < templatesEvery {
 		p.Phase = ""
@@ -186,7 +186,7 @@ func (p *Pass) findOldTemplates(ctx context.Context, c *Collection, now time.Tim
 	return nil
 }
 
-// findReferences reads the next documents of runs, and keeps the templates that they refer to.
+// findReferences reads the next batch of run documents. Any template that they refer to is excluded from deletion.
 func (p *Pass) findReferences(ctx context.Context, c *Collection) error {
 	if len(p.Templates) == 0 {
 		p.Phase = ""
@@ -220,8 +220,8 @@ func (p *Pass) deleteTemplates(ctx context.Context, c *Collection) error {
 	return nil
 }
 
-// listRunsSince lists the files that runs can have written since a time. A run is admitted within a day of the time in its ID, so only
-// an open run needs a listing of its own.
+// listRunsSince lists the files that runs may have written since the given time. A run is admitted within a day of the timestamp in its
+// ID, so one listing of recent IDs covers all new runs. Only an older run that is still open needs a separate listing.
 func (c *Collection) listRunsSince(ctx context.Context, since time.Time) ([]objectstore.Info, error) {
 	open, err := c.log.ListRuns(ctx, runlog.Filter{Open: true})
 	if err != nil {

@@ -75,7 +75,7 @@ func TestAPassInBatchesDeletesTheSameAsOneSearch(t *testing.T) {
 		return do(bucket)
 	})
 	var pass Pass
-	// The second pass finds the runs that a failure has left without their deployment.
+	// A failure can delete a deployment and leave some of its runs. The second pass finds those runs.
 	for range 2 {
 		pass = Pass{}
 		pass.Begin(now, age)

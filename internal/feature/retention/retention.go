@@ -1,9 +1,9 @@
 // Package retention finds and deletes the data of old runs: their entries in the run log, their documents, and the templates that were
 // uploaded for them.
 //
-// A deployment is deleted as a whole, once all its runs ended before the cutoff and no lock, rollback journal, sidecar or rollout refers
-// to any of them. The last change of every stack is therefore kept. The runs of another plane that shares the bucket are left to that
-// plane.
+// A deployment is deleted as a whole, under two conditions: all its runs ended before the cutoff, and no lock, rollback journal, sidecar
+// or rollout refers to any of them. The last change of every stack is therefore kept. If another plane shares the bucket, that plane
+// deletes its own runs.
 //
 // Find searches everything at once, so that a user can confirm the result. A Pass works in batches, for a function with
 // a time limit.
@@ -25,8 +25,8 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/runlog"
 )
 
-// MinAge is the minimum age of anything that is deleted. A run's header keeps its upload from being admitted twice, and the notification
-// of an upload can be redelivered for more than a day.
+// MinAge is the minimum age of anything that is deleted. The notification of an upload can be redelivered for more than a day. The run's
+// header must exist for that long, because it prevents the upload from being admitted twice.
 const MinAge = 48 * time.Hour
 
 // concurrency is how many objects are read or deleted at once.
@@ -36,7 +36,7 @@ const runIDForm = `[0-9]{8}T[0-9]{9}Z-[0-9a-f]{8}`
 
 var (
 	runID = lazy.Regexp(runIDForm)
-	// named matches the references that a document keeps alive: run IDs and template digests.
+	// named matches run IDs and template digests. A run or template is not deleted while a document refers to it.
 	named = lazy.Regexp(runIDForm + `|[0-9a-f]{64}`)
 )
 
@@ -59,10 +59,10 @@ type Collection struct {
 	expired map[string]runlog.Header
 	keys    map[string][]string
 
-	// needed has the runs and templates that documents refer to. read has the ETags of the documents that have been scanned.
+	// needed is the set of runs and templates that documents refer to. The map "read" has the ETags of the documents that have been scanned.
 	needed map[string]bool
 	read   map[string]string
-	// listNewRuns lists the files of the runs that may have begun to refer to a template since the search.
+	// listNewRuns lists the files of runs that may have added a reference to a template after the search.
 	listNewRuns func(context.Context) ([]objectstore.Info, error)
 }
 
@@ -76,7 +76,8 @@ func newCollection(objects objectstore.Store, log runlog.Store) *Collection {
 	}
 }
 
-// Find finds what is older than age and can be deleted. An age below MinAge is raised to MinAge. Find lists the whole bucket.
+// Find finds the runs and templates that are older than age and can be deleted. An age below MinAge is raised to MinAge. Find lists the
+// whole bucket.
 func Find(ctx context.Context, objects objectstore.Store, log runlog.Store, now time.Time, age time.Duration) (*Collection, error) {
 	c := newCollection(objects, log)
 	before := now.Add(-max(age, MinAge))
@@ -152,7 +153,7 @@ func (c *Collection) needsTemplate(key string) bool {
 	return c.needed[layout.Lookup(key).Value(key, "digest")]
 }
 
-// scan reads the wanted documents that are new or have changed, and records what they refer to.
+// scan reads the new or changed documents that match the predicate, and records the runs and templates that they refer to.
 func (c *Collection) scan(ctx context.Context, infos []objectstore.Info, wanted func(key string) bool) error {
 	var keys []string
 	for _, info := range infos {
@@ -174,7 +175,7 @@ func (c *Collection) scan(ctx context.Context, infos []objectstore.Info, wanted 
 	})
 }
 
-// each calls do for the keys concurrently. It ignores objects that no longer exist.
+// each runs a function concurrently for every key. It ignores errors about objects that no longer exist.
 func each(keys []string, do func(key string) error) error {
 	var group errgroup.Group
 	group.SetLimit(concurrency)

@@ -297,7 +297,7 @@ func (o *operation) delete(ctx context.Context) error {
 		}
 		return cmp.Or(err, failure("NoStack", "someone else has deleted the stack %s, and has kept the resource: try again", cfn.Name(o.Stack)))
 	}
-	// The policy applies to the whole stack, so check that nobody has added a resource to the stack.
+	// The DeletionPolicy is set on every resource of the stack, so check that nobody has added another resource.
 	if _, err := o.deployed(ctx); err != nil {
 		return err
 	}

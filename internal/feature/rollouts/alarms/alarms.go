@@ -1,4 +1,5 @@
-// Package alarms reads the CloudWatch alarms that a bake step watches, and simulates them for --local. Package cloudwatch below it calls AWS.
+// Package alarms reads the CloudWatch alarms that a bake step watches, and simulates them for --local. The subpackage cloudwatch makes the
+// AWS calls.
 package alarms
 
 import (
@@ -29,13 +30,15 @@ type Alarm struct {
 	Reason string `json:"reason,omitempty"`
 	// Fired is true if the alarm is in the state ALARM, or has been at any time since the time that was passed to the Reader.
 	Fired bool `json:"-"`
-	// Raised is true if the alarm has entered ALARM since that time. An alarm that is only Fired was firing before.
+	// Raised is true if the alarm entered the state ALARM after the time that was passed to the Reader. If Fired is true and Raised is false,
+	// the alarm was already firing at that time.
 	Raised bool `json:"-"`
 	// Assumed is true for a simulated alarm that nobody has set.
 	Assumed bool `json:"-"`
 }
 
-// Reader reads the alarms with these names in one account and region. It leaves out those that don't exist. A denial is diag.Diagnostics.
+// Reader reads the alarms with the given names in one account and region. It omits alarms that don't exist. If access is denied, the error
+// is a diag.Diagnostics.
 type Reader func(ctx context.Context, names []string, since time.Time) ([]Alarm, error)
 
 // Simulated has the alarms of the sandbox. The sandbox has no metrics, so every alarm is OK until somebody sets it.
@@ -44,12 +47,12 @@ type Simulated struct {
 	Clock   clock.Clock
 }
 
-// stored is a simulated alarm. Entered is when it last entered the state ALARM, and Cleared is when it last left it.
+// stored is a simulated alarm. Entered and Cleared are the times at which the alarm last entered and left the state ALARM.
 type stored struct {
 	Alarm
 	Entered time.Time `json:"entered,omitzero"`
 	Cleared time.Time `json:"cleared,omitzero"`
-	// AfterDeploy is true if the alarm counts as raised by whichever deploy precedes a bake.
+	// AfterDeploy is true if every bake step should treat the alarm as having started to fire after the preceding deploy.
 	AfterDeploy bool `json:"afterDeploy,omitempty"`
 }
 
@@ -71,8 +74,8 @@ func (s Simulated) read(ctx context.Context, account, region, name string) (stor
 	return a, err
 }
 
-// Set changes the state of an alarm, as CloudWatch's SetAlarmState does. If to.Raised is true, a firing alarm counts as raised by every
-// later deploy.
+// Set changes the state of an alarm, as CloudWatch's SetAlarmState does. If to.Raised is true, every later deploy is treated as the cause
+// of the firing alarm.
 func (s Simulated) Set(ctx context.Context, account, region string, to Alarm) error {
 	a, err := s.read(ctx, account, region, to.Name)
 	if err != nil {

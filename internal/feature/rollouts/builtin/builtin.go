@@ -1,5 +1,5 @@
 // Package builtin defines the built-in functions of rollouts and validates calls to them against the rollout's spec, without any request
-// to AWS. Package durable executes the calls. The driver that makes them is stacks.star in pkg/rollout.
+// to AWS. The calls come from the driver stacks.star in pkg/rollout, and package durable executes them.
 package builtin
 
 import (
@@ -23,8 +23,8 @@ const (
 	Deploy   = Prefix + "deploy"   // environment, service, options → run; the driver of release 0.2.0 deploys one stack at a time
 	Destroy  = Prefix + "destroy"  // same as Deploy
 	Verify   = Prefix + "verify"   // environment, service → run
-	Smoke    = Prefix + "smoke"    // function, or environment, service and output; payload, repeatable
-	Probe    = Prefix + "probe"    // url, or environment, service and output; path, status, contains
+	Smoke    = Prefix + "smoke"    // Inputs: either function, or environment + service + output. Further inputs: payload, repeatable.
+	Probe    = Prefix + "probe"    // Inputs: either url, or environment + service + output. Further inputs: path, status, contains.
 	// DeployAll runs one deployment in each environment, all at once.
 	DeployAll = Prefix + "deploy_all" // environments, services, options → failures, by environment and service
 	Bake      = Prefix + "bake"       // environments, services, alarms, seconds, interval, allowNoData
@@ -40,7 +40,7 @@ type Call struct {
 type Inputs struct {
 	Calls                        []Call
 	Environment, Service, Output string
-	// Services is nil for all services of each environment.
+	// A nil Services selects all services of each environment.
 	Environments, Services []string
 	Options                map[string]any
 	Function               string
@@ -48,19 +48,20 @@ type Inputs struct {
 	Repeatable             bool
 	URL, Path, Contains    string
 	Status                 int
-	// Alarms is nil for all alarms of the services.
+	// Alarms lists the alarms to watch. If it is nil, all alarms of the services are watched.
 	Alarms            []Alarm
 	Seconds, Interval int
 	AllowNoData       bool
 }
 
-// Alarm names an alarm by its name or ARN, or by the output of a service whose value is the name or ARN.
+// Alarm identifies a CloudWatch alarm. Either Name is the alarm's name or ARN, or Service and Output identify a stack output that contains
+// the name or ARN.
 type Alarm struct{ Name, Service, Output string }
 
 // Need is the access that a call requires. Exactly one field is set.
 type Need struct {
-	// Work has the runs that the call starts, one for each environment. For a test or a bake it has plans, because a caller that may plan a
-	// stack may also read its outputs and its alarms.
+	// Work lists the runs that the call starts, one for each environment. For a test or a bake it lists plan runs, because permission to plan
+	// a stack also grants permission to read the stack's outputs and alarms.
 	Work     []Work
 	Function *spec.Function
 	// Origin is the scheme, host and port of the URL to probe.
@@ -129,7 +130,8 @@ func Declared(o *spec.Order, name string) (spec.Function, error) {
 	return f, nil
 }
 
-// Address returns the URL that a probe requests, which is in.Path below base, and its origin. The error is a *spec.Failure.
+// Address returns the URL that a probe requests, and the origin of that URL. The URL is in.Path appended to base. The error is a
+// *spec.Failure.
 func (in Inputs) Address(base string) (address, origin string, err error) {
 	address = base
 	if in.Path != "" {
@@ -141,8 +143,8 @@ func (in Inputs) Address(base string) (address, origin string, err error) {
 	return address, origin, nil
 }
 
-// Checked applies check to each call and builds the result of the Check function. A *spec.Failure from check becomes an entry of the
-// result; any other error is returned.
+// Checked validates each call with the given callback, and builds the result of the built-in function Check. A *spec.Failure from the
+// callback becomes an entry in the result. Any other error is returned.
 func Checked(calls []Call, check func(Call) error) (any, error) {
 	failures := []any{}
 	for i, c := range calls {

@@ -17,7 +17,8 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/runlog"
 )
 
-// options lists what a step may set. They are the JSON keys of run.Options, except for group, moves, onDrift, prune and stackConcurrency.
+// options lists the options that a step may set. All are JSON keys of run.Options, except "group", "moves", "onDrift", "prune" and
+// "stackConcurrency".
 var options = []string{
 	"allowHandlerChange", "buildImages", "cloudControl", "cloudFormation", "concurrency", "disableValidation", "forceStatefulRecreation",
 	"group", "moves", "noCfnFallback", "noRollback", "onDrift", "policies", "prune", "recreateVia", "relaxVpcRoutes", "removeProtection",
@@ -87,10 +88,12 @@ func checkRunOptions(o *run.Options) error {
 	return nil
 }
 
-// ContextSetting is the key of spec.Order.Settings with the digest of the command line's context, if a step has a group.
+// ContextSetting is a key in spec.Order.Settings. Its value is the digest of the CDK context given on the command line. It is set only if
+// a step has a group.
 const ContextSetting = "contextDigest"
 
-// readGroup reads the options group and prune. Each environment has a group of its own, so that its step can't prune another one's stacks.
+// readGroup reads the options "group" and "prune". Each environment has its own group, so that a step can't prune the stacks of another
+// environment.
 func (w *Work) readGroup() error {
 	name, _ := w.StepOptions["group"].(string)
 	prune, isBool := w.StepOptions["prune"].(bool)
@@ -147,8 +150,8 @@ func (w *Work) address(text string) (versions.Address, bool) {
 // commandOrFlag matches a command in backquotes, or a flag with the verb before it.
 var commandOrFlag = lazy.Regexp("`[^`]*`|(?:[Pp]ass )?--[a-z-]+")
 
-// Advice rewrites the advice of a deploy or destroy for the user of a rollout, who has a step's options in place of flags. It reports
-// whether the advice needs a changed flow.
+// Advice adapts the advice from a deploy or destroy to a rollout, where the user sets step options instead of command-line flags. It also
+// reports whether following the advice requires a change to the flow.
 func Advice(next string) (advice string, changesFlow bool) {
 	advice = commandOrFlag().ReplaceAllStringFunc(next, func(match string) string {
 		verb, flag, _ := strings.Cut(match, "--")

@@ -21,7 +21,8 @@ import (
 type Work struct {
 	// Targets are the stacks, dependencies first. There is at least one.
 	Targets []spec.Target
-	// Version is the rollout whose assembly and parameters are used. Returning is true if the stacks have had it before.
+	// Version is the ID of the rollout whose assembly and parameters are used. Returning is true if the stacks are being reverted to a version
+	// that they had before.
 	Version   string
 	Returning bool
 	// Inherits has the parameters that the stacks had in the version that they revert to, by runlog.StackRef.String.
@@ -50,7 +51,7 @@ func NewWork(o *spec.Order, command runlog.Command, targets []spec.Target, optio
 	w.Commit = o.Origin.Commit
 	switch command {
 	case runlog.CommandDeploy:
-		// The next step relies on the new version, so a deploy waits until its services and distributions serve it.
+		// The next step relies on the new version, so a deploy waits until its services and distributions are serving that version.
 		w.Options = run.Options{WaitForLock: run.MaxWaitForLock, StateFormat: o.StateFormat, Wait: provider.WaitFull}
 	case runlog.CommandDestroy:
 		w.Options = run.Options{WaitForLock: run.MaxWaitForLock}
@@ -79,7 +80,8 @@ func (w Work) Home() (account, region string) {
 	return account, region
 }
 
-// Preview returns the plan of the work. The plan reports what would block the run as a warning, so that an approver still sees the changes.
+// Preview returns a Work that only plans w. Problems that would block the real run are reported as warnings, so that an approver still
+// sees the changes.
 func (w Work) Preview() Work {
 	w.Of = w.Command
 	w.Command = runlog.CommandPlan
@@ -97,7 +99,7 @@ func (w Work) Readiness() Work {
 
 // Task returns a state command on the stacks of a deploy.
 func (w Work) Task(command runlog.Command, input any) Work {
-	body, _ := json.Marshal(input) // The inputs have only strings and flags.
+	body, _ := json.Marshal(input) // This can't fail, because the inputs contain only strings and booleans.
 	w.Command = command
 	w.Of = ""
 	w.Options = run.Options{
@@ -110,8 +112,8 @@ func (w Work) Task(command runlog.Command, input any) Work {
 // Changes reports whether the work may write the state of its stacks.
 func (w Work) Changes() bool { return w.Command != runlog.CommandPlan && w.Command != tasks.Drift }
 
-// Locate returns the target under whose role an alarm is read, with its region set to the alarm's, and the alarm's name. For an alarm that
-// an output names, it returns the target of that service. The error is a *spec.Failure.
+// Locate returns the target whose role is used to read an alarm, and the alarm's name. The target's region is set to the alarm's region.
+// If the alarm is specified by a service's output, the target is that service. The error is a *spec.Failure.
 func (w Work) Locate(a Alarm) (spec.Target, string, error) {
 	account, region := w.Home()
 	name := a.Name

@@ -22,7 +22,7 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/state"
 )
 
-// defaultBakeInterval is how often a bake step reads its alarms, unless it says otherwise.
+// defaultBakeInterval is the interval at which a bake step reads its alarms, unless the step sets another interval.
 const defaultBakeInterval = 30 * time.Second
 
 // watched are the names of some alarms in the account and region of a target.
@@ -31,14 +31,15 @@ type watched struct {
 	names []string
 }
 
-// bake executes a bake call. It returns a *step until the time is over, and a *spec.Failure as soon as an alarm has fired. The time counts
-// from the start of the call, and the alarms' history covers the time in which no process was running.
+// bake executes a bake call. While the bake time has not elapsed, it returns a *step that waits. It returns a *spec.Failure as soon as an
+// alarm has fired. The bake time is measured from the start of the call. The alarms' history reveals any alarm that fired while no process
+// was running.
 func (t *turn) bake(ctx context.Context, c builtin.Call) error {
 	need, err := t.allowed(ctx, c)
 	if err != nil {
 		return err
 	}
-	// The time is read before the alarms, so that the last reading is from after the end.
+	// Read the clock before the alarms, so that the final check of the alarms happens after the bake time has ended.
 	length := time.Duration(c.Inputs.Seconds) * time.Second
 	wait := t.wait(length, cmp.Or(time.Duration(c.Inputs.Interval)*time.Second, defaultBakeInterval))
 	if err := t.checkHeld(ctx, need.Work); err != nil {
@@ -72,10 +73,12 @@ func (t *turn) bake(ctx context.Context, c builtin.Call) error {
 	return nil
 }
 
-// alarmWasFiring is the failure code for an alarm that was already firing. It does not count against the version.
+// alarmWasFiring is the failure code for an alarm that was already firing before the deploy. Such a failure is not blamed on the deployed
+// version.
 const alarmWasFiring = "alarm_was_firing"
 
-// reading collects the alarms that one check found without data, or still firing since before the deploy. Neither ends the bake early.
+// reading collects two lists of alarms from one check: those that have no data, and those that have been firing since before the deploy.
+// Neither kind ends the bake early.
 type reading struct{ noData, stillFiring []string }
 
 // watch reads some alarms once. It returns a *spec.Failure if one has fired or does not exist.
@@ -116,8 +119,8 @@ func (t *turn) watch(ctx context.Context, w builtin.Work, g watched, seen *readi
 	return nil
 }
 
-// firedBeforeDeploy reports whether an alarm that has fired during the bake was already firing when the rollout first deployed to the
-// environment. ECS does not hold such an alarm against a deployment either
+// firedBeforeDeploy reports whether an alarm that fired during the bake was already firing when the rollout first deployed to the
+// environment. ECS also does not blame a deployment for such an alarm
 // (https://docs.aws.amazon.com/AmazonECS/latest/developerguide/deployment-alarm-failure.html).
 func (t *turn) firedBeforeDeploy(ctx context.Context, at spec.Target, a alarms.Alarm) (bool, error) {
 	first := slices.IndexFunc(t.j.Events, func(e eventlog.Event) bool {
@@ -130,8 +133,8 @@ func (t *turn) firedBeforeDeploy(ctx context.Context, at spec.Target, a alarms.A
 	return len(list) == 1 && !list[0].Raised, err
 }
 
-// checkSimulated checks the name of an alarm that the sandbox assumes to be OK. The sandbox does not have the alarms that exist outside the
-// app, so it rejects only a name that resembles one of the app's.
+// checkSimulated checks the name of an alarm that the sandbox assumes to be OK. The alarm may exist outside the app, where the sandbox
+// can't see it. A name is therefore rejected only if it looks like a misspelling of one of the app's alarms.
 func (t *turn) checkSimulated(ctx context.Context, w builtin.Work, name, where string) error {
 	var known []string
 	for _, target := range t.order.Targets() {
@@ -176,7 +179,8 @@ func (t *turn) checkAlarmAccess(ctx context.Context, work []builtin.Work) error 
 	return nil
 }
 
-// alarmsOf finds the alarms of a bake step in one environment. If the step names none, they are all alarms of its stacks, except those for scaling.
+// alarmsOf finds the alarms of a bake step in one environment. If the step lists no alarms, alarmsOf returns all alarms in the step's
+// stacks, except those that trigger auto scaling.
 func (t *turn) alarmsOf(ctx context.Context, w builtin.Work, named []builtin.Alarm) ([]watched, error) {
 	var groups []watched
 	add := func(at spec.Target, name string) {
@@ -218,7 +222,7 @@ func (t *turn) alarmsOf(ctx context.Context, w builtin.Work, named []builtin.Ala
 	return groups, nil
 }
 
-// alarmsIn passes the alarms of a stack and of its nested stacks to found.
+// alarmsIn runs the callback for each alarm of a stack and of its nested stacks.
 func (t *turn) alarmsIn(ctx context.Context, stack runlog.StackRef, found func(name string, scales bool)) error {
 	f, err := t.readFamily(ctx, stack)
 	for _, name := range slices.Sorted(maps.Keys(f)) {

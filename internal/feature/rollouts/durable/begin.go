@@ -42,7 +42,7 @@ func (e *Engine) Begin(ctx context.Context, o *spec.Order, secrets spec.Secrets)
 	return e.log().Append(ctx, o.ID, started(stored))
 }
 
-// longestSubject limits the subject of a commit, which every list of rollouts reads.
+// longestSubject limits the length of a commit's subject line, because the subject is read whenever rollouts are listed.
 const longestSubject = 200
 
 // create completes a spec, and stores it with its version. It returns the spec that is stored.
@@ -82,8 +82,8 @@ func (e *Engine) create(ctx context.Context, o *spec.Order, secrets spec.Secrets
 	return write(ctx, e, orderKey(o.ID), o, "")
 }
 
-// prepareRetry fills in a spec from the failed rollout that it repeats. Only the receiver, the approval timeout and the credentials are the caller's,
-// so nobody can send another rollout's secret parameters to a stack of their own.
+// prepareRetry fills in the spec of a retry from the failed rollout. Only the receiver, the approval timeout and the credentials come from
+// the caller. A caller therefore can't use a retry to send another rollout's secret parameters to the caller's own stack.
 func (e *Engine) prepareRetry(ctx context.Context, o *spec.Order) error {
 	if !spec.ValidID(o.Retry.Of) {
 		return refusal("the retry names no rollout", "", "")
@@ -126,7 +126,8 @@ func (e *Engine) prepareRetry(ctx context.Context, o *spec.Order) error {
 	o.Origin.FirstUpload = cmp.Or(failed.Origin.FirstUpload, failed.Origin.Upload)
 	o.Start.Version = failed.Version()
 	o.Start.FirstStep = failed.Start.FirstStep
-	// A check before the first step can also fail at a position, although the stages before it have not run.
+	// A failure of the initial checks also has a position in the flow, but the stages before that position have not run and must not be
+	// skipped.
 	if at := summary.Failure.Position; len(at) > 0 && hasBegun(j.Events) {
 		o.Start.FirstStep = max(at[0], o.Start.FirstStep)
 	}

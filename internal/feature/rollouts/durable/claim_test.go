@@ -19,7 +19,8 @@ import (
 
 var contested = runlog.StackRef{Account: "111111111111", Region: "eu-west-1", Name: "Web"}
 
-// claimAs claims the contested stack for a new run of a rollout with a rank. It returns the run, and the runs that it has to wait for.
+// claimAs claims the contested stack for a new run of a rollout that has the given rank. It returns the new run's ID, and the IDs of the
+// runs that the new run must wait for.
 func (w *world) claimAs(rank string) (runID string, earlier []string) {
 	w.t.Helper()
 	t := &turn{Engine: w.engine, order: &spec.Order{ID: rank, Start: &spec.Start{Rank: rank}}, j: &replaylog.Log{}}
@@ -29,7 +30,7 @@ func (w *world) claimAs(rank string) (runID string, earlier []string) {
 	return runID, earlier
 }
 
-// interpose returns a store that runs the function before at the start of each call.
+// interpose returns a store that runs the given function at the start of each call.
 func interpose(store objectstore.Store, before func(intercept.Call)) objectstore.Store {
 	return intercept.Objects(func(c intercept.Call, do func(objectstore.Store) error) error {
 		before(c)

@@ -57,9 +57,9 @@ func (e *Engine) Decide(ctx context.Context, id string, d spec.Decision) error {
 	return nil
 }
 
-// storeDecision stores a decision on the open request, or the request's expiry if the decision is too late. The timeout
-// thus holds even if no process was running the rollout when it elapsed. storeDecision returns the decision that takes
-// effect.
+// storeDecision stores a decision on the open approval request. If the decision comes too late, it records that the request has expired
+// instead. The timeout is thus enforced even if no process was running the rollout at the deadline. storeDecision returns the decision
+// that takes effect.
 func (e *Engine) storeDecision(ctx context.Context, id string, j *replaylog.Log, d spec.Decision) (*spec.Decision, error) {
 	o, err := e.Order(ctx, id)
 	if err != nil {

@@ -8,11 +8,12 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/runlog"
 )
 
-// maxCrashes is how often a job gets a new run after a crash. The limit ends a job that crashes its function every time.
+// maxCrashes is how many times a job is retried with a new run after a crash. The limit stops a job that crashes its Lambda function every
+// time.
 const maxCrashes = 10
 
 // crashErrors are the errors with which Lambda reports that a function's process has died or timed out. The run's state machine does not
-// retry the planner after them. A run whose execution somebody has stopped has another cause, and fails its step.
+// retry the planner after these errors. If a user stops a run's execution, that is not a crash, and the rollout's step fails.
 var crashErrors = []string{"Runtime.ExitError", "Sandbox.Timedout", "Lambda.Unknown"}
 
 // crashed reports whether a run has failed only because a function crashed, in the run itself or in the runs of its stacks.

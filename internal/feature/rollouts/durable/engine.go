@@ -1,13 +1,13 @@
 // Package durable executes rollouts in all modes. It implements the Lambda function that statemachine/rollout.asl.json invokes.
 //
 // A rollout advances in turns. A turn replays the rollout's program from the replay log and then executes the program's next calls, until
-// one of them has to wait for a run, a timer or a person. The state machine does the waiting and then requests the next turn. The runner is
-// the execution of the state machine that is assigned to the rollout. A signal is an object that is written once from outside: a decision
-// or a request to stop. An execution that waits for a signal is parked on a task token.
+// a call has to wait for a run, a timer or a person. The state machine does the waiting and then requests the next turn. The runner is the
+// state machine execution that is assigned to the rollout. A signal is a write-once object that brings an approval decision or a stop
+// request to the rollout. An execution is "parked" while it waits for a signal with a task token.
 //
 // A turn may be retried, may crash at any point and may run concurrently with another turn. This is safe because the replay log is written
-// before every side effect: it has an event before the event is sent, the ID of a run before the run is submitted, and a lease before a
-// function is called.
+// before every side effect. An event is logged before it is sent, a run's ID is logged before the run is submitted, and a lease is logged
+// before a function is called.
 //
 // The files are:
 //   - handler.go: the function's input and output.
@@ -59,7 +59,7 @@ type Engine struct {
 	Web        web.Client
 	// Simulated is true with simulated AWS, where deployed resources run no code and serve no requests.
 	Simulated bool
-	// Notify announces an approval request, possibly twice. It may be nil.
+	// Notify announces an approval request. It may be called twice for the same request. It may be nil.
 	Notify func(context.Context, review.Notice)
 	// Random is the source of generated names and IDs. If it is nil, the global source is used.
 	Random rand.Source
@@ -73,13 +73,13 @@ type Site interface {
 	Request(ctx context.Context, o *spec.Order, w builtin.Work, runID string) (run.Request, error)
 	// Alarms returns the reader of the alarms in the account and region of a target.
 	Alarms(ctx context.Context, o *spec.Order, at spec.Target) (alarms.Reader, error)
-	// Keep stores the assembly of a new rollout with package kept. For a retry, it checks that the assembly is still available.
+	// Keep stores the assembly of a new rollout, using the package "kept". For a retry, it checks that the assembly is still available.
 	Keep(ctx context.Context, o *spec.Order) error
 	// MayReach returns an error unless the rollout may send HTTP requests to the origin.
 	MayReach(ctx context.Context, o *spec.Order, origin string) error
 	// Function returns a callable function, or an error if the rollout may not call it.
 	Function(ctx context.Context, o *spec.Order, f spec.Function) (invoke.Function, error)
-	// Release frees what the site has kept for a rollout that has ended.
+	// Release frees the data that the site stored for a rollout, after the rollout has ended.
 	Release(id string) error
 }
 
@@ -132,8 +132,8 @@ func read[T any](ctx context.Context, e *Engine, key string) (*T, string, error)
 	return v, obj.ETag, nil
 }
 
-// write stores a document if the current one has the given ETag or, if etag is "", if none exists. It returns the document that is
-// current afterwards. If the condition fails, that is another writer's document, or nil.
+// write stores a document conditionally: the stored document must have the given ETag, or must not exist if etag is "". On success write
+// returns v. If the condition fails, it returns the document that another writer stored, or nil if there is none.
 func write[T any](ctx context.Context, e *Engine, key string, v *T, etag string) (*T, error) {
 	body, err := spec.Documents.Encode(v)
 	if err == nil {

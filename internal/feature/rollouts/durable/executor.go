@@ -37,6 +37,6 @@ func (x InProcess) Ending(ctx context.Context, name string) (string, error) {
 
 // Wake implements Executions.
 func (x InProcess) Wake(_ context.Context, token string) error {
-	_ = x.Executor.SendTaskSuccess(token, []byte("{}")) // it fails if no task is waiting
+	_ = x.Executor.SendTaskSuccess(token, []byte("{}")) // the call fails if no task is waiting, so the error is ignored
 	return nil
 }

@@ -23,8 +23,8 @@ const (
 	leaseTime = callTime + time.Minute
 )
 
-// function executes a gl_run call, or a get_object call by invoking the function of that name. A built-in function returns its failure to
-// the program as a result. The failure of any other function ends the rollout, as the driver contract requires.
+// function executes a gl_run or get_object call. For get_object, it invokes the function named "get_object". A built-in function returns
+// its failure to the program as a result. The failure of any other function ends the rollout, as the driver contract requires.
 func (t *turn) function(ctx context.Context, c rollout.Call) (any, error) {
 	name := fmt.Sprint(c.Input["function"])
 	inputs := c.Input["inputs"]
@@ -56,8 +56,8 @@ func (t *turn) calling(ctx context.Context) bool {
 	return p != nil && p.Lease != nil && t.now().Before(p.Lease.Until) && t.Runs.Executions.HolderAlive(ctx, p.Lease.Holder)
 }
 
-// call invokes a function under a lease. It invokes the function at most once, unless the function is repeatable (idempotent). read
-// converts the function's output to the result of the call.
+// call invokes a function under a lease. It invokes the function at most once, unless the function is repeatable (idempotent). The
+// callback converts the function's output to the result of the call.
 func (t *turn) call(ctx context.Context, f spec.Function, inputs any, read func([]byte, error) (any, error)) (any, error) {
 	if t.j.Pending.Lease != nil && !f.Repeatable {
 		return nil, spec.Failf("outcome_unknown", "the rollout was interrupted while it called %s, which is not repeatable: check what that call did", f)

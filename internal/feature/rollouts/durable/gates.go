@@ -35,8 +35,8 @@ func (t *turn) sleep(c rollout.Call) error {
 	return nil
 }
 
-// wait returns the step that waits for the rest of a duration, counted from the start of the pending call, but for no longer than atMost.
-// It returns nil once the duration has elapsed. Simulated AWS shortens both durations.
+// wait returns a step that waits until the given length of time has passed since the start of the pending call. A single step waits no
+// longer than atMost. Once the time has passed, wait returns nil. Simulated AWS shortens both durations.
 func (t *turn) wait(length, atMost time.Duration) *step {
 	wall := clock.Wall(t.Runs.Clock)
 	switch left := min(t.left(wall(length)), wall(atMost)); {
@@ -49,7 +49,7 @@ func (t *turn) wait(length, atMost time.Duration) *step {
 	}
 }
 
-// ask executes the program's request for an approval. It first plans the steps that the approval releases.
+// ask executes the program's request for an approval. It first plans the steps that the approval would allow to run.
 func (t *turn) ask(ctx context.Context, c rollout.Call) error {
 	e, err := c.Event()
 	if err != nil {
@@ -67,15 +67,15 @@ func (t *turn) requestApproval(request rollout.Data) {
 	t.emit(eventlog.Event{Type: rollout.ApprovalRequested, Data: request, Time: now, Until: now.Add(time.Duration(t.order.ApprovalTimeout) * time.Second)})
 }
 
-// approvalDeadline returns when the request with a reply channel expires. The events of release 0.2.0 don't record the
-// deadline.
+// approvalDeadline returns the expiry time of the approval request that has the given reply channel. Events written by release 0.2.0 don't
+// record that time.
 func approvalDeadline(o *spec.Order, j *replaylog.Log, reply string) time.Time {
 	request := j.Events[slices.IndexFunc(j.Events, func(e eventlog.Event) bool { return e.Type == rollout.ApprovalRequested && e.Data.Reply == reply })]
 	return request.Time.Add(time.Duration(o.ApprovalTimeout) * time.Second)
 }
 
-// decision returns the decision on the open approval request, whose result may be expired. Until there is one, its error is a *step that
-// parks the execution.
+// decision returns the decision on the open approval request. If the request has timed out, the decision's Result is "expired". If there
+// is no decision yet, the error is a *step that parks the execution.
 func (t *turn) decision(ctx context.Context) (*spec.Decision, error) {
 	request := *t.summary.Approval
 	key := decisionKey(t.order.ID, request.Reply)

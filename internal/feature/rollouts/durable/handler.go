@@ -15,10 +15,11 @@ import (
 
 // Input is the payload of the function.
 type Input struct {
-	// Action is "advance" or "park", which apply to one rollout, or "admit" or "sweep", which only a control plane uses.
+	// Action is "advance", "park", "admit" or "sweep". The first two apply to one rollout. The last two are used only by a control plane.
 	Action  string `json:"action"`
 	Rollout string `json:"rollout,omitempty"`
-	// Execution is the name of the calling execution. Turn counts its turns, including those of the executions that it continues.
+	// Execution is the name of the calling execution. Turn is the number of turns so far, including the turns of earlier executions that this
+	// execution continues.
 	Execution string `json:"execution,omitempty"`
 	Turn      int    `json:"turn,omitempty"`
 	// Token is the task token, for "park". Upload is the key of a message, for "admit".
@@ -28,7 +29,7 @@ type Input struct {
 
 // The kinds of step, which say what the state machine does before the next turn.
 const (
-	kindAgain    = "AGAIN"    // nothing
+	kindAgain    = "AGAIN"    // start the next turn at once
 	kindRun      = "RUN"      // execute the run RunID in the execution named Execution
 	kindRuns     = "RUNS"     // execute all Runs at once
 	kindWait     = "WAIT"     // wait for Seconds, which simulated AWS shortens
@@ -67,7 +68,7 @@ func pause(kind string, d time.Duration) *step {
 	return &step{Kind: kind, Seconds: max(1, int(math.Ceil(min(d, longestPause).Seconds())))}
 }
 
-// Do performs the action that the payload names.
+// Do performs the action that is specified in the payload.
 func (e *Engine) Do(ctx context.Context, in Input) (any, error) {
 	switch {
 	case in.Action == "sweep":
@@ -94,7 +95,8 @@ func (e *Engine) Do(ctx context.Context, in Input) (any, error) {
 	return next, nil
 }
 
-// Handle adapts do to a Lambda handler. It decodes the payload, encodes the result and returns every error as a *run.HandlerError.
+// Handle runs the given function as a Lambda handler. It decodes the payload, encodes the result and returns every error as a
+// *run.HandlerError.
 func Handle(ctx context.Context, payload []byte, do func(context.Context, Input) (any, error)) ([]byte, error) {
 	var in Input
 	if err := format.Unmarshal(payload, &in); err != nil {

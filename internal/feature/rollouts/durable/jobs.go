@@ -19,14 +19,14 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/state"
 )
 
-// maxAttempts is how often a job is submitted while other runs keep changing its stacks first.
+// maxAttempts is how many times a job is submitted if each attempt conflicts with another run that changed the job's stacks first.
 const maxAttempts = 5
 
 // job is a deployment, destroy or plan that the pending call needs. Its progress is the replaylog.Job with the same key.
 type job struct {
 	key  string
 	work builtin.Work
-	// approved is the plan that the run is bound to, or nil.
+	// approved is the approved plan that the run must follow, or nil.
 	approved *replaylog.Plan
 	// preview is true for a plan that is shown to approvers.
 	preview bool
@@ -47,7 +47,8 @@ func (t *turn) progress(key string) *replaylog.Job {
 	return p.Jobs[len(p.Jobs)-1]
 }
 
-// runJobs runs jobs, at most limit at once. It returns a *step until all of them are done. Each result is then in the job's progress.
+// runJobs runs jobs with the given concurrency limit. While any job is unfinished, it returns a *step. Afterwards, each job's result is in
+// its entry in the replay log.
 func (t *turn) runJobs(ctx context.Context, jobs []job, limit int) error {
 	var launches []launch
 	var waiting *step
@@ -109,8 +110,8 @@ func (t *turn) advanceJob(ctx context.Context, j job, p *replaylog.Job) error {
 	if err != nil {
 		return err
 	}
-	// Cancel writes the stop signal and then looks for the run. This code creates the run and then looks for the signal, so at least one
-	// of the two cancels the run. The claim of a newer rollout works in the same way.
+	// Cancel writes the stop signal and then looks for the run. This code creates the run and then looks for the signal, so at least one of
+	// the two cancels the run. The same ordering handles a race with a newer rollout that claims the stack.
 	stop, err := t.Stopped(ctx, t.order.ID)
 	if err == nil && stop == nil && j.work.Changes() && (h.Status == runlog.StatusNew || h.Result == runlog.ResultFailed) {
 		stop, err = t.supersededIn(ctx, j.work)
@@ -155,7 +156,7 @@ func (t *turn) advanceJob(ctx context.Context, j job, p *replaylog.Job) error {
 		return errAgain
 	case h.Failure != nil && h.Failure.Summary == request.SummaryUnexpectedState && p.Attempts < maxAttempts:
 		p.Attempts++
-		return errAgain // the next attempt finds out whether that change makes the rollout stale
+		return errAgain // the next attempt checks whether the concurrent change to the stack makes the rollout stale
 	case j.approved != nil && strings.Contains(cause(h), restore.HasChanged):
 		return t.freshness().stale(false, "%s", cause(h))
 	default:
@@ -164,7 +165,7 @@ func (t *turn) advanceJob(ctx context.Context, j job, p *replaylog.Job) error {
 	return nil
 }
 
-// supersededIn returns the failure of a rollout whose stacks a newer one has claimed, or nil.
+// supersededIn returns a failure if a newer rollout has claimed any of the stacks of w. Otherwise it returns nil.
 func (t *turn) supersededIn(ctx context.Context, w builtin.Work) (*spec.Failure, error) {
 	_, err := readAll(w.Targets, func(target spec.Target) (struct{}, error) {
 		record, _, err := t.recordOf(ctx, target.Place)
@@ -185,7 +186,7 @@ func (t *turn) runOf(ctx context.Context, j job, p *replaylog.Job) (runlog.Heade
 			return h, err
 		}
 		if p.Execution != t.runner.Execution {
-			return h, errAgain // the request may be stored already, and name a process that has died
+			return h, errAgain // the run's request may already be stored, and may refer to a process that has died
 		}
 	}
 	if stop, err := t.Stopped(ctx, t.order.ID); err != nil || stop != nil {
@@ -215,7 +216,7 @@ func (t *turn) runOf(ctx context.Context, j job, p *replaylog.Job) (runlog.Heade
 	return t.submit(ctx, j, p, states)
 }
 
-// about names the environment of some work, and its service if it has only one.
+// about returns event data with the environment of w. If w has exactly one service, the data includes that service.
 func about(w builtin.Work) rollout.Data {
 	d := rollout.Data{Environment: w.Environment()}
 	if len(w.Targets) == 1 {
@@ -236,7 +237,7 @@ func cause(h runlog.Header) string {
 	return "the run has ended as " + string(h.Result)
 }
 
-// adviceFor returns the sentences that follow the cause of a refused run, or "".
+// adviceFor returns the advice to append to the error message of a refused run, or "".
 func adviceFor(w builtin.Work, h runlog.Header) string {
 	i := slices.IndexFunc(h.Diagnostics, func(d diag.Diagnostic) bool { return d.Severity == diag.Error })
 	if i < 0 || w.Returning {

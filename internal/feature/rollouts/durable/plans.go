@@ -37,17 +37,18 @@ func (t *turn) planOf(key string) *replaylog.Plan {
 	return nil
 }
 
-// preview is a plan to compute. own lists the stacks that it is for. The job may include other stacks that they read from.
+// preview is a plan to compute. The field "own" lists the stacks that the plan is for. The job may also include stacks from which those
+// stacks import values.
 type preview struct {
 	job
 	step rollout.Data
 	own  []spec.Target
 }
 
-// approvedPlan returns the plan that some work of the current step is bound to, or nil if no approval has released the step.
+// approvedPlan returns the approved plan that w, a part of the current step, must follow. It returns nil if no approval covers the step.
 //
-// If the step could not be planned for the approval, approvedPlan plans it now. It fails if that plan deletes or replaces anything, because
-// nobody has seen it.
+// If the step could not be planned when the approval was requested, approvedPlan plans it now. No approver has seen the new plan, so
+// approvedPlan fails if the plan deletes or replaces anything.
 func (t *turn) approvedPlan(ctx context.Context, w builtin.Work) (*replaylog.Plan, error) {
 	key := planKey(t.summary.Step.Position, w.Environment())
 	if p := t.planOf(key); p == nil || p.Reply != "" && p.Failure == nil {
@@ -71,8 +72,8 @@ func (t *turn) approvedPlan(ctx context.Context, w builtin.Work) (*replaylog.Pla
 	return p, err
 }
 
-// planReleased plans the deploy and destroy steps that an approval request would release. It returns a *step until the plans are made, and
-// a *spec.Failure if one of the steps is certain to fail.
+// planReleased plans the deploy and destroy steps that an approval request covers. It returns a *step while planning is in progress, and a
+// *spec.Failure if one of the steps is certain to fail.
 func (t *turn) planReleased(ctx context.Context, request rollout.Data) error {
 	var previews []preview
 	earlier := map[string][]spec.Target{}
@@ -83,15 +84,16 @@ func (t *turn) planReleased(ctx context.Context, request rollout.Data) error {
 		for _, environment := range s.Environments {
 			own, err := t.order.Services(environment, s.Services)
 			if !changes || err != nil {
-				continue // the checks of the flow report the error. A policy can ask for an approval before them.
+				continue // The flow's validation reports this error later. A policy can request an approval before that validation runs.
 			}
-			// A stack may import from one that an earlier step has yet to deploy, so the plan includes those.
+			// A stack may import a value from a stack that an earlier step has not deployed yet. The plan therefore includes the stacks of earlier
+			// steps.
 			key := string(command) + "/" + environment
 			earlier[key] = append(earlier[key], slices.DeleteFunc(slices.Clone(own), func(t spec.Target) bool { return has(earlier[key], t.Place) })...)
 			if w, err := builtin.NewWork(t.order, command, slices.Clone(earlier[key]), s.Options); err == nil {
 				moves[key] = append(moves[key], w.Moves...)
 				w.Moves = slices.Clone(moves[key])
-				w.Options.Outline = true // The deploy then fails if a value that it reads has changed.
+				w.Options.Outline = true // With an outline, the deploy fails if one of its input values has changed since the plan.
 				previews = append(previews, preview{
 					job:  job{key: planKey(s.Position, environment), work: w.Preview(), preview: true},
 					step: rollout.Data{Position: s.Position, Stage: s.Stage, StepType: s.Type, Environment: environment}, own: own,
@@ -111,8 +113,8 @@ func (t *turn) planReleased(ctx context.Context, request rollout.Data) error {
 	return nil
 }
 
-// checkNotBlocked returns a *spec.Failure if a planned step would be rejected, and no earlier step under the same
-// approval can change that.
+// checkNotBlocked returns a *spec.Failure if a planned step is certain to be rejected. Rejection is not certain if an earlier step under
+// the same approval could remove the cause.
 func (t *turn) checkNotBlocked(ctx context.Context, released []spec.Step, p preview) error {
 	made := t.planOf(p.key)
 	if made.Blocked == nil {
@@ -130,8 +132,8 @@ func (t *turn) checkNotBlocked(ctx context.Context, released []spec.Step, p prev
 	return spec.Failf("plan_refused", "no approval was requested, because the %s in %s would fail: %s", p.work.Of, p.step.Environment, made.Blocked.Message)
 }
 
-// strictJobs returns a job that plans again, without Options.Lenient, for each finished preview that has warnings. That
-// plan fails if the real run would be rejected.
+// strictJobs returns one job for each finished preview that has warnings. The job repeats the plan without Options.Lenient, and so fails
+// if the real run would be rejected.
 func (t *turn) strictJobs(ctx context.Context, previews []preview) ([]job, error) {
 	var jobs []job
 	for _, p := range previews {
@@ -162,9 +164,8 @@ func (t *turn) strictJobs(ctx context.Context, previews []preview) ([]job, error
 
 func strictKey(key string) string { return key + "\nstrict" }
 
-// makePlans runs plans, and adds them to the replay log under an approval request. A plan that fails is added with its
-// failure: the approver then sees that the changes are unknown. That is normal if they depend on an earlier step that
-// has not run yet.
+// makePlans computes the plans for an approval request, and adds them to the replay log. A failed plan is added with its failure, so the
+// approver sees that the changes are unknown. Such a failure is normal if the changes depend on an earlier step that has not run yet.
 func (t *turn) makePlans(ctx context.Context, previews []preview, reply string) error {
 	var jobs []job
 	for _, p := range previews {
@@ -172,7 +173,7 @@ func (t *turn) makePlans(ctx context.Context, previews []preview, reply string) 
 	}
 	limit := plansAtOnce
 	if t.order.Start == nil {
-		limit = 1 // its execution may follow the state machine of release 0.2.0, which runs one deployment at a time
+		limit = 1 // this rollout may be running on the state machine of release 0.2.0, which runs one deployment at a time
 	}
 	if err := t.runJobs(ctx, jobs, limit); err != nil {
 		return err
@@ -248,7 +249,7 @@ func (e *Engine) show(ctx context.Context, p replaylog.Plan) (review.Plan, error
 	return shown, err
 }
 
-// showWithCommit is show with the commit that the plan deploys.
+// showWithCommit is like the show method, but also returns the commit that the plan deploys.
 func (e *Engine) showWithCommit(ctx context.Context, o *spec.Order, p replaylog.Plan) (review.Plan, error) {
 	shown, err := e.show(ctx, p)
 	if err == nil && p.Version != "" {
@@ -283,7 +284,8 @@ func (t *turn) announce(ctx context.Context, request eventlog.Event) error {
 	return nil
 }
 
-// Plans returns the plans of the approval that a rollout waits for. It withholds those with a stack that visible does not accept.
+// Plans returns the plans of the approval that a rollout is waiting for. It withholds a plan if the callback returns false for any of the
+// plan's stacks.
 func (e *Engine) Plans(ctx context.Context, id string, visible func(runlog.StackRef) bool) (review.Request, error) {
 	request := review.Request{Plans: []review.Plan{}}
 	o, err := e.Order(ctx, id)

@@ -1,4 +1,5 @@
-// Package cloudwatch reads alarms from AWS. It is separate from package alarms so that a program with only --local needs no client for it.
+// Package cloudwatch reads alarms from AWS. It is separate from package alarms so that a program that supports only --local need not link
+// the CloudWatch client.
 package cloudwatch
 
 import (
@@ -26,7 +27,7 @@ import (
 // namesPerCall is the limit of DescribeAlarms.
 const namesPerCall = 100
 
-// Without these, both calls return only metric alarms.
+// Unless these types are requested, DescribeAlarms and DescribeAlarmHistory return only metric alarms.
 var bothTypes = []types.AlarmType{types.AlarmTypeMetricAlarm, types.AlarmTypeCompositeAlarm}
 
 // API is the part of the CloudWatch client that the reader uses.
@@ -35,9 +36,11 @@ type API interface {
 	sdk.DescribeAlarmHistoryAPIClient
 }
 
-// Reader returns a reader for the account and region of as.Stack, under its role. config returns the AWS configuration for them.
+// Reader returns a reader that uses the account, region and role of the given Acting. The config function returns the AWS configuration
+// for an account and region.
 func Reader(config func(account, region string) aws.Config, as acting.Acting) alarms.Reader {
-	// The SDK's default protocol is CBOR. Like the provider, this client uses JSON, which the emulators speak too.
+	// The SDK's default protocol for CloudWatch is CBOR. Like Slipway's CloudWatch provider, this client uses JSON, which the AWS emulators
+	// also support.
 	client := sdk.NewFromConfig(config(as.Stack.Account, as.Stack.Region), func(o *sdk.Options) { o.Protocol = awsjson.New10(schemas.GraniteServiceVersion20100801) })
 	return func(ctx context.Context, names []string, since time.Time) ([]alarms.Alarm, error) {
 		list, err := Read(acting.With(ctx, as), client, names, since)
@@ -51,8 +54,8 @@ func Reader(config func(account, region string) aws.Config, as acting.Acting) al
 	}
 }
 
-// Read implements alarms.Reader with the given client. It reads the history of each alarm whose state has changed after
-// since, so it misses no alarm that fired between two calls.
+// Read implements alarms.Reader with the given client. If an alarm's state changed after the given time, Read also reads the alarm's
+// history. It therefore never misses an alarm that fired between two calls.
 func Read(ctx context.Context, api API, names []string, since time.Time) ([]alarms.Alarm, error) {
 	var list []alarms.Alarm
 	add := func(name *string, state types.StateValue, reason *string, updated *time.Time) (err error) {
@@ -87,8 +90,8 @@ func Read(ctx context.Context, api API, names []string, since time.Time) ([]alar
 	return list, nil
 }
 
-// firedSince reads an alarm's history after since. fired is true if the alarm entered or left the state ALARM, and
-// raised is true if it entered it.
+// firedSince reads an alarm's history after the given time. The first result is true if the alarm entered or left the state ALARM. The
+// second is true only if the alarm entered that state.
 func firedSince(ctx context.Context, api API, name string, since time.Time) (fired, raised bool, _ error) {
 	in := &sdk.DescribeAlarmHistoryInput{AlarmName: &name, AlarmTypes: bothTypes, HistoryItemType: types.HistoryItemTypeStateUpdate, StartDate: &since}
 	items, err := awscall.All(ctx, sdk.NewDescribeAlarmHistoryPaginator(api, in), func(page *sdk.DescribeAlarmHistoryOutput) []types.AlarmHistoryItem {

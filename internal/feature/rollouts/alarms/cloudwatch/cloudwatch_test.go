@@ -23,7 +23,7 @@ import (
 
 var since = time.Date(2026, 3, 1, 12, 0, 0, 0, time.UTC)
 
-// change is an alarm's move to a state, some minutes after since.
+// change is a state transition of an alarm. Its time is in minutes after the variable "since".
 type change struct {
 	minute int
 	to     types.StateValue
@@ -31,7 +31,8 @@ type change struct {
 
 func (c change) time() *time.Time { return aws.Time(since.Add(time.Duration(c.minute) * time.Minute)) }
 
-// account is a CloudWatch API with the changes of each alarm. An alarm is composite if its name says so. Every page has one item.
+// account is a fake CloudWatch API that holds the state transitions of each alarm. An alarm's name determines whether it is a composite
+// alarm. Every response page has one item.
 type account struct {
 	alarms map[string][]change
 	// summariesOnly leaves out HistoryData, whose format AWS does not document.
@@ -146,7 +147,7 @@ func TestReadFailsWithoutTheHistoryOfAChangedAlarm(t *testing.T) {
 	}
 }
 
-// status is an HTTP client that gets the same status for every request.
+// status is an HTTP client that returns the same status code for every request.
 type status int
 
 func (s status) Do(r *http.Request) (*http.Response, error) {
