@@ -63,7 +63,8 @@ func (t *turn) evaluate(ctx context.Context, c rollout.Call) (any, error) {
 	return map[string]any{"verdict": decided.Result, "decision_id": decided.Data.DecisionID}, nil
 }
 
-// policyInputs returns one input for each location of the stage or step that in.Resource names. It returns in alone if there is none.
+// policyInputs returns one input for each location of the stage or step that in.Resource identifies. If there are no locations, it returns
+// just the given input.
 func policyInputs(o *spec.Order, in policy.Input) []policy.Input {
 	var position []int
 	for _, index := range strings.Split(in.Resource, "/steps/")[1:] {

@@ -60,7 +60,7 @@ func TestACancellationEndsAPoll(t *testing.T) {
 
 func TestAnAttemptWhoseResultIsLostIsRepeated(t *testing.T) {
 	play(t, func(w *world) {
-		var cut atomic.Bool // from the first read until the next turn
+		var cut atomic.Bool // true while the object store fails, from the first read until the next turn
 		objects := w.engine.Runs.Objects
 		w.engine.Runs.Objects = intercept.Objects(func(c intercept.Call, do func(objectstore.Store) error) error {
 			if cut.CompareAndSwap(true, c.Writes) {

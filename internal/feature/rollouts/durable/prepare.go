@@ -16,8 +16,8 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/runlog"
 )
 
-// runDeploys is runJobs for deploys. Each is preceded by the state commands that it needs: a drift check, a revert of drift, and a refactor.
-// If one of those fails, the deploy has its failure.
+// runDeploys is like runJobs, but for deploys. Before each deploy it runs the state commands that the deploy needs: a drift check, a
+// revert of drift, and a refactor. If one of those commands fails, the deploy fails with the same error.
 func (t *turn) runDeploys(ctx context.Context, deploys []job) error {
 	var next []job
 	for _, j := range deploys {
@@ -50,7 +50,8 @@ func (t *turn) begun(key string) *replaylog.Job {
 	return nil
 }
 
-// nextOf returns the first state command of a deploy that is not done, or else the deploy itself.
+// nextOf returns the next job for a deploy. That is the first unfinished state command that must precede the deploy, or the deploy itself
+// if none is left.
 func (t *turn) nextOf(ctx context.Context, deploy job) (job, error) {
 	if t.begun(deploy.key) != nil {
 		return deploy, nil

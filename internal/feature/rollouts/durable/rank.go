@@ -7,13 +7,13 @@ import (
 	"github.com/slipway-cdk/slipway/internal/model/layout"
 )
 
-// counter has the last rank that a rollout has taken.
+// counter stores the last rank that was assigned to a rollout. Ranks order rollouts from oldest to newest.
 type counter struct {
 	Rank string `json:"rank"`
 }
 
-// takeRank returns a rank that is greater than all that were taken before, whatever the callers' clocks said. Earlier releases don't use the
-// counter, so the rank is also greater than those in the records of the rollout's stacks.
+// takeRank returns a rank that is greater than every earlier rank, regardless of the callers' clocks. Earlier releases don't update the
+// counter, so takeRank also makes sure that the rank exceeds the ranks in the version records of the rollout's stacks.
 func (e *Engine) takeRank(ctx context.Context, o *spec.Order) (string, error) {
 	claimed, err := readAll(o.Targets(), func(target spec.Target) (string, error) {
 		r, _, err := e.recordOf(ctx, target.Place)

@@ -10,7 +10,7 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/runlog"
 )
 
-// check executes the call with which the built-in driver checks its steps before the first one.
+// check executes the call that the built-in driver makes to validate all its steps before any step runs.
 func (t *turn) check(ctx context.Context, calls []builtin.Call) (any, error) {
 	refused := false
 	result, err := builtin.Checked(calls, func(c builtin.Call) error {
@@ -36,9 +36,9 @@ func (t *turn) check(ctx context.Context, calls []builtin.Call) (any, error) {
 	})
 }
 
-// checkEnvironments finds the environments whose role can't be assumed, or whose asset storage is missing. It returns a
-// *step until it knows. A flow with one deploy in one environment needs no check, because that deploy performs the same
-// check before it changes anything.
+// checkEnvironments finds the environments whose role can't be assumed, or whose asset storage is missing. It returns a *step while the
+// checks are running. A flow with one deploy in one environment needs no check, because that deploy performs the same check before it
+// changes anything.
 func (t *turn) checkEnvironments(ctx context.Context) (map[string]*spec.Failure, error) {
 	var jobs []job
 	var positions [][]int
@@ -71,8 +71,8 @@ func (t *turn) checkEnvironments(ctx context.Context) (map[string]*spec.Failure,
 		if p.Failure == nil {
 			continue
 		}
-		// A check that was interrupted says nothing about the environment. Neither does one that was not submitted: the admission policy may
-		// allow a deploy and no plan.
+		// Ignore a check that was interrupted or never submitted, because it proves nothing about the environment. The check is a plan run, so it
+		// can't be submitted if the admission policy allows deploys but not plans.
 		checked := false
 		if p.Run != "" {
 			h, err := t.header(ctx, p.Run)

@@ -19,7 +19,7 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/runlog"
 )
 
-// retryTime is how long after the end of a rollout its version is kept, even if no stack's version record lists it.
+// retryTime is how long a rollout's version is kept after the rollout ends, even if the version is not in any stack's version record.
 const retryTime = 7 * 24 * time.Hour
 
 func recordKey(stack runlog.StackRef) string {
@@ -33,8 +33,8 @@ func (e *Engine) recordOf(ctx context.Context, stack runlog.StackRef) (*versions
 	return cmp.Or(r, &versions.Record{Stack: stack}), etag, err
 }
 
-// updateRecord applies change to the version record of a stack. If another process writes the record first, it applies
-// change to that one.
+// updateRecord modifies the version record of a stack with the given function. If another process writes the record first, updateRecord
+// retries with the new record.
 func (e *Engine) updateRecord(ctx context.Context, stack runlog.StackRef, change func(*versions.Record) error) error {
 	for {
 		r, etag, err := e.recordOf(ctx, stack)
@@ -63,7 +63,7 @@ func (e *Engine) records(ctx context.Context) ([]*versions.Record, error) {
 	})
 }
 
-// observeRecords returns the version records that wanted accepts, each compared with the current state of its stack.
+// observeRecords returns the version records that match the predicate, each compared with the current state of its stack.
 func (e *Engine) observeRecords(ctx context.Context, wanted func(*versions.Record) bool) ([]versions.Observed, error) {
 	all, err := e.records(ctx)
 	if err != nil {
@@ -97,7 +97,7 @@ func (e *Engine) compare(ctx context.Context, r *versions.Record) (versions.Obse
 	return o, err
 }
 
-// Versions returns the deployed versions, for the stacks that visible accepts.
+// Versions returns the deployed versions of the stacks for which the callback returns true.
 func (e *Engine) Versions(ctx context.Context, visible func(runlog.StackRef) bool) ([]versions.Deployed, error) {
 	stacks, err := e.observeRecords(ctx, func(r *versions.Record) bool { return len(r.Versions) > 0 && visible(r.Stack) })
 	return versions.Describe(stacks), err
@@ -111,7 +111,8 @@ func (e *Engine) forgetVersions(ctx context.Context) error {
 	if err != nil || len(old) == 0 {
 		return err
 	}
-	// The open rollouts are read first. One that ends in between has written its records by then.
+	// Read the open rollouts before the version records. A rollout that ends between the two reads has written its records by the time they
+	// are read.
 	needed, err := e.openVersions(ctx)
 	if err != nil {
 		return err
@@ -139,7 +140,8 @@ func (e *Engine) forgetVersions(ctx context.Context) error {
 	return nil
 }
 
-// forgetDestroyed deletes the record of a stack that was destroyed before a time. It returns the versions that the stack still remembers.
+// forgetDestroyed deletes a stack's version record if the stack was destroyed before the given time. If the record is kept,
+// forgetDestroyed returns the versions in it.
 func (e *Engine) forgetDestroyed(ctx context.Context, r *versions.Record, before time.Time) ([]versions.Version, error) {
 	if len(r.Versions) > 0 && r.Versions[0].Began.After(before) {
 		return r.All(), nil
@@ -202,8 +204,9 @@ func (t *turn) appOf(ctx context.Context, environment string) (string, error) {
 	return app, nil
 }
 
-// forgetRepeated runs after a successful rollout. It forgets an environment's previous version if that equals the new one in every stack. A
-// failed rollout must keep the previous version, or its revert would go back too far.
+// forgetRepeated runs after a successful rollout. It drops an environment's previous version from the records if the previous and the new
+// version are identical in every stack. A failed rollout must keep the previous version, because its revert would otherwise restore an
+// even older version.
 func (t *turn) forgetRepeated(ctx context.Context) error {
 	for _, environment := range collections.SortUnique(collections.Map(t.order.Targets(), func(target spec.Target) string { return target.Environment })) {
 		records, err := t.recordsIn(ctx, environment)

@@ -65,7 +65,8 @@ func TestAFailingDriverIsReportedWithItsSourceLocation(t *testing.T) {
 	}
 }
 
-// driverFails runs a driver with a line in its own process, and checks the reason and a part of the message of its failure.
+// driverFails runs a driver that contains the given line of code in a separate process. It checks that the rollout fails with the given
+// reason, and with a message that contains the given text.
 func driverFails(t *testing.T, line, reason, message string) {
 	w := newWorld(t)
 	w.engine.Program = isolated.Run
@@ -97,7 +98,7 @@ func TestARolloutHaltsIfItsReplayDiffers(t *testing.T) {
 func TestAFunctionWhoseResponseIsLostIsRetriedOnlyIfIdempotent(t *testing.T) {
 	for calls, end := range map[int]string{1: "outcome_unknown", 2: "SUCCEEDED"} {
 		play(t, func(w *world) {
-			var cut atomic.Bool // from the call until the next turn
+			var cut atomic.Bool // true while the object store fails, from the function call until the next turn
 			objects := w.engine.Runs.Objects
 			w.engine.Runs.Objects = intercept.Objects(func(c intercept.Call, do func(objectstore.Store) error) error {
 				if cut.CompareAndSwap(true, c.Writes) {

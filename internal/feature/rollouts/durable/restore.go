@@ -16,10 +16,10 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/state"
 )
 
-// family has the states of a stack and of its nested stacks, by name. It lacks a stack that has no state.
+// family has the states of a stack and of its nested stacks, by name. Stacks without state are omitted.
 type family map[string]observed
 
-// familyOf reads the states of a stack's nested stacks. The argument now is the state of the stack itself.
+// familyOf reads the states of a stack's nested stacks. The last argument is the state of the stack itself.
 func (e *Engine) familyOf(ctx context.Context, stack runlog.StackRef, now observed) (family, error) {
 	if now.record == nil {
 		return family{}, nil
@@ -127,8 +127,8 @@ func (t *turn) restorationOfReturn(ctx context.Context, w builtin.Work) (version
 	return out, unlessFailure(denied)
 }
 
-// pendingMoves returns those moves of a step whose resource still has its old address. The others have been made, or concern an environment
-// that never had the resource.
+// pendingMoves returns the moves of a step that remain to be done, because the resource is still at its old address. Every other move is
+// either done already, or is for a resource that this environment never had.
 func (t *turn) pendingMoves(ctx context.Context, w builtin.Work) ([]versions.Move, error) {
 	var pending []versions.Move
 	for _, m := range w.Moves {

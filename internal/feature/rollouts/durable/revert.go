@@ -23,8 +23,9 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/runlog"
 )
 
-// A revert returns environments to an earlier version. It runs after the program, when a stage with "on_failure: revert" has failed, or
-// instead of the program. It is not part of the program, so it also follows a failure that aborts the program.
+// A revert returns environments to an earlier version. If a stage with "on_failure: revert" fails, the revert runs after the rollout's
+// program. For a revert command, it runs instead of the program. Because the revert is not part of the program, it runs even after a
+// failure that aborts the program.
 
 // afterFailure marks the versions that a failed stage has deployed as unhealthy. It returns the revert that the stage asks for, or nil.
 func (t *turn) afterFailure(ctx context.Context) (*replaylog.Revert, error) {
@@ -119,7 +120,7 @@ func (e *Engine) returnWork(ctx context.Context, o *spec.Order, r spec.Return) (
 	w.Inherits = r.Parameters
 	w.Commit = source.Origin.Commit
 	w.Options.Replace = r.Replace
-	w.Options.AllowHandlerChange = true // a revert returns to the earlier handlers, as a rollback does
+	w.Options.AllowHandlerChange = true // like a rollback, a revert may switch custom resources back to their earlier handlers
 	return w, err
 }
 
@@ -166,7 +167,7 @@ func (t *turn) revert(ctx context.Context) (*step, error) {
 	return nil, nil
 }
 
-// endReturn reports the result of the current spec.Return. failed is nil if it succeeded. In a revert command, the last result ends the
+// endReturn reports the result of the current spec.Return. A nil failure means success. In a revert command, the last result ends the
 // rollout.
 func (t *turn) endReturn(r spec.Return, failed *spec.Failure) {
 	e := eventlog.Event{Type: eventlog.RevertSucceeded, Data: rollout.Data{Environment: r.Environment}, Version: r.To}
@@ -199,7 +200,7 @@ func (t *turn) planRevert(ctx context.Context) error {
 		if unlessFailure(err) != nil {
 			return err
 		}
-		if err == nil { // otherwise deployReturn reports the failure
+		if err == nil { // if there is a failure, deployReturn reports it later
 			w.Options.Outline = true
 			previews = append(previews, preview{job{key: returnKey(i), work: w.Preview(), preview: true}, rollout.Data{Environment: r.Environment}, w.Targets})
 		}
@@ -251,8 +252,8 @@ func (t *turn) reasonsToAsk(ctx context.Context, r spec.Return, made replaylog.P
 	return slices.Concat(loss, r.Cautions, restoration.Obstacles, review.Differences(shown), lostSecrets), err
 }
 
-// lostSecrets describes the NoEcho parameters that a revert can't restore: the version inherited their value, and it
-// has changed since.
+// lostSecrets describes the NoEcho parameters that a revert can't restore. For such a parameter, the earlier version reused the stack's
+// previous value instead of supplying one, and the value has changed since then.
 func (t *turn) lostSecrets(ctx context.Context, r spec.Return) (lost []string, _ error) {
 	given, err := kept.Of(t.Runs).Parameters(ctx, r.To)
 	if err != nil {

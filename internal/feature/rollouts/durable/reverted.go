@@ -36,7 +36,8 @@ func (e *Engine) revertedBeforeApproval(ctx context.Context, o *spec.Order, requ
 	return e.revertedBefore(ctx, o, request.Position)
 }
 
-// checkConfirmed returns a *spec.Failure for an approval whose approver has not confirmed that an earlier stage was reverted.
+// checkConfirmed returns a *spec.Failure if an earlier stage has been reverted and the approver did not acknowledge this with
+// --allow-stale.
 func (t *turn) checkConfirmed(ctx context.Context, request rollout.Data, d *spec.Decision) error {
 	if d.Result != spec.Approve || d.AllowStale {
 		return nil

@@ -29,7 +29,7 @@ var ErrNotStarted = errors.New("the execution was not started")
 // rollout ends.
 type runner struct {
 	// Execution is the name of the execution, or "" until one is assigned. The name must be unguessable, because any caller that may send
-	// messages may also start executions. Holder identifies the process that started it.
+	// messages may also start executions. Holder identifies the process that started the execution.
 	Execution string `json:"execution,omitempty"`
 	Holder    string `json:"holder,omitempty"`
 	// Token is the task token of the last parked task. Awaits lists the keys of the objects whose creation wakes that task.
@@ -70,8 +70,9 @@ func (e *Engine) ensureRunning(ctx context.Context, id string, c *runner) (strin
 	return "", e.wakeIfSignaled(ctx, c)
 }
 
-// Reconcile keeps a rollout running in a control plane, where executions outlive processes. An execution that has ended before its
-// rollout was either stopped or unable to continue. In that case Reconcile aborts the rollout and starts another execution to close it.
+// Reconcile keeps a rollout running in a control plane, where executions outlive processes. If the execution has ended while the rollout
+// is still open, the execution was either stopped or unable to continue. Reconcile then aborts the rollout, and starts another execution
+// to close the rollout.
 func (e *Engine) Reconcile(ctx context.Context, id string) error {
 	c, etag, err := read[runner](ctx, e, openKey(id))
 	if err != nil || c == nil {
@@ -104,9 +105,9 @@ func (e *Engine) Sweep(ctx context.Context) error {
 	return err
 }
 
-// Resume keeps a rollout running in the modes where an execution ends with its process. If no live process runs the rollout, Resume calls
-// ready and, if that succeeds, takes the rollout over. It reports whether this process is busy with the rollout. A rollout that only
-// waits for a decision doesn't count as busy.
+// Resume keeps a rollout running in the modes where an execution ends when its process exits. If no live process is running the rollout,
+// Resume runs the callback and, if the callback succeeds, takes over the rollout. It reports whether this process is busy with the
+// rollout. Only waiting for a decision doesn't count as busy.
 func (e *Engine) Resume(ctx context.Context, id string, ready func() error) (bool, error) {
 	c, etag, err := read[runner](ctx, e, openKey(id))
 	switch {
@@ -130,14 +131,15 @@ func (e *Engine) Resume(ctx context.Context, id string, ready func() error) (boo
 	return true, e.takeOver(ctx, id, c, etag)
 }
 
-// idle reports whether the runner waits for a decision that has not been made. By then it has emitted all the events that it can.
+// idle reports whether the runner is waiting for a decision that has not been made. An idle runner has no more events to emit until the
+// decision arrives.
 func (e *Engine) idle(ctx context.Context, id string, c *runner) bool {
 	signaled, err := e.signaled(ctx, c)
 	return err == nil && !signaled && slices.ContainsFunc(c.Awaits, func(key string) bool { return key != stopKey(id) })
 }
 
-// park stores the token of a task that waits for a signal, and then checks for signals. The sender of a signal does the reverse: it
-// writes the signal and then reads the token. At least one of the two sees both, so no wake-up is lost.
+// park stores the token of a task that waits for a signal, and then checks for signals. The sender of a signal does the reverse: it writes
+// the signal and then reads the token. At least one side therefore sees both the token and the signal, so no wake-up is lost.
 func (e *Engine) park(ctx context.Context, in Input) error {
 	c, etag, err := read[runner](ctx, e, openKey(in.Rollout))
 	if err != nil {

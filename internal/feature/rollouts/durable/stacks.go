@@ -72,7 +72,7 @@ func (t *turn) deployAll(ctx context.Context, c builtin.Call) (any, error) {
 	return map[string]any{"failures": failures}, nil
 }
 
-// stepJobs returns the jobs for the work of the current step. Each is bound to its plan, if an approval has released the step.
+// stepJobs returns the jobs for the work of the current step. If an approval covers the step, each job must follow its approved plan.
 func (t *turn) stepJobs(ctx context.Context, work []builtin.Work) ([]job, error) {
 	var jobs []job
 	for _, w := range work {
@@ -88,7 +88,8 @@ func (t *turn) stepJobs(ctx context.Context, work []builtin.Work) ([]job, error)
 	return jobs, nil
 }
 
-// startingStates returns the current states of a job's stacks. It fails if the job would change a stack for which the rollout is stale.
+// startingStates returns the current states of a job's stacks. It fails if the rollout is stale, that is, if the job would change a stack
+// that the rollout must no longer overwrite.
 func (t *turn) startingStates(ctx context.Context, j job) ([]observed, error) {
 	return readAll(j.work.Targets, func(target spec.Target) (observed, error) {
 		if !j.work.Changes() {
@@ -113,7 +114,7 @@ func (t *turn) submit(ctx context.Context, j job, p *replaylog.Job, states []obs
 	for i := range req.Stacks {
 		s := &req.Stacks[i]
 		s.Restore = specs[s.StackRef]
-		// The ETag is the one that the run's first submission has checked, because an earlier attempt may have stored the request.
+		// Use the ETag that was checked when the run was first submitted, because that earlier attempt may already have stored the request.
 		if was, known := p.States[s.String()]; known {
 			s.ExpectedState = &was.ETag
 			seen[s.String()] = was.ETag
@@ -127,7 +128,7 @@ func (t *turn) submit(ctx context.Context, j job, p *replaylog.Job, states []obs
 	case asPlanned:
 		req.PlanRun = j.approved.Run
 	case j.work.Command == runlog.CommandDeploy:
-		req.ShownIn = j.approved.Run // the rollout itself has changed a stack since, so the plan limits only what a deploy deletes
+		req.ShownIn = j.approved.Run // The rollout itself has changed a stack since the plan, so the plan only limits which resources the deploy may delete.
 	}
 	if j.work.Changes() {
 		if req.After, err = t.claimAll(ctx, j.work, req, states); err != nil {
@@ -203,7 +204,8 @@ func unavailable(version string, err error) error {
 	return err
 }
 
-// claimAll claims the stacks of a run, and returns the run of an older rollout that it has to wait for, or "".
+// claimAll claims the stacks of a new run. If the new run must wait for a run of an older rollout, claimAll returns the ID of that older
+// run. Otherwise it returns "".
 func (t *turn) claimAll(ctx context.Context, w builtin.Work, req run.Request, states []observed) (after string, err error) {
 	pushes := (w.Command == runlog.CommandDeploy || w.Command == tasks.Refactor) && !w.Returning && t.order.Start != nil
 	app := ""
@@ -256,7 +258,8 @@ func (t *turn) claimAll(ctx context.Context, w builtin.Work, req run.Request, st
 	return "", pause(kindPark, pollInterval) // a run can wait for only one other run
 }
 
-// recordResult updates the records of the stacks that a closed run has worked on, and reports the warnings of a plan that nobody has seen.
+// recordResult updates the version records of the stacks that a closed run has worked on. If the run's plan was not shown to anyone,
+// recordResult also reports the plan's warnings.
 func (t *turn) recordResult(ctx context.Context, j job, p *replaylog.Job, h runlog.Header) error {
 	if j.work.Command == runlog.CommandPlan || j.work.Options.Task != nil && h.Result != runlog.ResultFailed {
 		return nil
@@ -294,7 +297,7 @@ func (t *turn) succeededStacks(ctx context.Context, w builtin.Work, h runlog.Hea
 		return nil, err
 	}
 	for _, child := range children {
-		earlier, seen := succeeded[child.Stack] // a deferred cleanup is a second run
+		earlier, seen := succeeded[child.Stack] // a stack has a second run if its cleanup was deferred
 		succeeded[child.Stack] = (earlier || !seen) && child.Result != "" && child.Result != runlog.ResultFailed
 	}
 	return succeeded, nil
@@ -370,8 +373,8 @@ func (t *turn) reportWarnings(ctx context.Context, p *replaylog.Job, runID strin
 	return err
 }
 
-// checkDependency rejects a stack if a stack that it depends on belongs only to other environments and is not deployed in this one.
-// dependency has the targets of that stack in all environments.
+// checkDependency checks one dependency of a stack. It fails if the dependency belongs only to other environments and is not deployed in
+// this environment. The last argument has the dependency's targets in all environments.
 func (t *turn) checkDependency(ctx context.Context, w builtin.Work, target spec.Target, dependency []spec.Target) error {
 	for _, other := range dependency {
 		here := runlog.StackRef{Name: other.Place.Name, Account: cmp.Or(other.Stack.Account, target.Place.Account), Region: target.Place.Region}

@@ -70,9 +70,9 @@ func (e *Engine) observe(ctx context.Context, stack runlog.StackRef) (observed, 
 	} else if current, err := files.ETag(ctx); err != nil {
 		return observed{}, err
 	} else if current != etag {
-		return e.observe(ctx, stack) // a run has saved between the two reads, so the sidecar describes a later state
+		return e.observe(ctx, stack) // a run saved the state between the two reads, so the sidecar describes a newer state
 	}
-	// The state has "***" for a secret, so only the fingerprint shows that one has changed.
+	// The state stores each secret as "***", so only the fingerprint shows that a secret has changed.
 	now.State = replaylog.State{ETag: etag, Content: hash(digest, now.fingerprint)}
 	return now, err
 }
@@ -111,7 +111,8 @@ type freshness struct {
 
 func (t *turn) freshness() freshness { return freshness{t.Engine, t.order, t.j} }
 
-// check returns the current state of a stack, and a *spec.Failure if the rollout must not overwrite it. approved may be nil.
+// check returns the current state of a stack. It also returns a *spec.Failure if the rollout must not overwrite that state. The approved
+// plan may be nil.
 func (f freshness) check(ctx context.Context, stack runlog.StackRef, approved *replaylog.Plan) (observed, error) {
 	now, err := f.observe(ctx, stack)
 	if err != nil {
@@ -171,7 +172,8 @@ func (f freshness) superseded(r *versions.Record) error {
 	return nil
 }
 
-// stale returns the failure for a stale stack. newer says that the change which the rollout would overwrite is newer than the rollout.
+// stale returns the failure for a stale stack. The first argument is true if the rollout would overwrite a change that is newer than the
+// rollout.
 func (f freshness) stale(newer bool, format string, args ...any) error {
 	next := spec.StartNew
 	switch {
@@ -186,10 +188,10 @@ func (f freshness) stale(newer bool, format string, args ...any) error {
 	return spec.Failf("stale", "the rollout is stale: %s. %s", fmt.Sprintf(format, args...), next)
 }
 
-// changedSinceStart reports whether a stack has changed since the rollout began. Release 0.2.0 stored no baseline, so for its rollouts the
-// time of the change decides.
+// changedSinceStart reports whether a stack has changed since the rollout began. Rollouts started by release 0.2.0 have no stored
+// baseline, so for them it compares timestamps instead.
 func (f freshness) changedSinceStart(ctx context.Context, stack runlog.StackRef, now observed) (bool, error) {
-	if f.j.Revert.Open() { // a revert requests approval to discard the changes that were made before it was computed
+	if f.j.Revert.Open() { // Use the revert's own baseline. The revert already requests approval to discard any earlier changes.
 		for _, r := range f.j.Revert.Returns {
 			if content, has := r.Baseline[stack.String()]; has {
 				return content != now.Content, nil
@@ -224,21 +226,21 @@ func (e *Engine) header(ctx context.Context, runID string) (runlog.Header, error
 	return h, err
 }
 
-// started reports whether the rollout has started a deployment.
+// started reports whether this rollout started the deployment with the given run ID.
 func (f freshness) started(runID string) bool {
 	return runID != "" && slices.ContainsFunc(f.j.Events, func(e eventlog.Event) bool { return e.Type == eventlog.RunStarted && e.Run == runID })
 }
 
 // writer describes who has last changed a stack.
 type writer struct {
-	// own is true for this rollout. rank is that of another rollout, or "" if no rollout made the change.
+	// own is true if this rollout made the change. If another rollout made it, rank is that rollout's rank. If no rollout made it, rank is "".
 	own  bool
 	rank string
-	// change completes "the stack was …".
+	// change is the text that completes the message "the stack was …".
 	change string
 }
 
-// changed reports whether a stack was deployed or destroyed without a rollout after it got its current version.
+// changed reports whether a stack was deployed or destroyed outside of a rollout after the stack received its current version.
 func (e *Engine) changed(ctx context.Context, r *versions.Record, now observed) (bool, error) {
 	if len(r.Versions) == 0 || r.Versions[0].Fingerprint == now.fingerprint && sameSSMValues(r, now) {
 		return false, nil
@@ -246,11 +248,12 @@ func (e *Engine) changed(ctx context.Context, r *versions.Record, now observed) 
 	if r.Versions[0].Complete() && !r.Reverting || now.writer == "" {
 		return true, nil
 	}
-	h, err := e.deploymentOf(ctx, now.writer) // a rollout that was interrupted has not recorded what its deploy left
+	h, err := e.deploymentOf(ctx, now.writer) // an interrupted rollout has not recorded the result of its deploy, so check who wrote the state
 	return h.Audit == nil || h.Audit.Rollout == "", err
 }
 
-// sameSSMValues reports whether a stack has the values from SSM that its current version had, as far as both are known.
+// sameSSMValues reports whether a stack's SSM parameter values equal the values recorded for its current version. Unknown values are not
+// compared.
 func sameSSMValues(r *versions.Record, now observed) bool {
 	is := restore.OutsideOf(now.generation)
 	for key, was := range r.Versions[0].Stacks[r.Stack.Name].Outside {
@@ -319,12 +322,12 @@ func (f freshness) writerOf(ctx context.Context, now observed, record *versions.
 	return by, err
 }
 
-// submitTime is how long a stack's record keeps a run that has not been submitted. The turn that claimed the stack for
-// it is over by then.
+// submitTime is how long a stack's version record lists a run that was never submitted. After this time, the turn that claimed the stack
+// for that run has certainly ended.
 const submitTime = 24 * time.Hour
 
-// claim records that a run is about to change a stack, unless a newer rollout has claimed it. If push is not nil, it
-// records what the run will do. claim returns the runs of other rollouts that may still change the stack.
+// claim records that a run is about to change a stack, unless a newer rollout has claimed the stack. The optional push callback adds the
+// run's intended change to the version record. claim returns the runs of other rollouts that may still change the stack.
 func (t *turn) claim(ctx context.Context, stack runlog.StackRef, runID string, command runlog.Command, push func(*versions.Record) error) ([]string, error) {
 	var earlier []string
 	abandoned := state.DeploymentRunID(t.now().Add(-submitTime), 0) // run IDs sort by time
@@ -347,11 +350,12 @@ func (t *turn) claim(ctx context.Context, stack runlog.StackRef, runID string, c
 	if err != nil {
 		return nil, err
 	}
-	// Only now is it safe to ignore a run that doesn't exist: a rollout that submits it later finds the claim, and cancels it.
+	// Now that the claim is stored, it is safe to ignore runs that don't exist yet. A rollout that submits such a run later will see the claim
+	// and cancel the run.
 	return t.runsWhere(ctx, earlier, func(_ string, h runlog.Header) bool { return h.RunID != "" && h.Status != runlog.StatusClosed })
 }
 
-// runsWhere returns the runs that wanted accepts. The header is empty for a run that the run log doesn't have.
+// runsWhere returns the runs that match the predicate. For a run that is not in the run log, the predicate gets an empty header.
 func (e *Engine) runsWhere(ctx context.Context, ids []string, wanted func(id string, h runlog.Header) bool) ([]string, error) {
 	var found []string
 	for _, id := range ids {

@@ -21,7 +21,7 @@ import (
 )
 
 const (
-	// turnTime is how long a turn keeps starting new work. Together with the longest call, it stays within Lambda's timeout.
+	// turnTime is how long a turn keeps starting new work. The sum of this time and the longest possible call is within Lambda's timeout.
 	turnTime = 3 * time.Minute
 	// maxCalls stops a program that makes calls forever. maxPrinted is how many printed lines are kept before each call.
 	maxCalls   = 20_000
@@ -50,7 +50,7 @@ func (e *Engine) advance(ctx context.Context, id string, c *runner) (next *step,
 		return nil, err
 	}
 	if t.calling(ctx) {
-		return pause(kindPark, pollInterval), nil // a write to the replay log would keep the caller from recording the result
+		return pause(kindPark, pollInterval), nil // Another turn is calling a function. Writing to the replay log now would keep that turn from recording the result.
 	}
 	if len(t.j.Events) == 0 {
 		t.emit(started(t.order))
@@ -117,8 +117,8 @@ func (t *turn) runProgram(ctx context.Context) (*step, error) {
 	return nil, err
 }
 
-// execute executes and records a call that is not in the replay log yet. Any error stops the program: a *step until the next turn, a
-// *spec.Failure permanently.
+// execute executes and records a call that is not in the replay log yet. Any error stops the program. A *step suspends the program until
+// the next turn, and a *spec.Failure ends it permanently.
 func (t *turn) execute(ctx context.Context, c rollout.Call) (any, error) {
 	if c.Seq >= maxCalls {
 		return nil, spec.Failf("program_too_long", "%s: the program has made %d calls", c.At, maxCalls)
@@ -154,8 +154,8 @@ func (t *turn) report(c rollout.Call) error {
 	if err != nil {
 		return spec.Failf("program_failed", "%s: %v", c.At, err)
 	}
-	// The program has made its own checks by now, so their reasons come first. The command line makes these checks too, but a control plane
-	// can't rely on that.
+	// Check the flow only after the program has run its own checks, so that the program's errors take precedence. The CLI also checks the
+	// flow, but a control plane can't rely on the CLI.
 	if starts := e.Type == rollout.StageStarted || e.Type == rollout.StepStarted; starts && t.order.Start != nil && !hasBegun(t.j.Events) {
 		if problems := flowcheck.Problems(t.order); len(problems) > 0 {
 			t.emit(eventlog.Event{Type: rollout.StepFailed, Data: problems[0]})
@@ -171,7 +171,7 @@ func (t *turn) perform(ctx context.Context, c rollout.Call) (any, error) {
 	switch {
 	case err != nil:
 		return nil, err
-	case stop != nil && len(t.j.Pending.Running()) == 0: // a run that has started is followed to its end
+	case stop != nil && len(t.j.Pending.Running()) == 0: // if a run has already started, wait for it to end before stopping
 		return nil, stop
 	case c.Kind == rollout.KindRequest:
 		return rollout.Accepted(), t.ask(ctx, c)
@@ -207,7 +207,7 @@ func (t *turn) record(c rollout.Call, result any) (any, error) {
 	return plain, err
 }
 
-// emit numbers events and adds them to the replay log.
+// emit assigns sequence numbers to events and adds the events to the replay log.
 func (t *turn) emit(events ...eventlog.Event) {
 	for _, e := range events {
 		e.Number = len(t.j.Events) + 1
@@ -231,7 +231,7 @@ func (t *turn) warn(text string, args ...any) {
 	t.emit(eventlog.Event{Type: eventlog.Warned, Message: fmt.Sprintf(text, args...)})
 }
 
-// warnOnce is warn for a pending call that is executed again in each turn.
+// warnOnce is like warn, but does not repeat the warning. It is for a pending call, which is executed again in each turn.
 func (t *turn) warnOnce(text string, args ...any) {
 	if message := fmt.Sprintf(text, args...); !slices.Contains(t.j.Pending.Warnings, message) {
 		t.j.Pending.Warnings = append(t.j.Pending.Warnings, message)
@@ -239,7 +239,8 @@ func (t *turn) warnOnce(text string, args ...any) {
 	}
 }
 
-// print emits a line that a driver printed. Lines before a pending call are dropped, because the turn that began the call emitted them.
+// print emits a line that a driver printed. Lines printed before a pending call are dropped, because the turn that began the call has
+// already emitted them.
 func (t *turn) print(line string) {
 	if t.printed++; t.j.Pending == nil && t.printed <= maxPrinted {
 		t.emit(eventlog.Event{Type: eventlog.Printed, Message: line})

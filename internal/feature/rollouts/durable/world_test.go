@@ -50,7 +50,7 @@ func stage(name string, steps ...string) string {
 	return `{"type":"com.gitlab.cd.steps.stage","name":"` + name + `","steps":[` + strings.Join(steps, ",") + `]}`
 }
 
-// world is the shipped state machine over stores in memory, with a receiver and one function, f. It has no stacks.
+// world runs the production state machine on in-memory stores, with a receiver and one function named f. It has no stacks.
 type world struct {
 	Site
 	run.Executions
@@ -60,7 +60,8 @@ type world struct {
 	order    *spec.Order
 	receiver *callbacktest.Receiver
 
-	// function is f and every policy that is a function. status, when set and not 0, responds in place of the receiver.
+	// function implements f and every policy function. If the status callback is set and returns a nonzero HTTP status, that status replaces
+	// the receiver's response.
 	function func(input string) (string, error)
 	status   func(*http.Request) int
 	// twice runs every turn twice, concurrently.
@@ -168,7 +169,8 @@ func (w *world) timeline() (s eventlog.Summary, events []eventlog.Event) {
 	return s, events
 }
 
-// ends waits for the end. It checks the result, or the reason and a part of the message of the failure.
+// ends waits for the rollout to end and checks its result. For a failed rollout, it checks the failure's reason and a substring of its
+// message.
 func (w *world) ends(how, message string) eventlog.Summary {
 	w.t.Helper()
 	for _, x := range w.executions(asl.StatusRunning) {

@@ -15,7 +15,7 @@ import (
 const (
 	Started         = "com.slipway.rollout_started"  // By, Version; Message is the name of the flow
 	RunStarted      = "com.slipway.run_started"      // Run
-	Planned         = "com.slipway.planned"          // Data is the step, Run; Message counts the changes
+	Planned         = "com.slipway.planned"          // Data (the step), Run, Message (the number of changes)
 	PolicyDecided   = "com.slipway.policy_decided"   // Data.Resource, Data.DecisionID, Trigger, Result; By is the policy
 	ApprovalDecided = "com.slipway.approval_decided" // the request's Data, Result, By; Message is the comment
 	RevertStarted   = "com.slipway.revert_started"   // Data.Environment, Version
@@ -53,8 +53,8 @@ type Event struct {
 // RevertReply is the reply channel of the approval request for a revert.
 const RevertReply = "revert"
 
-// Reported reports whether the event is sent to the receiver. For the receiver a rollout ends with its failure, so it learns nothing of a
-// revert.
+// Reported reports whether the event is sent to the receiver. The receiver considers a rollout finished as soon as it fails, so the events
+// of a subsequent revert are not sent.
 func (e Event) Reported() bool {
 	return !strings.HasPrefix(e.Type, "com.slipway.") && e.Data.Reply != RevertReply
 }
@@ -62,7 +62,7 @@ func (e Event) Reported() bool {
 // The statuses of a rollout that has not ended. Afterwards, its status is a runlog.Result.
 const (
 	Running = "RUNNING"
-	Waiting = "WAITING" // for an approval
+	Waiting = "WAITING" // waiting for an approval
 	Expired = "EXPIRED" // the approval request has timed out while no process was running the rollout
 )
 
@@ -74,7 +74,8 @@ type Summary struct {
 	Status     string    `json:"status"`
 	StartedAt  time.Time `json:"startedAt"`
 	FinishedAt time.Time `json:"finishedAt,omitzero"`
-	// Stage, Step and Service are the ones in progress; Service is the first of several. Approval is the open approval request.
+	// Stage, Step and Service identify the work in progress. If several services are in progress, Service is the first. Approval is the open
+	// approval request.
 	Stage    *rollout.Data `json:"stage,omitempty"`
 	Step     *rollout.Data `json:"step,omitempty"`
 	Service  *rollout.Data `json:"service,omitempty"`
@@ -82,14 +83,15 @@ type Summary struct {
 	Failure  *rollout.Data `json:"failure,omitempty"`
 	// ApprovalUntil is when the open approval request expires.
 	ApprovalUntil time.Time `json:"approvalUntil,omitzero"`
-	// Version is the ID of the rollout whose assembly this one deploys. It differs from ID in a retry, and a revert has none.
+	// Version is the ID of the rollout whose assembly this rollout deploys. For a retry it differs from ID, and for a revert it is empty.
 	Version string `json:"version,omitempty"`
 	// Commit is the git commit of that version, and Subject is the first line of its message.
 	Commit  string `json:"commit,omitempty"`
 	Subject string `json:"subject,omitempty"`
 	// Paused is true if the status is RUNNING and the process that ran the rollout has ended. Only --local and --direct set it.
 	Paused bool `json:"paused,omitempty"`
-	// services are all services in progress. It is a pointer because summaries are comparable, as they were in release 0.2.0.
+	// services lists all services in progress. It is a pointer so that Summary values remain comparable with ==, as they were in release
+	// 0.2.0.
 	services *[]rollout.Data
 	// Complete is true if all steps have succeeded.
 	Complete bool `json:"-"`
@@ -99,9 +101,9 @@ type Summary struct {
 type Revert struct {
 	Environment string `json:"environment"`
 	Version     string `json:"version"`
-	// Error says why the environment has not returned. It is empty if it has.
+	// Error says why the revert of the environment failed. It is empty if the revert succeeded.
 	Error string `json:"error,omitempty"`
-	// Note names the stacks that stay as they are.
+	// Note lists the stacks that the revert leaves unchanged.
 	Note string `json:"note,omitempty"`
 }
 
@@ -115,7 +117,8 @@ func Reverts(events []Event) (list []Revert) {
 	return list
 }
 
-// Expire changes the status if the open approval request has timed out. With --local and --direct no process may be there to report that.
+// Expire updates the status if the open approval request has timed out. This is needed with --local and --direct, where there may be no
+// running process to report the timeout.
 func (s *Summary) Expire(now time.Time) {
 	if s.Status == Waiting && !s.ApprovalUntil.IsZero() && now.After(s.ApprovalUntil) {
 		s.Status = Expired
@@ -195,8 +198,8 @@ func (s *Summary) setServices(services []rollout.Data) {
 	}
 }
 
-// CloseOut returns the events that mark the services, step and stage in progress as failed. It is for a program that has stopped without
-// emitting them.
+// CloseOut returns the events that mark the services, step and stage in progress as failed. It is used when a program has stopped without
+// emitting those events.
 func (s *Summary) CloseOut(reason, message string) []Event {
 	var out []Event
 	failed := func(event string, about *rollout.Data) {

@@ -57,8 +57,8 @@ func entryOf(run, id string, v any) (runlog.Event, error) {
 	return runlog.Event{Version: runlog.EventVersion, RunID: run, ID: id, Message: string(body)}, err
 }
 
-// Events returns the events of a rollout, skipping the first known ones. It stops at a gap in the numbers, because the events of one
-// write may become visible in any order.
+// Events returns the events of a rollout, after skipping the given number of events. It stops at a gap in the event numbers, because the
+// events of one write may become visible in any order.
 func (l Log) Events(ctx context.Context, id string, known int) ([]Event, error) {
 	entries, err := l.Store.Events(ctx, eventsOf(id), eventID(known))
 	var out []Event

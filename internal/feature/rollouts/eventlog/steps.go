@@ -8,7 +8,7 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/rollout"
 )
 
-// These limits keep the Started event small. Any further steps become known when they start.
+// These limits keep the Started event small. Steps beyond the limits are reported only when they start.
 const (
 	mostSteps   = 100
 	longestName = 100

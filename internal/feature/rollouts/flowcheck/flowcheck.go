@@ -1,5 +1,5 @@
-// Package flowcheck finds the mistakes in a rollout's spec that the Starlark engine ignores, or would meet only after the first step. It
-// does no I/O, and no message contains the value of a parameter.
+// Package flowcheck finds the mistakes in a rollout's spec that the Starlark engine would ignore, or would detect only after the first
+// step has run. It does no I/O, and no message contains the value of a parameter.
 //
 // schema.go applies the flow's JSON Schema. keys.go checks the keys of environments and services, and nearmiss.go decides which keys are
 // misspellings. places.go finds environments that share a stack. parameters.go checks parameter values against the templates. steps.go
@@ -18,18 +18,19 @@ const (
 	environmentInvalid = "com.slipway.reason.environment_invalid"
 )
 
-// finding is a problem, with what Merge and LeftToRollout need to know about it.
+// finding is a problem, together with the details that Merge and LeftToRollout need.
 type finding struct {
 	rollout.Data
-	// sameAs reports whether a problem that the engine has found describes this one. It is nil if the engine can't find this one.
+	// sameAs reports whether a problem that the Starlark engine reported is a duplicate of this finding. sameAs is nil if the engine can't
+	// detect this kind of problem.
 	sameAs func(engine rollout.Data) bool
 	// secret is true if the problem is a key that probably has parameter values, which would be stored in clear text with the spec.
 	secret bool
-	// failsRollout is true if release 0.2.0 reported the problem as a failed rollout, although the engine does not find it.
+	// failsRollout is true if the engine does not detect the problem, but release 0.2.0 still reported it as a failed rollout.
 	failsRollout bool
 }
 
-// found returns a finding about a step. at has no position if the finding is about the whole rollout.
+// found returns a finding about a step. If the finding is about the whole rollout, the first argument has no position.
 func found(at rollout.Data, reason, message string) finding {
 	at.Reason = reason
 	at.Error = message
@@ -51,7 +52,8 @@ func findings(o *spec.Order) []finding {
 // The engine finds some of these problems too, and has its own reasons and messages for them. Use Merge to report both.
 func Problems(o *spec.Order) []rollout.Data { return Merge(o, nil) }
 
-// Merge returns the problems that the engine has found, unchanged, followed by those of Problems that they don't describe.
+// Merge returns the problems that the engine has found, unchanged. It appends each result of Problems that is not a duplicate of one of
+// them.
 func Merge(o *spec.Order, engine []rollout.Data) []rollout.Data {
 	merged := slices.Clone(engine)
 	for _, f := range findings(o) {
@@ -62,9 +64,10 @@ func Merge(o *spec.Order, engine []rollout.Data) []rollout.Data {
 	return merged
 }
 
-// LeftToRollout reports whether a rollout that has problems is started anyway, so that it fails before its first step and its receiver
-// gets a step_failed event. Release 0.2.0 did that for every flow that it rejected. engineRejects says whether the engine rejects the flow.
-// A spec that probably has parameter values in clear text is never started, because that would store them.
+// LeftToRollout reports whether a rollout that has problems should be started anyway. Such a rollout fails before its first step, and its
+// receiver gets a step_failed event. Release 0.2.0 handled every invalid flow in this way. engineRejects says whether the engine rejects
+// the flow. A rollout whose spec probably has parameter values in clear text is never started, because starting it would store those
+// values.
 func LeftToRollout(o *spec.Order, engineRejects bool) bool {
 	all := findings(o)
 	if slices.ContainsFunc(all, func(f finding) bool { return f.secret }) {

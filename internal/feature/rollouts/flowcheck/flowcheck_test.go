@@ -66,7 +66,7 @@ func expect(t *testing.T, problems []rollout.Data, want ...string) {
 	}
 }
 
-// engineProblems returns all that the Starlark engine and the built-in driver find.
+// engineProblems returns all problems that the Starlark engine and the built-in driver find.
 func engineProblems(t *testing.T, o *spec.Order) []rollout.Data {
 	t.Helper()
 	program, err := rollout.NewProgram(o.Program())

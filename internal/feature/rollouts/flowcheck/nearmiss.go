@@ -23,8 +23,8 @@ var otherWords = []string{"rule", "slack"}
 
 var separators = strings.NewReplacer("_", "", "-", "", " ", "")
 
-// nearMiss returns the known key that key is almost certainly a misspelling of, or "". It is strict, because it decides
-// whether a key that may belong to a driver is rejected.
+// nearMiss returns a known key if the given key is almost certainly a misspelling of it, and "" otherwise. The match is strict, because a
+// false match would reject a key that belongs to a driver.
 func nearMiss(key string, known ...string) string {
 	key = separators.Replace(strings.ToLower(key))
 	if slices.Contains(otherWords, key) {
@@ -41,7 +41,7 @@ func nearMiss(key string, known ...string) string {
 	return ""
 }
 
-// Misspelling returns the known name that name is almost certainly a misspelling of, or "".
+// Misspelling returns a known name if the given name is almost certainly a misspelling of it, and "" otherwise.
 func Misspelling(name string, known []string) string {
 	if i := slices.IndexFunc(known, func(candidate string) bool { return nearMiss(name, strings.ToLower(candidate)) != "" }); i >= 0 {
 		return known[i]
@@ -59,7 +59,7 @@ func transposed(a, b string) bool {
 	return false
 }
 
-// closest returns the candidate to suggest for a name that is rejected in any case, or "".
+// closest returns the candidate to suggest in place of a name that is already known to be invalid, or "".
 func closest(name string, candidates []string) string {
 	if meant := nearMiss(name, candidates...); meant != "" {
 		return meant
@@ -74,7 +74,7 @@ func didYouMean(meant string) string {
 	return ": did you mean " + meant + "?"
 }
 
-// unknownKey is the message for a key that subject may not have.
+// unknownKey returns the error message for a key that is not allowed in the given subject.
 func unknownKey(subject, key string, known []string) string {
 	message := subject + " has the unknown key " + key
 	if meant := closest(key, known); meant != "" {

@@ -12,15 +12,15 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/template"
 )
 
-// Previous reports whether a deployed stack may have a value for a parameter, which a deploy keeps if it is given none. It must return
-// true if that is not known.
+// Previous reports whether a deployed stack may already have a value for a parameter. A deploy reuses that value if no new value is given.
+// Previous must return true if it can't tell.
 type Previous func(stack spec.Target, parameter string) bool
 
-// Parameters checks the parameter values of each environment against the templates of the stacks that its deploy and verify steps use.
-// values has the form of spec.Secrets.Parameters. A parameter without a value and without a Default is a problem if previous returns false
-// for it. asm is nil if the flow needs no app.
+// Parameters checks each environment's parameter values against the templates of the stacks that the environment's deploy and verify steps
+// use. The values argument has the form of spec.Secrets.Parameters. A parameter that has neither a value nor a Default is a problem if the
+// Previous callback returns false for it. asm is nil if the flow needs no app.
 //
-// A template's Rules, and whether the resource that a value names exists, are left to the deploy.
+// Parameters does not evaluate a template's Rules, and does not check that a value refers to an existing resource. The deploy does both.
 func Parameters(o *spec.Order, asm *assembly.Assembly, values map[string]map[string]map[string]string, previous Previous) []rollout.Data {
 	if asm == nil {
 		return nil
@@ -59,7 +59,7 @@ func (s step) binds(t spec.Target) bool {
 func checkStack(target spec.Target, stack *assembly.Stack, given map[string]string, previous Previous) []string {
 	t, err := template.Parse(stack.Template)
 	if err != nil {
-		return nil // the deploy reports a malformed template, with the construct that it comes from
+		return nil // the deploy will report the malformed template, along with the construct that caused the error
 	}
 	values := map[string]string{}
 	maps.Copy(values, stack.Parameters)
@@ -88,7 +88,8 @@ func checkValue(t *template.Template, name, value, region string) []string {
 	return slices.Compact(problems) // the items of a list may have the same problem
 }
 
-// needsValue reports whether t can't be deployed without a value for its only parameter. An SSM parameter that nothing uses needs none.
+// needsValue reports whether t can't be deployed without a value for its only parameter. An unused parameter of an SSM type needs no
+// value.
 func needsValue(t *template.Template, name string) bool {
 	if t.Parameters[name].Default != nil {
 		return false

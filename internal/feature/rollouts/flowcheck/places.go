@@ -9,8 +9,9 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/runlog"
 )
 
-// checkPlaces finds pairs of environments that built-in steps use and that have a stack in common. A deploy to staging would then change
-// production. An account or a region that is not known is "", which is equal only to the same default in another environment.
+// checkPlaces finds pairs of environments that share a stack, among the environments that built-in steps use. With a shared stack, a
+// deploy to staging would change production. An unknown account or region is "", and matches only another environment that also uses the
+// default.
 func checkPlaces(o *spec.Order, steps []step) []finding {
 	var used []rollout.Data // the first built-in step of each environment
 	for _, s := range steps {

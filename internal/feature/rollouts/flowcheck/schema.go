@@ -14,8 +14,9 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/rollout"
 )
 
-// flowSchema is resolved on first use. The library is not santhosh-tekuri/jsonschema, although that reports all errors with their
-// locations, because it compiles five metaschemas when it is initialized. That would delay every command and every function's cold start.
+// flowSchema is resolved on first use. The library santhosh-tekuri/jsonschema would report all errors with their locations, but it
+// compiles five metaschemas during initialization. That would delay every command and every function's cold start, so a different library
+// is used.
 var flowSchema = sync.OnceValue(func() *jsonschema.Resolved {
 	var s jsonschema.Schema
 	if err := json.Unmarshal([]byte(rollout.FlowSchema()), &s); err != nil {
@@ -32,8 +33,8 @@ func mustResolve(s *jsonschema.Schema) *jsonschema.Resolved {
 	return resolved
 }
 
-// checkSchema validates a flow. The library decides whether it is valid, but reports only one error, and in the schema's terms. So an
-// explainer then follows the schema through the flow to describe each violation.
+// checkSchema validates a flow. The JSON Schema library decides whether the flow is valid, but it reports only one error, worded in terms
+// of the schema. For an invalid flow, an explainer therefore walks the schema and the flow together to describe each violation.
 func checkSchema(flow any) []finding {
 	err := flowSchema().Validate(flow)
 	if err == nil {
@@ -73,13 +74,13 @@ func (l location) String() string {
 	return strings.ReplaceAll(strings.TrimPrefix(path, "."), ".[", "[")
 }
 
-// inEngine matches the engine's description of a value that is missing or malformed here.
+// inEngine returns a predicate that matches the Starlark engine's error for a missing or malformed value at this location.
 func (l location) inEngine() func(rollout.Data) bool {
 	switch {
 	case len(l.keys) == 0:
 		return mentionsAt(l.position, "")
 	case len(l.position) == 0 && len(l.keys) > 1:
-		return mentions("flow_definition." + l.String() + " is ") // the engine reports an environment at the steps that use it
+		return mentions("flow_definition." + l.String() + " is ") // the engine reports a problem with an environment at the position of each step that uses the environment
 	}
 	return mentionsAt(l.position, l.keys[0])
 }
@@ -191,7 +192,7 @@ func expected(s *jsonschema.Schema, given any) string {
 	}
 	what := typeNames[s.Type]
 	if len(s.Types) > 0 {
-		what = typeNames[s.Types[0]] // the others are only tolerated
+		what = typeNames[s.Types[0]] // mention only the first type, because the other types are merely tolerated
 	}
 	switch {
 	case s.Minimum != nil:

@@ -87,8 +87,8 @@ func variants(v any, replacements []any) []any {
 	return out
 }
 
-// Another library validates each variant of a valid flow. Every violation must be found, and explained without the
-// library's own message.
+// A second JSON Schema library validates each variant of a valid flow. This package must find the same violations, and must explain each
+// one without falling back to a library's message.
 func TestTheSchemaIsAppliedAsAnotherValidatorAppliesIt(t *testing.T) {
 	judge := jsonschema.NewCompiler().MustCompile("../../../../pkg/rollout/flow.schema.json")
 	o := order(t, everyForm, twoRegions)

@@ -11,7 +11,7 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/rollout"
 )
 
-// step is a stage or a step of a flow that may be malformed. Data has the fields that an event about it would have.
+// step is a stage or a step of a flow. The flow may be malformed. Data has the fields that an event about the step would have.
 type step struct {
 	rollout.Data
 	fields map[string]any
@@ -68,9 +68,9 @@ func (s step) in(environment string) rollout.Data {
 
 // use describes the steps that work in an environment.
 type use struct {
-	// first locates the first of them. It has no position if there is none.
+	// first is the location of the first such step. It has no position if no step uses the environment.
 	first rollout.Data
-	// builtin and driver say whether there are built-in steps and steps of other drivers among them.
+	// builtin is true if any of the steps is built in. driver is true if any of them belongs to another driver.
 	builtin, driver bool
 }
 
@@ -91,7 +91,7 @@ func useOf(steps []step, environment string) use {
 
 func (u use) onlyBuiltin() bool { return u.builtin && !u.driver }
 
-// checkNames finds unknown names in the environments of a step. The engine does this only for a step's single environment.
+// checkNames finds unknown names in a step's list of environments. The engine checks the name only if the step has a single environment.
 func checkNames(o *spec.Order, steps []step) []finding {
 	var out []finding
 	inFlow := spec.Members(o.Flow, "environments")
@@ -123,7 +123,8 @@ func mentions(text string) func(rollout.Data) bool {
 	return func(d rollout.Data) bool { return strings.Contains(d.Error, text) }
 }
 
-// mentionsAt matches the problems at a position whose message contains a text, other than in the path of a step.
+// mentionsAt returns a predicate for the problems that are at the given position and whose message contains the given text. Text in a
+// step's path does not count.
 func mentionsAt(position []int, text string) func(rollout.Data) bool {
 	return func(d rollout.Data) bool {
 		return slices.Equal(d.Position, position) && strings.Contains(strings.ReplaceAll(d.Error, "steps[", "["), text)

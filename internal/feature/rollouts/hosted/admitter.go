@@ -23,8 +23,8 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/secret"
 )
 
-// maxSkew is how far a caller's clock may be ahead; S3 has the same limit. A rollout dated further in the future would remain the latest
-// one, which is the one that people approve.
+// maxSkew is how far a caller's clock may be ahead. S3 has the same limit. Without the limit, a rollout dated in the future would keep
+// appearing as the latest rollout, and users approve the latest rollout.
 const maxSkew = 15 * time.Minute
 
 // Admitter adds the "admit" action to a rollout engine: it checks and executes the messages that callers upload.
@@ -33,7 +33,7 @@ type Admitter struct {
 	Admission *admission.Desk
 }
 
-// Do performs the action that the payload names. A message that already has a receipt is not admitted again.
+// Do performs the action that is specified in the payload. A message that already has a receipt is not admitted again.
 func (d Admitter) Do(ctx context.Context, in durable.Input) (any, error) {
 	if in.Action != "admit" {
 		return d.Engine.Do(ctx, in)
@@ -84,8 +84,8 @@ func (d Admitter) admit(ctx context.Context, key string) error {
 	return d.Engine.Reconcile(ctx, m.Rollout)
 }
 
-// respond writes the response to a query into the caller's reports. A plan has property values, so it needs the right to plan or to
-// approve.
+// respond stores the response to a query with the caller's reports. Plans contain property values, so the caller needs permission to plan
+// or to approve in order to see them.
 func (d Admitter) respond(ctx context.Context, grant *admission.Grant, key string, m spec.Message) (err error) {
 	var response any
 	switch m.Query {

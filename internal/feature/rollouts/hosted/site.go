@@ -20,7 +20,7 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/runlog"
 )
 
-// Site allows a rollout to do what the current admission policy allows the rollout's caller to do.
+// Site gives a rollout the same permissions that the current admission policy gives the rollout's caller.
 type Site struct {
 	Admission *admission.Desk
 	Accounts  invoke.Accounts
@@ -39,7 +39,7 @@ func (s Site) MayWork(ctx context.Context, o *spec.Order, w builtin.Work) error 
 	return err
 }
 
-// Request implements durable.Site. A revert uses the kept assembly, because the upload may have expired.
+// Request implements durable.Site. A revert uses the copy of the assembly that Keep stored, because the upload may have expired.
 func (s Site) Request(ctx context.Context, o *spec.Order, w builtin.Work, runID string) (run.Request, error) {
 	grant, err := s.Admission.Grant(ctx, o.Origin.Upload)
 	if err != nil {

@@ -61,8 +61,8 @@ type Failure struct {
 // Error implements error.
 func (f *Failure) Error() string { return f.Message }
 
-// Runner replays a job and passes all further calls to host. print receives what drivers print after the replay. The error is the host's
-// own error, a *Failure, or an error that may be transient.
+// Runner replays a job and passes all further calls to host. The print callback receives the lines that drivers print after the replay.
+// The error is the host's own error, a *Failure, or an error that may be transient.
 type Runner func(ctx context.Context, job Job, host rollout.Host, print func(string)) error
 
 var _, _ Runner = Run, Here
