@@ -146,7 +146,8 @@ func TestAnOrderCannotClaimAnotherRolloutsVersionOrUpload(t *testing.T) {
 	_, err = s.desk.Engine.Order(s.ctx, s.order.ID)
 	s.refused(err, "there is no rollout")
 
-	// When Bob uploads his own assembly, the rollout uses his parameters. Its rank comes from the current time, not from his request.
+	// When Bob uploads his own assembly, the rollout uses his parameters. It is ranked by its start time, and the rank that he claimed is
+	// ignored.
 	s.another(claim)
 	s.must(s.of(bob).Begin(s.ctx, s.order, spec.Secrets{}, s.synthesized(webApp())))
 	s.advanceTo("SUCCEEDED", 2)

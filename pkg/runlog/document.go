@@ -11,9 +11,9 @@ var documents = format.Document{Member: "v", Newest: EventVersion}
 // Encode renders a Header, an Op or an Event for a store.
 func Encode(entry any) ([]byte, error) { return documents.Encode(entry) }
 
-// Decode decodes a *Header, an *Op or an *Event that is stored under the name file. It returns an error of package format for an entry
-// that this release can't read. That includes an operation with a handle from a newer release, because only that release can determine
-// the operation's outcome.
+// Decode decodes a stored entry into a *Header, an *Op or an *Event. The `file` argument is the name that the entry is stored under. If
+// this release can't read the entry, Decode returns an error from package format. It does so too for an operation with a handle from a
+// newer release, because only that release can determine the operation's outcome.
 func Decode(file string, body []byte, entry any) error {
 	if err := documents.Decode(file, body, entry); err != nil {
 		return err

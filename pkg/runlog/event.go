@@ -13,7 +13,7 @@ import (
 // EventVersion is the version of the event format. It increases when a field changes its meaning, but not when a field is added.
 const EventVersion = 1
 
-// EventType names what an event reports.
+// EventType is the type of an event.
 type EventType string
 
 // The event types. A run emits RUN_STARTED, PLANNED, the events of waves and operations, and then exactly one RUN_FINISHED.
@@ -32,7 +32,7 @@ const (
 	AssetPublished EventType = "ASSET_PUBLISHED"
 	AssetSkipped   EventType = "ASSET_SKIPPED" // not published, which is not a failure; Message says why
 	AssetFailed    EventType = "ASSET_FAILED"
-	StackStarted   EventType = "STACK_STARTED" // ChildRun names the run to follow
+	StackStarted   EventType = "STACK_STARTED" // ChildRun is the ID of the stack's run
 	StackFinished  EventType = "STACK_FINISHED"
 	// WaitingForLock reports that the stack is locked. Message has the lock's owner and this run's place in the queue.
 	WaitingForLock EventType = "WAITING_FOR_LOCK"
@@ -44,8 +44,8 @@ const (
 	RollbackStarted EventType = "ROLLBACK_STARTED"
 	Warned          EventType = "WARNING"
 	RunFinished     EventType = "RUN_FINISHED"
-	// Drifted reports that a resource was modified or deleted, as Action says. Message names the properties. DriftChecked has the summary
-	// for a stack.
+	// Drifted reports that a resource was modified or deleted, and the event's Action says which. Message lists the drifted properties. A
+	// DriftChecked event has the summary for a stack.
 	Drifted      EventType = "RESOURCE_DRIFTED"
 	DriftChecked EventType = "DRIFT_CHECKED"
 )
@@ -102,8 +102,8 @@ func (e Event) Subject() string {
 	return strings.Join(parts[min(1, len(parts)):max(len(parts)-2, 1)], ".")
 }
 
-// InOrder sorts the events of any number of runs by time. At equal times, a start precedes an end, and the end of a run comes last.
-// Stores order events by ID instead, which they use to detect duplicates.
+// InOrder sorts the events of any number of runs by time. At equal times, a start precedes an end, and the end of a run comes last. Stores
+// order events by ID instead, because they use the ID to detect duplicates.
 func InOrder(events []Event) {
 	slices.SortStableFunc(events, func(a, b Event) int {
 		return cmp.Or(a.Time.Compare(b.Time), cmp.Compare(rank(a), rank(b)), cmp.Compare(a.ID, b.ID))

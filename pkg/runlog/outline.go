@@ -7,7 +7,7 @@ const PlannedMore EventType = "PLANNED_MORE"
 
 // Outline is the part of a plan that every follower of the run may see: names and order, but no values.
 type Outline struct {
-	// PlanRun is the run whose plan was shown before this one began.
+	// PlanRun is the ID of the run that produced the plan that was shown before the current run began.
 	PlanRun    string      `json:"planRun,omitempty"`
 	Operations []PlannedOp `json:"operations"`
 }
@@ -22,7 +22,7 @@ type PlannedOp struct {
 	// Phase is forward, cleanup or rollback.
 	Phase string `json:"phase"`
 	construct.Origin
-	// After are the operations that it waits for.
+	// After lists the operations that this operation waits for.
 	After []string `json:"after,omitempty"`
 	// Properties are the names of the resource's properties that change.
 	Properties []string `json:"properties,omitempty"`

@@ -2,8 +2,8 @@
 // and result of each operation, the events that users follow, and the current run of each stack. The implementations are DynamoDB (control
 // plane), objects in the state bucket (--direct) and a SQLite file (--local). All of them pass the conformance suite in runlogtest.
 //
-// To fence a run is to raise its epoch, so that the store rejects operations from the processes that were executing it. Recovery does
-// this first.
+// To fence a run is to raise its epoch, so that the store rejects operations from the processes that were executing the run. Fencing is
+// the first step of recovery.
 //
 // Headers and events have no resource properties. An operation has the state entry of its resource, with secrets redacted.
 package runlog
@@ -61,7 +61,7 @@ const (
 	CommandDestroy Command = "destroy"
 	// CommandRollback reverts the changes of failed deploys that the stack's rollback journal lists.
 	CommandRollback Command = "rollback"
-	CommandPlan     Command = "plan" // compute and store the plan view, touch nothing
+	CommandPlan     Command = "plan" // computes and stores the plan view without changing anything
 	// CommandCancel cancels another run on behalf of a caller that can't do so itself. It involves no stacks.
 	CommandCancel Command = "cancel"
 )
@@ -93,7 +93,7 @@ type Counts struct {
 	Skipped   int `json:"skipped"`
 }
 
-// Failure is why a run ended as FAILED or PARTIAL: its first cause.
+// Failure describes the first error that made a run end as FAILED or PARTIAL.
 type Failure struct {
 	Summary   string `json:"summary"`
 	Detail    string `json:"detail,omitempty"`
@@ -109,32 +109,35 @@ type Header struct {
 	Root    string   `json:"root"`  // the deployment run this one belongs to, or RunID itself
 	Parent  string   `json:"parent,omitempty"`
 	Owner   string   `json:"owner"` // the lock owner string of this run
-	// AccountPrefix is that of the stack's StateAddress.
+	// AccountPrefix is the value of StateAddress.AccountPrefix for the run's stack.
 	AccountPrefix bool `json:"accountPrefix,omitempty"`
-	// Moving lists the stacks of other accounts whose state the run moves to their account's prefix, because it needs their keys.
+	// Moving lists stacks of other accounts whose state occupies S3 keys that this run needs. The run moves each stack's state under the
+	// prefix of that stack's account.
 	Moving []StackRef `json:"moving,omitempty"`
 
 	Status Status `json:"status"`
 	Result Result `json:"result,omitempty"`
 	// Epoch grows by one at every fence. An intent or result written under an older epoch is refused.
 	Epoch int `json:"epoch"`
-	// Decision is the number of the last decision of Next; Waves how many of them were waves.
+	// Decision is the sequence number of the last decision that the engine's Next step made. Waves counts the decisions that started a wave.
 	Decision int `json:"decision"`
 	Waves    int `json:"waves"`
-	// Execution is the name of the state machine execution that currently executes the run. If SecretNames is set, it is empty until that
-	// execution has started.
+	// Execution is the name of the state machine execution that currently executes the run. If SecretNames is true, Execution is empty until
+	// the execution has started.
 	Execution string `json:"execution,omitempty"`
 	// SecretNames is true if callers can't compute the names of the executions that the control plane starts for the run.
 	SecretNames bool `json:"secretNames,omitempty"`
-	// Inline is true for the run of a deployment's only stack that has no execution of its own. Execution is then that of the deployment.
+	// Inline is true if this is the run of a deployment's only stack, and it runs inside the deployment's execution. Execution is then the
+	// name of the deployment's execution.
 	Inline bool `json:"inline,omitempty"`
-	// Audit says who requested a deployment, and what for. It is nil for the run of a stack, and up to release 0.2.0.
+	// Audit records who requested a deployment and what they requested. It is nil for the run of a stack, and in headers written by release
+	// 0.2.0 or earlier.
 	Audit *Audit `json:"audit,omitempty"`
 	// Cause is the error that ended the run's execution early, if that is known.
 	Cause string `json:"cause,omitempty"`
 	// Waiting says what the run waits for. It is nil while the run works or waits for AWS.
 	Waiting *Waiting `json:"waiting,omitempty"`
-	// StateETag and SidecarETag are those of the last save by this run.
+	// StateETag and SidecarETag are the ETags of the state file and the sidecar, as this run last saved them.
 	StateETag   string `json:"stateEtag,omitempty"`
 	SidecarETag string `json:"sidecarEtag,omitempty"`
 	// Phase is the engine's current phase: forward, cleanup or rollback.
@@ -144,7 +147,7 @@ type Header struct {
 	StartedAt  time.Time `json:"startedAt,omitzero"`
 	FinishedAt time.Time `json:"finishedAt,omitzero"`
 	Counts     Counts    `json:"counts"`
-	// Nested are the counts of the stacks nested in that of the run.
+	// Nested has the resource counts of this stack's nested stacks.
 	Nested      Counts           `json:"nested,omitzero"`
 	Failure     *Failure         `json:"failure,omitempty"`
 	Diagnostics diag.Diagnostics `json:"diagnostics,omitempty"`
@@ -155,8 +158,8 @@ type Header struct {
 // OpStatus is the stage of an operation's lifecycle.
 type OpStatus string
 
-// The life of an operation: INTENT (recorded before the call), RUNNING (the provider gave a handle), then
-// one of the three ends.
+// An operation starts as INTENT, which is recorded before the provider is called. It is RUNNING once the provider has returned a handle.
+// It ends in one of the three terminal statuses.
 const (
 	OpIntent    OpStatus = "INTENT"
 	OpRunning   OpStatus = "RUNNING"
@@ -168,7 +171,7 @@ const (
 // Ended reports whether the operation has its result.
 func (s OpStatus) Ended() bool { return s == OpSucceeded || s == OpFailed || s == OpSkipped }
 
-// Lease limits how long its holder may work on an operation. Once it has expired, or the holder is known to be dead, no process is
+// Lease limits how long its holder may work on an operation. Once the lease has expired, or the holder is known to be dead, no process is
 // working on the operation.
 type Lease struct {
 	Holder string    `json:"holder"`
@@ -202,10 +205,11 @@ type Op struct {
 	Before json.RawMessage `json:"before,omitempty"`
 	// After is the resource's state entry after the operation. It is absent if the resource was deleted.
 	After json.RawMessage `json:"after,omitempty"`
-	// Masked has keyed digests of the secrets that are redacted in After, by path. They are later saved in the sidecar. After a failed
-	// update, it has the digests of the secrets that the update tried to change.
+	// Masked maps the path of each secret that is redacted in Op.After to a keyed digest of that secret. The digests are later saved in the
+	// sidecar. If an update failed, Masked has the digests of the secrets that the update tried to change.
 	Masked map[string]string `json:"masked,omitempty"`
-	// Attributes locates the secret attributes in the run's vault. After has "***" in their place. It is "" if no attribute is secret.
+	// Attributes is the location of the secret attributes in the run's vault, or "" if no attribute is secret. In Op.After, those attributes
+	// are replaced with "***".
 	Attributes string `json:"attributes,omitempty"`
 	// PhysicalID identifies the operation's resource. It is set as soon as it is known.
 	PhysicalID string `json:"physicalId,omitempty"`
@@ -213,9 +217,10 @@ type Op struct {
 	Doubts int `json:"doubts,omitempty"`
 	// Doubt is the error kind of the last call with an unknown outcome.
 	Doubt provider.Kind `json:"doubt,omitempty"`
-	// Drifted names the properties that differed from the drift baseline before an update. It is nil if the resource was not read.
+	// Drifted lists the properties that differed from the drift baseline before an update. It is nil if the resource was not read.
 	Drifted []string `json:"drifted,omitzero"`
-	// Former has the live values that the properties which an update adds had before it (provider.Request.Former).
+	// Former is set for an update that adds properties. It holds the live values of those properties before the update
+	// (provider.Request.Former).
 	Former json.RawMessage `json:"former,omitempty"`
 	// Stage records the progress of an operation that takes several calls. It is "" until the first call has ended.
 	Stage  string           `json:"stage,omitempty"`
@@ -250,7 +255,7 @@ type Filter struct {
 	// Open excludes CLOSED runs. The cost of such a listing does not grow with the number of closed runs.
 	Open  bool
 	Limit int
-	// Since and Before select the runs that were created at or after Since, and before Before. A zero time is no bound.
+	// Since and Before select runs by creation time, in the half-open range [Since, Before). A zero time leaves that end unbounded.
 	Since, Before time.Time
 }
 
@@ -261,8 +266,7 @@ type Store interface {
 	CreateRun(ctx context.Context, h Header) (Header, error)
 	// Header returns the header of a run, or ErrNotFound.
 	Header(ctx context.Context, runID string) (Header, error)
-	// UpdateHeader stores h if its Version is still the stored one, else ErrConflict. It returns h with its
-	// new Version.
+	// UpdateHeader stores h and returns it with its new Version. It returns ErrConflict if h.Version differs from the stored version.
 	UpdateHeader(ctx context.Context, h Header) (Header, error)
 	// ListRuns returns headers, newest first.
 	ListRuns(ctx context.Context, f Filter) ([]Header, error)
@@ -271,9 +275,9 @@ type Store interface {
 	SetHead(ctx context.Context, stack StackRef, runID string) error
 	Head(ctx context.Context, stack StackRef) (string, error)
 
-	// PutOp stores an operation record under two conditions, in one step: the run's header has status
-	// `in` and epoch op.Epoch (else ErrFenced), and the stored record's version is op.Version, 0 meaning
-	// that there is none (else ErrConflict). It returns op with its new Version.
+	// PutOp atomically checks two conditions and stores an operation record. The run's header must have the given status and the epoch
+	// op.Epoch, or PutOp returns ErrFenced. The stored record must have the version op.Version, or PutOp returns ErrConflict. Version 0 means
+	// that no record may exist yet. On success, PutOp returns op with its new Version.
 	PutOp(ctx context.Context, runID string, in Status, op Op) (Op, error)
 	// Op returns one operation record, or ErrNotFound.
 	Op(ctx context.Context, runID, opID string) (Op, error)
@@ -283,6 +287,6 @@ type Store interface {
 	// Append stores events, and ignores an event whose ID the run already has. IDs are deterministic, so a retried step emits no
 	// duplicates.
 	Append(ctx context.Context, events ...Event) error
-	// Events returns the events of a run whose ID is greater than after, ordered by id.
+	// Events returns a run's events, ordered by ID. It includes only events whose ID is greater than the `after` argument.
 	Events(ctx context.Context, runID, after string) ([]Event, error)
 }

@@ -12,11 +12,12 @@ const (
 
 // Waiting says what a run waits for.
 type Waiting struct {
-	// For is "approval", "queue", "run" for an earlier upload or rollout, or "lock". Release 0.3.0 does not set it.
+	// For is the kind of wait: "approval", "queue", "lock", or "run". The value "run" means waiting for an earlier upload or rollout. Release
+	// 0.3.0 does not set this field.
 	For string `json:"for,omitempty"`
-	// Reason describes the wait for people.
+	// Reason is a human-readable description of the wait.
 	Reason string `json:"reason,omitempty"`
-	// Run is the run whose end is awaited: the earlier one, or the holder of the lock.
+	// Run is the ID of the run that must end first: either the earlier run, or the run that holds the lock.
 	Run string `json:"run,omitempty"`
 	// ApprovalUntil is when the run's request for approval expires. It is zero for any other wait.
 	ApprovalUntil time.Time `json:"approvalUntil,omitzero"`
@@ -24,7 +25,7 @@ type Waiting struct {
 	Place int `json:"place,omitempty"`
 }
 
-// Kind returns For, also for a header of release 0.3.0. It returns "" if w is nil.
+// Kind returns w.For. For a header from release 0.3.0, which lacks that field, it infers the value. It returns "" if w is nil.
 func (w *Waiting) Kind() string {
 	switch {
 	case w == nil:

@@ -1,9 +1,9 @@
-// Package carried caches the run log for a process that executes ("carries") runs itself. Reads of the runs that the process created are
-// served from memory. No other process writes those runs, unless it considers this one dead and fences them. The store then rejects this
+// Package carried caches the run log for a process that executes ("carries") runs itself. Runs that this process created are read from
+// memory. Another process writes to those runs only if it considers this process dead and fences them. The store then rejects this
 // process's next write, and later reads go to the store.
 //
-// A cached header can therefore be stale. This is as safe as a process that read the header and was then delayed, because its next write
-// fails. When a decision must know that the run has not been fenced, use Standing, which reads the store.
+// A cached header can therefore be stale. That is safe, because the next write fails, just as it would if the process had been delayed
+// after an uncached read. To be sure that the run has not been fenced, call [Log.Standing], which reads the store.
 package carried
 
 import (
@@ -17,8 +17,8 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/runlog"
 )
 
-// trusted is how long a cached header is used after its last write or read. It limits how late a follower learns that another process has
-// ended the run.
+// trusted is how long a cached header stays valid after it was last written to or read from the store. It limits the delay before a reader
+// notices that another process has ended the run.
 const trusted = 10 * time.Second
 
 // Log is a run log with a cache. It is safe for concurrent use.
@@ -118,13 +118,13 @@ func (l *Log) Ops(ctx context.Context, runID string) ([]runlog.Op, error) {
 	return ops, err
 }
 
-// News returns a run's events in arrival order, without the first known ones. ok is false if another process may have appended events.
-// The caller must then read them by ID.
+// News returns a run's events in arrival order. The `known` argument is the number of leading events to skip. ok is false if another
+// process may have appended events. The caller must then read the events by ID.
 func (l *Log) News(runID string, known int) (list []runlog.Event, ok bool) {
 	return l.Memory.news(runID, known)
 }
 
-// Some returns some operations of a run, as runlog.Some does.
+// Some returns the run's operations with the given IDs, like runlog.Some.
 func (l *Log) Some(ctx context.Context, runID string, ids []string) ([]runlog.Op, error) {
 	if ops, ok := l.Memory.some(runID, ids); ok && ctx.Err() == nil {
 		return ops, nil

@@ -21,7 +21,8 @@ func TestACachedLogKeepsTheContract(t *testing.T) {
 
 var began = time.Date(2026, 11, 29, 21, 0, 0, 0, time.UTC)
 
-// distant has a cached log whose calls are counted, and another process's view of the same log.
+// distant returns a cached log, and a second view of the same store that simulates another process. It counts the cached log's calls to
+// the store.
 func distant() (log *carried.Log, other runlog.Store, clk *clock.Fake, calls map[string]int) {
 	store, clk, calls := &memory.RunLog{}, clock.NewFake(began), map[string]int{}
 	counted := intercept.RunLog(func(c intercept.Call, do func(runlog.Store) error) error {
@@ -82,7 +83,7 @@ func TestAProcessReadsItsOwnRunFromTheCache(t *testing.T) {
 	if len(calls) != 0 {
 		t.Errorf("the store was asked: %v", calls)
 	}
-	// A header that has not been written for a while is read once.
+	// After the cached header expires, it is read from the store only once.
 	clk.Advance(time.Minute)
 	for range 3 {
 		if _, err := log.Header(t.Context(), "r"); err != nil {

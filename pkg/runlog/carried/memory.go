@@ -31,8 +31,8 @@ type remembered struct {
 	arrived []*runlog.Event
 	// foreign is true once another process has written to the run.
 	foreign bool
-	// writes counts the writes that have started. under counts those in progress by operation ID, with "" for the header. Such a write
-	// may already be stored, so its entry is read from the store until it returns.
+	// writes counts the writes that have started. The `under` map counts the writes in progress by operation ID, with "" for the header. A
+	// write in progress may already have taken effect, so reads of that entry bypass the cache until the write returns.
 	writes int
 	under  map[string]int
 }
@@ -85,7 +85,7 @@ func (r *remembered) known(now time.Time) bool {
 	return !r.foreign && !r.at.IsZero() && (now.Sub(r.at) < trusted || r.header.Status == runlog.StatusClosed)
 }
 
-// copy returns a copy of the header, to whose diagnostics the caller may append.
+// copy returns a copy of the header. The caller may safely append to the copy's diagnostics.
 func (r *remembered) copy() runlog.Header {
 	h := r.header
 	h.Diagnostics = slices.Clone(h.Diagnostics)
@@ -142,7 +142,7 @@ func (m *Memory) found(v view, h runlog.Header, now time.Time) {
 		return
 	}
 	if h.Version != v.run.header.Version {
-		// Another process wrote the header, or the response to a write by this one was lost. The cache is stale in both cases.
+		// Either another process wrote the header, or this process wrote it and lost the response. The cache is stale in both cases.
 		v.run.foreign = true
 		return
 	}
@@ -237,7 +237,7 @@ func (m *Memory) addEvents(events []runlog.Event) {
 	}
 }
 
-// news returns a run's events in arrival order, without the first known ones.
+// news returns a run's events in arrival order. The `known` argument is the number of leading events to skip.
 func (m *Memory) news(runID string, known int) ([]runlog.Event, bool) {
 	m.mu.Lock()
 	defer m.mu.Unlock()

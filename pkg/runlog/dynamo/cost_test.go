@@ -34,7 +34,7 @@ type countingTable struct {
 	dynamo.API
 	items map[string]attributes
 	read  int
-	// transaction, if set, replaces the next transaction. It is passed the function that applies it.
+	// transaction, if set, is called instead of the next transaction. Its argument is a function that applies the real transaction.
 	transaction func(apply func() error) error
 }
 
@@ -145,7 +145,7 @@ func (h history) create(run runlog.Header) {
 	}
 }
 
-// deploy creates the run id and the run id-stack, and lets two hours pass.
+// deploy creates two runs, "{id}" and "{id}-{stack}", and advances the clock by two hours.
 func (h history) deploy(id, stack string) {
 	h.create(h.header(id, id, ""))
 	h.create(h.header(id+"-"+stack, id, stack))
@@ -226,7 +226,7 @@ func TestRunsOfAnEarlierReleaseAreListedWithTheirStack(t *testing.T) {
 	h.clock.Advance(30 * time.Minute)
 	asEarlierRelease("during")
 	h.deploy("exactly", "A")
-	h.store = &dynamo.Store{Client: h.table, Table: "t", Clock: h.clock} // a new process keeps the marker
+	h.store = &dynamo.Store{Client: h.table, Table: "t", Clock: h.clock} // a new process must not overwrite the first-pointer marker
 	h.deploy("after", "A")
 	want(0, "after-A exactly-A during first before")
 	want(3, "after-A exactly-A during")

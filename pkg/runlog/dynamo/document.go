@@ -25,8 +25,8 @@ func newMark() string {
 	return hex.EncodeToString(b[:])
 }
 
-// document builds the item for a document. An oversized document is first stored as an object under a unique key, to which the item
-// refers. That key is returned so that the caller can delete the object if the item is rejected.
+// document builds the item for a document. An oversized document is first stored as an S3 object under a unique key, and the item refers
+// to that key. The key is also returned, so that the caller can delete the object if DynamoDB rejects the item.
 func (s *Store) document(ctx context.Context, v any, pk, sk, object string) (item map[string]types.AttributeValue, overflow string, err error) {
 	body, err := runlog.Encode(v)
 	if err != nil {

@@ -36,17 +36,17 @@ import (
 // Store is a runlog.Store in one table. It is safe for concurrent use.
 type Store struct {
 	Client API
-	// Table is the name of a table with the schema of the function Table.
+	// Table is the table's name. The table must have the schema that the [Table] function returns.
 	Table string
-	// Objects stores the documents that are too large for an item. Without it they are rejected.
+	// Objects stores the documents that are too large for an item. If Objects is nil, such documents are rejected.
 	Objects objectstore.Store
-	// Clock times the delays between retries. Nil is real time.
+	// Clock is used for the delays between retries. Nil means the real clock.
 	Clock clock.Clock
-	// Retention is how long a run's operations and events are kept after it ends, or 0 to keep them forever. It lets the events of
-	// operations get their TTL when they are written, which saves Expire one request for each.
+	// Retention is how long a run's operations and events are kept after the run ends, or 0 to keep them forever. If it is set, an operation's
+	// events get their TTL when they are written. That saves Expire one request per event.
 	Retention time.Duration
 
-	// marked is true once this process knows that the table has the time of the first pointer.
+	// marked is true once this process knows that the table has the marker item with the time of the first pointer (see pointers.go).
 	marked atomic.Bool
 }
 
@@ -64,10 +64,10 @@ var _ API = (*dynamodb.Client)(nil)
 
 var _ runlog.Store = (*Store)(nil)
 
-// fenceGrace is how long UpdateHeader waits after a fence. An intent whose header check preceded the fence is accepted, but its item may
-// appear a moment later, because a transaction is applied item by item and queries are not serialized with it
-// (https://docs.aws.amazon.com/amazondynamodb/latest/developerguide/transaction-apis.html, "Isolation levels"). The process that fenced
-// the run reads its operations next, and must find that intent.
+// fenceGrace is how long UpdateHeader waits after it fences a run. The process that fenced the run reads the run's operations next, and
+// must see every accepted intent. An intent is accepted if its transaction checked the header before the fence, but its item may become
+// visible a moment later. The reason is that DynamoDB applies a transaction item by item, and does not isolate queries from it
+// (https://docs.aws.amazon.com/amazondynamodb/latest/developerguide/transaction-apis.html, "Isolation levels").
 const fenceGrace = time.Second
 
 // CreateRun implements runlog.Store.
@@ -101,8 +101,8 @@ func (s *Store) Header(ctx context.Context, runID string) (runlog.Header, error)
 	return h, nil
 }
 
-// UpdateHeader implements runlog.Store. An update that raises the epoch is a fence: it returns only when
-// every operation that was accepted before it can be read. Opening a run raises its epoch too, but a NEW run has no operations.
+// UpdateHeader implements runlog.Store. An update that raises the epoch is a fence. In that case, UpdateHeader returns only once all
+// previously accepted operations can be read. Opening a run also raises the epoch, but needs no wait, because a NEW run has no operations.
 func (s *Store) UpdateHeader(ctx context.Context, h runlog.Header) (runlog.Header, error) {
 	read := h.Version
 	h.Version++
@@ -122,8 +122,8 @@ func (s *Store) UpdateHeader(ctx context.Context, h runlog.Header) (runlog.Heade
 	return h, nil
 }
 
-// putHeader writes a header conditionally and returns the previous item. If a response is lost, the retry fails its condition, and the
-// item's mark shows that the stored item is from this same write.
+// putHeader writes a header conditionally and returns the previous item. If a response is lost, the retry fails its condition. putHeader
+// then recognizes its own write by the random mark in the stored item.
 func (s *Store) putHeader(ctx context.Context, h runlog.Header, condition string, values map[string]types.AttributeValue) (map[string]types.AttributeValue, error) {
 	item, overflow, err := s.headerItem(ctx, h)
 	if err != nil {
@@ -152,7 +152,8 @@ func (s *Store) putHeader(ctx context.Context, h runlog.Header, condition string
 	return out.Attributes, nil
 }
 
-// headerItem returns the item of a header with a new mark. overflow is as for document.
+// headerItem builds the item for a header, with a new random mark. If the header is too large for an item, overflow is the key of the S3
+// object that holds it.
 func (s *Store) headerItem(ctx context.Context, h runlog.Header) (item map[string]types.AttributeValue, overflow string, err error) {
 	if h.RunID == "" {
 		return nil, "", errors.New("it has no run id")
@@ -230,7 +231,7 @@ func (s *Store) get(ctx context.Context, pk, sk string) (map[string]types.Attrib
 	return out.Item, nil
 }
 
-// query calls each for every item of a paginated query, until it returns false.
+// query runs a paginated query and passes every item to the callback. It stops when the callback returns false.
 func (s *Store) query(ctx context.Context, in *dynamodb.QueryInput, each func(map[string]types.AttributeValue) (more bool, err error)) error {
 	in.TableName = &s.Table
 	for {
@@ -254,7 +255,7 @@ func (s *Store) query(ctx context.Context, in *dynamodb.QueryInput, each func(ma
 	}
 }
 
-// between is a strongly consistent query for the items of a partition whose sort keys lie between two, inclusively.
+// between builds a strongly consistent query for a partition's items with sort keys in the inclusive range [from, to].
 func between(pk, from, to string) *dynamodb.QueryInput {
 	return &dynamodb.QueryInput{
 		KeyConditionExpression: aws.String("pk = :pk AND sk BETWEEN :from AND :to"),

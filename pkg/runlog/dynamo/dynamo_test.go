@@ -106,7 +106,8 @@ func over(t *testing.T, responses ...response) (*dynamo.Store, *wire, *clock.Fak
 
 var contract = []error{runlog.ErrNotFound, runlog.ErrExists, runlog.ErrConflict, runlog.ErrFenced}
 
-// want checks that got matches wanted. If wanted is nil, it expects an error other than those of package runlog.
+// want checks that the error `got` matches the error `wanted`. If `wanted` is nil, it expects an error that package runlog does not
+// define.
 func want(t *testing.T, got, wanted error) {
 	t.Helper()
 	if got == nil {
@@ -158,7 +159,7 @@ func TestConflictingTransactionsAreRetriedWithOneToken(t *testing.T) {
 			t.Errorf("the token is %v", token)
 		}
 	}
-	// 20 + 40 + 80 + 160 ms, each at least half of it.
+	// The delays are 20, 40, 80 and 160 ms. Jitter shortens each delay by at most half.
 	if waited := clk.Now().Sub(start); waited < 150*time.Millisecond || waited > 300*time.Millisecond {
 		t.Errorf("it waited %v", waited)
 	}
@@ -178,7 +179,7 @@ func TestAPersistentConflictIsAFailure(t *testing.T) {
 	}
 }
 
-// existingItem fails a header's write because an item with the given mark exists.
+// existingItem returns a response that rejects a header write because an item with the given mark exists.
 func existingItem(mark func(asked map[string]any) string) response {
 	return response{code: "ConditionalCheckFailedException", make: func(asked map[string]any) string {
 		return `"Item":{"pk":{"S":"run#r"},"version":{"N":"4"},"mark":{"S":"` + mark(asked) + `"}}`

@@ -39,7 +39,8 @@ func table(t *testing.T, client *dynamodb.Client) *dynamo.Store {
 	return &dynamo.Store{Client: client, Table: name, Objects: &memory.Objects{}, Clock: hurried{}}
 }
 
-// hurried shortens the waits between retries. The grace after a fence is kept: it is part of what is tested.
+// hurried is a clock that shortens the waits between retries. It does not shorten the grace period after a fence, because the tests cover
+// that period.
 type hurried struct{ clock.Real }
 
 func (hurried) Sleep(ctx context.Context, d time.Duration) error {

@@ -21,8 +21,8 @@ const (
 	maxBatchBytes = 3 << 20
 )
 
-// notYet is the write condition of an event, so that the first event with an ID wins. BatchWriteItem has no conditions and would let the
-// last one win.
+// notYet is the condition for writing an event. If two events have the same ID, the first write wins. BatchWriteItem supports no
+// conditions, and would let the last write win.
 const notYet = "attribute_not_exists(pk)"
 
 // Append implements runlog.Store. It writes events in transactions of up to 100. If some already exist, it removes them from the

@@ -16,13 +16,14 @@ import (
 // expireConcurrency is the number of items whose TTL is set concurrently.
 const expireConcurrency = 16
 
-// usualRun is added to the TTL that an event gets when it is written. If the run ends within that time, the TTL is late enough.
+// usualRun is an allowance for the run's duration. It is added to the TTL that an event gets when it is written. If the run ends within
+// this time, the TTL need not be extended.
 const usualRun = 24 * time.Hour
 
 // Expire sets a TTL on the events and operations of a CLOSED run. DynamoDB deletes them at the given time or some days later
 // (https://docs.aws.amazon.com/amazondynamodb/latest/developerguide/TTL.html). The header stays. For a run that is not closed, Expire
 // changes nothing and returns false, because the run log may have the only copy of results that are not in the state yet. Expire is
-// idempotent. It leaves an item alone whose TTL is at the given time or later.
+// idempotent. It skips items that already expire at the given time or later.
 func (s *Store) Expire(ctx context.Context, runID string, at time.Time) (done bool, err error) {
 	h, err := s.get(ctx, runKey(runID), headerSort)
 	if err != nil {

@@ -41,7 +41,7 @@ func (s *Store) Forget(ctx context.Context, h runlog.Header) error {
 	return nil
 }
 
-// deleteAll deletes the items of a query in order. It keeps the item whose sort key equals except.
+// deleteAll deletes the items that a query returns, in order. The `except` argument is the sort key of an item to keep.
 func (s *Store) deleteAll(ctx context.Context, in *dynamodb.QueryInput, except string) error {
 	var found []types.TransactWriteItem
 	in.ProjectionExpression = aws.String("pk, sk")

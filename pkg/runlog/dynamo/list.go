@@ -18,7 +18,7 @@ import (
 // maxGet is how many items one BatchGetItem takes.
 const maxGet = 100
 
-// maxPage is the highest limit of a query.
+// maxPage is the largest Limit that a query uses.
 const maxPage = 1000
 
 // ListRuns implements runlog.Store. It finds runs through an index, which is eventually consistent, and reads their current headers from
@@ -45,11 +45,12 @@ func (s *Store) ListRuns(ctx context.Context, f runlog.Filter) ([]runlog.Header,
 	return out, nil
 }
 
-// The margins around the lifetime of a root run in which its other runs are looked for.
+// The search for a root run's descendants covers the root's lifetime, extended by these margins.
 const (
 	// clockSkew allows for processes whose clocks differ.
 	clockSkew = time.Hour
-	// outliving also allows for a stack's run that starts nested stacks after its deployment was closed as interrupted.
+	// outliving is the margin after the root run ends. A stack's run may still start nested stacks after its deployment was closed as
+	// interrupted.
 	outliving = 24 * time.Hour
 )
 
@@ -77,7 +78,7 @@ func (s *Store) findRuns(ctx context.Context, f runlog.Filter) ([]map[string]typ
 	return keys, nil
 }
 
-// queriesFor chooses the queries that read the fewest items for a filter. Each finds older runs than the one before it.
+// queriesFor chooses the queries that read the fewest items for a filter. The queries are ordered from the newest runs to the oldest.
 func (s *Store) queriesFor(ctx context.Context, f runlog.Filter) ([]*dynamodb.QueryInput, error) {
 	from := firstSort
 	to := lastSort
@@ -88,7 +89,7 @@ func (s *Store) queriesFor(ctx context.Context, f runlog.Filter) ([]*dynamodb.Qu
 		if !f.Before.IsZero() {
 			to = max(from, timeSort(f.Before))
 		}
-	case f.Open: // its index has only the open runs
+	case f.Open: // OpenIndex has only the open runs
 	case f.Root != "":
 		root, err := s.Header(ctx, f.Root)
 		if errors.Is(err, runlog.ErrNotFound) {
@@ -135,7 +136,7 @@ func indexQuery(f runlog.Filter, from, to string) *dynamodb.QueryInput {
 	return in
 }
 
-// narrow adds a filter expression for the root and the stack of a filter.
+// narrow adds a filter expression for f.Root and f.Stack to the query.
 func narrow(in *dynamodb.QueryInput, f runlog.Filter) {
 	var where []string
 	for _, c := range []struct{ name, value string }{

@@ -27,8 +27,8 @@ func (s *Store) PutOp(ctx context.Context, runID string, in runlog.Status, op ru
 	return op, nil
 }
 
-// PutOpWithEvent is PutOp, and also tries to append an event in the same transaction. If appended is false, the caller must append the
-// event itself. That is so if the event is too large for an item, and if the log has it already.
+// PutOpWithEvent is like PutOp, but also tries to append an event in the same transaction. The `appended` result is false if the event is
+// too large for an item or is already in the log. The caller must then call Append for the event.
 func (s *Store) PutOpWithEvent(ctx context.Context, runID string, in runlog.Status, op runlog.Op, e runlog.Event) (stored runlog.Op, appended bool, err error) {
 	if body, err := runlog.Encode(e); err == nil && len(body) <= maxBody {
 		item := key(runKey(e.RunID), eventSort+e.ID)
@@ -50,7 +50,8 @@ func (s *Store) PutOpWithEvent(ctx context.Context, runID string, in runlog.Stat
 	return stored, false, err
 }
 
-// putOp writes an operation that already has its new version. The transaction begins with the check of the header, and ends with more.
+// putOp writes an operation whose version has already been incremented. The transaction's first item is the condition check on the header.
+// Any items in the `more` argument come last.
 func (s *Store) putOp(ctx context.Context, runID string, in runlog.Status, op runlog.Op, more ...types.TransactWriteItem) error {
 	if runID == "" || op.OpID == "" {
 		return errors.New("it needs a run id and an operation id")
@@ -87,14 +88,14 @@ func (s *Store) putOp(ctx context.Context, runID string, in runlog.Status, op ru
 		_, err := s.Client.TransactWriteItems(ctx, tx)
 		return err
 	})
-	if len(failedConditions(err)) > 0 { // After any other error the item may have been written, and then it needs its object.
+	if len(failedConditions(err)) > 0 { // After any other error, the item may have been written, so its overflow object must be kept.
 		s.discard(ctx, overflow)
 	}
 	return err
 }
 
-// whyRejected returns the error for an operation whose transaction has failed a condition. A fence takes precedence over a version
-// conflict, so it reads the header whatever the cancellation reasons say.
+// whyRejected returns the error for an operation whose transaction failed a condition. A fence takes precedence over a version conflict,
+// so the function always reads the header, regardless of the cancellation reasons.
 func (s *Store) whyRejected(ctx context.Context, runID string, in runlog.Status, op runlog.Op, headerFailed bool) error {
 	h, err := s.get(ctx, runKey(runID), headerSort)
 	switch {

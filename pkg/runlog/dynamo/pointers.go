@@ -12,16 +12,18 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/runlog"
 )
 
-// A pointer is a small item for one run of a stack. The pointers of all stacks with one name share a partition, because commands often
-// know only the name. Listing a stack's runs therefore reads nothing of other stacks.
+// A pointer is a small item that refers to one run of a stack. Pointers are partitioned by stack name alone, because commands often know
+// only the name. Listing a stack's runs therefore does not read the runs of stacks with other names.
 //
-// Releases up to 0.2.0 wrote no pointers. A marker has the time of the first one, and older runs are found in RunsIndex.
+// Releases up to 0.2.0 wrote no pointers. A marker item records when the first pointer was written. Older runs are found through
+// RunsIndex.
 const (
-	// pointerPartitions begins with StackPartitions, which every caller may read. No account has the ID "runs".
+	// pointerPartitions starts with the prefix StackPartitions, so every caller may read pointers. It can't collide with a stack's partition,
+	// because "runs" is not an account ID.
 	pointerPartitions = StackPartitions + "runs"
 	markerSort        = "since"
 
-	// upgradeTime is how long after the first pointer a function of an earlier release may still create runs.
+	// upgradeTime is how long Lambda functions of an earlier release may still create runs after the first pointer was written.
 	upgradeTime = time.Hour
 	// filteredPage is the smallest page of a query that skips the pointers of other accounts or regions.
 	filteredPage = 100
@@ -33,8 +35,8 @@ func pointerKey(h runlog.Header) map[string]types.AttributeValue {
 	return key(pointerPartition(h.Stack.Name), createdSort(h))
 }
 
-// createWithPointer writes a new header and its pointer in one transaction. A repeated call has another creation time, so two separate
-// writes could leave no pointer or two.
+// createWithPointer writes a new header and its pointer in one transaction. A retried call has a different creation time, so separate
+// writes could leave the run with no pointer or with two pointers.
 func (s *Store) createWithPointer(ctx context.Context, h runlog.Header) error {
 	if err := s.markFirstPointer(ctx); err != nil {
 		return err
@@ -55,9 +57,9 @@ func (s *Store) createWithPointer(ctx context.Context, h runlog.Header) error {
 		return err
 	})
 	if len(failedConditions(err)) == 0 {
-		return err // the outcome of an error is unknown, so the header's object has to stay
+		return err // the write may have succeeded, so keep the header's overflow object
 	}
-	// The header may be from this very request, if its first response was lost.
+	// This same request may have written the existing header, if its first response was lost.
 	existing, err := s.get(ctx, runKey(h.RunID), headerSort)
 	if err != nil || textOf(existing, "mark") == textOf(item, "mark") {
 		return err
@@ -96,7 +98,8 @@ func (s *Store) pointersSince(ctx context.Context) (time.Time, error) {
 	return time.Unix(intOf(item, "time"), 0).Add(upgradeTime), nil
 }
 
-// pointerQuery finds the pointers of a filter's stack from a bound on, newest first.
+// pointerQuery builds a query for the pointers of the filter's stack, newest first. The `from` argument is the lower bound of the sort
+// key.
 func pointerQuery(f runlog.Filter, from string) *dynamodb.QueryInput {
 	in := between(pointerPartition(f.Stack.Name), from, lastSort)
 	in.ScanIndexForward = aws.Bool(false)

@@ -15,8 +15,8 @@ import (
 	"github.com/slipway-cdk/slipway/internal/aws/awscall"
 )
 
-// A call is attempted at most attempts times, over about seven seconds. Forty provisioners check the same header in their transactions,
-// and concurrent transactions on one item cancel each other.
+// These constants limit the retries of a call, which take about seven seconds in total. Retries are needed because forty provisioners
+// check the same header in their transactions, and concurrent transactions on one item cancel each other.
 const (
 	attempts  = 14
 	firstWait = 20 * time.Millisecond

@@ -10,7 +10,7 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/runlog"
 )
 
-// The names in the table that its definition and its readers share.
+// Index and attribute names that both the table definition and the table's readers use.
 const (
 	// RunsIndex lists the headers of runs by the moment of their creation.
 	RunsIndex = "runs"
@@ -54,10 +54,11 @@ func createdSort(h runlog.Header) string {
 	return timeSort(h.CreatedAt) + "#" + h.RunID
 }
 
-// timeSort is a bound for createdSort. It sorts before the runs of the same moment, and equals no key.
+// timeSort returns a range bound for the keys that createdSort builds. The bound sorts before all runs created at time t, and never equals
+// a real key.
 func timeSort(t time.Time) string { return t.UTC().Format("2006-01-02T15:04:05.000000000Z") }
 
-// The bounds before and after every createdSort.
+// These bounds sort before and after every key that createdSort builds.
 const (
 	firstSort = "0"
 	lastSort  = "~"
@@ -103,7 +104,7 @@ func Table(name string) *dynamodb.CreateTableInput {
 	}
 }
 
-// TimeToLive makes DynamoDB remove what Expire has marked.
+// TimeToLive returns the request that enables TTL on the table, so that DynamoDB deletes the items that Expire has marked.
 func TimeToLive(name string) *dynamodb.UpdateTimeToLiveInput {
 	return &dynamodb.UpdateTimeToLiveInput{
 		TableName: &name,

@@ -13,8 +13,8 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/runlog/dynamo"
 )
 
-// faultyAPI injects the DynamoDB failures that no emulator has. Some calls fail with a transaction conflict or throttling. Some writes lose
-// their response, so the client sends them again. The number of a call determines its fault.
+// faultyAPI injects DynamoDB failures that no emulator produces. Some calls fail with a transaction conflict or throttling. Some writes
+// lose their response, so the client sends them again. A call's sequence number determines which fault it gets.
 type faultyAPI struct {
 	dynamo.API
 	n atomic.Int64
@@ -49,7 +49,7 @@ func (d *faultyAPI) Query(ctx context.Context, in *dynamodb.QueryInput, o ...fun
 	if err := refused(d.n.Add(1), false); err != nil {
 		return nil, err
 	}
-	// Small pages, as 1 MB of large items would make them.
+	// Use small pages, to simulate large items that reach the 1 MB page limit.
 	if in.Limit == nil {
 		small := *in
 		small.Limit = aws.Int32(7)

@@ -29,7 +29,7 @@ type statements struct {
 
 var _ runlog.Store = (*Store)(nil)
 
-// The names of the stored documents in error messages. The rest of each message identifies the run.
+// The names that error messages use for the stored documents. The rest of each message identifies the run.
 const (
 	headerEntry = "the run's header"
 	opEntry     = "the operation's entry"
@@ -210,7 +210,7 @@ func (s *Store) PutOp(ctx context.Context, runID string, in runlog.Status, op ru
 	return op, nil
 }
 
-// refusal says why PutOp changed nothing: a fence is final, so it is reported before a version conflict.
+// refusal returns the error that explains why PutOp changed nothing. A fence is final, so it takes precedence over a version conflict.
 func (s *Store) refusal(ctx context.Context, runID string, in runlog.Status, epoch int) error {
 	var status string
 	var stored int

@@ -28,7 +28,7 @@ func headerArgs(h runlog.Header) ([]any, error) {
 	}, nil
 }
 
-// one reads the single (version, body) row of a query. file names the document in errors.
+// one reads the single (version, body) row of a query. The `file` argument is the document's name in error messages.
 func one(ctx context.Context, stmt *sql.Stmt, file string, into any, version *int64, args ...any) error {
 	var body []byte
 	err := localdb.Retry(ctx, func() error { return stmt.QueryRowContext(ctx, args...).Scan(version, &body) })
@@ -49,8 +49,8 @@ func scan(rows *sql.Rows, file string, into any, version *int64) error {
 	return runlog.Decode(file, body, into)
 }
 
-// each runs a query and calls row for each row. It retries while the database is busy, so query must discard the results of an earlier
-// attempt.
+// each runs a query and passes every row to the `row` callback. It retries while the database is busy, so the `query` callback must
+// discard the results of any earlier attempt.
 func each(ctx context.Context, query func() (*sql.Rows, error), row func(*sql.Rows) error) error {
 	return localdb.Retry(ctx, func() error {
 		rows, err := query()

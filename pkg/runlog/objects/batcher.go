@@ -15,8 +15,8 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/runlog"
 )
 
-// A write that conflicts with another process is retried against the new object, up to attempts times. The delay grows from firstWait to
-// 64 times that.
+// A write that conflicts with another process's write is retried on the updated object. These constants limit the retries. The delay grows
+// from firstWait to 64 times firstWait.
 const (
 	attempts  = 20
 	firstWait = 20 * time.Millisecond
@@ -25,24 +25,25 @@ const (
 	gatherStep = 2 * time.Millisecond
 )
 
-// change is one call's change to a run's object. It modifies doc, or returns a runlog error and leaves doc unchanged, or returns done
-// because doc already has the change after a lost response. It may be called again with another doc.
+// change is a function that applies one caller's modification to a run's object, doc. If the modification is rejected, the function
+// returns a runlog error and leaves doc unchanged. It returns true if doc already has the modification, which happens after a lost
+// response. The function may be called again with a different doc.
 type change func(doc *runDocument) (done bool, err error)
 
 // batcher batches this process's changes to one run. One of the waiting callers writes the batch for all of them.
 type batcher struct {
 	store *Store
 	runID string
-	// turn holds a token while a caller writes.
+	// turn acts as a lock. The channel contains a token while a caller is writing.
 	turn chan struct{}
-	// doc and etag are the run's object as this process last wrote or read it. An empty etag means that it is unknown. Only the caller that
-	// has the turn may use them.
+	// doc and etag are the run's object and its ETag, as this process last wrote or read them. An empty etag means that the object is not
+	// cached. Only the caller that holds the `turn` lock may use these fields.
 	doc  runDocument
 	etag string
 
 	mu    sync.Mutex
 	queue []*queuedChange
-	// coming counts the callers that are about to submit a change. took is the duration of the last write.
+	// coming counts the callers that are about to submit a change. The `took` field is the duration of the last write.
 	coming int
 	took   time.Duration
 }
@@ -51,7 +52,7 @@ type batcher struct {
 type queuedChange struct {
 	change change
 	ctx    context.Context
-	answer chan error // of capacity 1
+	answer chan error // buffered, with capacity 1
 }
 
 func (s *Store) batcher(runID string) *batcher {
@@ -68,7 +69,7 @@ func (s *Store) batcher(runID string) *batcher {
 	return d
 }
 
-// begin caches the object of a run that this process has just created. An empty etag means that it is unknown.
+// begin caches the object of a run that this process has just created. If etag is empty, the stored object is treated as unknown.
 func (d *batcher) begin(doc runDocument, etag string) {
 	d.turn <- struct{}{}
 	defer func() { <-d.turn }()
@@ -78,19 +79,19 @@ func (d *batcher) begin(doc runDocument, etag string) {
 	}
 }
 
-// dismiss drops the batcher of a closed run. A caller that still has it can continue, and competes with a new batcher as another process
-// would.
+// dismiss drops the batcher of a closed run. A caller can keep using the dropped batcher. Its writes then compete with those of a new
+// batcher, as if they came from another process.
 func (s *Store) dismiss(runID string) {
 	if _, ok := s.Objects.(writeBehind); ok {
-		return // its last change is still to be written
+		return // the run's last change has not been written yet
 	}
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	delete(s.batchers, runID)
 }
 
-// submit submits a change and waits until it is stored or rejected. If ctx ends first, the outcome is unknown. It calls arrived once the
-// change is queued.
+// submit queues a change and waits until it is stored or rejected. If ctx ends first, the outcome is unknown. The `arrived` callback runs
+// once the change is queued.
 func (d *batcher) submit(ctx context.Context, arrived func(), c change) error {
 	if ours, err := d.amend(ctx, c); ours {
 		return err
@@ -136,7 +137,8 @@ type writeBehind interface {
 	Failure(run string) error
 }
 
-// amend changes a run that this process created and no other has written to. The store writes the change in the background.
+// amend applies a change to a run that this process created and that no other process has written to. The store writes the change in the
+// background.
 func (d *batcher) amend(ctx context.Context, c change) (ours bool, err error) {
 	a, ok := d.store.Objects.(writeBehind)
 	if !ok {
@@ -171,7 +173,8 @@ func (d *batcher) submitAndFlush(ctx context.Context, arrived func(), c change) 
 	return err
 }
 
-// expect announces a change that is about to be submitted. The caller calls arrive when it is queued or abandoned.
+// expect announces that a change is about to be submitted. The caller must call the returned function once the change is queued or
+// abandoned.
 func (d *batcher) expect() (arrive func()) {
 	d.count(1)
 	return sync.OnceFunc(func() { d.count(-1) })
@@ -183,8 +186,8 @@ func (d *batcher) count(n int) {
 	d.coming += n
 }
 
-// gather waits for announced changes, for at most a quarter of a write's duration. A change that misses the batch must wait for both this
-// write and the next.
+// gather waits for announced changes to join the batch, for at most a quarter of a write's duration. The wait is worthwhile because a
+// change that misses the batch must wait for both this write and the next.
 func (d *batcher) gather(ctx context.Context) {
 	for waited := time.Duration(0); ; waited += gatherStep {
 		d.mu.Lock()

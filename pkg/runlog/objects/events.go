@@ -19,7 +19,8 @@ import (
 // endID is the id of a run's terminal event.
 var endID = runlog.EndID()
 
-// inlineBytes limits the events in a run's object, which every step rewrites. It is enough for a run with a few operations.
+// inlineBytes limits the total size of the events stored inside a run's object, because every step rewrites that object. The limit is
+// enough for a run with a few operations.
 const inlineBytes = 16 << 10
 
 // errNoRoom means that an event needs an object of its own.
@@ -53,7 +54,7 @@ func (s *Store) Append(ctx context.Context, events ...runlog.Event) error {
 			}
 			switch {
 			case errors.Is(err, objectstore.ErrPrecondition):
-				return nil // it is already stored
+				return nil // the event is already stored
 			case err != nil:
 				return fmt.Errorf("appending event %s of run %s: %w", e.ID, e.RunID, err)
 			}
@@ -111,7 +112,8 @@ func (s *Store) Events(ctx context.Context, runID, after string) ([]runlog.Event
 }
 
 func (s *Store) events(ctx context.Context, runID, after string) ([]runlog.Event, error) {
-	// The run's object is read first. If it has the final event, the listing then has every event that came before that one.
+	// Read the run's object before listing the event objects. If the run's object has the final event, the listing is then sure to include all
+	// earlier events.
 	doc, _, err := s.read(ctx, runID)
 	if err != nil && !errors.Is(err, runlog.ErrNotFound) {
 		return nil, err

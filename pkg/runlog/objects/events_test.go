@@ -31,7 +31,7 @@ func TestTheFirstEventsAreStoredWithTheHeader(t *testing.T) {
 		t.Fatalf("%d of %d events have their own objects: %v", separate, total, err)
 	}
 
-	// A repeat changes nothing, whichever process makes it, and a fence keeps the events.
+	// Appending the same events again changes nothing, whichever process does it. The events also survive a fence.
 	for n := range total {
 		err = errors.Join(err, own.Append(ctx, event(n+1, "again")), other.Append(ctx, event(n+1, "again")))
 	}

@@ -16,7 +16,7 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/runlog/objects"
 )
 
-// The intents of a wave share one write of the run's object, and so its one conflict.
+// The intents of a wave are batched into one write of the run's object, so a conflict on that write affects them all.
 func TestAFenceRejectsEveryIntentOfAWave(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		bucket := &memory.Objects{}

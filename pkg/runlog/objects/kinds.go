@@ -5,7 +5,7 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/objectstore/behind"
 )
 
-// Kind classifies a key of the run log for package behind, and returns the run that it belongs to.
+// Kind classifies a run log key for the write-behind store (objectstore/behind). It also returns the run that the key belongs to.
 func Kind(key string) (k behind.Kind, run string) {
 	entry := layout.Lookup(key)
 	switch {

@@ -15,11 +15,11 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/runlog"
 )
 
-// lastSecond is the latest time that an entry can represent, in the year 2286. Entries count down to it, so the newest run is listed
-// first.
+// lastSecond is the latest time that a list entry can represent, in the year 2286. An entry's key has the time remaining until lastSecond,
+// so the newest run sorts first.
 const lastSecond = 9_999_999_999
 
-// entryOf returns a run's name in the lists. It has every field of a filter, so filtering needs no reads.
+// entryOf returns the name of a run's list entry. The name includes every field that a filter can match, so filtering needs no reads.
 func entryOf(h runlog.Header) string {
 	parts := []string{countdown(h.CreatedAt), h.RunID, h.Root, h.Stack.Account, h.Stack.Region, h.Stack.Name}
 	for i, p := range parts {
@@ -81,7 +81,8 @@ func (s *Store) enlist(ctx context.Context, h runlog.Header) error {
 	return group.Wait()
 }
 
-// unlistOpen removes a closed run from the open list. If that fails or the process dies first, the next listing removes it.
+// unlistOpen removes a closed run from the list of open runs. If the removal fails or the process dies first, the next listing removes the
+// entry.
 func (s *Store) unlistOpen(ctx context.Context, h runlog.Header) {
 	_ = s.Objects.Delete(context.WithoutCancel(ctx), openPrefix+entryOf(h), objectstore.Condition{})
 }
@@ -152,7 +153,8 @@ func (s *Store) headers(ctx context.Context, entries []listed, f runlog.Filter) 
 				// The process that closed the run did not delete this entry.
 				return s.Objects.Delete(ctx, l.key, objectstore.Condition{})
 			case !f.Open && doc.Header.Status == runlog.StatusNew:
-				// The creator may have died before it added the run to the open list, which recovery uses to find it.
+				// The process that created the run may have died before adding it to the list of open runs. Add it now, because recovery finds runs
+				// through that list.
 				_, _ = s.Objects.Put(ctx, openPrefix+strings.TrimPrefix(l.key, listPrefix), nil, objectstore.Condition{})
 			}
 			found[i] = doc.Header

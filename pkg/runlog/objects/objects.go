@@ -1,5 +1,5 @@
 // Package objects implements the run log of --direct as objects in the state bucket. Anyone who can write to the bucket can follow a run
-// and recover a dead one, from any machine.
+// from any machine, and can recover a run whose process has died.
 //
 //	slipway/log/runs/{run id}/run.json                  the run's header and first events, and which record each operation has
 //	slipway/log/runs/{run id}/ops/{op id}~{mark}.json   one version of an operation's record
@@ -11,13 +11,13 @@
 // # The fence
 //
 // An intent must be rejected once the run's status or epoch has changed, but an object store has no transactions across objects. Each run
-// therefore has one authoritative object, with the header and the version and key of each operation's record. PutOp first writes the
-// record under a unique key, where no reader looks. It then updates the run's object with If-Match to refer to the record. A fence
-// updates the same object, so the two are ordered: an intent after the fence is rejected, and an intent before it is visible to every
-// later reader. A crash between the two writes leaves only an unreferenced object.
+// therefore has one authoritative object. That object holds the header, plus the version and key of each operation's record. PutOp first
+// writes the record under a unique key, where no reader looks. It then updates the run's object with If-Match to refer to the record. A
+// fence updates the same object, so fences and intents are strictly ordered. An intent after the fence is rejected, and an intent before
+// the fence is visible to every later reader. A crash between PutOp's two writes leaves only an unreferenced object.
 //
-// The records are separate because every step rewrites the run's object, which this keeps at about 90 bytes per operation. Writers in one
-// process don't compete for it: changes that arrive during a write are batched into the next one (batcher.go).
+// Every step rewrites the run's object. Storing the operation records separately keeps that object small, at about 90 bytes per operation.
+// Writers in one process don't compete for the object: changes that arrive during a write are batched into the next write (batcher.go).
 //
 // Outside forget.go, the package deletes only entries of the open list. A lifecycle rule can expire objects below slipway/log by age,
 // provided that no open run is that old.
@@ -57,7 +57,7 @@ const parallel = 16
 // Store is a runlog.Store in an object store. It is safe for concurrent use and must not be copied.
 type Store struct {
 	Objects objectstore.Store
-	// Clock times the delays between retries. Nil is real time.
+	// Clock is used for the delays between retries. Nil means the real clock.
 	Clock clock.Clock
 
 	// Mark optionally generates the unique marks that identify each call's write. If it is nil, marks are random.
@@ -72,17 +72,18 @@ var _ runlog.Store = (*Store)(nil)
 
 // runDocument is the authoritative object of a run.
 type runDocument struct {
-	Version int           `json:"v"` // of this format
+	Version int           `json:"v"` // the version of this format
 	Header  runlog.Header `json:"header"`
 	// HeaderVersion is the Version of Header. HeaderMark identifies the call that wrote the header.
 	HeaderVersion int64  `json:"headerVersion"`
 	HeaderMark    string `json:"headerMark"`
 	// Ops are the operations by id.
 	Ops map[string]opEntry `json:"ops,omitempty"`
-	// End is the final event, if the process that executed the run also closed it. The result, the event and the status then take one
-	// write. The event's own object is written afterwards.
+	// End is the run's final event. It is set if the process that executed the run also closed it, so that a single write stores the result,
+	// the event and the status. The event is also written as a separate object afterwards.
 	End json.RawMessage `json:"end,omitempty"`
-	// Events has, by ID, the first events of the process that executes the run, up to inlineBytes. They have no objects of their own.
+	// Events holds the first events that the executing process wrote, keyed by ID, up to a total of inlineBytes. These events are not stored
+	// as separate objects.
 	Events map[string]json.RawMessage `json:"events,omitempty"`
 }
 
@@ -105,8 +106,8 @@ func headKey(s runlog.StackRef) string {
 	return layout.StackHead.Key(escape(s.Account), escape(s.Region), escape(s.Name))
 }
 
-// CreateRun implements runlog.Store. It lists the run before it creates it: readers skip a listed run that doesn't exist, but could never
-// find an unlisted one.
+// CreateRun implements runlog.Store. It writes the list entries before the run's object. Readers skip an entry whose run doesn't exist,
+// but they could never find a run that has no entry.
 func (s *Store) CreateRun(ctx context.Context, h runlog.Header) (runlog.Header, error) {
 	if h.RunID == "" {
 		return runlog.Header{}, errors.New("creating a run: it has no run id")
@@ -212,7 +213,7 @@ func (s *Store) UpdateHeader(ctx context.Context, h runlog.Header) (runlog.Heade
 	return h, nil
 }
 
-// headDocument names the current run of a stack.
+// headDocument identifies the current run of a stack.
 type headDocument struct {
 	RunID string `json:"runId"`
 }

@@ -90,7 +90,7 @@ func TestChangesDuringAWriteAreBatched(t *testing.T) {
 					t.Error(err)
 				}
 			}()
-			synctest.Wait() // the first is being written, the others wait for their turn
+			synctest.Wait() // the first change is being written, and the others are queued
 		}
 		close(gate)
 		synctest.Wait()

@@ -47,7 +47,8 @@ func (s *Store) putOp(ctx context.Context, runID string, in runlog.Status, op ru
 		return err
 	}
 	submit := d.submit
-	// The lease holder is about to act on this record. Publishing an asset is idempotent, and no recovery needs to know that it began.
+	// Flush the record, because the lease holder is about to act on it. Assets are exempt: publishing is idempotent, so recovery need not know
+	// that it began.
 	if op.Lease.Holder != "" && op.Kind != string(plan.KindAsset) {
 		submit = d.submitAndFlush
 	}

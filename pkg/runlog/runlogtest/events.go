@@ -103,7 +103,7 @@ func duplicateEvents(t *testing.T, s runlog.Store) {
 	got := wantEvents(t, s, "r1", "", "1", "2", "3")
 	equal(t, "event", got[0], first)
 	equal(t, "event", got[1], twice)
-	// The same id in another run is another event.
+	// Events with the same ID in different runs are distinct.
 	add(t, s, event("r2", "1"))
 	wantEvents(t, s, "r2", "", "1")
 }

@@ -18,8 +18,7 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/runlog"
 )
 
-// Run checks everything that the contract of runlog.Store promises. open returns an empty store; it is called
-// once per case.
+// Run checks the whole contract of runlog.Store. The `open` function is called once per case, and must return an empty store.
 func Run(t *testing.T, open func(t *testing.T) runlog.Store) {
 	for _, promises := range []contract.Promises[runlog.Store]{ofHeaders, ofLists, ofOps, ofEvents, ofForgetting} {
 		promises.Check(t, open)
