@@ -25,13 +25,13 @@ type Client struct {
 	FullWait bool
 }
 
-// Connections is how many idle connections a client of NewHTTPClient keeps: more than the calls that a run has in
+// Connections is the number of idle connections that a client from NewHTTPClient keeps. It exceeds the number of calls that a run has in
 // flight at the default concurrency.
 const Connections = 64
 
-// NewHTTPClient returns a client for many concurrent calls to one sandbox. It is meant to be shared: for the direct API as Client.HTTP
-// and for AWS clients as their HTTPClient. (http.DefaultClient keeps two connections per host and opens one for nearly every other
-// call.) It ignores proxies, because a sandbox listens on the loopback interface.
+// NewHTTPClient returns an HTTP client for many concurrent calls to one sandbox. Share it between Client.HTTP and the HTTPClient option of
+// AWS clients. The client ignores proxies, because a sandbox listens on the loopback interface. http.DefaultClient is a poor fit: it keeps
+// only two connections per host, so nearly all further calls open a new connection.
 func NewHTTPClient() *http.Client {
 	return &http.Client{Transport: &http.Transport{
 		DialContext:  (&net.Dialer{Timeout: 10 * time.Second}).DialContext,
@@ -39,21 +39,22 @@ func NewHTTPClient() *http.Client {
 	}}
 }
 
-// Create starts creating a resource. label is used in physical IDs that the caller chooses. label and clientToken may be empty.
+// Create starts creating a resource. For types whose physical ID is chosen by the caller, the label becomes part of the ID. Both label and
+// clientToken may be empty.
 func (c *Client) Create(ctx context.Context, typeName, label string, properties map[string]any, clientToken string) (ProgressEvent, error) {
 	var e ProgressEvent
 	return e, c.call(ctx, "Create", directInput{Type: typeName, Label: label, Properties: properties, ClientToken: clientToken, Settled: c.FullWait}, &e)
 }
 
-// Update starts updating a resource. properties has all desired properties. known has the previous properties, which distinguish
-// resources that have the same ID under different parents. If known is not nil, a property that is the same in both keeps its live
-// value, because the SDK providers send only what the template has changed.
+// Update starts updating a resource to the given complete set of properties. The `known` argument has the previous properties, which
+// distinguish resources that have the same ID under different parents. If `known` is not nil, every unchanged property keeps its live
+// value. This mimics the SDK providers, which send only the properties that changed in the template.
 func (c *Client) Update(ctx context.Context, typeName, identifier string, known, properties map[string]any, clientToken string) (ProgressEvent, error) {
 	var e ProgressEvent
 	return e, c.call(ctx, "Update", directInput{Type: typeName, Identifier: identifier, Known: known, Properties: properties, ClientToken: clientToken, Settled: c.FullWait}, &e)
 }
 
-// Delete starts deleting a resource. known is as for Update.
+// Delete starts deleting a resource. The properties in `known` distinguish resources that have the same ID under different parents.
 func (c *Client) Delete(ctx context.Context, typeName, identifier string, known map[string]any, clientToken string) (ProgressEvent, error) {
 	var e ProgressEvent
 	return e, c.call(ctx, "Delete", directInput{Type: typeName, Identifier: identifier, Known: known, ClientToken: clientToken}, &e)
@@ -71,7 +72,8 @@ func (c *Client) Status(ctx context.Context, requestToken string) (ProgressEvent
 	return e, c.call(ctx, "Status", directInput{RequestToken: requestToken}, &e)
 }
 
-// Get reads a resource. known is as for Update. If the resource does not exist, the error code is ResourceNotFoundException.
+// Get reads a resource. The properties in `known` distinguish resources that have the same ID under different parents. If the resource
+// does not exist, the error code is ResourceNotFoundException.
 func (c *Client) Get(ctx context.Context, typeName, identifier string, known map[string]any) (DirectResource, error) {
 	var r DirectResource
 	return r, c.call(ctx, "Get", directInput{Type: typeName, Identifier: identifier, Known: known}, &r)

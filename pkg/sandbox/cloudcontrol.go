@@ -102,8 +102,8 @@ func description(identifier string, properties map[string]any) map[string]any {
 	return map[string]any{"Identifier": identifier, "Properties": encode(properties)}
 }
 
-// listResources pages through a type's resources. A resource model filters the list by property values, which is how the list handlers of
-// child types receive their parent.
+// listResources returns a page of a type's resources. The request's ResourceModel filters the list by property values. Callers use this
+// filter to specify the parent when they list a child type.
 func (s *Sandbox) listResources(ctx context.Context, caller Caller, in cloudControlInput) (any, error) {
 	t, err := s.lookup(routeCloudControl, in.TypeName)
 	if err != nil {

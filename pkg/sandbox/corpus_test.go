@@ -35,7 +35,7 @@ func TestRealTemplatesDeployTwiceAndLeaveNothing(t *testing.T) {
 			raw, _ := os.ReadFile(file)
 			return strings.Count(string(raw), "Fn::ImportValue")
 		}
-		// Stacks that import nothing come first: enough order for this corpus.
+		// Deploy the stacks without imports first. This corpus needs no further ordering.
 		sort.SliceStable(files, func(i, j int) bool { return min(importing(files[i]), 1) < min(importing(files[j]), 1) })
 		b := newBench(t, Options{})
 		for round := range 2 {

@@ -19,9 +19,9 @@ const DatabaseName = "sandbox.db"
 
 // tables is the database schema. A change needs a new version in layout.go. Times are Unix milliseconds.
 //
-// A resource exists from the time in the column born until the time in gone. Until the time in changed, readers see the model in prior.
-// The table cascades lists the resources that are being deleted with their owner. news has the recent writes for eventual consistency
-// (eventual.go), and versions has the versions of parameters and secrets (versions.go).
+// A resource exists between the times in its `born` and `gone` columns. Until the time in the `changed` column, readers see the model in
+// the `prior` column. The `cascades` table lists the resources that are being deleted with their owner. The `news` table has the recent
+// writes for eventual consistency (eventual.go). The `versions` table has the versions of parameters and secrets (versions.go).
 const tables = `
 CREATE TABLE IF NOT EXISTS resources (
 	id INTEGER PRIMARY KEY, account TEXT NOT NULL, region TEXT NOT NULL, type TEXT NOT NULL, identifier TEXT NOT NULL,
@@ -61,7 +61,7 @@ type database struct {
 	write *sql.DB
 	conn  *sql.Conn
 	stmts map[string]*sql.Stmt // prepared on conn, and used only by the writer
-	// readers holds the prepared statements of read, by their text.
+	// readers caches the statements prepared on the `read` connection pool, keyed by SQL text.
 	readers sync.Map
 
 	queue  chan *unit
@@ -89,8 +89,8 @@ func openDatabase(ctx context.Context, dir string) (*database, error) {
 	}
 	const pragmas = "?_pragma=busy_timeout(20000)&_pragma=journal_mode(WAL)&_pragma=synchronous(NORMAL)&_pragma=temp_store(MEMORY)"
 	name := "file:" + filepath.Join(dir, DatabaseName) + pragmas
-	// Only the writer benefits from a large cache, because every write invalidates the readers' caches. Random keys spread writes across
-	// the indexes, so infrequent checkpoints save copying the same page many times.
+	// Only the writer benefits from a large cache, because every write invalidates the readers' caches. Random keys spread writes across many
+	// index pages. Checkpointing less often avoids copying the same page many times.
 	write, err := sql.Open("sqlite", name+"&_pragma=cache_size(-12000)&_pragma=wal_autocheckpoint(8000)")
 	if err != nil {
 		return nil, fmt.Errorf("opening the sandbox database: %w", err)
@@ -133,11 +133,12 @@ func (d *database) reader(ctx context.Context, query string) (*sql.Stmt, error) 
 	if err != nil {
 		return nil, fmt.Errorf("reading from the sandbox: %w", err)
 	}
-	d.readers.Store(query, s) // Closing read closes its statements, also one that this call replaces.
+	d.readers.Store(query, s) // Overwriting an entry leaks nothing, because closing d.read closes all its statements.
 	return s, nil
 }
 
-// update runs work in a write transaction and returns when that is on disk. An error rolls back only the changes of work.
+// update runs the callback in a write transaction, and returns once the transaction is on disk. If the callback fails, only its own
+// changes are rolled back.
 func (d *database) update(ctx context.Context, work func(*tx) error) error {
 	u := &unit{work: work, err: make(chan error, 1)}
 	select {

@@ -4,8 +4,8 @@ import (
 	"database/sql"
 )
 
-// delete deletes a resource and the resources that its service deletes with it. It fails if a reference that AWS enforces still points
-// to one of them.
+// delete deletes a resource, along with the resources that the service would delete in a cascade. It fails if any of these resources is
+// still the target of a reference that AWS enforces.
 func (o *operation) delete() error {
 	row, found, err := o.target()
 	if err != nil {
@@ -44,13 +44,13 @@ func (o *operation) delete() error {
 	return o.record(o.identifier, statusSuccess, failure{}, nil, row.id, due)
 }
 
-// protections are the properties by which services keep a resource from being deleted, for example
+// protections lists the deletion protection properties of DynamoDB, RDS, Cognito user pools and EC2 instances (DisableApiTermination). For
+// an example, see
 // https://docs.aws.amazon.com/amazondynamodb/latest/developerguide/WorkingWithTables.Basics.html#WorkingWithTables.Basics.DeletionProtection
-// (DynamoDB, RDS, Cognito user pools) and DisableApiTermination of EC2 instances.
 var protections = [...]string{"DeletionProtectionEnabled", "DeletionProtection", "DisableApiTermination"}
 
-// protectedBy names the property that protects a resource from being deleted, "" when none does. Cognito writes
-// ACTIVE where the others write true.
+// protectedBy returns the name of the property that protects a resource from deletion, or "" if the resource is not protected. Cognito
+// uses the value ACTIVE, and the other services use true.
 func protectedBy(model map[string]any) string {
 	for _, name := range protections {
 		if v := model[name]; v == true || v == "ACTIVE" {
@@ -83,7 +83,7 @@ func restore(tx *tx, id int64) error {
 type deletion struct {
 	o        *operation
 	deleting map[int64]resourceRow
-	order    []int64 // the keys of deleting: the target first, and owners before their children
+	order    []int64 // the keys of the `deleting` map: the target first, and owners before their children
 	blocking []dependent
 }
 
@@ -136,7 +136,7 @@ func (d *deletion) blocker() (dependent, bool) {
 }
 
 // shared reports whether a child resource has another owner that is not being deleted. For example, a policy on two queues survives the
-// deletion of one. An owner that the sandbox did not create is assumed to exist.
+// deletion of one queue. An owner that the sandbox did not create is assumed to exist.
 func (d *deletion) shared(child resourceRow, path string, owner *resourceRow) (bool, error) {
 	v, _ := get(child.model, path)
 	list, _ := v.([]any)

@@ -56,7 +56,7 @@ func TestAProtectedResourceIsNotDeleted(t *testing.T) {
 	}
 }
 
-// deleteResource deletes a resource and returns the error code of the operation, "" when it is gone.
+// deleteResource deletes a resource. It returns the operation's error code, or "" on success.
 func (b *bench) deleteResource(typeName, id string) string {
 	b.t.Helper()
 	if t, _ := schema.Lookup(typeName); t.Provisionable {
@@ -92,7 +92,8 @@ const (
 	functionFn  = `{"FunctionName":"fn","Role":"arn:aws:iam::123456789012:role/outside","Runtime":"nodejs22.x","Handler":"index.handler","Code":{"ZipFile":"x"}}`
 )
 
-// testResource is one resource of a test. {Name} in its model is the identifier of an earlier one, {Name.Path} a value of it.
+// testResource is one resource of a test. In its model, {Name} is replaced by the identifier of the earlier resource with that name.
+// {Name.Path} is replaced by the value at that path in the earlier resource.
 type testResource struct{ name, typeName, model string }
 
 func (b *bench) build(resources []testResource) map[string]string {
@@ -126,7 +127,7 @@ func TestAServiceDeletesWhatItsResourceOwns(t *testing.T) {
 	cases := []struct {
 		name      string
 		resources []testResource
-		stay      string // names that stay, separated by spaces
+		stay      string // space-separated names of the resources that must remain
 	}{
 		{"a log group and its streams, filters and subscriptions", []testResource{
 			group,

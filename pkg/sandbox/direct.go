@@ -16,9 +16,9 @@ type directInput struct {
 	// Known has properties that distinguish resources with the same ID under different parents. For example, a stage is identified by its
 	// name and its API.
 	Known map[string]any `json:"known,omitzero"`
-	// Label is used in physical IDs that the caller chooses.
+	// Label becomes part of the physical ID, for types whose ID is chosen by the caller.
 	Label string               `json:"label,omitempty"`
-	Name  string               `json:"name,omitempty"` // of a snapshot
+	Name  string               `json:"name,omitempty"` // the name of a snapshot
 	Event *CustomResourceEvent `json:"event,omitempty"`
 	// Settled is true if the caller waits for the resource to stabilize, as CloudFormation does.
 	Settled bool `json:"settled,omitempty"`
@@ -29,13 +29,14 @@ type directInput struct {
 // DirectResource is a resource as its service's own API returns it.
 type DirectResource struct {
 	Identifier string `json:"identifier"`
-	// Properties are those that a template may set and that can be read; Attributes are what Fn::GetAtt may read.
+	// Properties has the readable properties that a template may set. Attributes has the values available to Fn::GetAtt.
 	Properties map[string]any `json:"properties"`
 	Attributes map[string]any `json:"attributes"`
 }
 
-// direct serves the direct API, which simulates the services' own APIs and custom resource handlers. It behaves like Cloud Control,
-// except that an update sends all desired properties instead of a patch, and that resources have their services' IDs.
+// direct serves the direct API, which simulates the services' own APIs and custom resource handlers. It behaves like Cloud Control, with
+// two differences. An update sends all desired properties instead of a patch, and resources are identified by the IDs that their services
+// use.
 func (s *Sandbox) direct(ctx context.Context, caller Caller, operation string, body []byte) (any, error) {
 	var in directInput
 	if err := decodeBody(body, &in); err != nil {
@@ -88,7 +89,8 @@ func (s *Sandbox) get(ctx context.Context, caller Caller, in directInput) (Direc
 }
 
 // invokeHandler invokes a custom resource's handler with simulated latency. The handler continues if the caller disconnects, and a
-// repeated request gets the same response. An unattended request gets an empty status until the handler has finished.
+// repeated request gets the same response. A request with Unattended set does not wait, and gets an empty status until the handler has
+// finished.
 func (s *Sandbox) invokeHandler(ctx context.Context, caller Caller, e CustomResourceEvent, unattended bool) (CustomResourceResponse, error) {
 	response, began, err := s.invokeCustom(ctx, caller, e)
 	if err != nil || s.speed <= 0 {

@@ -59,7 +59,7 @@ const (
 	failureNotUpdatable   = "NotUpdatable"
 )
 
-// The statuses of operations that occur here.
+// The operation statuses that the sandbox uses.
 const (
 	statusInProgress = "IN_PROGRESS"
 	statusSuccess    = "SUCCESS"
@@ -97,11 +97,11 @@ type mutation struct {
 	route       route
 	op          string
 	typeName    string
-	identifier  string         // update, delete
-	desired     map[string]any // create; update through the direct API: all properties
-	patch       string         // update through Cloud Control
+	identifier  string         // set for an update or a delete
+	desired     map[string]any // all properties, for a create or for an update through the direct API
+	patch       string         // set for an update through Cloud Control
 	clientToken string
-	// known and label are as in directInput. The request's digest does not include them.
+	// known and label correspond to directInput.Known and directInput.Label. The request's digest does not include them.
 	known map[string]any
 	label string
 	// stabilize is true if the caller waits for the resource to stabilize, as CloudFormation does.
@@ -241,7 +241,7 @@ type operation struct {
 	request requestRow
 }
 
-// due returns when the operation ends. part is the fraction of the simulated latency that it takes.
+// due returns the time at which the operation ends. The simulated latency is scaled by the fraction `part`.
 func (o *operation) due(op string, part float64) time.Time {
 	if o.s.speed <= 0 {
 		return o.now
@@ -269,7 +269,7 @@ func (o *operation) record(identifier, status string, f failure, model map[strin
 	return o.request.insert(o.tx)
 }
 
-// recordFailure stores an operation that fails. It fails sooner than it would have succeeded.
+// recordFailure stores a failed operation. A failure takes less simulated time than a success.
 func (o *operation) recordFailure(identifier string, f failure) error {
 	return o.record(identifier, statusFailed, f, nil, 0, o.due(o.op, 0.25))
 }

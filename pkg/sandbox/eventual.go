@@ -10,8 +10,8 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/eventual"
 )
 
-// recordWrite records the time of a create (eventual.Made) or an update (eventual.Granted) for eventual consistency. It also records a
-// permission change on the resources that this one is attached to.
+// recordWrite records the time of a create (eventual.Made) or an update (eventual.Granted), to simulate eventual consistency. If the
+// resource is attached to other resources, it also records a permission change on each of them.
 func (o *operation) recordWrite(row *resourceRow, event eventual.Event, at time.Time) error {
 	if !o.s.eventual {
 		return nil
@@ -58,8 +58,8 @@ func (o *operation) storeWrite(n eventual.News, at time.Time) error {
 		o.caller.Account, o.caller.scopeOf(n.Type), n.Type, n.Name, n.Event, millis(at))
 }
 
-// consistencyFailure returns the error for a model that refers to a write that its service can't see yet. It skips the references that
-// the previous model already had.
+// consistencyFailure returns an eventual consistency error if the model depends on a recent write that has not propagated yet. It ignores
+// the references that the previous model already had.
 func (o *operation) consistencyFailure(model, previous map[string]any) (f failure, refused bool, err error) {
 	if !o.s.eventual {
 		return f, false, nil
@@ -129,7 +129,7 @@ func (s *Sandbox) lagging(lag time.Duration, at int64, now time.Time) bool {
 	return lag > 0 && now.Before(time.UnixMilli(at).Add(time.Duration(float64(lag)/s.waits)))
 }
 
-// unseen reports whether reads and lists don't show a resource yet.
+// unseen reports whether a resource is still too new to appear in reads and lists.
 func (s *Sandbox) unseen(r resourceRow, now time.Time) bool {
 	if !s.eventual {
 		return false

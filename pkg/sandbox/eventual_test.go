@@ -36,7 +36,7 @@ func TestServicesTemporarilyRejectReferencesToRecentWrites(t *testing.T) {
 	function := setupStep{typeName: "AWS::Lambda::Function", model: `{"FunctionName":"f","Role":` + roleR + `,"Code":{"ZipFile":"x"}}`}
 	for _, c := range []struct {
 		name string
-		// The steps in known ran long ago, and those in fresh just now.
+		// The `known` steps ran long ago, and the `fresh` steps ran just now.
 		known, fresh []setupStep
 		refers       setupStep
 		code, says   string
@@ -100,7 +100,8 @@ func TestRequestsWithoutRecentReferencesSucceed(t *testing.T) {
 		b := newBench(t, Options{Eventual: true, Seed: seed})
 		b.do(setupStep{typeName: "AWS::IAM::Role", model: `{"RoleName":"new",` + trust + `}`})
 		b.do(setupStep{typeName: "AWS::SecretsManager::Secret", model: `{"Name":"one/s"}`, deleted: true})
-		// These use a different name, an older role, no specific principal, and a name that can be reused immediately.
+		// None of the following steps is affected by eventual consistency. The secret has a different name, and the function uses an older role.
+		// The key policy has no specific principal, and a log group's name can be reused immediately.
 		b.do(setupStep{typeName: "AWS::SecretsManager::Secret", model: `{"Name":"two/s"}`})
 		b.do(setupStep{typeName: "AWS::Lambda::Function", model: `{"Role":"arn:aws:iam::123456789012:role/outside","Code":{"ZipFile":"x"}}`})
 		b.do(setupStep{typeName: "AWS::KMS::Key", model: `{"KeyPolicy":` + anyone + `}`})

@@ -96,8 +96,8 @@ func (g minimal) value(p *schema.Property, depth int) any {
 	return s[:min(len(s), most)]
 }
 
-// Every type that Cloud Control can provision runs through its lifecycle: create from the smallest model that the schema accepts, read,
-// list, delete. All identifiers and unconditional attributes must be there in between.
+// Every type that Cloud Control can provision is created from the smallest model that its schema accepts, and then read, listed and
+// deleted. While the resource exists, it must have all its identifiers and unconditional attributes.
 func TestEveryProvisionableTypeCompletesItsLifecycle(t *testing.T) {
 	b := newBench(t, Options{})
 	ctx := context.Background()
@@ -145,7 +145,7 @@ func TestEveryProvisionableTypeCompletesItsLifecycle(t *testing.T) {
 
 // incompleteLifecycles are the only types whose generated minimal model may fail.
 var incompleteLifecycles = []string{
-	"AWS::EC2::Subnet", "AWS::EC2::VPC", // the generator makes up no valid CIDR block
+	"AWS::EC2::Subnet", "AWS::EC2::VPC", // the generator can't produce a valid CIDR block
 	"AWS::S3::Bucket", // some attributes exist only with a metadata table
 	"AWS::CloudFront::CloudFrontOriginAccessIdentity", "AWS::RDS::DBProxyTargetGroup", // Cloud Control can't delete them, as on AWS
 }
@@ -199,7 +199,8 @@ func (b *bench) lifecycle(ctx context.Context, typ *schema.Type, model map[strin
 		}
 	}
 	if typ.Updatable && handlers[name].adds == nil {
-		// An empty patch must succeed, because all generated values match the schema. Values that AWS is known to add may not match it.
+		// An empty patch must succeed, because all generated values match the schema. Types for which AWS adds values are skipped, because the
+		// added values may violate the schema.
 		if e, err := b.update(name, id, "[]"); err != nil && !writeOnlyRequired(typ) {
 			return "update: " + err.Error()
 		} else if err == nil && e.OperationStatus != cctypes.OperationStatusSuccess {
@@ -274,5 +275,6 @@ func conditional(s *shape, path string) bool {
 	return false
 }
 
-// writeOnlyRequired reports whether an update may have to resend a write-only property, which the model that it patches lacks.
+// writeOnlyRequired reports whether an update may have to resend a write-only property. A patch is applied to a model that omits such
+// properties.
 func writeOnlyRequired(t *schema.Type) bool { return len(t.WriteOnly) > 0 }

@@ -13,7 +13,7 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/schema"
 )
 
-// fallback generates a value for a path that shapes.txt has no rule for, from its name, kind and constraints.
+// fallback generates a value for a path that has no rule in shapes.txt. The value is based on the property's name, kind and constraints.
 func (m *generator) fallback(path string) any {
 	p := m.t.At(strings.Split(path, "/"))
 	if p == nil {
@@ -220,8 +220,8 @@ func (m *generator) candidates(path string) []string {
 		"/"+kind+"/"+random, random, m.expand("{uuid}"), m.random(digits[1:], 12))
 }
 
-// arn generates an ARN attribute. The resource's own ARN follows the schema's template. Any other gets a generic ARN of the same
-// service.
+// arn generates an ARN attribute. The resource's own ARN follows the schema's ARN template. Any other ARN attribute gets a generic ARN of
+// the same service.
 func (m *generator) arn(name string) string {
 	kind := word(m.t.Name)
 	own := name == "Arn" || name == "ARN" || strings.EqualFold(name, kind+"Arn") || strings.EqualFold(name, "ResourceArn")
@@ -250,7 +250,7 @@ func (m *generator) arn(name string) string {
 	}
 }
 
-// variable is the value of a variable in a service's ARN template: "QueueName", "ApiId".
+// variable returns the value of a variable in a service's ARN template, such as "QueueName" or "ApiId".
 func (m *generator) variable(name string) string {
 	switch name {
 	case "Partition", "Region", "Account":

@@ -18,8 +18,8 @@ import (
 // full generates models that have every property set, and changes them.
 type full struct{ minimal }
 
-// fullDepth is the length of the longest path at which optional fields are set, because definitions can be recursive. Longer paths
-// are set too if they lead to a create-only or write-only field.
+// fullDepth is the maximum nesting depth at which optional fields are set. A limit is needed because definitions can be recursive. Deeper
+// fields are still set if they lead to a create-only or write-only field.
 const fullDepth = 3
 
 func (g full) special(path []string) bool {
@@ -70,7 +70,7 @@ func (g full) valid(p *schema.Property, v any) bool {
 	return len(schema.Validate(&alone, map[string]any{"Value": v}, schema.Options{})) == 0
 }
 
-// changed returns a value with another valid value in each leaf that can be updated.
+// changed returns v with every updatable leaf set to a different valid value.
 func (g full) changed(v any, path []string) any {
 	if g.t.Replacement(path) == schema.ReplaceAlways || g.t.IsReadOnly(path) {
 		return v
@@ -89,7 +89,7 @@ func (g full) changed(v any, path []string) any {
 	case bool:
 		return !v
 	case json.Number:
-		n, _ := v.Float64() // It comes from JSON.
+		n, _ := v.Float64() // The number comes from JSON, so it is valid.
 		candidates = []any{json.Number(strconv.FormatFloat(n+1, 'f', -1, 64)), json.Number(strconv.FormatFloat(n-1, 'f', -1, 64))}
 	case string:
 		candidates = []any{v + "1"}

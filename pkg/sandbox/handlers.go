@@ -12,31 +12,31 @@ import (
 // handler describes known behavior of a type's Cloud Control handlers that its schema does not express. handlers_table.go has the
 // entries.
 type handler struct {
-	// source is the URL of the measurement or the code.
+	// source is the URL of the measurement or source code that shows this behavior.
 	source string
-	// adds has the values that AWS fills in where the model has none.
+	// adds lists the default values that AWS fills in if the model omits them.
 	adds []addition
-	// derives adds the values that AWS computes from others. It may be nil.
+	// derives is an optional function that adds the values that AWS computes from other properties.
 	derives func(model map[string]any)
 	// refuses lists the conditions under which the update handler rejects a patched model.
 	refuses []rejection
 	// replaces reports whether the update handler returns NotUpdatable. It may be nil.
 	replaces func(t *schema.Type, before, after map[string]any) bool
-	// readError and deleteError are the messages of handlers that can't work with the identifier alone.
+	// readError and deleteError are the error messages of read and delete handlers that fail when they are given only the identifier.
 	readError, deleteError string
 }
 
 // addition is a value that AWS adds to a model.
 type addition struct {
-	// path may have "*" for the items of a list. Missing objects are created, except above the "*".
+	// path may contain "*" to match the items of a list. Missing parent objects are created, unless they come before the "*" in the path.
 	path string
 	// value is JSON.
 	value string
-	// when is nil if the value is added to every model.
+	// when selects the models that get the value. Nil selects every model.
 	when predicate
 }
 
-// rejection is the error of a service for some models.
+// rejection is an error that a service returns for models that match a condition.
 type rejection struct {
 	when    predicate
 	message string
@@ -72,7 +72,7 @@ func (p predicate) not() predicate {
 	return func(model map[string]any) bool { return !p(model) }
 }
 
-// handler returns the known behavior of the type's handlers. The direct API does not run them.
+// handler returns the known behavior of the type's Cloud Control handlers. That behavior does not apply to the direct API.
 func (o *operation) handler() handler {
 	if o.route != routeCloudControl {
 		return handler{}

@@ -19,8 +19,9 @@ const (
 	noProxyName       = "Value null at 'dBProxyName' failed to satisfy constraint: Member must not be null"
 )
 
-// handlers is independent of the provider's rules in package resourcetype, so that it can test them. An addition that the type's schema
-// forbids needs no rejection, because every patched model is validated.
+// handlers is kept independent of the provider's rules in package resourcetype, so that the sandbox can test those rules. If AWS adds a
+// value that the type's schema forbids, the entry needs no explicit rejection, because every patched model is validated against the
+// schema.
 var handlers = map[string]handler{
 	"AWS::Bedrock::Flow": {
 		source: updateMeasurements,
@@ -137,7 +138,7 @@ var handlers = map[string]handler{
 	"AWS::RDS::DBInstance": {
 		source: handlerSources + "rds",
 		replaces: func(_ *schema.Type, _, after map[string]any) bool {
-			return getString(after, "DBSnapshotIdentifier") != "" // The live model never has it.
+			return getString(after, "DBSnapshotIdentifier") != "" // The live model never includes this property.
 		},
 	},
 	"AWS::RDS::DBProxyTargetGroup": {source: handlerSources + "rds/issues/475", readError: noProxyName, deleteError: noProxyName},

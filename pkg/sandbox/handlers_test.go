@@ -14,7 +14,8 @@ import (
 
 const versionARN = "arn:aws:states:us-east-1:123456789012:stateMachine:m:1"
 
-// knownRefusals are everyday changes that a patch of whole properties can't make. declared and change adjust the type's minimal model.
+// knownRefusals lists common changes that are rejected if the patch simply replaces whole properties. The `declared` field adjusts the
+// type's minimal model for the create, and the `change` field is the update.
 var knownRefusals = []struct{ typeName, declared, change string }{
 	{"AWS::Bedrock::Flow", `{"DefinitionString":"{}"}`, `{"Description":"d"}`},
 	{"AWS::CloudFormation::StackSet", `{"TemplateURL":"https://example.com/t"}`, `{"Description":"d"}`},
@@ -54,7 +55,8 @@ func (r *subject) createMinimal(adjustments string) map[string]any {
 	return declared
 }
 
-// expectPlainPatchRefused sends the properties that have changed or have a write-only part, each as a whole.
+// expectPlainPatchRefused checks that a naive patch is rejected. The patch sends the whole value of each property that has changed or has
+// a write-only part.
 func (r *subject) expectPlainPatchRefused(previous, desired map[string]any) {
 	r.t.Helper()
 	var patch []cc.PatchOperation

@@ -10,7 +10,8 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/format"
 )
 
-// Header names of the two protocols. The direct API is chosen by its own header, with "Sandbox." operations.
+// The header names of the two protocols. A request selects the direct API with a dedicated header, and its operation name starts with
+// "Sandbox.".
 const (
 	targetHeader = "X-Amz-Target"
 	directHeader = "X-Slipway-Target"
@@ -21,7 +22,7 @@ const (
 // maxBody bounds a request: a model is at most 256 KiB, an event at most 1 MiB.
 const maxBody = 4 << 20
 
-// DefaultRegion is the region of a caller whose credentials name none.
+// DefaultRegion is the region to use if the caller's credential scope specifies no region.
 const DefaultRegion = "us-east-1"
 
 var (

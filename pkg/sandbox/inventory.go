@@ -32,7 +32,7 @@ type Filter struct {
 	Identifier string
 }
 
-// List returns the live resources that match, by account, region, type and identifier.
+// List returns the live resources that match the filter, sorted by account, region, type and identifier.
 func (s *Sandbox) List(ctx context.Context, f Filter) ([]Resource, error) {
 	where := []string{"1"}
 	args := []any{}
@@ -87,7 +87,8 @@ func (s *Sandbox) Show(ctx context.Context, caller Caller, typeName, identifier 
 	return found[0], nil
 }
 
-// Reset empties the sandbox: resources, requests, everything it remembers. Other processes may keep it open.
+// Reset deletes all of the sandbox's data, including resources and requests. It is safe to call while other processes have the sandbox
+// open.
 func (s *Sandbox) Reset(ctx context.Context) error {
 	return s.db.update(ctx, func(tx *tx) error {
 		for _, table := range []string{"resources", "claims", "identities", "refs", "cascades", "sequences", "requests", "responses", "snapshots", "news", "versions"} {

@@ -7,8 +7,8 @@ import (
 	"time"
 )
 
-// LastRequest returns the time of the last write request, by the clock of the process that made it, or the zero time if there was none.
-// A process whose clock is earlier can't see that write.
+// LastRequest returns the time of the last write request, or the zero time if there was none. The time comes from the clock of the process
+// that made the request. A process whose clock shows an earlier time can't see that write.
 func (s *Sandbox) LastRequest(ctx context.Context) (time.Time, error) {
 	var last sql.NullInt64
 	err := s.db.read.QueryRowContext(ctx, `SELECT max(t) FROM (

@@ -10,7 +10,8 @@ import (
 // Taken has the time at which an operation was requested, and the time at which its outcome became visible.
 type Taken struct{ Asked, Done time.Time }
 
-// Taken returns the times of all operations that had a client token, by that token. Custom resources have none.
+// Taken returns the start and end times of all operations that had a client token, keyed by that token. Custom resources have no client
+// token.
 func (s *Sandbox) Taken(ctx context.Context) (map[string]Taken, error) {
 	rows, err := s.db.read.QueryContext(ctx, `SELECT client_token, started, due FROM requests WHERE client_token IS NOT NULL`)
 	if err != nil {

@@ -19,8 +19,8 @@ const (
 	routeCustom       route = "custom"
 )
 
-// opStabilize is the latency table's key for the additional time until a created or updated resource is stable. CloudFormation waits
-// for that.
+// opStabilize is the latency table's key for the extra time that a resource needs to stabilize after a create or update. CloudFormation
+// waits for this stabilization.
 const opStabilize = "SETTLE"
 
 // Operations, as Cloud Control names them.
@@ -79,7 +79,7 @@ func (l latencies) sample(typeName, op string, r route, seed uint64, key string)
 	s := l.of(typeName, op, r)
 	h := fnv.New64a()
 	fmt.Fprintf(h, "%d\x00%s\x00%s\x00%s", seed, typeName, op, key)
-	// FNV's high bits vary little between similar keys: fold them over the low ones.
+	// FNV's high bits vary little between similar keys, so mix the high and low bits.
 	x := h.Sum64()
 	x ^= x >> 33
 	x *= 0xff51afd7ed558ccd

@@ -30,7 +30,7 @@ var everyType = flag.Bool("every-type", false, "sweep all Cloud Control types, w
 
 const sweepStride = 50
 
-// adjustments replace generated values that break a rule between properties. A null removes the value.
+// adjustments override generated values that violate a constraint between properties. A null removes the value.
 var adjustments = map[string]string{
 	"AWS::Bedrock::Flow":                             `{"Definition":null}`,
 	"AWS::CloudFormation::StackSet":                  `{"TemplateBody":null}`,
@@ -47,7 +47,8 @@ var adjustments = map[string]string{
 	"AWS::StepFunctions::StateMachineAlias":          `{"RoutingConfiguration":null}`,
 }
 
-// The real provider manages a resource of each type with every property set. Each outcome must be correct, or the plan must report it.
+// The test uses the real provider to manage a resource of each type, with every property set. Each operation must either have the correct
+// result, or the plan must report the problem.
 func TestEveryCloudControlTypeObeysTheLaws(t *testing.T) {
 	s := newBench(t, Options{}).s
 	counts := tally{}
@@ -67,7 +68,7 @@ func TestEveryCloudControlTypeObeysTheLaws(t *testing.T) {
 	counts.log(t)
 }
 
-// lawCheck checks the laws for one resource. Every check starts from the same model.
+// lawCheck checks the lifecycle invariants ("laws") for one resource. Every check starts from the same model.
 type lawCheck struct {
 	*subject
 	counts    tally
@@ -82,7 +83,7 @@ func newLawCheck(r *subject, counts tally) lawCheck {
 	adjust(r.t, c.declared, adjustments[r.typ.Name])
 	r.create(c.declared)
 	c.initial = r.stored()
-	// The resource has been migrated from CloudFormation, if the schema allows such a tag.
+	// Simulate a resource that was migrated from CloudFormation by adding CloudFormation's stack-name tag, if the schema allows it.
 	tagged := format.Clone(c.initial)
 	switch tags := tagged[r.typ.TagProperty].(type) {
 	case map[string]any:
@@ -96,7 +97,7 @@ func newLawCheck(r *subject, counts tally) lawCheck {
 	return c
 }
 
-// adjust sets the paths of a JSON object in a model, and removes those that are null.
+// adjust applies overrides to a model. The text is a JSON object that maps paths to values. A null removes the value at that path.
 func adjust(t *testing.T, model map[string]any, text string) {
 	t.Helper()
 	values, err := decodeObject(cmp.Or(text, "{}"))
@@ -126,7 +127,7 @@ func (c lawCheck) all() {
 
 func (c lawCheck) takenName() {
 	before := c.stored()
-	c.s.clock.(*clock.Fake).Advance(time.Second) // Some identifiers have the time of the create.
+	c.s.clock.(*clock.Fake).Advance(time.Second) // Some identifiers include the creation time.
 	second, err := c.run(provider.Request{Properties: c.declared})
 	if err == nil && second.PhysicalID != c.id {
 		c.counts["second creates: AWS generates another identifier"]++
@@ -136,7 +137,7 @@ func (c lawCheck) takenName() {
 		c.t.Fatalf("a create over a taken name returned %v, want AlreadyExists", err)
 	}
 	failures := []error{err}
-	// A handler can repeat the other resource's identifier only if the properties determine it.
+	// A failed create can report the existing resource's identifier only if that identifier is derived from the properties.
 	if strings.Contains(err.Error(), c.id) {
 		c.failWith = cctypes.HandlerErrorCodeThrottling
 		_, err = c.run(provider.Request{Properties: c.declared})
@@ -151,7 +152,8 @@ func (c lawCheck) takenName() {
 	c.counts["second creates: the name is taken, and its resource is not touched"]++
 }
 
-// update makes an update if the plan has one, and reports whether it has succeeded. It counts the other outcomes.
+// update runs an update if the planned action is an update, and reports whether the update succeeded. Other outcomes are tallied in
+// c.counts.
 func (c lawCheck) update(kind, path string, previous, desired map[string]any) bool {
 	action, changes := diff.Reassess(c.typ, c.typ.Name, previous, desired)
 	if action != diff.ActionUpdate {
@@ -182,7 +184,8 @@ func (c lawCheck) update(kind, path string, previous, desired map[string]any) bo
 func (c lawCheck) expect(when string, previous, desired map[string]any) {
 	lost := slices.DeleteFunc(lacking(c.stored(), desired), func(path string) bool {
 		at := strings.Split(path, "/")
-		// A handler keeps a write-only value that it can't change, or would take for a change.
+		// An unchanged write-only value need not be resent if the handler can't update it, or would mistake it for a change. The handler keeps the
+		// old value.
 		fixed := c.typ.Replacement(at) == schema.ReplaceAlways || c.typ.Replacement(at) == schema.ReplaceMaybe && handlers[c.typ.Name].replaces != nil
 		was, _ := jsonvalue.At(previous, at)
 		is, _ := jsonvalue.At(desired, at)
@@ -222,7 +225,7 @@ func (c lawCheck) change(name string) {
 	c.expect("the rollback of a failed change of "+name, desired, c.declared)
 	c.counts["rollbacks of a failed change: right"]++
 
-	// The same change works if AWS, and not the template, has chosen the create-only fields.
+	// The same change must also work if the template omits the create-only fields and AWS chose their values.
 	chosen := func(path []string) bool {
 		_, inObjects := jsonvalue.Field(c.declared, path...)
 		return len(path) > 1 && path[0] == name && inObjects && livemodel.CreateOnly(c.typ, path) && !c.typ.IsWriteOnly(path)
@@ -259,7 +262,7 @@ func (c lawCheck) removal(at ...string) {
 	jsonvalue.Walk(was, at, func(leafPath []string, leaf any) {
 		found, _ := jsonvalue.At(now, leafPath)
 		_, added := jsonvalue.At(defaults, leafPath)
-		// The sandbox makes up a new value for an attribute, which may be the same one.
+		// The sandbox generates a new value for an attribute, and the new value may equal the removed value.
 		attribute := c.typ.Attributes[strings.Join(leafPath, ".")] != nil || c.typ.IsReadOnly(leafPath)
 		if jsonvalue.Equal(found, leaf) && (len(c.patch) == 0 || !added && !attribute) {
 			c.t.Errorf("after the removal of %s the resource has %v, want it gone or a warning in the plan", path, leafPath)

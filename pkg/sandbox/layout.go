@@ -9,8 +9,8 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/localdb"
 )
 
-// layout identifies and versions the database file. Files from the first releases have these tables but no mark. Version 2 added the
-// table news, and version 3 added the table versions.
+// layout is the application ID and schema version that mark the database file. Files from the first releases have the tables but no mark.
+// Version 2 added the `news` table, and version 3 added the `versions` table.
 var layout = localdb.Mark{
 	Application: 0x536c5362, // "SlSb"
 	Newest:      3,

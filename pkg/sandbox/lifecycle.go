@@ -100,7 +100,8 @@ func (o *operation) generated(row *resourceRow) bool {
 	return len(o.t.PrimaryIdentifier) == 0 || slices.ContainsFunc(o.t.PrimaryIdentifier, filled)
 }
 
-// make completes a model. Values that the sandbox wrote into the previous model (filled) are kept.
+// make completes a model with generated values. The `filled` argument lists the values that the sandbox generated for the previous model,
+// and those values are kept.
 func (o *operation) make(desired, previous map[string]any, filled []string) (*resourceRow, error) {
 	model := format.Clone(desired)
 	shape := o.s.shapes[o.typeName]
@@ -200,7 +201,8 @@ func (o *operation) update() error {
 			}
 		}
 		for _, path := range o.createOnly() {
-			// Create-only values that the caller omits stay too, such as the name that it generated because the template had none.
+			// Create-only values that the caller omits are kept too. An example is a name that the caller generated because the template had no custom
+			// name.
 			if v, ok := get(row.model, path); ok && !present(desired, path) && !present(o.known, path) {
 				set(desired, path, format.Clone(v))
 			}
@@ -219,7 +221,7 @@ func (o *operation) update() error {
 	}
 	filled := renew(o.t, before, desired, row.filled)
 	for _, path := range o.t.CreateOnly {
-		// A patched model lacks write-only values. The resource keeps those that are also create-only.
+		// A patched model lacks write-only values. If such a value is also create-only, the resource keeps it.
 		if v, ok := get(row.model, path); ok && !present(desired, path) {
 			set(desired, path, format.Clone(v))
 		}
@@ -265,8 +267,8 @@ func (o *operation) update() error {
 	return o.record(o.identifier, statusSuccess, failure{}, next.model, row.id, due)
 }
 
-// keepUnchanged gives the properties that the caller has not changed their live values. An update through the direct API therefore
-// leaves drift in those properties in place, as the SDK providers do.
+// keepUnchanged keeps the live value of every property that the caller has not changed. An update through the direct API therefore leaves
+// drift in those properties in place, as the SDK providers do.
 func (o *operation) keepUnchanged(desired, model map[string]any) {
 	if o.known == nil {
 		return
@@ -284,7 +286,8 @@ func (o *operation) keepUnchanged(desired, model map[string]any) {
 	}
 }
 
-// reindex replaces the resource's references and adds identities.
+// reindex updates the resource's index rows. It replaces the outgoing references, and adds any new identities by which other resources can
+// refer to this resource.
 func (r *resourceRow) reindex(tx *tx, t *schema.Type, rel relations) error {
 	if err := tx.exec(`DELETE FROM refs WHERE resource = ?`, r.id); err != nil {
 		return err
@@ -292,7 +295,7 @@ func (r *resourceRow) reindex(tx *tx, t *schema.Type, rel relations) error {
 	return r.index(tx, t, rel)
 }
 
-// createOnly lists the paths that can't change: the registry's, and those that the service specification adds.
+// createOnly lists the paths that can't change, according to either the registry schema or the service specification.
 func (o *operation) createOnly() []string {
 	out := append([]string{}, o.t.CreateOnly...)
 	for _, path := range slices.Sorted(maps.Keys(o.t.Replacements)) {
@@ -315,7 +318,7 @@ func (o *operation) given(model map[string]any, filled []string) map[string]any 
 	return m
 }
 
-// restoreRequired adds back, empty, the required objects that were removed because all their fields are read-only.
+// restoreRequired restores required objects that were removed because all their fields are read-only. They are restored as empty objects.
 func restoreRequired(t *schema.Type, def *schema.Definition, before, after map[string]any) {
 	for _, name := range def.Required {
 		if _, object := before[name].(map[string]any); object && after[name] == nil {

@@ -57,7 +57,7 @@ func TestAClientTokenReplaysItsRequestFor36Hours(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	// The same JSON in another spelling is the same request.
+	// Equivalent JSON with different formatting counts as the same request.
 	again, err := b.start("AWS::SQS::Queue", `{ "QueueName" : "q" }`, "t1")
 	if err != nil || *again.RequestToken != *first.RequestToken || again.OperationStatus != cctypes.OperationStatusSuccess {
 		t.Fatalf("the replay is %+v, %v", again, err)
@@ -99,7 +99,8 @@ func TestAClientTokenReplaysItsRequestFor36Hours(t *testing.T) {
 	}
 }
 
-// A client that divides its waits by ten polls once, when the operation has finished.
+// The sandbox runs at ten times normal speed, but its polling hints are not scaled. A client that divides the hint by ten needs only one
+// poll to see the finished operation.
 func TestHintsForPollsAreThoseOfAWSAtAnySpeed(t *testing.T) {
 	b := newBench(t, Options{Speed: 10})
 	e, err := b.direct().Create(bg, "AWS::IAM::Role", "Role", map[string]any{"AssumeRolePolicyDocument": map[string]any{"Version": "2012-10-17"}}, "token")
@@ -364,7 +365,7 @@ func TestACustomResourceHandlerTakesItsTime(t *testing.T) {
 	if _, err := b.direct().InvokeCustomResource(bg, CustomResourceEvent{RequestType: "Create", RequestID: "1", ServiceToken: "t", LogicalResourceID: "L", ResourceType: "Custom::T"}); err != nil {
 		t.Fatal(err)
 	}
-	// 2.6 to 10.6 seconds, twice as fast.
+	// The latency is 2.6 to 10.6 seconds, halved because the sandbox runs at double speed.
 	if d := fake.Now().Sub(start); d < 1300*time.Millisecond || d > 5300*time.Millisecond {
 		t.Errorf("it took %v", d)
 	}

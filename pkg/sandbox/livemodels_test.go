@@ -33,7 +33,8 @@ type liveRecord struct {
 	Declared, Live       map[string]any
 }
 
-// liveExceptions has the records whose model the embedded schema rejects whatever the patch is, by a part of the error.
+// liveExceptions lists the types whose recorded model fails validation against the embedded schema, regardless of the patch. Each entry
+// has a substring of the expected error, and the reason.
 var liveExceptions = map[string]struct{ problem, reason string }{
 	"AWS::CloudFront::Distribution": {"[DefaultCacheBehavior] not found", "the record lacks a required property"},
 	"AWS::Cognito::UserPool":        {"takes at most 20 characters", "the name of a built-in attribute is longer than the schema allows"},
@@ -42,8 +43,8 @@ var liveExceptions = map[string]struct{ problem, reason string }{
 	"AWS::Lambda::Function":         {"[Code] not found", "the record lacks a required property"},
 }
 
-// Each resource starts with the model that Cloud Control has returned on AWS. It has no changes and no drift, and the sandbox accepts the
-// patch for a new tag and for a change of each declared property.
+// Each resource starts with a model that the real Cloud Control returned. The resource must show no changes and no drift. The sandbox must
+// accept a patch that adds a tag, and a patch for each declared property.
 func TestRecordedLiveModelsCanBeUpdated(t *testing.T) {
 	data, err := os.ReadFile(filepath.Join(outsidedata.Corpus(t), "live-models", "records.jsonl"))
 	if err != nil {
@@ -98,7 +99,8 @@ func (record liveRecord) check(r *subject, counts tally) error {
 		}
 	}
 	for name := range record.Live {
-		// The recording tool has added some fields from the service's API, and AWS has dropped others from the schema since.
+		// The schema lacks some recorded fields. Either the recording tool added them from the service's API, or AWS has since removed them from
+		// the schema.
 		if r.typ.At([]string{name}) == nil {
 			counts["fields that are left out, because the schema lacks them: "+record.Type+" "+name]++
 			delete(record.Live, name)

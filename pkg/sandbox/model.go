@@ -151,7 +151,7 @@ func present(model map[string]any, path string) bool {
 	return found
 }
 
-// public is the model as a read handler returns it: without write-only properties.
+// public returns the model without write-only properties, as a read handler would.
 func public(t *schema.Type, model map[string]any) map[string]any {
 	m := format.Clone(model)
 	for _, p := range t.WriteOnly {
@@ -192,7 +192,7 @@ func withoutNulls(v any) any {
 	return v
 }
 
-// changedPaths returns those of the paths whose values differ between two models, in the order of the paths.
+// changedPaths filters a list of paths down to those whose values differ between two models. It preserves their order.
 func changedPaths(paths []string, before, after map[string]any) []string {
 	var out []string
 	for _, p := range paths {

@@ -8,15 +8,15 @@ import (
 	"unicode/utf8"
 )
 
-// matches reports whether a pattern of a schema accepts s. Patterns that Go can't read accept everything: they
-// are ECMAScript, with lookaheads that RE2 lacks.
+// matches reports whether s matches a schema's pattern. Schema patterns use ECMAScript syntax, including lookaheads that RE2 lacks. A
+// pattern that Go can't compile matches everything.
 func matches(pattern, s string) bool {
 	re, err := regexp.Compile(pattern)
 	return err != nil || re.MatchString(s)
 }
 
-// example builds a string that a pattern accepts, with its length between least and most runes as far as the pattern's repetitions
-// allow. It returns false if the pattern can't be parsed or no random attempt matches.
+// example builds a string that matches a pattern. Its length in runes is in the range [least, most], if the pattern's repetitions allow
+// that. The function returns false if the pattern can't be parsed or no random attempt matches.
 func example(pattern string, least, most int, rng *rand.Rand) (string, bool) {
 	tree, err := syntax.Parse(pattern, syntax.Perl)
 	if err != nil {
@@ -76,7 +76,7 @@ func repeat(re *syntax.Regexp, n, effort int, rng *rand.Rand, b *strings.Builder
 	}
 }
 
-// pick chooses a rune of a class, a plain letter or digit where the class has one.
+// pick chooses a rune from a character class, preferring a plain letter or digit.
 func pick(ranges []rune, rng *rand.Rand) rune {
 	var plain []rune
 	for i := 0; i+1 < len(ranges); i += 2 {

@@ -22,7 +22,7 @@ type directAPI struct {
 	attributes []rule
 }
 
-// parseDirectAPI reads what follows "direct" in the shape table.
+// parseDirectAPI parses the rest of a line that starts with "direct" in the shape table.
 func (s *shape) parseDirectAPI(line string) error {
 	path, template, ok := strings.Cut(line, " = ")
 	if !ok {
@@ -70,7 +70,7 @@ func (m *generator) joined(path, separator string) string {
 	return strings.Join(texts, separator)
 }
 
-// identifierIn returns the resource's identifier in the API of a route.
+// identifierIn returns the identifier that the resource has on the given route: Cloud Control or the direct API.
 func (r *resourceRow) identifierIn(via route) string {
 	if via == routeDirect {
 		return r.direct
@@ -78,7 +78,7 @@ func (r *resourceRow) identifierIn(via route) string {
 	return r.identifier
 }
 
-// query returns the SQL that selects the resources with an identifier in a route's API, oldest first.
+// query returns the SQL that selects resources by their identifier on the given route, oldest first.
 func query(via route, caller Caller, typeName, identifier string) (statement string, args []any) {
 	column := "identifier"
 	if via == routeDirect {
@@ -97,8 +97,8 @@ func scanAll(into *[]resourceRow) func(*sql.Rows) error {
 	}
 }
 
-// read returns the resource with an identifier in a route's API, and its currently visible model. If there is none, it returns a
-// *Refusal with the code ResourceNotFoundException.
+// read looks up a resource by its identifier on the given route, and returns the resource and its currently visible model. If there is no
+// such resource, it returns a *Refusal with the code ResourceNotFoundException.
 func (s *Sandbox) read(ctx context.Context, via route, caller Caller, typeName, identifier string, known map[string]any) (resourceRow, map[string]any, error) {
 	statement, args := query(via, caller, typeName, identifier)
 	reader, err := s.db.reader(ctx, statement)
@@ -133,7 +133,8 @@ func disambiguate(s *shape, found []resourceRow, known []map[string]any) (resour
 	return resourceRow{}, false
 }
 
-// belongs reports whether a model shares a parent with the known properties. It also returns true if either names no parent.
+// belongs reports whether the model and the properties in `known` specify a common parent. It also returns true if either side specifies
+// no parent.
 func (o *directAPI) belongs(model map[string]any, known []map[string]any) bool {
 	if len(o.of) == 0 {
 		return true
