@@ -40,7 +40,7 @@ type Call struct {
 type Inputs struct {
 	Calls                        []Call
 	Environment, Service, Output string
-	// A nil Services selects all services of each environment.
+	// Services may be nil, which selects all services of each environment.
 	Environments, Services []string
 	Options                map[string]any
 	Function               string
