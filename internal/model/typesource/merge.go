@@ -43,7 +43,7 @@ func mergeType(name string, spec *serviceSpec, reg *registry, stats *statistics)
 		specProperties = s.Properties
 	}
 	t.Definition = *m.object(s != nil, specProperties, settable)
-	// An alternative of the schema may list a read-only property again.
+	// A read-only property may reappear in one of the schema's alternatives.
 	maps.DeleteFunc(t.Properties, func(name string, _ *schema.Property) bool { return onlyAttribute(s, t, name) })
 	m.attributes(t, s)
 	if s != nil {
@@ -68,8 +68,8 @@ func mergeType(name string, spec *serviceSpec, reg *registry, stats *statistics)
 	return t
 }
 
-// loosen allows unknown properties and requires none, for a type that a transform expands (AWS::Serverless::*). The service
-// specification's copy of such a schema is outdated, and the transform validates the resource anyway.
+// loosen makes a type accept unknown properties, and makes all of its properties optional. It is used for types that a transform expands
+// (AWS::Serverless::*). The service specification's schemas for these types are outdated, and the transform validates the resource anyway.
 func loosen(t *schema.Type) {
 	t.Open = true
 	t.Required = nil
@@ -127,8 +127,8 @@ func (m *merger) paths(pointers []string) []string {
 	return out
 }
 
-// settable returns the registry's schema without the read-only properties. It keeps those that the service specification or the
-// documentation lists as inputs.
+// settable returns the registry's schema without the read-only properties. A read-only property is kept if the service specification or
+// the documentation lists it as an input.
 func (m *merger) settable(s *specResource, t *schema.Type) *regSchema {
 	if m.reg == nil {
 		return nil
@@ -189,7 +189,8 @@ func (m *merger) at(dotted string) *regSchema {
 	return at
 }
 
-// replacements returns the replacement verdicts of the service specification that add to the registry's, by path.
+// replacements returns, by path, the service specification's verdicts on whether a change replaces the resource. It omits verdicts that
+// the registry already implies.
 func (m *merger) replacements(t *schema.Type, s *specResource) map[string]schema.Replacement {
 	verdicts := map[string]schema.Replacement{}
 	note := func(path string, verdict schema.Replacement) {

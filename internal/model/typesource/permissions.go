@@ -7,7 +7,8 @@ import (
 	"github.com/slipway-cdk/slipway/internal/util/lazy"
 )
 
-// action is an IAM action. Some schemas have wildcards, names without a service, or the service in capitals.
+// action matches a well-formed IAM action. Some schemas list actions with wildcards, without a service prefix, or with the service in
+// upper case.
 var action = lazy.Regexp(`^[a-z0-9-]+:[A-Za-z0-9]+$`)
 
 // Permissions returns the IAM actions of each type's handlers, separated by spaces. It leaves out the list handler, because no operation

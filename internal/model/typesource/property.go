@@ -20,7 +20,7 @@ type merger struct {
 	stats *statistics
 	named map[pair]string
 	out   map[string]*schema.Definition
-	// within has the lists and maps that enclose the current value, up to the nearest object.
+	// within is the stack of lists and maps that enclose the current value, up to the nearest object.
 	within []*regSchema
 }
 
@@ -36,10 +36,10 @@ type alternative struct {
 	kind schema.PropertyKind
 	spec *specType
 	reg  *regSchema
-	name string // the name of an object type, if its source names it
+	name string // the name of an object type, if the source gives one
 }
 
-// property merges the sources' descriptions of a property. hint is the name to use for an object type that has none.
+// property merges the sources' descriptions of a property. If an object type has no name, hint is used as its name.
 func (m *merger) property(s *specProperty, r *regSchema, hint string) *schema.Property {
 	if s == nil {
 		p := m.value(nil, r, hint)
@@ -134,7 +134,7 @@ func (m *merger) specShapes(s *specType) []alternative {
 		var all []alternative
 		for _, t := range s.Types {
 			for _, a := range m.specShapes(t) {
-				// A previous type often repeats a part of the present one.
+				// A property's previous type often duplicates part of its current type.
 				if !slices.ContainsFunc(all, func(b alternative) bool { return reflect.DeepEqual(a.spec, b.spec) }) {
 					all = append(all, a)
 				}
@@ -263,8 +263,8 @@ func (m *merger) shape(a alternative, both bool, hint string) *schema.Property {
 	return p
 }
 
-// limits sets the enum, pattern, length and range. If both sources have an enum, it uses their union. If both describe the value and only
-// one has an enum, it uses the registry's and drops the service specification's, because AWS validates against the registry.
+// limits sets the enum, pattern, length and range. If both sources have an enum, the result is their union. If both sources describe the
+// value but only one has an enum, the enum is kept only if it comes from the registry, because AWS validates against the registry.
 func (m *merger) limits(p *schema.Property, a alternative, both bool) {
 	var spec, reg []string
 	if a.spec != nil {
@@ -314,8 +314,8 @@ func (m *merger) limits(p *schema.Property, a alternative, both bool) {
 	p.Pattern = a.reg.Pattern
 }
 
-// portable reports whether a pattern means the same in the registry's regexp engine and in RE2. It must compile, and have no class
-// intersection or POSIX class, which compile but behave differently.
+// portable reports whether a pattern means the same in the registry's regexp engine and in RE2. The pattern must compile. It must also
+// have no class intersections or POSIX classes, because those compile but behave differently.
 func portable(pattern string) bool {
 	if strings.Contains(pattern, "&&") || strings.Contains(pattern, "[:") {
 		return false

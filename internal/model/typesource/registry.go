@@ -23,7 +23,7 @@ type registry struct {
 	types   map[string]*regType
 	// stateful are the types of cfn-lint's AdditionalSpecs/StatefulResources.json.
 	stateful map[string]bool
-	// readable are the types whose every property Fn::GetAtt can read, as cfn-lint's schema/_getatts.py lists them.
+	// readable is the set of types for which Fn::GetAtt can read every property. The list comes from cfn-lint's schema/_getatts.py.
 	readable map[string]bool
 }
 
@@ -46,7 +46,8 @@ type regType struct {
 		Property  string `json:"tagProperty"`
 	} `json:"tagging"`
 
-	// followed counts the references that resolve has followed. Once it exceeds limit, they resolve to nil. A limit of 0 means no limit.
+	// followed counts the references that the resolve method has followed. Once the count exceeds limit, all further references resolve to
+	// nil. A limit of 0 means no limit.
 	followed, limit int
 }
 
@@ -110,7 +111,7 @@ func (o *oneOrMany) UnmarshalJSON(raw []byte) error {
 	return json.Unmarshal(raw, (*[]string)(o))
 }
 
-// boolOrSchema is false, true, a schema, or absent (open).
+// boolOrSchema is a value that can be false, true or a schema. If the value is absent, anything is allowed.
 type boolOrSchema struct {
 	closed bool
 	schema *regSchema
@@ -140,7 +141,7 @@ func readRegistry(file, region string) (*registry, error) {
 		if err != nil {
 			return fmt.Errorf("opening %s (has the wheel's layout changed?): %w", name, err)
 		}
-		defer func() { _ = f.Close() }() // it is only read
+		defer func() { _ = f.Close() }() // the file is only read, so a Close error doesn't matter
 		if err := json.NewDecoder(f).Decode(into); err != nil {
 			return fmt.Errorf("reading %s: %w", name, err)
 		}
@@ -188,7 +189,7 @@ func readable(wheel *zip.ReadCloser) (map[string]bool, error) {
 	if err != nil {
 		return nil, fmt.Errorf("opening %s (has the wheel's layout changed?): %w", file, err)
 	}
-	defer func() { _ = f.Close() }() // it is only read
+	defer func() { _ = f.Close() }() // the file is only read, so a Close error doesn't matter
 	source, err := io.ReadAll(f)
 	if err != nil {
 		return nil, fmt.Errorf("reading %s: %w", file, err)
@@ -207,8 +208,8 @@ func readable(wheel *zip.ReadCloser) (map[string]bool, error) {
 	return types, nil
 }
 
-// resolve follows local references and also returns the name of the last one. It returns nil, which means any JSON, for nil and for an
-// unknown reference.
+// resolve follows local references, and returns the resulting schema and the name of the last reference. The schema is nil if s is nil or
+// a reference is unknown. A nil schema accepts any JSON.
 func (t *regType) resolve(s *regSchema) (*regSchema, string) {
 	name := ""
 	for depth := 0; s != nil && s.Ref != "" && depth < 10; depth++ {

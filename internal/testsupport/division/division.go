@@ -16,9 +16,9 @@ const Failing = "Failing"
 // Division assigns a stack to each position of a graph.
 type Division struct {
 	stacks [size]string
-	// direct is true if a nested stack exports its topics itself. The CDK exports them from the outermost stack.
+	// direct is true if a nested stack exports its own topics. Otherwise the top-level stack exports them, as with the CDK.
 	direct bool
-	// relays is true if S3 gets the topics of S1 through exports of S2.
+	// relays is true if stack "S3" imports the topics of stack "S1" indirectly, through exports of stack "S2".
 	relays bool
 }
 
@@ -54,7 +54,7 @@ func (d Division) Stacks() []string {
 	return slices.Sorted(maps.Keys(all))
 }
 
-// split returns the parent of a nested stack and its logical ID there. The parent of any other stack is "".
+// split returns the parent of a nested stack, and the nested stack's logical ID in that parent. For a top-level stack, the parent is "".
 func split(stack string) (parent, logicalID string) {
 	i := strings.LastIndex(stack, "~")
 	return stack[:max(i, 0)], stack[i+1:]
@@ -78,7 +78,7 @@ func FileName(template []byte) string { return fmt.Sprintf("%x.json", sha256.Sum
 
 type object = map[string]any
 
-// draft is a template that is being written. passed has the values of its parameters in its parent.
+// draft is a template under construction. The field named passed holds the parameter values that the parent stack supplies.
 type draft struct {
 	Parameters, Resources, Outputs object
 	passed                         object
@@ -91,7 +91,8 @@ type synthesis struct {
 	drafts map[string]*draft
 }
 
-// Synthesize divides the current version of a graph. The stack with the name failing, if any, ends with the topic Failing.
+// Synthesize divides the current version of a graph among the stacks. The second argument is an optional stack name. That stack gets the
+// topic Failing as its last resource.
 func (d Division) Synthesize(g *Graph, failing string) App {
 	s := synthesis{Division: d, graph: g, drafts: map[string]*draft{}, App: App{Templates: map[string][]byte{}, DependsOn: map[string][]string{}}}
 	for _, name := range d.Stacks() {
@@ -127,7 +128,8 @@ func (s synthesis) join(stack, separator, first string, positions []int) any {
 	return object{"Fn::Join": []any{separator, parts}}
 }
 
-// reference returns the expression for a topic's name in a stack. It adds the exports, outputs and parameters on the way.
+// reference returns the expression that a stack uses to refer to a topic's name. It adds the exports, outputs and parameters that are
+// needed to pass the name between stacks.
 func (s synthesis) reference(stack string, at int) any {
 	owner := s.stacks[at]
 	key := fmt.Sprint("P", at)
@@ -170,7 +172,7 @@ func (s synthesis) finish(name string, fails bool) {
 		failing["DependsOn"] = slices.Sorted(maps.Keys(d.Resources))
 		d.Resources[Failing] = failing
 	}
-	s.Templates[name], _ = json.Marshal(d) // It has only maps, lists and strings.
+	s.Templates[name], _ = json.Marshal(d) // A draft contains only maps, lists and strings, so Marshal can't fail.
 	if parent, id := split(name); parent != "" {
 		file := FileName(s.Templates[name])
 		s.drafts[parent].Resources[id] = object{

@@ -1,8 +1,8 @@
-// Package division generates a graph of resources, edits it, and divides it among stacks and nested stacks as the CDK
-// would. The random-walk tests and the simulation use it to check that the division changes nothing.
+// Package division generates a graph of resources, edits it, and divides it among stacks and nested stacks as the CDK would. The
+// random-walk tests and the simulation use the package to check that the result does not depend on how the graph is divided.
 //
-// Every resource is a topic. Its name and its display name contain the names of the topics that it refers to, so a list of the live topics
-// shows all references, and the graph predicts that list.
+// Every resource is an SNS topic. A topic's name and display name contain the names of the topics that it refers to. A list of the live
+// topics therefore shows all references, and the expected list can be computed from the graph.
 package division
 
 import (
@@ -47,7 +47,7 @@ func (g *Graph) next() int {
 	return g.serial
 }
 
-// create puts a new topic at a position. The topics that refer to the position now refer to that one.
+// create puts a new topic at a position. All references to that position then point to the new topic.
 func (g *Graph) create(at int) {
 	n := g.next()
 	g.topics[at] = &topic{logicalID: fmt.Sprint("T", n), generation: n, inName: g.earlier(at, g.rng.IntN(2)), inText: g.earlier(at, g.rng.IntN(3))}

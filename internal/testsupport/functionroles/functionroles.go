@@ -64,7 +64,7 @@ type call struct {
 	action, resource string
 }
 
-// recent has the latest decisions. Most calls repeat, and evaluating each would slow the simulation.
+// recent caches the latest policy decisions. Most calls are repeats, and evaluating the policies for every call would slow the simulation.
 var recent = struct {
 	sync.Mutex
 	calls map[call]bool
@@ -91,22 +91,22 @@ func As(ctx context.Context, f Function) context.Context {
 	return context.WithValue(ctx, functionKey{}, f)
 }
 
-// Invoking is As for a function's name in a default installation, such as "slipway-planner". It fits inprocess.Plane.Invoking.
+// Invoking is like As, but takes the name that a function has in a default installation, such as "slipway-planner". It can be assigned to
+// inprocess.Plane.Invoking.
 func Invoking(ctx context.Context, function string) context.Context {
 	return As(ctx, Function(strings.TrimPrefix(function, "slipway-")))
 }
 
-// Guard checks calls against the functions' policies. A denied call is reported and then made, because the engine tolerates some
-// errors and retries others, which would hide the denial.
+// Guard checks calls against the functions' policies. A denied call is reported but still executed. Returning an error instead could hide
+// the denial, because the engine tolerates some errors and retries others.
 type Guard struct {
-	// Errorf reports a denied call. It is usually that of a testing.TB.
+	// Errorf reports a denied call. It is usually the Errorf method of a testing.TB.
 	Errorf func(format string, args ...any)
-	// Default is the function to assume if the context names none. If it is empty, such calls are not checked.
+	// Default is the function to assume if a call's context does not specify one. If Default is empty, such calls are not checked.
 	Default Function
 }
 
-// Engine wraps the stores and the vault that an engine has now, and returns the engine. Others that share its state store or its
-// vault are not affected.
+// Engine wraps the current stores and vault of e, and returns e. Other engines that share the same state store or vault are not affected.
 func (g Guard) Engine(e *run.Engine) *run.Engine {
 	e.Objects, e.Log = g.Objects(e.Objects), g.RunLog(e.Log)
 	if e.States != nil {
@@ -120,7 +120,7 @@ func (g Guard) Engine(e *run.Engine) *run.Engine {
 	return e
 }
 
-// need reports each action on a resource that the calling function's role denies.
+// need checks the given actions on a resource, and reports each action that the calling function's role denies.
 func (g Guard) need(ctx context.Context, resource string, actions ...string) {
 	f, named := ctx.Value(functionKey{}).(Function)
 	if !named {

@@ -61,7 +61,7 @@ func TestAWriteOfAnUnknownKeyIsReported(t *testing.T) {
 	}
 }
 
-// services fakes DynamoDB and KMS, and checks the requests that they get. Every query finds one item.
+// services is a fake of DynamoDB and KMS that checks the requests it receives. Every query finds one item.
 type services struct {
 	dynamo.API
 	Guard

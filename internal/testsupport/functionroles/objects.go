@@ -8,8 +8,8 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/objectstore"
 )
 
-// Objects wraps a store that represents the state bucket. It also reports each write of a key that is not in the table of stored files,
-// even if no function makes it.
+// Objects wraps a store that represents the state bucket. The wrapper also reports every write to a key that is missing from the table in
+// package layout, even if the write does not come from a Lambda function.
 func (g Guard) Objects(s objectstore.Store) objectstore.Store { return objects{g, s} }
 
 type objects struct {

@@ -23,7 +23,7 @@ type log struct {
 	store runlog.Store
 }
 
-// to checks actions on the table, and returns the store that the call goes to.
+// to is a helper that checks the permissions for the given actions on the table, and returns the underlying store.
 func (l log) to(ctx context.Context, actions ...string) runlog.Store {
 	l.need(ctx, table, actions...)
 	return l.store

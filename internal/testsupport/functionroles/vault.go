@@ -27,7 +27,7 @@ func (s sealer) Open(ctx context.Context, sealed []byte, context string) ([]byte
 	return s.sealer.Open(ctx, sealed, context)
 }
 
-// Digest needs the permissions to create the digest key, because any digest can be the first of an installation.
+// Digest needs the permissions to create the digest key, because the key is created on first use and any call may be the first.
 func (s sealer) Digest(ctx context.Context, context string, value []byte) (string, error) {
 	const key = "slipway/keys/digest"
 	objects{Guard: s.Guard}.read(ctx, key, objectstore.ErrNotFound)

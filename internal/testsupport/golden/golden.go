@@ -2,7 +2,7 @@
 //
 //	SLIPWAY_TEST_UPDATE=1 go test ./...
 //
-// The switch is an environment variable because a flag fails in every package that does not define it.
+// The switch is an environment variable, because a flag would make go test fail in every package that does not define the flag.
 package golden
 
 import (

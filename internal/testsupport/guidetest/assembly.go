@@ -53,7 +53,7 @@ func (r *Reader) recordAssembly(contextFlags string) *txtar.Archive {
 		r.t.Fatal(err)
 	}
 	artifacts, _ := manifest["artifacts"].(map[string]any)
-	delete(artifacts, "aws-cdk-lib/feature-flag-report") // it is half of the assembly
+	delete(artifacts, "aws-cdk-lib/feature-flag-report") // this report makes up half of the assembly's size
 	delete(artifacts, "Tree")
 	body, err := json.Marshal(manifest)
 	if err != nil {

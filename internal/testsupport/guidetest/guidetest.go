@@ -53,35 +53,35 @@ const commandTimeout = 8 * time.Minute
 
 var (
 	stepPattern = regexp.MustCompile("(?ms)<!-- (\\w+): (.*?) -->|(?:as `([\\w.-]+)`:\n\n)?^( *)```(\\w*)\n(.*?)^ *```$")
-	runID       = regexp.MustCompile(`\d{8}T\d{9}Z-[0-9a-f]{8}|\b\d{18}\b`) // or the ID of a rollout
+	runID       = regexp.MustCompile(`\d{8}T\d{9}Z-[0-9a-f]{8}|\b\d{18}\b`) // also matches the ID of a rollout
 	// volatile matches what differs from run to run: run IDs, rollout IDs, UUIDs, the suffixes of Slipway's and CloudFormation's
 	// names, dates, times and durations.
 	volatile = regexp.MustCompile(runID.String() + `|[0-9a-f]{8}(-[0-9a-f]{4}){3}-[0-9a-f]{12}|-[0-9a-f]{12}\b|` +
 		`-[0-9A-F]{13}\b|\d{4}-\d\d-\d\d|\d\d:\d\d:\d\d(\.\d+)?|\b\d+m \d\ds\b|\b\d+(\.\d+)? s\b`)
 )
 
-// Reader follows pages in a directory of its own.
+// Reader executes the steps of manual pages in its own directory.
 type Reader struct {
 	// Dir holds the app. It is also the home directory of the commands.
 	Dir string
 	// Env is added to the environment of the commands. They get nothing but PATH from the test, so no credential reaches them.
 	Env []string
-	// Directives are the steps that a page describes in words, by name.
+	// Directives implement the steps that a page describes in prose. They are keyed by name.
 	Directives map[string]func(argument string)
-	// Record allows recording the assemblies that are missing, which needs `npm ci` in examples/orders.
+	// Record allows missing assemblies to be recorded. Run `npm ci` in examples/orders first.
 	Record bool
-	// Block is the text of the latest block that was neither run nor saved, and Output is that of the latest command.
+	// Block is the text of the latest code block that was neither run nor saved. Output is the output of the latest command.
 	Block, Output string
 
 	t        testing.TB
 	target   Target
 	bin      string
-	compared int // lines of output
+	compared int // the number of output lines compared
 	// runIDs maps the run IDs that a page shows to those that the commands have printed.
 	runIDs map[string]string
 }
 
-// NewReader copies the example app into a new directory. Its commands find program under the name slipway.
+// NewReader copies the example app into a new directory. The given program is available to the Reader's commands as "slipway".
 func NewReader(t testing.TB, target Target, program string) *Reader {
 	t.Helper()
 	dir, err := filepath.EvalSymlinks(t.TempDir())
@@ -124,7 +124,8 @@ func read(t testing.TB, path string) string {
 	return string(text)
 }
 
-// Install puts a command on the reader's PATH. It runs a program with these first arguments.
+// Install adds a command with the given name to the Reader's PATH. The remaining arguments are the program that the command runs, and that
+// program's leading arguments.
 func (r *Reader) Install(name string, program ...string) {
 	script := "#!/bin/sh\nexec"
 	for _, word := range program {
@@ -162,7 +163,8 @@ func steps(page string) (list []step) {
 	return list
 }
 
-// commands splits a console block. Each item has a command in its first line, and its output in the others.
+// commands splits a console block into one string per command. The first line of each string is the command, and the remaining lines are
+// its output.
 func (s step) commands() []string {
 	return strings.Split("\n"+strings.ReplaceAll(strings.TrimSpace(s.body), "\\\n", ""), "\n$ ")[1:]
 }
@@ -187,7 +189,8 @@ func Saved(t testing.TB, page, name string) string {
 	return list[i].body
 }
 
-// Follow takes the steps of a page's text that belong to the reader's target. At least one line of output must be compared.
+// Follow executes the steps in a page's text that apply to the Reader's target. The test fails unless at least one line of output is
+// compared.
 func (r *Reader) Follow(page string) {
 	r.compared = 0
 	for _, s := range steps(page) {
@@ -251,7 +254,7 @@ func (r *Reader) console(commands []string) {
 	}
 }
 
-// compare checks that the latest command has printed every line of shown.
+// compare checks that the latest command has printed every line of the output shown on the page.
 func (r *Reader) compare(command, shown string) {
 	if shown = strings.TrimSpace(shown); shown == "" {
 		return

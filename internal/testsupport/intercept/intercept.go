@@ -12,8 +12,8 @@ import (
 
 // Call is one call of a store.
 type Call struct {
-	// Name is the method, such as "put op". Of is its subject: a key, or a text such as "Queue SUCCEEDED #1". Run is the ID of the run
-	// that the entry belongs to.
+	// Name is the method, such as "put op". The Of field is the subject of the call: a key, or a text such as "Queue SUCCEEDED #1". Run is the
+	// ID of the run that the entry belongs to.
 	Name, Of, Run string
 	Writes        bool
 	// Entry is the value that the call writes: a header, an operation, a list of events, or the body of an object.
@@ -22,10 +22,12 @@ type Call struct {
 	RetryError error
 }
 
-// Objects is an objectstore.Store whose calls go through a function. The function calls do to make the call on a store.
+// Objects is an objectstore.Store that routes every call through an interceptor function. To forward a call, the interceptor passes a
+// store to the callback that it receives.
 type Objects func(c Call, do func(objectstore.Store) error) error
 
-// RunLog is a runlog.Store whose calls go through a function. The function calls do to make the call on a store.
+// RunLog is a runlog.Store that routes every call through an interceptor function. To forward a call, the interceptor passes a store to
+// the callback that it receives.
 type RunLog func(c Call, do func(runlog.Store) error) error
 
 var (
@@ -124,7 +126,7 @@ func (f RunLog) Ops(ctx context.Context, runID string) ([]runlog.Op, error) {
 	return invoke(f, Call{Name: "ops", Run: runID}, func(s runlog.Store) ([]runlog.Op, error) { return s.Ops(ctx, runID) })
 }
 
-// Some reads some operations, as runlog.Some does.
+// Some reads the operations with the given IDs, as runlog.Some does.
 func (f RunLog) Some(ctx context.Context, runID string, ids []string) ([]runlog.Op, error) {
 	return invoke(f, Call{Name: "some ops", Run: runID}, func(s runlog.Store) ([]runlog.Op, error) { return runlog.Some(ctx, s, runID, ids) })
 }

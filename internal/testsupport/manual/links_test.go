@@ -61,7 +61,8 @@ func TestEveryLinkOfTheManualLeadsSomewhere(t *testing.T) {
 	}
 }
 
-// The packages below the layers of internal/ describe themselves. TestEveryPackageHasAComment checks that.
+// docs/architecture.md lists only the top-level directories of internal/. The packages below them have package comments instead, as
+// TestEveryPackageHasAComment checks.
 func TestTheMapNamesEveryPackageAndNothingElse(t *testing.T) {
 	text := read(t, filepath.Join(root, "docs", "architecture.md"))
 	for _, pattern := range []string{"pkg/*", "pkg/run/internal/*", "internal/*"} {
@@ -82,7 +83,7 @@ func TestTheMapNamesEveryPackageAndNothingElse(t *testing.T) {
 	}
 }
 
-// check reports a file, or a heading of it, that is cited and does not exist.
+// check reports an error if a cited file or heading does not exist.
 func check(t *testing.T, from, target, anchor string) {
 	t.Helper()
 	if _, err := os.Stat(target); err != nil {
@@ -106,7 +107,7 @@ func anchors(text string) map[string]bool {
 	return found
 }
 
-// files are the source files of the repository that may name a page.
+// files returns the source files of the repository that may cite a page.
 func files(t *testing.T) []string {
 	t.Helper()
 	var found []string

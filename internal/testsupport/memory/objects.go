@@ -24,7 +24,7 @@ type Objects struct {
 	Now     func() time.Time
 	mu      sync.Mutex
 	objects map[string]objectstore.Object
-	// keys are the keys of objects, sorted.
+	// keys is the sorted list of all object keys.
 	keys []string
 }
 
@@ -132,7 +132,7 @@ func (m *Objects) List(ctx context.Context, prefix string) ([]objectstore.Info, 
 	return slices.Collect(m.Scan(prefix, "")), ctx.Err()
 }
 
-// Scan yields the objects below a prefix whose keys follow after, in order. The store is locked meanwhile.
+// Scan yields the objects below a prefix in key order, starting after the given key. The store is locked during the iteration.
 func (m *Objects) Scan(prefix, after string) iter.Seq[objectstore.Info] {
 	return func(yield func(objectstore.Info) bool) {
 		m.mu.Lock()

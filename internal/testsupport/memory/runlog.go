@@ -21,7 +21,7 @@ type RunLog struct {
 
 // entries are the stored data of one run. Operations and events are encoded, as in the other stores.
 type entries struct {
-	header      runlog.Header // its version is 0 until the run is created
+	header      runlog.Header // the header's version is 0 until the run is created
 	ops, events map[string][]byte
 	versions    map[string]int64 // the versions of the operations, by ID
 }
@@ -224,7 +224,7 @@ func (m *RunLog) Events(_ context.Context, runID, after string) ([]runlog.Event,
 	return decoded[runlog.Event](m.of(runID).events, after)
 }
 
-// decoded returns the entries whose id is greater than after, ordered by id.
+// decoded returns the entries whose ID is greater than the given ID, ordered by ID.
 func decoded[T any](bodies map[string][]byte, after string) ([]T, error) {
 	var out []T
 	for _, id := range slices.Sorted(maps.Keys(bodies)) {

@@ -10,7 +10,7 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/objectstore"
 )
 
-// Versioned adds versioning to a store. It keeps what is written through it.
+// Versioned adds versioning to a store. It records a version for every write that goes through this wrapper.
 type Versioned struct {
 	objectstore.Store
 	// Now returns the time of a write.

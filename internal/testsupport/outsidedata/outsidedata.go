@@ -1,7 +1,6 @@
-// Package outsidedata finds the test data that other projects have written, which is not in this repository. docs/testing.md says where
-// it comes from.
+// Package outsidedata locates test data from other projects. The data is not in this repository; docs/testing.md says where it comes from.
 //
-// A test that reads it belongs in a file with the build tag "outsidedata". `make test-data DATA=DIR` runs the tests of those files.
+// A test that reads the data belongs in a file with the build tag "outsidedata". `make test-data DATA=DIR` runs the tests in those files.
 package outsidedata
 
 import (

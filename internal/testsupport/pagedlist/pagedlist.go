@@ -1,4 +1,4 @@
-// Package pagedlist lists a store in memory as S3 would, so that a test can count the pages of a listing.
+// Package pagedlist paginates the listings of an in-memory store as S3 would, so that a test can count the pages.
 package pagedlist
 
 import (

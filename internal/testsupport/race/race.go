@@ -24,7 +24,8 @@ func All(n int, f func(i int) error) []error {
 	return errs
 }
 
-// Winner returns the index of the only nil error. It fails the test unless there is exactly one, and every other error is one of lost.
+// Winner returns the index of the only nil error. It fails the test unless exactly one error is nil and every other error matches one of
+// the given expected errors.
 func Winner(t testing.TB, errs []error, lost ...error) int {
 	t.Helper()
 	won := -1

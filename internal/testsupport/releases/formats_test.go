@@ -21,9 +21,9 @@ import (
 	"github.com/slipway-cdk/slipway/internal/testsupport/releases/fakeaws"
 )
 
-// samples says how to find each format of docs/compatibility.md in a release's data. Every pattern of a format must match an
-// entry. A pattern is a regular expression for the whole name of an entry, optionally followed by a space and by text that the
-// entry must contain. See the type entry for both.
+// samples says how to find each format of docs/compatibility.md in a release's data. Every pattern of a format must match an entry. A
+// pattern is a regular expression for the whole name of an entry, optionally followed by a space and by text that the entry must contain.
+// The entry type describes the names and the contents.
 var samples = map[string][]string{
 	"State":               {`s3:cdkd/.*/state.json`, `s3:cdkd/web~Worker/us-east-1/state.json`, `s3:cdkd/.*/eu-west-1/state.json`},
 	"Resolved references": {`s3:cdkd/.*/state.json "slipwayResolved"`},
@@ -119,12 +119,12 @@ const (
 	uploads = `s3:uploads/[^/]*/`
 )
 
-// notFormats matches the entries that need no row.
+// notFormats matches the entries that need no row in the tables of docs/compatibility.md.
 var notFormats = regexp.MustCompile(`^(` + strings.Join([]string{
 	// The app and its assets.
 	`file:project/(cdk.out|lookup)/.*`, `file:project/(flow.yaml|cancelled.yaml|environments.json)`, `ssm:/aws/service/.*`,
 	`zip:(manifest.json|.*\.(template|assets).json|asset\..*)`, `s3:(page.html|retained.html|fetched.json)`, `file:project/.slipway/assets/assets/.*`,
-	// Logs for people, and empty files that are only locked.
+	// Human-readable logs, and empty lock files.
 	`file:(project/.slipway|cache/slipway)/(logs/.*|processes/.*|folder.lock|.gitignore)`,
 	// The test environment.
 	`file:(written|aws.json|sandbox/.*|registry/.*)`,
@@ -169,7 +169,8 @@ func TestEveryStoredFormatHasDataFromEachRelease(t *testing.T) {
 	}
 }
 
-// findSamples returns the entries of a row's format. It checks that each pattern matches, and that an entry has the version.
+// findSamples returns the entries that have a row's format. It checks that every pattern matches an entry, and that at least one entry has
+// the given format version.
 func findSamples(t *testing.T, r row, version string, entries []entry) (found []entry) {
 	if len(samples[r.format]) == 0 {
 		t.Errorf("the row %q has no patterns in the variable samples; if no release writes it yet, mark it as (unreleased)", r.format)
@@ -201,7 +202,7 @@ type row struct {
 	versions []formatVersion
 }
 
-// formatVersion is a version of a format. since is the release that introduced it, "unreleased" or "cdkd".
+// formatVersion is a version of a format. The field named since is the release that introduced the version, or "unreleased", or "cdkd".
 type formatVersion struct{ number, since string }
 
 // versionIn returns the version that a release writes, if it writes the format.
@@ -253,8 +254,8 @@ func parseRows(t *testing.T, page string) (rows []row) {
 
 // entry is something that a release has stored.
 type entry struct {
-	// name is "file:" and a path in an archive, "s3:" and a key, "zip:" and a path in an S3 object, "ssm:" and a name,
-	// "dynamodb:" and the two keys of an item, or "sqlite:" and a key that only the local database can have.
+	// name is one of "file:PATH" for a file in an archive, "s3:KEY" for an S3 object, "zip:PATH" for a file inside an S3 object, "ssm:NAME"
+	// for a parameter, "dynamodb:KEYS" with the two keys of an item, or "sqlite:KEY" for a key that exists only in the local database.
 	name string
 	// content has no white space. For a SQLite database it is only the user_version, written as a JSON field.
 	content string

@@ -40,11 +40,11 @@ const (
 const (
 	// Password is the value of every NoEcho parameter. It protects nothing.
 	Password = "test-only-password"
-	// PartnerAccount has the stacks partner and partner-web, and the production environment of the rollout.
+	// PartnerAccount has the stacks "partner" and "partner-web", and the production environment of the rollout.
 	PartnerAccount = "222222222222"
 	// StagingAccount has the staging environment of the rollout.
 	StagingAccount = "111111111111"
-	// Approver may approve the runs of the stacks reviewed and throttled. The data has them since 0.3.0.
+	// Approver may approve the runs of the stacks "reviewed" and "throttled". These stacks are in the data of release 0.3.0 and later.
 	Approver = "AIDAEXAMPLEAPPROVER"
 	// LargeEventRun is a run of the control plane with one event, whose message has LargeEventSize bytes.
 	LargeEventRun  = "20260101T000000000Z-0000b16e"

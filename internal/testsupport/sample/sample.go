@@ -1,8 +1,9 @@
-// Package sample thins out sweeps. A sweep is a test that repeats one check for every crash point, seed or corpus file.
+// Package sample lets a sweep run only a subset of its cases. A sweep is a test that repeats one check for every crash point, seed or
+// corpus file.
 //
-// A plain `go test` runs every case, and so does CI. With SLIPWAY_TEST_SAMPLE=N a sweep runs every Nth case, which is what
-// `make test` and the race detector use. SLIPWAY_TEST_SEED chooses the cases: N consecutive seeds cover them all. It also seeds
-// the tests that make random choices, so that they make the same ones in every run unless another seed is given.
+// A plain `go test` runs every case, and so does CI. With SLIPWAY_TEST_SAMPLE=N, a sweep runs every Nth case. `make test` and the race
+// detector runs use this setting. SLIPWAY_TEST_SEED selects the cases, and N consecutive seeds cover all cases. The same variable seeds
+// the tests that make random choices, so those choices change only when the seed changes.
 package sample
 
 import (

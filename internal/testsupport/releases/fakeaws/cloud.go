@@ -50,7 +50,7 @@ type Contents struct {
 // Execution is a Step Functions execution that has not ended.
 type Execution struct {
 	Machine string `json:"machine"`
-	// Input is the input with which a new execution continues where this one was.
+	// Input is the input that a new execution needs in order to resume where this execution stopped.
 	Input json.RawMessage `json:"input"`
 }
 
@@ -61,7 +61,7 @@ type Cloud struct {
 	contents Contents
 }
 
-// Handle adds a further service, by the name under which its requests are signed.
+// Handle registers a handler for an additional service, identified by its signing name.
 func (c *Cloud) Handle(service string, handler http.Handler) {
 	c.mu.Lock()
 	defer c.mu.Unlock()
@@ -186,7 +186,8 @@ func NotImplemented(operation string) *Error {
 	return &Error{Code: "UnknownOperationException", Message: operation + " is not implemented"}
 }
 
-// ServeJSON serves one request of the AWS JSON protocol. In has the request fields of all operations of the service.
+// ServeJSON serves one request of the AWS JSON protocol. The type parameter In must have the request fields of all of the service's
+// operations.
 func ServeJSON[In any](w http.ResponseWriter, r *http.Request, serve func(operation string, in In) (any, *Error)) {
 	var in In
 	if err := json.NewDecoder(r.Body).Decode(&in); err != nil {
@@ -205,7 +206,7 @@ func ServeJSON[In any](w http.ResponseWriter, r *http.Request, serve func(operat
 		http.Error(w, err.Error(), http.StatusInternalServerError)
 		return
 	}
-	w.Header().Set("X-Amz-Crc32", fmt.Sprint(crc32.ChecksumIEEE(body))) // The DynamoDB client checks it.
+	w.Header().Set("X-Amz-Crc32", fmt.Sprint(crc32.ChecksumIEEE(body))) // The DynamoDB client verifies this checksum.
 	w.WriteHeader(status)
-	_, _ = w.Write(body) // It fails only if the client is gone.
+	_, _ = w.Write(body) // The write fails only if the client has disconnected.
 }

@@ -9,7 +9,7 @@ import (
 	"strings"
 )
 
-// Stack is a CloudFormation stack. It only names its resources, and deleting it deletes none of them.
+// Stack is a CloudFormation stack. It holds only the IDs of its resources. Deleting the stack does not delete the resources.
 type Stack struct {
 	Template string `json:"template"`
 	// Resources holds the physical IDs by logical ID.
@@ -21,8 +21,8 @@ func StackID(name string) string {
 	return "arn:aws:cloudformation:" + Region + ":" + Account + ":stack/" + name + "/00000000-0000-4000-8000-000000000000"
 }
 
-// cloudFormation serves what Slipway needs to run macros, to export a stack, and to migrate one whose resources are all retained.
-// Every macro leaves the template as it is. A change set takes effect at once, and has the ID of its stack.
+// cloudFormation serves the operations that Slipway needs to run macros, to export a stack, and to migrate a stack whose resources are all
+// retained. Macros return the template unchanged. A change set takes effect immediately, and has the same ID as its stack.
 func (c *Contents) cloudFormation(w http.ResponseWriter, r *http.Request) {
 	action := r.FormValue("Action")
 	name := cmp.Or(r.FormValue("StackName"), r.FormValue("ChangeSetName"))
@@ -43,7 +43,7 @@ func (c *Contents) cloudFormation(w http.ResponseWriter, r *http.Request) {
 			return
 		}
 		delete(template, "Transform")
-		processed, _ := json.Marshal(template) // It was just decoded.
+		processed, _ := json.Marshal(template) // The template was just decoded from JSON, so Marshal can't fail.
 		c.Stacks[name] = Stack{Template: string(processed)}
 		queryResult(w, action, "<Id>%s</Id><StackId>%[1]s</StackId>", StackID(name))
 	case !exists:

@@ -9,8 +9,8 @@ import (
 	"strings"
 )
 
-// This file has one service for an SDK provider and one for custom resources. With them, saved data can hold an operation in
-// flight for each kind of provider. The sandbox serves the third kind, Cloud Control.
+// This file fakes Kinesis for an SDK provider, and SNS for custom resources. The sandbox serves the third kind of provider, Cloud Control.
+// The saved test data can thus include an in-flight operation for each kind of provider.
 
 // Stream is a Kinesis stream with default settings.
 type Stream struct {
@@ -69,7 +69,7 @@ type CustomRequest struct {
 	PhysicalID        string `json:"PhysicalResourceId,omitempty"`
 }
 
-// sns treats every topic as the handler of a custom resource, which responds with success.
+// sns treats every topic as a custom resource handler that responds with success.
 func (c *Contents) sns(w http.ResponseWriter, r *http.Request) {
 	var request CustomRequest
 	if r.FormValue("Action") != "Publish" || json.Unmarshal([]byte(r.FormValue("Message")), &request) != nil {

@@ -117,7 +117,7 @@ func (p *Plane) Invoke(ctx context.Context, function string, payload []byte) ([]
 	return out, err
 }
 
-// remember records the step of an execution in the cloud, if the state machine can be started at that step.
+// remember saves an execution's current step in the fake cloud, provided that the state machine can be restarted from that step.
 func (p *Plane) remember(payload []byte) {
 	var step struct {
 		Action, Execution, RunID, Rollout, Command string
@@ -149,7 +149,8 @@ func (p *Plane) forget(x asl.Execution) {
 
 func (p *Plane) stepFunctions(operation string, in StepFunctionsRequest) (any, *fakeaws.Error) {
 	if operation == "DescribeExecution" {
-		// Resume starts the saved executions one after the other. One that it has not reached yet must not look dead to the others.
+		// Resume starts the saved executions one at a time. An execution that has not been restarted yet must be reported as running, or the other
+		// executions would consider it dead.
 		var saved bool
 		p.cloud.With(func(c *fakeaws.Contents) {
 			_, saved = c.Executions[in.ExecutionArn[strings.LastIndexByte(in.ExecutionArn, ':')+1:]]

@@ -38,7 +38,7 @@ func stacks(mode releases.Mode) []stack {
 		password = `"Password": {"Type": "String", "NoEcho": true}`
 		partner  = releases.PartnerAccount + "/us-east-1"
 	)
-	// The second resource fails, because the stack network already has a tracker with its name.
+	// The second resource fails, because the stack "network" already has a tracker with the same name.
 	failing := `{"Resources": {"First": ` + app("first", `"created"`) + `,
 		"Second": {"Type": "AWS::Location::Tracker", "DependsOn": "First", "Properties": {"TrackerName": "taken"}}}}`
 	sized := func(name string) string {
@@ -47,8 +47,8 @@ func stacks(mode releases.Mode) []stack {
 	// The interrupted stack has a macro, and a slow resource for each kind of provider. With --local it has no macro, and its only
 	// slow resource is a database, which the sandbox takes minutes to create.
 	//
-	// Slow ends the chain First, Second, Slow, so --direct is killed within a chain. On a control plane it follows First instead,
-	// which makes the first wave end early.
+	// The resource Slow is last in the dependency chain First, Second, Slow, so a --direct deploy is killed partway through a chain. On a
+	// control plane, Slow depends on First instead, so that the first wave ends early.
 	after := `"DependsOn": "Second"`
 	if mode == releases.ControlPlane {
 		after = `"DependsOn": "First"`
@@ -109,7 +109,8 @@ func stacks(mode releases.Mode) []stack {
 // imageParameter is a public SSM parameter, which the sandbox has without anyone creating it.
 const imageParameter = "/aws/service/ami-amazon-linux-latest/al2023-ami-kernel-default-x86_64"
 
-// migratedTemplate is the template of a stack that CloudFormation has deployed. Its resource depends on the stack's ID there.
+// migratedTemplate returns the template of a stack that CloudFormation has deployed. The template's resource depends on the CloudFormation
+// stack ID.
 func migratedTemplate(name string) string {
 	return `{"Resources": {"Tracker": {"Type": "AWS::Location::Tracker", "DeletionPolicy": "Retain",
 		"Properties": {"TrackerName": "` + name + `", "Description": {"Ref": "AWS::StackId"}}}}}`
@@ -158,7 +159,7 @@ func (u *user) writeAssets() {
 	check(tarball.WriteToFile(u.path("project/cdk.out/asset.server.tar"), must(name.NewTag("server:latest")), image))
 }
 
-// writeRollout writes a flow that deploys the stack service to staging and, after two approvals, to production.
+// writeRollout writes a flow that deploys the stack "service" to staging and, after two approvals, to production.
 func (u *user) writeRollout() {
 	u.write("project/flow.yaml", `environments:
   staging: {services: {service: {}}}
@@ -185,7 +186,8 @@ steps:
 	}))
 }
 
-// writeLookupApp writes a second app, which asks for the availability zones until its context has them. It counts its runs.
+// writeLookupApp writes a second app, which requests an availability zone lookup until the result is in its context. The app counts how
+// many times it is run.
 func (u *user) writeLookupApp() {
 	u.write("project/lookup/cdk.json", `{"app": "sh app.sh", "build": "touch built", "output": "assembly"}`)
 	u.write("project/lookup/app.sh", `echo run >>runs

@@ -24,14 +24,14 @@ import (
 
 const assetBucket = "assets"
 
-// account is the AWS that --direct and the control plane work in. Some operations never end in it, so that runs stay open: the
-// creation of the slow resources of the stack "interrupted", and the deletion of the CloudFormation stack "migrating".
+// account is the fake AWS account that --direct and the control plane use. Two kinds of operation never finish there, so that their runs
+// stay open: creating the slow resources of the stack "interrupted", and deleting the CloudFormation stack "migrating".
 type account struct {
 	*fakeaws.Cloud
 	sandbox *sandbox.Sandbox
 	// state is the state bucket.
 	state *s3.Store
-	// deleting is set when the deletion that never ends has been requested.
+	// deleting is set once the deletion of the stack "migrating" has been requested. That deletion never finishes.
 	deleting atomic.Bool
 	// throttling makes Cloud Control throttle every create.
 	throttling atomic.Bool
@@ -67,7 +67,7 @@ func (a *account) cloudControl(w http.ResponseWriter, r *http.Request) {
 		body = strings.ReplaceAll(body, `"SUCCESS"`, `"IN_PROGRESS"`)
 	}
 	w.WriteHeader(response.Code)
-	_, _ = io.WriteString(w, body) // It fails only if the client is gone.
+	_, _ = io.WriteString(w, body) // The write fails only if the client has disconnected.
 }
 
 // RoundTrip implements http.RoundTripper for the functions of the control plane.
@@ -84,15 +84,15 @@ func (a *account) RoundTrip(r *http.Request) (*http.Response, error) {
 	return a.Cloud.RoundTrip(r)
 }
 
-// awaitStored waits until the saved contents would match a regular expression. Quotes and backslashes are removed first, because
-// documents are nested in JSON strings.
+// awaitStored waits until a snapshot of the fake AWS matches a regular expression. Quotes and backslashes are removed before matching,
+// because documents are nested in JSON strings.
 func (a *account) awaitStored(pattern string) {
 	wanted := regexp.MustCompile(pattern)
 	unquote := strings.NewReplacer(`"`, "", `\`, "")
 	await(pattern, func() bool { return wanted.MatchString(unquote.Replace(string(must(a.Snapshot())))) })
 }
 
-// awaitSlowResources waits until the slow resources are the only ones of the interrupted stack that are being created.
+// awaitSlowResources waits until only the slow resources of the stack "interrupted" are still being created.
 func (a *account) awaitSlowResources() {
 	for _, logicalID := range []string{"Slow", "Stream", "Custom"} {
 		a.awaitStored(`logicalId:` + logicalID + `,.*handle:`)
@@ -101,7 +101,7 @@ func (a *account) awaitSlowResources() {
 	time.Sleep(3 * time.Second)
 }
 
-// rememberRetained does to the stack "retained" what `bootstrap --destroy` does to the control plane's own stack.
+// rememberRetained treats the stack "retained" the way that `bootstrap --destroy` treats the control plane's own stack.
 func (a *account) rememberRetained() {
 	check(bootstrap.Remember(context.Background(), &state.Store{Objects: a.state}, "retained", fakeaws.Region, time.Now()))
 }

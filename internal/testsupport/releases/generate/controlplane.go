@@ -81,7 +81,7 @@ func (a *account) deployThrottled(u *user) {
 	u.run("runs watch " + id)
 }
 
-// fetchedKey is the object in the asset bucket that the TemplateURL of the stack "reviewed" names.
+// fetchedKey is the key of an object in the asset bucket. The TemplateURL in the stack "reviewed" points to this object.
 const fetchedKey = "fetched.json"
 
 // requestApprovals leaves a deploy and a state command that wait for approval.
@@ -101,7 +101,7 @@ func (a *account) requestApprovals(ctx context.Context, u *user) {
 	u.kill("state rm throttled App --yes", func() { a.awaitStored(`(?s)/parked.json.*/parked.json`) })
 }
 
-// install writes the descriptor and the admission policy. The policy is the one that `bootstrap` writes, and two more rules.
+// install writes the control plane's descriptor and the admission policy. The policy has the rules that `bootstrap` writes, plus two more.
 func (a *account) install(ctx context.Context) {
 	name := controlplane.DescriptorParameter(controlplane.DefaultName)
 	a.With(func(c *fakeaws.Contents) {
@@ -162,7 +162,7 @@ func (a *account) createInCloudFormation(ctx context.Context, name string) {
 	})
 }
 
-// interruptUpload leaves the file with which an interrupted multipart upload is resumed.
+// interruptUpload interrupts a multipart upload, leaving behind the file that is needed to resume the upload.
 func interruptUpload(ctx context.Context, u *user) {
 	parts := 0
 	bucket := &uploadtest.Bucket{Fail: func(call, _ string) error {

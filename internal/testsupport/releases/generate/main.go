@@ -4,7 +4,7 @@
 //
 //	generate PROGRAM DIRECTORY MODE
 //
-// The script make.sh compiles it against the packages of that release. It stops at the first error.
+// The script make.sh compiles this program against the packages of that release. The program stops at the first error.
 package main
 
 import (
@@ -73,14 +73,14 @@ func (u *user) run(line string) string { return expect(u.command(line), 0) }
 // fail runs a command that must fail.
 func (u *user) fail(line string) { expect(u.command(line), 1) }
 
-// kill starts a command and kills it when wait returns.
+// kill starts a command, and kills the command when the wait callback returns.
 func (u *user) kill(line string, wait func()) {
 	cmd := u.command(line)
 	cmd.Stderr = os.Stderr
 	check(cmd.Start())
 	wait()
 	check(cmd.Process.Kill())
-	_ = cmd.Wait() // It reports the signal.
+	_ = cmd.Wait() // The error only reports the kill signal.
 }
 
 // finish records the time after the last write.

@@ -17,13 +17,13 @@ const (
 	deployInterrupted = "deploy interrupted --yes" + withPassword
 )
 
-// deployStacks does what is the same in all modes. It leaves deployed stacks, a rollback journal, a destroyed stack with a retained
-// resource, a saved plan, a rehearsal, a cancelled rollout, and a rollout that waits for its second approval.
+// deployStacks runs the steps that are common to all modes. It leaves deployed stacks, a rollback journal, a destroyed stack with a
+// retained resource, a saved plan, a rehearsal, a cancelled rollout, and a rollout that waits for its second approval.
 func (u *user) deployStacks(beforeDestroy func()) {
 	var partnerRole, approvalTimeout string
 	if u.mode == releases.Direct {
 		partnerRole = " --role-arn " + releases.Role(releases.PartnerAccount)
-		approvalTimeout = " --approval-timeout 876000h" // The test of this rollout cannot set the clock, so it may wait for 100 years.
+		approvalTimeout = " --approval-timeout 876000h" // The test of this rollout can't set the clock, so the approval must not time out. This is 100 years.
 	}
 	u.run("deploy network web europe planned retained --yes --parameters network:Size=large --json-into events.jsonl" + withPassword)
 	u.run("deploy partner partner-web --exclusively --yes" + withPassword + partnerRole)
@@ -48,14 +48,14 @@ func (u *user) deployStacks(beforeDestroy func()) {
 	}
 }
 
-// stopBackgroundProcess ends the process that `rollout approve` has started, which would wait for the next approval. Each process
-// has a file whose name starts with its ID, and removes that file when it exits.
+// stopBackgroundProcess stops the process that `rollout approve` has started. That process would otherwise wait for the next approval.
+// Each background process has a file whose name starts with the process ID, and removes that file when it exits.
 func (u *user) stopBackgroundProcess() {
 	dir := u.path("cache/slipway/processes")
 	if u.mode == releases.Local {
 		dir = u.path("project/.slipway/processes")
 	}
-	time.Sleep(time.Second) // The process records that it is waiting.
+	time.Sleep(time.Second) // Give the process time to record that it is waiting.
 	for _, file := range must(os.ReadDir(dir)) {
 		pid, _, _ := strings.Cut(file.Name(), "-")
 		check(syscall.Kill(must(strconv.Atoi(pid)), syscall.SIGINT))
@@ -84,7 +84,7 @@ func useLocal(u *user) {
 			}
 			return false
 		})
-		time.Sleep(3 * time.Second) // The run goes on to the database.
+		time.Sleep(3 * time.Second) // Give the run time to start creating the database.
 	})
 	u.finish()
 }
