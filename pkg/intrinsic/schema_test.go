@@ -35,7 +35,7 @@ func TestDerivedAttributesExist(t *testing.T) {
 	t.Logf("%d attributes are derived", derived)
 }
 
-// identifies reports whether a name is part of the identifier, which Fn::GetAtt reads for some types too.
+// identifies reports whether a name is part of the type's primary identifier. For some types, Fn::GetAtt can read those parts too.
 func identifies(typ *schema.Type, name string) bool {
 	for _, path := range typ.PrimaryIdentifier {
 		if path == name {

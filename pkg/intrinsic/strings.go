@@ -12,7 +12,7 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/template"
 )
 
-// arguments checks that arg is a list of atLeast to atMost arguments, and returns it.
+// arguments checks that arg is a list whose length is between atLeast and atMost, and returns the list.
 func (e *evaluation) arguments(arg any, path string, atLeast, atMost int, shape string) ([]any, bool) {
 	list, ok := arg.([]any)
 	if !ok || len(list) < atLeast || len(list) > atMost {
@@ -153,15 +153,15 @@ func (e *evaluation) length(arg any, path string) any {
 	}
 }
 
-// toJSONString evaluates Fn::ToJsonString. The JSON is compact and keeps the template's key order, but the keys of a value from a
-// resource are sorted. A Number parameter becomes a string
+// toJSONString evaluates Fn::ToJsonString. The JSON is compact and keeps the template's key order. In a value that comes from a resource,
+// the keys are sorted. A Number parameter becomes a string
 // (https://docs.aws.amazon.com/AWSCloudFormation/latest/TemplateReference/intrinsic-function-reference-ToJsonString.html).
 func (e *evaluation) toJSONString(arg any, path string) any {
 	inside := e.document
 	e.document = true
 	v := e.value(arg, path)
 	e.document = inside
-	length := e.size.Bytes + escapes(v) // without the punctuation, which is less than budget.PerValue for each value
+	length := e.size.Bytes + escapes(v) // excludes JSON punctuation, which takes less than budget.PerValue per value
 	if b, stop := blocked(v); stop {
 		return atLeast(length, b)
 	}

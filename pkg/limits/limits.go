@@ -5,14 +5,14 @@ package limits
 const (
 	// Template is the largest template, in bytes. CloudFormation accepts 1 MB.
 	Template = 16 << 20
-	// Document is the largest other file of a cloud assembly that is read as a whole, in bytes: a manifest holds the
-	// metadata of every construct.
+	// Document is the maximum size in bytes of any other cloud assembly file that is read into memory at once. The limit is high because a
+	// manifest holds the metadata of every construct.
 	Document = 64 << 20
-	// Settings is the largest file that people write for Slipway and the CDK, in bytes: cdk.json, cdk.context.json, a
-	// parameters file, a policy, slipway.json.
+	// Settings is the maximum size in bytes of a configuration file for Slipway or the CDK: cdk.json, cdk.context.json, a parameters file, a
+	// policy or slipway.json.
 	Settings = 8 << 20
-	// Depth is how deeply the objects and lists of a document may nest. Real templates stay under 40. It keeps every
-	// recursive walk within the stack.
+	// Depth is the maximum nesting depth of the objects and lists in a document. Real templates stay under 40. The limit keeps recursive
+	// functions from overflowing the call stack.
 	Depth = 512
 	// Nested is the maximum depth of nested stacks. A nested stack's object keys include the logical IDs of all levels, and S3 limits keys
 	// to 1,024 bytes.
@@ -26,7 +26,7 @@ const (
 	// Evaluation is the most work that one pass over a template may do, in bytes. It adds up the sizes of all values that
 	// are computed, including intermediate results.
 	Evaluation = 128 << 20
-	// NestedValues is how large the properties and outputs of all stacks nested in one stack may be together, in bytes and
-	// counted like Value. CloudFormation accepts 2,500 resources in such a hierarchy.
+	// NestedValues is the maximum combined size of the properties and outputs of all stacks nested in one stack. The size is in bytes, counted
+	// in the same way as for the Value limit. CloudFormation accepts 2,500 resources in such a hierarchy.
 	NestedValues = 64 << 20
 )

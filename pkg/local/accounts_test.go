@@ -71,7 +71,7 @@ func newAccounts(t *testing.T) accounts {
 	return accounts{t, openPlane(t, Options{Dir: t.TempDir()})}
 }
 
-// do runs a command that must end with a result. It returns the header and all diagnostics.
+// do runs a command and checks that its result is the expected one. It returns the run's header and all diagnostics.
 func (a accounts) do(sub run.Submission, want runlog.Result, stacks ...placed) (runlog.Header, string) {
 	a.Helper()
 	h := submit(a.T, a.plane, placedApp(a.T, stacks...), sub)
@@ -96,7 +96,7 @@ func (a accounts) failWith(want string, command runlog.Command, stacks ...placed
 	}
 }
 
-// deployAsRelease stores stacks under the shared keys whatever their account, as release 0.2.0 did.
+// deployAsRelease deploys stacks as release 0.2.0 did: their state keys have no account prefix, whichever account the stacks are in.
 func (a accounts) deployAsRelease(stacks ...placed) {
 	a.Helper()
 	a.plane.States().Account = ""
@@ -228,7 +228,8 @@ func TestANewReferenceDoesNotLeaveItsScope(t *testing.T) {
 			t.Errorf("%v in %s and %s is %v, want %s", c.reference, c.account, c.region, got, c.want)
 		}
 	}
-	// An export is taken, and protected by its importers, in one account and region, wherever that account's state is.
+	// Within one account and region, an export name is unique, and an export can't be removed while it is imported. Both rules apply
+	// regardless of where that account's state is stored.
 	a.failWith("already exported by stack old", runlog.CommandDeploy, placed{"new", devAccount, euRegion, exporting("x")})
 	a.failWith("still imports DbHost from old", runlog.CommandDestroy, placed{"old", devAccount, euRegion, exporting("old")})
 	a.succeed(runlog.CommandDeploy, placed{"new", ownAccount, euRegion, exporting("x")})
@@ -266,7 +267,7 @@ func TestADeployedReferenceOutOfScopeKeepsItsValue(t *testing.T) {
 			web := placed{"web", prodAccount, usRegion, object{"Resources": object{"P": holding(c.use(c.reference))}}}
 			a.succeed(runlog.CommandDeploy, db)
 			a.succeed(runlog.CommandDeploy, web)
-			// The reference now leads nowhere in prod, as if release 0.2.0 had found the stack in dev.
+			// Make the referenced stack exist in dev but not in prod, as if release 0.2.0 had resolved the reference to the stack in dev.
 			if err := a.plane.Engine.Objects.Delete(t.Context(), a.files(db).StateKey(), objectstore.Condition{}); err != nil {
 				t.Fatal(err)
 			}
@@ -298,7 +299,7 @@ func TestAStackOfAnEarlierReleaseStaysUntilTheOwnAccountNeedsItsKey(t *testing.T
 	prod := []string{"_accounts/" + prodAccount + "/web/us-east-1", "_accounts/" + prodAccount + "/web~Inner/us-east-1"}
 	shared := []string{"web/us-east-1", "web~Inner/us-east-1"}
 
-	// Commands that create nothing in the own account neither see the stack nor move it.
+	// Commands that create nothing in the caller's own account don't see the stack and don't move its state.
 	h, _ := a.do(run.Submission{Command: runlog.CommandPlan, Of: runlog.CommandDeploy}, runlog.ResultSucceeded, in(ownAccount, "own"))
 	if got := brief(must(a.plane.PlanViews(t.Context(), h.RunID))(t)); strings.Count(got, "create") != 3 {
 		t.Errorf("the plan for the own account is\n%s", got)
@@ -337,7 +338,7 @@ func TestTheOrphansOfANestedStackFollowTheirAccount(t *testing.T) {
 		write(t, filepath.Join(app.Dir, "inner.template.json"), object{"Parameters": object{"Value": object{"Type": "String"}}, "Resources": object{"Copy": kept}})
 		return submit(t, a.plane, readAssembly(t, app.Dir), run.Submission{Command: runlog.CommandDeploy})
 	}
-	a.plane.States().Account = "" // as release 0.2.0
+	a.plane.States().Account = "" // behave as release 0.2.0 did
 	deploy(devAccount, true)
 	a.plane.States().Account = ownAccount
 	a.wantState("web~Inner/us-east-1")
@@ -346,7 +347,7 @@ func TestTheOrphansOfANestedStackFollowTheirAccount(t *testing.T) {
 		if h := deploy(account, false); h.Result != runlog.ResultSucceeded {
 			t.Fatalf("got %s, want SUCCEEDED: %v", h.Result, describeRun(t, a.plane, h))
 		}
-		a.wantValues(account, usRegion, account) // dev has adopted its orphan
+		a.wantValues(account, usRegion, account) // the stack in dev has adopted its retained resource
 	}
 }
 
@@ -399,7 +400,7 @@ func TestStateWithoutAnAccountIsAssignedByTheUser(t *testing.T) {
 			a := newAccounts(t)
 			in := func(account string) placed { return placed{"db", account, usRegion, exporting(account)} }
 			a.deployAsRelease(in(owner))
-			// cdkd writes no sidecar, and an SSM parameter has no ARN in the state.
+			// Remove all evidence of the stack's account, as in a state from cdkd: there is no sidecar file, and the SSM parameter has no ARN.
 			states := a.plane.States()
 			rec, etag, err := states.Load(t.Context(), "db", usRegion)
 			if err != nil {
@@ -414,7 +415,7 @@ func TestStateWithoutAnAccountIsAssignedByTheUser(t *testing.T) {
 				t.Errorf("the deploy was refused with %s", reported)
 			}
 			a.do(run.Submission{Command: runlog.CommandDeploy, Options: run.Options{StateAccount: owner}}, runlog.ResultSucceeded, in(devAccount))
-			// The answer is needed only once.
+			// StateAccount has to be specified only once.
 			a.succeed(runlog.CommandDeploy, in(devAccount))
 			a.succeed(runlog.CommandDeploy, in(ownAccount))
 			a.wantValues(devAccount, usRegion, devAccount)

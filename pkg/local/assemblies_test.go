@@ -11,7 +11,7 @@ import (
 	"github.com/slipway-cdk/slipway/internal/testsupport/sample"
 )
 
-// notDeployable names the corpus assemblies that do not deploy, each with the reason.
+// notDeployable lists the corpus assemblies that can't be deployed, each with the reason.
 var notDeployable = map[string]string{}
 
 func TestRealAssembliesDeployRedeployAndDestroy(t *testing.T) {

@@ -19,10 +19,10 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/runlog"
 )
 
-// badTemplate is something wrong in a template that is otherwise fine.
+// badTemplate describes one mistake in an otherwise valid template.
 type badTemplate struct {
 	spoil func(template, resources object)
-	// The location that the single diagnostic must have, and the texts that its summary, detail and next step must contain.
+	// Exactly one diagnostic is expected. These fields give its location, and texts that its summary, detail and advice must contain.
 	logicalID, path string
 	says            []string
 }
@@ -120,8 +120,8 @@ func plainTemplate() object {
 	}}
 }
 
-// TestABadTemplateIsRefusedBeforeAnythingIsTouched gives the engine templates with one mistake each: as a first deploy, and as an update of
-// a deployed stack.
+// TestABadTemplateIsRefusedBeforeAnythingIsTouched deploys templates with one mistake each. Each template is tried both as a first deploy
+// and as an update of a deployed stack.
 func TestABadTemplateIsRefusedBeforeAnythingIsTouched(t *testing.T) {
 	good := writeApp(t, map[string]object{"Bad": plainTemplate()}, nil)
 	for _, name := range slices.Sorted(maps.Keys(badTemplates)) {
@@ -161,7 +161,7 @@ func TestABadTemplateIsRefusedBeforeAnythingIsTouched(t *testing.T) {
 	}
 }
 
-// checkRefusal checks that a run was refused with one diagnostic that says where, what and what next.
+// checkRefusal checks that a run was rejected with one diagnostic, which gives the location, the problem and the next step.
 func checkRefusal(t *testing.T, h runlog.Header, logicalID, path string, says []string) {
 	t.Helper()
 	if h.Result != runlog.ResultFailed || h.Status != runlog.StatusClosed {
@@ -205,7 +205,7 @@ func stackFiles(t *testing.T, p *Plane, stack string) map[string]string {
 	return out
 }
 
-// Services add enum values faster than their schemas do. The warning predicts the error that the service will return.
+// A service may support a new enum value before its schema lists the value. The warning predicts the error that the service will return.
 func TestWithoutValidationTheServiceChecksValues(t *testing.T) {
 	p := openPlane(t, Options{Dir: t.TempDir()})
 	template := plainTemplate()
@@ -315,15 +315,15 @@ func TestAnErrorAnnotationIsRead(t *testing.T) {
 	}
 }
 
-// shapes are values of every shape but one.
+// shapes returns a sample value of every JSON type except the given type.
 func shapes(but string) map[string]any {
 	all := map[string]any{"a text": "broken", "a list": []any{}, "an object": object{}, "a number": 7, "a boolean": true, "null": nil}
 	delete(all, but)
 	return all
 }
 
-// TestADamagedStateIsRefused damages a valid state in every way that the format's description lists. Deploy and destroy reject it and
-// change nothing. A read-only plan repairs it with a warning.
+// TestADamagedStateIsRefused corrupts a valid state in every way that the state format's documentation lists. Deploy and destroy reject
+// the corrupt state and change nothing. A read-only plan repairs the state with a warning.
 func TestADamagedStateIsRefused(t *testing.T) {
 	asm := writeApp(t, map[string]object{"Bad": plainTemplate()}, nil)
 	p := openPlane(t, Options{Dir: t.TempDir()})

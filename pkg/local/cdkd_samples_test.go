@@ -13,7 +13,8 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/assembly"
 )
 
-// Each case starts from the files of a failed cdkd deploy. It expects the files of cdkd's own rollback, if the samples have them.
+// Each case rolls back from the files of a failed cdkd deploy. If the samples include the files from cdkd's own rollback, the result must
+// match those files.
 func TestTheJournalsThatCdkdHasWrittenAreReplayed(t *testing.T) {
 	for _, c := range []struct{ from, to, stack string }{
 		{"06-failures/04-state-show", "06-failures/05-rollback", "Fail"},
@@ -35,8 +36,8 @@ func TestTheJournalsThatCdkdHasWrittenAreReplayed(t *testing.T) {
 	}
 }
 
-// TestTheStateOfANestedStackIsUpToDate puts the state files that cdkd has written into a store and compares them with the assembly that was
-// deployed, and with the one before.
+// TestTheStateOfANestedStackIsUpToDate loads state files written by cdkd into a store. It compares them with the deployed assembly and
+// with the previous version of that assembly.
 func TestTheStateOfANestedStackIsUpToDate(t *testing.T) {
 	nestedSample := filepath.Join(outsidedata.CdkdSamples(t), "07-nested")
 	const kid = "Parent~KidNestedStackKidNestedStackResource09D9D03C"
@@ -44,7 +45,7 @@ func TestTheStateOfANestedStackIsUpToDate(t *testing.T) {
 		{"01-deploy", "01-deploy", "Parent: 3 same\n" + kid + ": 2 same\n"},
 		{"02-nochange", "01-deploy", "Parent: 3 same\n" + kid + ": 2 same\n"},
 		{"03-update", "03-update", "Parent: 3 same\n" + kid + ": 2 same\n"},
-		// The parent's own parameter reads an attribute of the nested stack: it may change with it.
+		// The parent's SSM parameter reads an attribute of the nested stack, so updating the nested stack may change the parameter.
 		{"01-deploy", "03-update", "Parent: update KidNestedStackKidNestedStackResource09D9D03C TemplateURL update FromChild1190AF91 perhaps Value 1 same\n" +
 			kid + ": update TD925BC7E DisplayName 1 same\n"},
 	} {

@@ -18,13 +18,13 @@ import (
 // kinds says how many resources of an assembly a deploy creates, updates, replaces and deletes.
 type kinds struct{ created, updated, replaced, deleted int }
 
-// changes are the kinds of change from the first version of each generated assembly up to its last and back.
-// The first entry is the creation.
+// changes lists the expected change counts for each generated assembly. The versions are deployed from first to last, and then back to the
+// first. The first entry is the initial deploy.
 var changes = map[string][]kinds{
-	// Updated in place; replaced for its name; renamed in the template; and back.
+	// The queue is updated in place, replaced because its name changes, and given a new logical ID. Then these changes are reversed.
 	"one-queue": {{1, 0, 0, 0}, {0, 1, 0, 0}, {0, 0, 1, 0}, {1, 0, 0, 1}, {1, 0, 0, 1}, {0, 0, 1, 0}, {0, 1, 0, 0}},
-	// The middle link is replaced, which updates the two links that use its name. Then the first link's value changes, which does not
-	// affect the second, because that uses only its name.
+	// The middle resource of the chain is replaced, which updates the two resources that use its name. Then the first resource's value
+	// changes. The second resource is unaffected, because it uses only the first resource's name.
 	"chain-10":          {{10, 0, 0, 0}, {0, 2, 1, 0}, {0, 1, 0, 0}, {0, 1, 0, 0}, {0, 2, 1, 0}},
 	"diamond":           {{4, 0, 0, 0}, {1, 1, 0, 0}, {0, 1, 0, 1}},
 	"fan-out-80":        {{80, 0, 0, 0}, {5, 0, 0, 10}, {10, 0, 0, 5}},
@@ -33,17 +33,17 @@ var changes = map[string][]kinds{
 	"mappings":          {{5, 0, 0, 0}, {0, 2, 0, 0}, {0, 2, 0, 0}},
 	"parameters":        {{9, 0, 0, 0}, {0, 2, 0, 0}, {0, 2, 0, 0}},
 	"deletion-policies": {{5, 0, 0, 0}, {0, 0, 0, 3}, {3, 0, 0, 0}},
-	// The role has no tags of its own and gets the stack's.
+	// The role has no tags of its own, and inherits the stack's tags.
 	"tags":            {{6, 0, 0, 0}, {0, 6, 0, 0}, {0, 6, 0, 0}},
 	"unicode":         {{4, 0, 0, 0}, {0, 2, 0, 0}, {0, 2, 0, 0}},
 	"deep-properties": {{5, 0, 0, 0}, {0, 1, 0, 0}, {0, 1, 0, 0}},
 	"outputs":         {{1, 0, 0, 0}, {}, {}},
 	"fixed-names":     {{7, 0, 0, 0}, {0, 0, 7, 0}, {0, 0, 7, 0}},
 	"custom-resource": {{7, 0, 0, 0}, {0, 1, 0, 0}, {0, 1, 0, 0}},
-	// New code, a new path of the route, and a permission, which can only be replaced.
+	// The function's code and the route's path are updated. The permission can't be updated, so it is replaced.
 	"http-api": {{8, 0, 0, 0}, {0, 2, 1, 0}, {0, 2, 1, 0}},
 	"workflow": {{10, 0, 0, 0}, {0, 1, 0, 0}, {0, 1, 0, 0}},
-	// Going back drops an export together with its last import.
+	// Returning to the first version removes an export together with its last import.
 	"two-stacks": {{5, 0, 0, 0}, {0, 1, 0, 0}, {0, 1, 0, 0}},
 }
 
@@ -168,7 +168,7 @@ func ended(t *testing.T, p *Plane, where string) {
 	}
 }
 
-// unchanged deploys once more and finds nothing to do.
+// unchanged deploys again, and checks that there are no changes.
 func unchanged(t *testing.T, p *Plane, asm *assembly.Assembly, where string) {
 	t.Helper()
 	h := submit(t, p, asm, run.Submission{Command: runlog.CommandDeploy})

@@ -30,7 +30,7 @@ func smallApp(t *testing.T, stack string) *assembly.Assembly {
 	}}}, nil)
 }
 
-// contender is one of two deployers: a plane of its own on the shared directory.
+// contender is one of two concurrent deployers. Each has its own Plane on the shared directory.
 type contender struct {
 	name  string
 	plane *Plane
@@ -46,7 +46,7 @@ func TestTwoDeploysOfOneStackExcludeEachOther(t *testing.T) {
 	wins := map[string]int{}
 	for round := range rounds {
 		dir := t.TempDir()
-		// The deploy that reaches a provider waits there until the other one has its result.
+		// Whichever deploy reaches a provider first blocks there until the other deploy has finished.
 		release := make(chan struct{})
 		contenders := []*contender{{name: "alice"}, {name: "bob"}}
 		for _, c := range contenders {
@@ -65,7 +65,7 @@ func TestTwoDeploysOfOneStackExcludeEachOther(t *testing.T) {
 			offset := draw(15 * time.Millisecond)
 			all.Go(func() {
 				start.Wait()
-				time.Sleep(offset) // the offsets are what is varied here
+				time.Sleep(offset) // the test varies the delay between the two starts
 				c.h, c.err = deployAs(c.plane, asm, c.name)
 				answers <- c
 			})
@@ -113,7 +113,7 @@ func TestTwoDeploysOfOneStackExcludeEachOther(t *testing.T) {
 	t.Logf("%d rounds, won by %v", rounds, wins)
 }
 
-// deployAs deploys under a name.
+// deployAs deploys as the user with the given name.
 func deployAs(p *Plane, asm *assembly.Assembly, name string) (runlog.Header, error) {
 	ctx, cancel := context.WithTimeout(context.Background(), time.Minute)
 	defer cancel()
@@ -259,7 +259,8 @@ func TestAnotherToolsLockBlocksEvenIfExpired(t *testing.T) {
 	}
 }
 
-// If another run takes over its lock, a run stops before it saves anything, and the resources that it created are not lost.
+// If another run takes over the lock, the original run stops without saving anything. The resources that it has already created are not
+// lost.
 func TestAForcedUnlockStopsTheRun(t *testing.T) {
 	ctx := context.Background()
 	var p *Plane

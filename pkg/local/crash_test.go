@@ -25,7 +25,7 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/sandbox"
 )
 
-// childSpec is what a test's child process is to do, as JSON in the environment.
+// childSpec tells a test's child process what to do. It is passed as JSON in an environment variable.
 type childSpec struct {
 	Dir      string // the local folder
 	Assembly string
@@ -35,9 +35,9 @@ type childSpec struct {
 	Die string
 	// Fail is a step that always fails, such as "create New".
 	Fail string
-	// Start is the moment to begin at.
+	// Start is the time at which the child begins its work.
 	Start time.Time
-	// Gate is a file for which every call of a provider waits.
+	// Gate is the path of a file. Every provider call blocks until this file exists.
 	Gate string
 }
 
@@ -80,7 +80,7 @@ func (spec childSpec) run(ctx context.Context) (h runlog.Header, err error) {
 		}
 		if step == spec.Die {
 			_ = syscall.Kill(os.Getpid(), syscall.SIGKILL)
-			select {} // nothing more is done, however long the signal takes
+			select {} // block, so that nothing else happens before the signal arrives
 		}
 	}}
 	asm, err := assembly.Read(spec.Assembly)
@@ -100,7 +100,7 @@ func (spec childSpec) run(ctx context.Context) (h runlog.Header, err error) {
 	return p.Wait(ctx, id)
 }
 
-// command is the child as a process.
+// command returns the command that starts the child process.
 func (spec childSpec) command(t *testing.T) *exec.Cmd {
 	t.Helper()
 	args, err := json.Marshal(spec)
@@ -112,7 +112,7 @@ func (spec childSpec) command(t *testing.T) *exec.Cmd {
 	return cmd
 }
 
-// crash runs a child that is to die at its step.
+// crash runs a child process that must kill itself at the step spec.Die.
 func crash(t *testing.T, spec childSpec) {
 	t.Helper()
 	cmd := spec.command(t)
@@ -128,8 +128,8 @@ func crash(t *testing.T, spec childSpec) {
 	}
 }
 
-// crashApp has resources of every route, and between its versions an update in place, a replacement, one that
-// has to delete first, a new resource and a removed one.
+// crashApp returns an app with resources for every kind of provider. Its versions differ by an in-place update, a replacement, a
+// replacement that deletes the old resource first, an added resource and a removed resource.
 func crashApp(t *testing.T, version int) *assembly.Assembly {
 	return writeApp(t, crashTemplates(version), nil)
 }
@@ -166,7 +166,7 @@ func crashTemplates(version int) map[string]object {
 		"Subnet":  resource("AWS::EC2::Subnet", object{"VpcId": ref("Network"), "CidrBlock": "10.9.1.0/24"}),
 		"RoutesA": resource("AWS::EC2::RouteTable", object{"VpcId": ref("Network")}),
 		"RoutesB": resource("AWS::EC2::RouteTable", object{"VpcId": ref("Network")}),
-		// A subnet has one route table at a time: the old association goes before the new one comes.
+		// A subnet can have only one route table, so the old association must be deleted before the new one is created.
 		"Routes": resource("AWS::EC2::SubnetRouteTableAssociation", object{"SubnetId": ref("Subnet"), "RouteTableId": ref(pick("RoutesA", "RoutesB").(string))}),
 	}
 	if second {
@@ -180,12 +180,12 @@ func crashTemplates(version int) map[string]object {
 // crashPhase is a command that is killed, with its starting state.
 type crashPhase struct {
 	name    string
-	base    string // directory of the plane to start from
+	base    string // the --local directory with the starting state
 	asm     *assembly.Assembly
 	command runlog.Command
-	// again is what is deployed after the crash.
+	// again is the assembly to deploy after the crash.
 	again *assembly.Assembly
-	// steps lists the steps of an uninterrupted run, and done counts its sandbox operations.
+	// steps lists the steps of an uninterrupted run. The field "done" counts that run's sandbox operations.
 	steps []string
 	done  map[string]int
 }
@@ -254,7 +254,7 @@ func crashPhases(t *testing.T) []*crashPhase {
 	return phases
 }
 
-// killSteps chooses where to kill.
+// killSteps selects the steps at which to kill the process.
 func killSteps(steps []string) []string {
 	var out []string
 	polls, befores, ops := 0, 0, 0
@@ -290,7 +290,7 @@ func killAndRepeat(t *testing.T, ph *crashPhase, step string) {
 
 	p := openPlane(t, Options{Dir: dir})
 	dead := newestRun(t, p)
-	// The header decides the result. The terminal event and the audit record follow it, in either order.
+	// The result in the run's header is authoritative. The terminal event and the audit record are written after the header, in either order.
 	want := cmp.Or(dead.Result, runlog.ResultFailed)
 	h := submit(t, p, ph.asm, run.Submission{Command: ph.command, Options: crashOptions})
 	if h.Result != runlog.ResultSucceeded {
@@ -301,7 +301,7 @@ func killAndRepeat(t *testing.T, ph *crashPhase, step string) {
 	}
 	settled(t, p, "after the second run")
 	if dead.RunID != "" {
-		// A deployment gets the result of its inline run, which may have done all its work.
+		// A deployment takes its result from its inline stack run. That run may have completed all its work before the crash.
 		for _, h := range must(p.Log().ListRuns(t.Context(), runlog.Filter{Root: dead.RunID}))(t) {
 			if h.Inline && h.Counts.Skipped == 0 && h.Failure == nil {
 				want = h.Result
@@ -428,7 +428,7 @@ func header(t *testing.T, p *Plane, runID string) runlog.Header {
 	return h
 }
 
-// newestRun is the deployment that was submitted last; the zero header when there is none.
+// newestRun returns the most recently submitted deployment, or the zero Header if there is none.
 func newestRun(t *testing.T, p *Plane) runlog.Header {
 	t.Helper()
 	runs, err := p.Log().ListRuns(context.Background(), runlog.Filter{})
@@ -443,7 +443,7 @@ func newestRun(t *testing.T, p *Plane) runlog.Header {
 	return runlog.Header{}
 }
 
-// copyPlane copies the files of a plane that nobody has open.
+// copyPlane copies a --local directory, which must not be in use.
 func copyPlane(t *testing.T, from, to string) {
 	t.Helper()
 	if err := os.CopyFS(to, os.DirFS(from)); err != nil {

@@ -13,8 +13,9 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/state"
 )
 
-// deployCheck compares the sandbox's resources with the template, without the resolver: every position that was a Ref or Fn::GetAtt of a
-// resource must hold that resource's identifier or attribute as the sandbox reports it, and no intrinsic function may be left anywhere.
+// deployCheck compares the sandbox's resources with the template, without using the resolver. Wherever the template has a Ref or
+// Fn::GetAtt of a resource, the live value must be that resource's identifier or attribute in the sandbox. No intrinsic function may
+// remain in any live value.
 type deployCheck struct {
 	stack    string
 	template map[string]any
@@ -169,7 +170,7 @@ func (c *deployCheck) checkReference(path, target, attribute string, got any) {
 			}
 			return
 		}
-		// A custom resource's data is known to its handler and the state only.
+		// The sandbox does not have a custom resource's attributes. Only the handler and the state do.
 		if want, ok := lookup(c.record.Resources[target].Attributes, attribute); !ok || !sameScalar(want, got) {
 			c.problem(path, "is not attribute %s of %s, which the sandbox does not show", attribute, target)
 		}
@@ -208,7 +209,7 @@ func wafRef(producer sandbox.Resource, text string) bool {
 	return true
 }
 
-// lookup reads a dotted attribute name: as a key, then as a path.
+// lookup reads a dotted attribute name. It tries the name first as a single key, and then as a path.
 func lookup(m map[string]any, name string) (any, bool) {
 	if v, ok := m[name]; ok {
 		return v, true

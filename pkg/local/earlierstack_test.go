@@ -13,7 +13,7 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/sandbox"
 )
 
-// ssmNamed is an SSM parameter that others read by its name.
+// ssmNamed returns an SSM parameter that other stacks read by name.
 func ssmNamed(value any) object {
 	return resource("AWS::SSM::Parameter", object{"Name": "/a/b", "Type": "String", "Value": value})
 }
@@ -30,7 +30,7 @@ func readerOf(more object) object {
 	return template
 }
 
-// planThenDeploy deploys bound to the plan that is shown before, as the command line does.
+// planThenDeploy computes a plan and then deploys exactly that plan, as the CLI does.
 func planThenDeploy(t *testing.T, p *Plane, app *assembly.Assembly) (map[string]plan.StackView, runlog.Header) {
 	t.Helper()
 	h := submit(t, p, app, run.Submission{Command: runlog.CommandPlan, Of: runlog.CommandDeploy})
@@ -92,7 +92,7 @@ func TestAParameterThatAnEarlierStackCreatesIsReadAfterIt(t *testing.T) {
 	}
 }
 
-// named is the change of one property of a view's only resource.
+// named returns the change to one property of the only resource in a stack's plan.
 func named(t *testing.T, v plan.StackView, path string) diff.PropertyChange {
 	t.Helper()
 	for _, c := range v.Changes {

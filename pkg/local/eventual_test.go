@@ -15,8 +15,8 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/sandbox"
 )
 
-// eventualApp has a resource that refers to a newly created one for most rules of package eventual. edition is a value that changes between
-// deploys.
+// eventualApp returns an app that triggers most rules of package eventual, through references to newly created resources. The "edition"
+// argument is a value that changes between deploys.
 func eventualApp(t *testing.T, edition string) *assembly.Assembly {
 	trusts := func(service string) object {
 		return object{"Version": "2012-10-17", "Statement": []any{object{"Effect": "Allow", "Principal": object{"Service": service}, "Action": "sts:AssumeRole"}}}
@@ -92,7 +92,7 @@ func TestDeploysAndDestroysSurviveEventualConsistency(t *testing.T) {
 					command runlog.Command
 				}{
 					{first, runlog.CommandDeploy}, {second, runlog.CommandDeploy}, {second, runlog.CommandDestroy},
-					{first, runlog.CommandDeploy}, {first, runlog.CommandDestroy}, // the names have not been free for long
+					{first, runlog.CommandDeploy}, {first, runlog.CommandDestroy}, // this deploy reuses names that were only just freed
 				} {
 					reported := retriedErrors(t, p, step.asm, step.command)
 					mu.Lock()

@@ -19,7 +19,7 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/state"
 )
 
-// faults makes steps of resources fail and counts the calls.
+// faults injects failures into resource operations, and counts the calls.
 type faults struct {
 	mu sync.Mutex
 	// fail is called before every call of a step ("create Queue"), with the number of the call.
@@ -47,7 +47,7 @@ func (f *faults) decorator() func(provider.Provider) provider.Provider {
 	})
 }
 
-// on makes one step fail, every time, with a kind.
+// on makes every call of a step fail with the given kind of error.
 func (f *faults) on(step string, kind provider.Kind) {
 	f.set(func(s string, _ int) *provider.Error {
 		if s != step {
@@ -115,7 +115,7 @@ func worldOf(t *testing.T, p *Plane, stack string) world {
 	return w
 }
 
-// reversibleApp changes as crashApp does, without the changes that can't be rolled back.
+// reversibleApp is like crashApp, but omits the changes that can't be rolled back.
 func reversibleApp(t *testing.T, version int) *assembly.Assembly {
 	templates := crashTemplates(version)
 	resources := templates["Crash"]["Resources"].(object)
@@ -255,7 +255,7 @@ func TestWithoutRollbackTheNextDeployResumes(t *testing.T) {
 }
 
 func TestTransientFaultsAreRetried(t *testing.T) {
-	t.Parallel() // It mostly waits.
+	t.Parallel() // This test spends most of its time waiting.
 	for _, kind := range []provider.Kind{provider.KindThrottled, provider.KindUnavailable, provider.KindConflict} {
 		t.Run(string(kind), func(t *testing.T) {
 			t.Parallel()
@@ -288,7 +288,7 @@ func TestTransientFaultsAreRetried(t *testing.T) {
 }
 
 func TestPersistentFaultsFail(t *testing.T) {
-	t.Parallel() // It mostly waits.
+	t.Parallel() // This test spends most of its time waiting.
 	for kind, tries := range map[provider.Kind]int{
 		provider.KindAccessDenied: 1, provider.KindInvalid: 1, provider.KindAlreadyExists: 1, provider.KindFailed: 1, provider.KindThrottled: 12,
 	} {
@@ -400,7 +400,7 @@ func TestAFailedRollbackReportsTheCurrentState(t *testing.T) {
 	destroyAll(t, p, v2)
 }
 
-// warningsAbout lists what the runs of a deployment say of a resource.
+// warningsAbout returns the warnings about a resource from all runs of a deployment.
 func warningsAbout(t *testing.T, p *Plane, h runlog.Header, logicalID string) []string {
 	t.Helper()
 	runs := must(p.Log().ListRuns(context.Background(), runlog.Filter{Root: h.RunID}))(t)

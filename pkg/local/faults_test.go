@@ -44,8 +44,8 @@ func with(r object, key string, value any) object {
 	return r
 }
 
-// writeApp writes a cloud assembly of the given templates, by stack name, and reads it. Every stack depends on
-// the ones that dependsOn lists for it.
+// writeApp writes and loads a cloud assembly with the given templates, keyed by stack name. dependsOn lists the dependencies of each
+// stack.
 func writeApp(t *testing.T, templates map[string]object, dependsOn map[string][]string) *assembly.Assembly {
 	t.Helper()
 	dir := t.TempDir()
@@ -69,10 +69,11 @@ func write(t *testing.T, file string, v any) {
 	}
 }
 
-// intercept wraps the engine's calls to a provider. call performs the step: "create", "update", "delete", "poll" or "read".
+// intercept wraps the engine's calls to a provider. The step is "create", "update", "delete", "poll" or "read". The function argument
+// performs the real call.
 type intercept func(step string, req provider.Request, call func() (provider.Progress, error)) (provider.Progress, error)
 
-// through is the decorator for Options.WrapProvider.
+// through turns f into a decorator for Options.WrapProvider.
 func through(f intercept) func(provider.Provider) provider.Provider {
 	return func(p provider.Provider) provider.Provider { return &intercepted{p, f} }
 }
@@ -104,7 +105,7 @@ type tracer struct {
 	mu   sync.Mutex
 	seen map[string]int
 	list []string
-	// hit, when set, is called at every step, with how often it has been seen.
+	// hit, if set, is called at every step, with the number of times that the step has occurred.
 	hit func(step string, nth int)
 }
 
@@ -146,7 +147,8 @@ func (t *tracer) provider(step string, req provider.Request, call func() (provid
 	return progress, err
 }
 
-// failing is a decorator under which one step of one resource ("create Queue") always fails. Nothing fails for "".
+// failing returns a provider decorator that makes one step of one resource, such as "create Queue", always fail. If step is empty, nothing
+// fails.
 func failing(step string) func(provider.Provider) provider.Provider {
 	return through(func(s string, req provider.Request, call func() (provider.Progress, error)) (provider.Progress, error) {
 		if s+" "+req.LogicalID == step {
@@ -156,7 +158,7 @@ func failing(step string) func(provider.Provider) provider.Provider {
 	})
 }
 
-// trace opens a plane whose steps tr sees. A decorator in opts stays the inner one.
+// trace opens a Plane that reports its steps to tr. If opts already has a provider decorator, the tracer wraps that decorator.
 func trace(ctx context.Context, opts Options, tr *tracer) (*Plane, error) {
 	inner := opts.WrapProvider
 	outer := through(tr.provider)
@@ -192,7 +194,7 @@ func objectLabel(key string) string {
 		return "wave"
 	}
 	if path.Ext(key) == ".jsonl" {
-		return "story of a run" // its name holds the run's id
+		return "story of a run" // the real name contains the run ID
 	}
 	return path.Base(key)
 }

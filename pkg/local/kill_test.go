@@ -23,12 +23,11 @@ const (
 	killsVariable    = "SLIPWAY_KILLS"
 	killSeedVariable = "SLIPWAY_KILL_SEED"
 	defaultKills     = 10
-	// killSpeed makes the operations of the app take a tenth of a second and more: most of a run passes while some are
-	// in flight.
+	// killSpeed makes each of the app's operations take at least a tenth of a second, so that operations are in flight for most of a run.
 	killSpeed = "10"
 )
 
-// buildProgram builds the command line. Without the AWS clients and debug information it links in a fraction of the time.
+// buildProgram builds the CLI. It omits the AWS clients and debug information, which makes linking much faster.
 func buildProgram(t *testing.T) string {
 	t.Helper()
 	binary := filepath.Join(t.TempDir(), "slipway")
@@ -45,7 +44,7 @@ type victim struct {
 	asm         *assembly.Assembly
 }
 
-// command is the deploy as a process of its own.
+// command returns a command that runs the deploy in a separate process.
 func (v victim) command(speed string) *exec.Cmd {
 	cmd := exec.Command(v.binary, "deploy", "--local", "--local-dir", v.dir, "--app", v.asm.Dir, "--all", "--yes", "--sandbox-speed", speed,
 		"--force-stateful-recreation", "--region", "us-east-1")
@@ -61,7 +60,7 @@ func progress(t *testing.T, dir string) int {
 	return n
 }
 
-// openIntents counts the operations of resources that are begun and have not ended.
+// openIntents counts the resource operations that have started but not ended.
 func openIntents(t *testing.T, dir string) int {
 	t.Helper()
 	n := 0
@@ -87,8 +86,8 @@ func query(t *testing.T, dir, text string, into *int) {
 	}
 }
 
-// kill starts the deploy and kills it a moment after it has come to a step. It reports false where the process was
-// faster and has ended.
+// kill starts the deploy, waits until it reaches the given step, and kills it after a further delay. It returns false if the deploy
+// finished before the kill.
 func (v victim) kill(t *testing.T, step int, moment time.Duration) bool {
 	t.Helper()
 	cmd := v.command(killSpeed)
@@ -129,8 +128,8 @@ func (v victim) kill(t *testing.T, step int, moment time.Duration) bool {
 	return !cmd.ProcessState.Exited()
 }
 
-// TestADeployThatIsKilledAtAnyMomentIsFinishedByTheNext kills the command as people run it, with SIGKILL, while a slow
-// sandbox works on its requests, and deploys again. Only moments with an intent open count.
+// TestADeployThatIsKilledAtAnyMomentIsFinishedByTheNext kills the real CLI with SIGKILL while a slow sandbox is processing its requests,
+// and then deploys again. A kill counts only if a resource operation was in progress.
 func TestADeployThatIsKilledAtAnyMomentIsFinishedByTheNext(t *testing.T) {
 	kills := fromEnvironment(t, killsVariable, sample.Count(t, defaultKills))
 	seed := fromEnvironment(t, killSeedVariable, int(sample.Seed(t)))
@@ -182,7 +181,7 @@ func TestADeployThatIsKilledAtAnyMomentIsFinishedByTheNext(t *testing.T) {
 	}
 }
 
-// converges deploys again after the kill, and checks that both deploys together have done what one would have.
+// converges deploys again after the kill. It checks that the two deploys together did the same work as one uninterrupted deploy.
 func (v victim) converges(t *testing.T, ph *crashPhase) {
 	if out, err := v.command("0").CombinedOutput(); err != nil {
 		t.Fatalf("the next deploy: %v\n%s", err, out)

@@ -54,7 +54,7 @@ func keyedTable(key, updateReplacePolicy string) object {
 
 func failsAfter(id string) object { return with(holding("x"), "DependsOn", id) }
 
-// app has the stack S with a table, a parameter that refers to it, and more resources.
+// app returns an app whose stack S has a table, a parameter that refers to the table, and the given extra resources.
 func (w tables) app(table object, more object) *assembly.Assembly {
 	resources := object{"Table": table, "Name": holding(ref("Table"))}
 	for id, r := range more {
@@ -73,7 +73,7 @@ func (w tables) do(app *assembly.Assembly, sub run.Submission, want runlog.Resul
 	return h, reported
 }
 
-// deploy shows a plan and deploys exactly that. It returns the plan's deletions, as "delete ID" or "retain ID".
+// deploy computes a plan and deploys exactly that plan. It returns the plan's deletions, as "delete ID" or "retain ID".
 func (w tables) deploy(app *assembly.Assembly, options run.Options, want runlog.Result) (removals []string) {
 	w.Helper()
 	options.ForceStatefulRecreation = true
@@ -114,7 +114,7 @@ func (w tables) wantRemovals(got []string, want ...string) {
 	}
 }
 
-// replaced leaves a table that was replaced and could not be deleted.
+// replaced replaces a table and makes the deletion of the old table fail. It returns the IDs of both tables.
 func (w tables) replaced() (old, current string) {
 	w.deploy(w.app(keyedTable("a", ""), nil), run.Options{}, runlog.ResultSucceeded)
 	old = w.current()
@@ -151,7 +151,8 @@ func TestAPolicySeesAPendingDeletion(t *testing.T) {
 func TestADeleteThatWasNotShownIsNotSent(t *testing.T) {
 	w := newTables(t)
 	old, current := w.replaced()
-	// Only the sidecar knows of the old table, so the plan's state stays current while the deletion appears.
+	// Only the sidecar file lists the old table. Hiding that entry during the plan adds an unplanned deletion to the deploy, although the
+	// state itself has not changed.
 	states := w.plane.States()
 	app := w.app(keyedTable("b", ""), nil)
 	sidecar, etag, err := states.LoadSidecar(t.Context(), "S", sandbox.DefaultRegion)
@@ -216,7 +217,7 @@ func TestARollbackRetainsTheReplacement(t *testing.T) {
 			replacement := orphans[0].Resource.PhysicalID
 			w.wantLive(original, replacement)
 
-			// The next attempt uses it instead of creating a third table.
+			// The next attempt reuses the retained replacement instead of creating a third table.
 			w.wantRemovals(w.deploy(w.app(keyedTable("b", "Retain"), nil), run.Options{}, runlog.ResultSucceeded), "retain "+original)
 			w.wantLive(original, replacement)
 			if rec := recordOf(t, w.plane, "S"); w.current() != replacement || len(rec.Orphans) != 0 {
@@ -250,8 +251,8 @@ func TestAPendingDeletionCanBeKept(t *testing.T) {
 	}
 }
 
-// exportedTable is an app whose stack S exports a table's ARN under a name, and whose stack Web imports it. With nested, the table is
-// in a nested stack of S.
+// exportedTable returns an app in which the stack "S" exports a table's ARN and the stack "Web" imports it. If "nested" is true, the table
+// is in a nested stack of S.
 func (w tables) exportedTable(key, export string, nested bool, importer object) *assembly.Assembly {
 	producer := object{"Resources": object{"Table": keyedTable(key, "")}, "Outputs": object{"Arn": object{"Value": att("Table", "Arn"), "Export": object{"Name": export}}}}
 	resources := object{"P": holding(importOf(export))}
@@ -282,7 +283,7 @@ func TestAReplacedResourceOutlivesItsImporters(t *testing.T) {
 			if _, reported := w.do(w.exportedTable("b", "arn", nested, object{"Fails": failsAfter("P")}), force, runlog.ResultFailed); !strings.Contains(reported, "keeps its old resources") {
 				t.Errorf("the deploy says %s", reported)
 			}
-			// The importer has rolled back to the old table, so a deploy of the producer alone keeps that too.
+			// The importing stack has rolled back to the old table, so deploying only the exporting stack must keep the old table too.
 			app := w.exportedTable("b", "arn", nested, nil)
 			alone := *app
 			alone.Stacks = app.Stacks[:1]

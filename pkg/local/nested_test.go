@@ -18,7 +18,7 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/state"
 )
 
-// nestedApp writes an app with the stack Parent. The other templates are what its nested stacks are made from.
+// nestedApp writes an app with the stack "Parent". The other templates are used for its nested stacks.
 func nestedApp(t *testing.T, templates map[string]object) *assembly.Assembly {
 	t.Helper()
 	app := writeApp(t, map[string]object{"Parent": {"Resources": object{}}}, nil)
@@ -82,8 +82,8 @@ func brief(list []plan.StackView) string {
 	return b.String()
 }
 
-// recorded saves the state of stacks that contain topics: stack → logical ID → DisplayName. A logical ID that names a nested stack is saved
-// as one.
+// recorded saves the state of stacks that contain SNS topics. The map is stack → logical ID → DisplayName. An entry whose value is an
+// object is saved as a nested stack resource instead.
 func recorded(t *testing.T, p *Plane, stacks map[string]map[string]any) {
 	t.Helper()
 	for _, stack := range slices.Sorted(maps.Keys(stacks)) {
@@ -267,7 +267,7 @@ func TestANestedStackIsComparedAsFarAsItsParametersAreKnown(t *testing.T) {
 	for _, c := range []struct {
 		name  string
 		child object
-		why   string // "" when it is compared
+		why   string // why the nested stack is not compared, or "" if it is compared
 	}{
 		{"a property", one(fn("Join", []any{"-", []any{"a", ref("P")}})), ""},
 		{"the key of a mapping", with(one(fn("FindInMap", []any{"M", ref("P"), "b"})), "Mappings", object{"M": object{"a": object{"b": "c"}}}), ""},

@@ -19,8 +19,8 @@ import (
 // familyStacks are the stacks of familyApp, the outermost first.
 var familyStacks = []string{"Parent", "Parent~Kid", "Parent~Kid~Grand"}
 
-// familyApp is a stack with one nested in it, and another one nested in that. Each version changes something in all of them, and removes a
-// resource.
+// familyApp returns an app with a parent stack, a nested child and a nested grandchild. Each version changes something in all three
+// stacks, and removes a resource.
 func familyApp(t *testing.T, version int) *assembly.Assembly {
 	t.Helper()
 	v := fmt.Sprint("v", version)
@@ -65,7 +65,7 @@ func holding(value any) object {
 	return resource("AWS::SSM::Parameter", object{"Type": "String", "Value": value})
 }
 
-// familyWorld is all that a command may change of the app.
+// familyWorld returns a snapshot of everything in familyApp that a command may change.
 func familyWorld(t *testing.T, p *Plane) map[string]any {
 	t.Helper()
 	all := map[string]any{"journals": must(p.States().ListJournals(context.Background()))(t)}
@@ -165,7 +165,7 @@ func TestAFailureAtAnyDepthRollsBackAllStacks(t *testing.T) {
 	}
 }
 
-// A rollback of the parent reverts the nested stacks' changes, and its next deploy continues them.
+// Rolling back the parent reverts the nested stacks' changes. Deploying the parent again resumes those changes instead.
 func TestFailedNestedStacksCanBeRolledBackOrResumedLater(t *testing.T) {
 	for _, step := range []string{"update Reader", "update G", "create Only2", "update T"} {
 		for _, first := range []bool{false, true} {

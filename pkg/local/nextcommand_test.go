@@ -71,7 +71,7 @@ func TestAnyCommandAfterAKillLeavesAConsistentState(t *testing.T) {
 	}
 }
 
-// A deploy that dies before the runs of its stacks exist leaves a stack with no run, or with one that ended long ago.
+// If a deploy dies before it creates its stacks' runs, each stack either has no run at all, or its latest run ended long ago.
 func TestCancelRecoversADeployThatDiedBeforeItsStacksBegan(t *testing.T) {
 	binary := buildProgram(t)
 	for _, ph := range crashPhases(t)[:2] {
@@ -92,7 +92,7 @@ func TestCancelRecoversADeployThatDiedBeforeItsStacksBegan(t *testing.T) {
 	}
 }
 
-// The console calls Cancel without the cancel command.
+// The web console calls the Cancel method directly, not through the cancel command.
 func TestCancelRecoversADeadRunThatHasNothingLeftToCancel(t *testing.T) {
 	asm := crashPhases(t)[0].asm
 	dir := t.TempDir()
@@ -123,7 +123,7 @@ func TestCancelRecoversADeadRunThatHasNothingLeftToCancel(t *testing.T) {
 	}
 }
 
-// waits reports whether a difference is a replaced resource that the next deploy will delete.
+// waits reports whether a difference between state and sandbox is an old, replaced resource that the next deploy will delete.
 func waits(t *testing.T, p *Plane, line string) bool {
 	t.Helper()
 	refs, err := p.States().List(t.Context())
@@ -153,7 +153,7 @@ func (v victim) follow(t *testing.T, c nextCommand) {
 	cmd := exec.Command(v.binary, append(c.args, "--local", "--local-dir", v.dir, "--region", "us-east-1")...)
 	cmd.Env = append(os.Environ(), "HOME="+filepath.Dir(v.binary))
 	out, _ := cmd.CombinedOutput()
-	unbegun := c.name == "rollback" && strings.Contains(string(out), "has no state") // it was killed before it had created anything
+	unbegun := c.name == "rollback" && strings.Contains(string(out), "has no state") // the deploy was killed before it created anything
 	if !slices.Contains(c.codes, cmd.ProcessState.ExitCode()) && !unbegun {
 		t.Errorf("%s ends with %d:\n%s", c.name, cmd.ProcessState.ExitCode(), out)
 	}

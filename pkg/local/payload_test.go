@@ -16,7 +16,7 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/sandbox"
 )
 
-// The bounds that the engine keeps well below Step Functions' own, 256 KiB and 25,000 events
+// The engine stays within these bounds. They are well below the Step Functions quotas of 256 KiB and 25,000 events
 // (https://docs.aws.amazon.com/step-functions/latest/dg/service-quotas.html).
 const (
 	payloadBound = 64 << 10
@@ -80,7 +80,7 @@ func TestThreeThousandResourcesKeepPayloadsAndHistoriesSmall(t *testing.T) {
 	if largest.size > payloadBound {
 		t.Errorf("%s has %d bytes", largest.where, largest.size)
 	}
-	// Expect the deployment's execution, the stack's, and at least one continuation.
+	// Expect one execution for the deployment, one for the stack, and at least one continuation execution.
 	if len(executions) < 3 {
 		t.Errorf("there are %d executions: nothing went on in a successor", len(executions))
 	}
@@ -92,7 +92,7 @@ type payload struct {
 	where string
 }
 
-// of is the largest payload of an event.
+// of returns the largest payload in an event.
 func of(e asl.Event) payload {
 	largest := payload{}
 	see := func(text, name string) {
@@ -129,7 +129,7 @@ func of(e asl.Event) payload {
 	return largest
 }
 
-// independent is an assembly of one stack of n independent parameters. Their logical ids are as long as CDK's often are.
+// independent returns an assembly of one stack with n independent parameters. Their logical IDs are as long as typical CDK-generated IDs.
 func independent(t *testing.T, n int) *assembly.Assembly {
 	t.Helper()
 	var resources []string

@@ -33,16 +33,16 @@ import (
 
 // Options configures --local.
 type Options struct {
-	// Dir is the folder for all local data. Package localdir names the files in it.
+	// Dir is the folder for all local data. Package localdir defines the names of the files in it.
 	Dir string
-	// Account and Region are where environment-agnostic stacks go; the sandbox's defaults when empty.
+	// Account and Region are the target of environment-agnostic stacks. If they are empty, the sandbox's defaults are used.
 	Account string
 	Region  string
 	// Speed is the speed of the sandbox: 0 is instant, and N is N times faster than real time.
 	Speed float64
 	// Typical makes every operation take its median duration.
 	Typical bool
-	// Eventual makes the sandbox eventually consistent, in a way that depends on Seed. A Seed of 0 selects a random one.
+	// Eventual makes the sandbox eventually consistent, with delays that are derived from Seed. If Seed is 0, a random seed is used.
 	Eventual bool
 	Seed     uint64
 	Logger   *slog.Logger
@@ -148,7 +148,7 @@ func (p *Plane) connectSandbox(endpoint string, opts Options) {
 	e.Assets = &asset.Publisher{
 		Bucket: bucket{asset.LocalBucket{Dir: assets}, opts.Dir}, Missing: asset.SkipMissing, Commands: true,
 		Images: &image.Publisher{
-			Registry: image.Folder{Dir: filepath.Join(assets, "_images")}, // no bucket has such a name
+			Registry: image.Folder{Dir: filepath.Join(assets, "_images")}, // not a valid bucket name, so it can't collide with a bucket's directory
 			Source:   &image.Builder{Command: opts.ImageBuilder}, Lenient: true,
 		},
 	}

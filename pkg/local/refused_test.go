@@ -129,7 +129,8 @@ func TestAStackWhoseLastRunIsOfANewerFormatIsLeftAlone(t *testing.T) {
 	}
 }
 
-// changeObject rewrites the objects of a run whose keys continue with part, and returns the last one's key.
+// changeObject rewrites every object whose key contains the run ID followed by the string "part". It returns the key of the last such
+// object.
 func changeObject(t *testing.T, store objectstore.Store, h runlog.Header, part string, change func([]byte) []byte) string {
 	t.Helper()
 	infos := must(store.List(t.Context(), "slipway/"))(t)
@@ -152,7 +153,7 @@ func changeObject(t *testing.T, store objectstore.Store, h runlog.Header, part s
 	return changed
 }
 
-// world is what a run could change: the resources and the stack's state.
+// world returns a snapshot of everything that a run could change: the resources and the stack's state.
 func (u *upgraded) world(t *testing.T) string {
 	t.Helper()
 	resources := must(u.sandbox.List(t.Context(), sandbox.Filter{}))(t)

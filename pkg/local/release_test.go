@@ -29,8 +29,8 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/state"
 )
 
-// firstRelease is the commit of release 0.1.0. The script testdata/releases/make.sh describes its data. The data of later releases
-// is in internal/testsupport/releases.
+// firstRelease is the commit of release 0.1.0. The script testdata/releases/make.sh describes that release's test data. The data of later
+// releases is in internal/testsupport/releases.
 const firstRelease = "2baf932"
 
 // unpacked returns a directory with the data that a release wrote.
@@ -59,7 +59,7 @@ func unpacked(t *testing.T, name string) string {
 	}
 }
 
-// releasedApp is the assembly that the releases have deployed, with the stacks of these names.
+// releasedApp returns the assembly that the earlier releases deployed, limited to the named stacks.
 func releasedApp(t *testing.T, names ...string) *assembly.Assembly {
 	t.Helper()
 	asm := must(assembly.Read(filepath.Join("testdata", "releases", "app")))(t)
@@ -189,7 +189,7 @@ func (u *upgraded) execute(t *testing.T, h runlog.Header) asl.Execution {
 	return x
 }
 
-// inFlight returns the two runs that the release has not ended.
+// inFlight returns the two runs that the earlier release left unfinished.
 func (u *upgraded) inFlight(t *testing.T) (stack, deployment runlog.Header) {
 	t.Helper()
 	open, err := u.Log.ListRuns(t.Context(), runlog.Filter{Open: true})

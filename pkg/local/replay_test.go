@@ -25,7 +25,8 @@ const (
 	sampleRegion  = "us-east-1"
 )
 
-// sampleFile reads a file of a stack from the copy of a state bucket after a step. It returns nil if there is no such file.
+// sampleFile reads one of a stack's files from the copy of the state bucket that was taken after the given step. It returns nil if there
+// is no such file.
 func sampleFile(t *testing.T, root, step, stack, name string) []byte {
 	t.Helper()
 	body, err := os.ReadFile(filepath.Join(root, filepath.FromSlash(step), "s3", "cdkd", stack, sampleRegion, name))
@@ -98,7 +99,7 @@ func comparable(t *testing.T, body []byte) object {
 	delete(rec, "lastModified")
 	for _, r := range rec["resources"].(object) {
 		delete(r.(object), "observedProperties")
-		delete(r.(object), "slipwayBaseline") // It describes observedProperties.
+		delete(r.(object), "slipwayBaseline") // This field only describes observedProperties.
 		delete(r.(object), "attributes")
 	}
 	return rec
@@ -115,7 +116,8 @@ func TestAJournalWithoutARunIsRolledBack(t *testing.T) {
 	checkRollback(t, "../state/testdata/formats", "failed", "rolled-back", "Shop")
 }
 
-// checkRollback rolls back the stack of the step from, and expects the state of the step to. If to is empty, no state may remain.
+// checkRollback starts with the stack's files from the step "from", and rolls back. The result must match the state of the step "to". If
+// "to" is empty, no state may remain.
 func checkRollback(t *testing.T, root, from, to, stack string) {
 	t.Helper()
 	record := sampleFile(t, root, from, stack, "state.json")

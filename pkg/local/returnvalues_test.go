@@ -8,7 +8,8 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/state"
 )
 
-// returnsTemplate has resources whose identifier is not what Ref returns, and a parameter that holds each value that is read.
+// returnsTemplate has resources whose Ref value differs from their identifier. Each value that the template reads from them is stored in a
+// parameter.
 func returnsTemplate(comment string) object {
 	parameter := func(value any) object {
 		return object{"Type": "AWS::SSM::Parameter", "Properties": object{"Type": "String", "Value": value}}
@@ -79,7 +80,7 @@ func TestReadersGetTheDocumentedReturnValues(t *testing.T) {
 		t.Errorf("the reader of the revision holds %v, and held %v", got, revision)
 	}
 
-	// A resource that was deployed with the whole identifier needs an update, and no other resource does.
+	// Simulate an earlier deploy in which Ref returned the whole identifier. Only the resource that holds this value needs an update.
 	_, etag, err := p.States().Load(t.Context(), "S", "us-east-1")
 	if err != nil {
 		t.Fatal(err)

@@ -10,7 +10,7 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/state"
 )
 
-// routedApp has a resource for every way that a route is chosen.
+// routedApp has one resource for each way in which a resource's provider can be chosen.
 func routedApp(t *testing.T, text string) map[string]object {
 	t.Helper()
 	return map[string]object{"Routes": {"Resources": object{

@@ -21,8 +21,8 @@ import (
 // marker is part of every string in the template except names. Names become physical IDs, so events and messages may contain them.
 const marker = "mArKeR7f3a9c"
 
-// markedTemplate holds the marker wherever a template can hold a text: properties, tags, descriptions, environment,
-// documents, parameters, outputs, metadata. Every version holds other texts.
+// markedTemplate contains the marker in every place that can hold a string: properties, tags, descriptions, environment, documents,
+// parameters, outputs and metadata. The strings differ between versions.
 func markedTemplate(version int) object {
 	text := func(rest string) string { return fmt.Sprintf("%s %s v%d", marker, rest, version) }
 	word := fmt.Sprintf("%sV%d", marker, version)
@@ -92,9 +92,9 @@ func markedTemplate(version int) object {
 	}
 }
 
-// TestNoPropertyValueIsInHistoriesEventsHeadersLogsOrErrors deploys a template full of a marker, changes it, fails in
-// several ways, rolls back and destroys; then it looks for the marker in everything that people read or that is kept
-// of a run beside its working files.
+// TestNoPropertyValueIsInHistoriesEventsHeadersLogsOrErrors deploys a template whose values contain a marker. It updates the stack, causes
+// several kinds of failure, rolls back and destroys. It then checks that the marker appears in no user-visible output, and in no stored
+// data of a run except the run's working files.
 func TestNoPropertyValueIsInHistoriesEventsHeadersLogsOrErrors(t *testing.T) {
 	var logs lockedBuffer
 	f := &faults{}
@@ -134,7 +134,7 @@ func TestNoPropertyValueIsInHistoriesEventsHeadersLogsOrErrors(t *testing.T) {
 	step("the first deploy", runlog.ResultSucceeded, deploy)
 	step("the change", runlog.ResultSucceeded, func() runlog.Header { return deployWith(t, p, v2, run.Options{}) })
 
-	// A service that quotes what it was sent.
+	// Simulate a service whose error message quotes the request.
 	f.set(func(s string, _ int) *provider.Error {
 		if s == "update Function" {
 			return &provider.Error{Kind: provider.KindInvalid, Code: "InvalidRequest", Message: "Value '" + marker + " variable v3' is not valid"}
@@ -193,7 +193,7 @@ func TestNoPropertyValueIsInHistoriesEventsHeadersLogsOrErrors(t *testing.T) {
 	for _, h := range runs {
 		events, err := p.History(context.Background(), h.RunID)
 		if err != nil {
-			continue // a stack's run that its deployment never began has no execution
+			continue // a stack's run has no execution if the deployment never started that run
 		}
 		histories++
 		data, err := json.Marshal(events)

@@ -17,7 +17,7 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/sandbox"
 )
 
-// slotAccount is a simulated account that records the writes which reach it. Creating a resource called Fails fails.
+// slotAccount is a simulated account that records the write requests it receives. Creating a resource named "Fails" returns an error.
 type slotAccount struct {
 	*Plane
 	t      *testing.T
@@ -41,7 +41,8 @@ func newSlotAccount(t *testing.T) *slotAccount {
 	return a
 }
 
-// app has these resources, by stack. Every stack but Base depends on Base, which exports its resource Target.
+// app returns an app with the given resources, keyed by stack. The stack "Base" exports its resource "Target", and all other stacks depend
+// on Base.
 func (a *slotAccount) app(stacks map[string]object) *assembly.Assembly {
 	templates := map[string]object{}
 	dependsOn := map[string][]string{}
@@ -59,7 +60,7 @@ func (a *slotAccount) app(stacks map[string]object) *assembly.Assembly {
 
 var importedTarget = object{"Fn::ImportValue": "Target"}
 
-// deploy deploys after a plan, and fails the test unless that ends with the result.
+// deploy plans and then deploys. It fails the test unless the deploy has the expected result.
 func (a *slotAccount) deploy(app *assembly.Assembly, want runlog.Result) (views map[string]plan.StackView, reported string) {
 	a.t.Helper()
 	a.writes = nil
@@ -89,7 +90,8 @@ func (a *slotAccount) wrote(want ...string) {
 	}
 }
 
-// has checks that the account has one resource of a type for each text, and that its properties contain the text.
+// has checks that the account has one resource of the type per given text, and that each resource's properties contain the corresponding
+// text.
 func (a *slotAccount) has(typeName string, texts ...string) {
 	a.t.Helper()
 	found := must(a.Sandbox().List(context.Background(), sandbox.Filter{Type: typeName}))(a.t)
@@ -123,7 +125,7 @@ func allowing(action string) object {
 	return object{"Version": "2012-10-17", "Statement": []any{object{"Effect": "Allow", "Action": action, "Resource": "*"}}}
 }
 
-// slotKind is a type of policy with its target.
+// slotKind is a policy resource type, together with the resource that the policy attaches to.
 type slotKind struct {
 	typeName, property string
 	list               bool
@@ -296,7 +298,7 @@ func TestTwoDeployedOwnersGetAWarningAndRemovingOneKeepsThePolicy(t *testing.T) 
 	a := newSlotAccount(t)
 	k := queuePolicies
 	a.deploy(a.app(map[string]object{"Base": {"Target": k.target, "A": k.on(ref("Target"), "first")}, "User": {}}), runlog.ResultSucceeded)
-	// An earlier release would have deployed the second owner.
+	// Add a second policy for the same target to the state. An earlier release would have allowed deploying it.
 	user, etag, err := a.States().Load(context.Background(), "User", a.region)
 	if err != nil {
 		t.Fatal(err)

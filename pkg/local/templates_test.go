@@ -29,15 +29,15 @@ import (
 // planCap is how long planning one template may take.
 const planCap = 10 * time.Second
 
-// refusedTemplates are the templates that must not be planned, and what the error must contain.
+// refusedTemplates maps the templates whose plan must fail to a substring of the expected error.
 func refusedTemplates() map[string]string {
 	const (
 		null   = "Fn::GetAZs: null is not allowed here"                    // CloudFormation: null values are not allowed in templates
-		module = "the resource's Type is not a type name: found an object" // a module of the tool Rain, not yet packaged
-		embed  = "must be a string"                                        // a directive of the tool Rain, not yet packaged: {"Rain::Embed": file}
+		module = "the resource's Type is not a type name: found an object" // the template uses a Rain module, and has not been packaged with Rain
+		embed  = "must be a string"                                        // the template uses {"Rain::Embed": file}, and has not been packaged with Rain
 	)
 	return map[string]string{
-		// CloudFormation refuses it with its default parameters, too.
+		// CloudFormation also rejects this template with its default parameters.
 		"cfn-lint--vpc-management":                                         "which is not created",
 		"aws-cloudformation-templates--AutoScalingScheduledAction":         null,
 		"aws-cloudformation-templates--ELBGuidedAutoScalingRollingUpgrade": null,
@@ -56,22 +56,22 @@ func refusedTemplates() map[string]string {
 		"sam--connector_hardcoded_props":   "nothing in the template is called Egg",
 		"sam--layers_with_intrinsics":      "nothing in the template is called LayerRuntimeString",
 		"sam--schema_validation_3":         "unknown resource type AWS::Foo::Bar",
-		// CloudFormation refuses it as well: "does not support deletion policy Snapshot".
+		// CloudFormation also rejects this template: "does not support deletion policy Snapshot".
 		"sam--api_with_usageplans_shared_attributes_three":            "has no snapshots",
 		"sam--state_machine_with_schedule":                            "nothing in the template is called KMSKeyArn",
 		"sam--unsupported_resources":                                  "the resource has no Type",
 		"aws-cloudformation-templates--VPCPeering-Requester.main.cfn": "the template of the nested stack is not in the cloud assembly",
 		// The template's own placeholder, subnet-abc123, is too short for AWS.
 		"sam--function_with_file_system_config": "needs at least 15 characters, has 13",
-		// Made-up values of a translator's test.
+		// This template has made-up values from a test of the SAM translator.
 		"sam--graphqlapi_api_cache": "must be one of",
 	}
 }
 
-// undeployable are the templates that plan and do not deploy in the sandbox, and what the failure has to say.
+// undeployable lists the templates that can be planned but fail to deploy in the sandbox, each with a substring of the expected error.
 func undeployable() map[string]string {
 	return map[string]string{
-		// Two resolvers of one field.
+		// The template defines two resolvers for the same field.
 		"sam--graphqlapi_resolver_function_with_lambda_datasource": "already exists",
 	}
 }
@@ -81,10 +81,10 @@ type templateTrip struct {
 	t     *testing.T
 	plane *Plane
 	asm   *assembly.Assembly
-	// given deploys the SSM parameters and exports that the template needs. It is nil if there are none.
+	// given is an assembly with the SSM parameters and exports that the template needs. It is nil if the template needs none.
 	given *assembly.Assembly
 
-	planned, deployed string // for the table
+	planned, deployed string // outcomes for the test's summary table
 }
 
 func TestRealTemplatesPlanOrAreRefusedAndDeploy(t *testing.T) {
@@ -118,8 +118,8 @@ func TestRealTemplatesPlanOrAreRefusedAndDeploy(t *testing.T) {
 
 const deployedWhole = "deployed, destroyed"
 
-// run plans a template and carries the plan out. mustRefuse and mustFail are parts of the expected problems, "" for
-// none.
+// run plans a template and executes the plan. mustRefuse and mustFail are substrings of the expected plan and deploy errors, or "" if no
+// error is expected.
 func (trip *templateTrip) run(file, mustRefuse, mustFail string) (planned bool) {
 	t := trip.t
 	body, err := os.ReadFile(file)
@@ -206,8 +206,8 @@ func (trip *templateTrip) deployAndDestroy(want int) string {
 
 func oneLine(s string) string { return strings.Join(strings.Fields(s), " ") }
 
-// prepare wraps a template into an assembly, with a value for every parameter that needs one, and puts the SSM
-// parameters into the account that it names.
+// prepare wraps a template in an assembly, and supplies a value for every parameter without a default. It also creates the SSM parameters
+// that the template refers to.
 func (trip *templateTrip) prepare(body []byte) {
 	parameters := map[string]string{}
 	resources := map[string]any{}
@@ -228,7 +228,7 @@ func (trip *templateTrip) prepare(body []byte) {
 	}
 }
 
-// secretsOf returns resources for the secrets that the dynamic references of a template name.
+// secretsOf returns resource definitions for the secrets that a template's dynamic references use.
 func secretsOf(tmpl *template.Template) map[string]any {
 	out := map[string]any{}
 	for _, id := range tmpl.Order {
@@ -247,7 +247,7 @@ func secretsOf(tmpl *template.Template) map[string]any {
 
 var missingExport = regexp.MustCompile(`^no stack exports (.+)$`)
 
-// missingExports names the exports that a plan run has not found.
+// missingExports returns the names of the exports that a plan run did not find.
 func missingExports(h runlog.Header) []string {
 	var names []string
 	for _, d := range h.Diagnostics {
@@ -332,7 +332,7 @@ func valueFor(t *testing.T, name string, p *template.Parameter) string {
 	return ""
 }
 
-// byType lists values that fit the type of a parameter, and what its name suggests.
+// byType returns candidate values for a parameter, based on the parameter's type and name.
 func byType(name, typ string) []string {
 	inner, isList := strings.CutPrefix(typ, "List<")
 	inner = strings.TrimSuffix(inner, ">")

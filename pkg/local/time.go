@@ -10,8 +10,8 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/localdb"
 )
 
-// A folder's time never goes backwards, even if the system clock does. Everything recorded therefore stays in the past: runs stay in order,
-// locks and leases keep their duration, and resources that were created in the sandbox still exist.
+// The clock of a --local folder never goes backwards, even if the system clock does. Every recorded timestamp therefore stays in the past:
+// runs stay in order, locks and leases keep their duration, and resources that were created in the sandbox still exist.
 
 // folderClock is the engine's clock. It returns the folder's time, and shortens waits by the sandbox's speed.
 type folderClock struct {
@@ -22,7 +22,7 @@ type folderClock struct {
 // Now implements clock.Clock.
 func (c folderClock) Now() time.Time { return c.time.Now() }
 
-// Time returns the clock that stamps the folder's data. It sleeps in real time.
+// Time returns the clock that provides the timestamps of the folder's data. This clock sleeps in real time.
 //
 // Deprecated: Read the times from the headers and events of runs.
 func (p *Plane) Time() clock.Clock { return p.time }
@@ -35,7 +35,7 @@ func (p *Plane) initClock(ctx context.Context, source clock.Clock) error {
 	p.time = clock.NewSteady(source)
 	var last sql.NullInt64 // nanoseconds since 1970
 	err := localdb.Retry(ctx, func() error {
-		// The newest objects have the highest row IDs, which avoids a table scan.
+		// The newest objects have the highest row IDs, so the query needs no table scan.
 		return p.db.QueryRowContext(ctx, `SELECT max(t) FROM (
 			SELECT max(started) AS t FROM executions
 			UNION ALL SELECT max(created) FROM runs

@@ -14,7 +14,7 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/sandbox"
 )
 
-// machineClock is a clock that somebody sets while it runs.
+// machineClock simulates a system clock that is adjusted while the program runs.
 type machineClock struct {
 	clock.Real
 	by atomic.Int64
@@ -25,7 +25,7 @@ func (c *machineClock) Now() time.Time { return time.Now().Round(0).Add(time.Dur
 
 func (c *machineClock) set(by time.Duration) { c.by.Add(int64(by)) }
 
-// threeNames is a stack of parameters with a value.
+// threeNames returns a stack of parameters that have the given value.
 func threeNames(t *testing.T, value string) *assembly.Assembly {
 	name := func() object { return resource("AWS::SSM::Parameter", object{"Type": "String", "Value": value}) }
 	return writeApp(t, map[string]object{"Shop": {"Resources": object{
@@ -73,7 +73,7 @@ func TestAClockThatGoesBackInARunDoesNoHarm(t *testing.T) {
 		now.set(-10 * time.Minute)
 		return progress, err
 	}
-	// The simulated calls take their time, so that operations are waited for.
+	// Give the simulated calls a duration, so that the engine has to wait for operations.
 	p := openPlane(t, Options{Dir: t.TempDir(), Clock: now, Speed: 100, WrapProvider: through(set)})
 	h := submit(t, p, threeNames(t, "one"), run.Submission{Command: runlog.CommandDeploy})
 	if h.Result != runlog.ResultSucceeded || h.Counts.Created != 3 || h.FinishedAt.Before(h.StartedAt) {
@@ -89,7 +89,7 @@ func TestAClockThatGoesBackInARunDoesNoHarm(t *testing.T) {
 
 func TestAnInstantSandboxDoesNotShortenFunctionTimeouts(t *testing.T) {
 	p := openPlane(t, Options{Dir: t.TempDir(), WrapProvider: through(func(_ string, _ provider.Request, call func() (provider.Progress, error)) (provider.Progress, error) {
-		time.Sleep(60 * time.Millisecond) // longer than an instant clock waits for anything
+		time.Sleep(60 * time.Millisecond) // longer than any wait takes when the sandbox's speed is "instant"
 		return call()
 	})})
 	h := submit(t, p, smallApp(t, "Shop"), run.Submission{Command: runlog.CommandDeploy})

@@ -21,7 +21,7 @@ func TestThePlanRefusesWhatWillFail(t *testing.T) {
 		resources   object
 		parameter   object
 		want        []string
-		// compared is true if a read-only plan only warns.
+		// compared is true if a read-only plan gives a warning instead of failing.
 		compared bool
 	}{
 		{name: "a value out of its range", resources: object{"N": resource("AWS::SQS::Queue", object{"MessageRetentionPeriod": 4})}, want: []string{"S/N", "MessageRetentionPeriod", "from 60 to 1209600"}},

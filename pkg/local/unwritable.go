@@ -18,7 +18,7 @@ func (p *Plane) unwritable(err error) bool {
 	return errors.As(p.Explain(err), &explained)
 }
 
-// bucket adds advice to the error of an asset that could not be written. This can't be done later, because the run keeps only the error's
+// bucket adds advice to the error when an asset can't be written. The advice can't be added later, because the run keeps only the error's
 // text.
 type bucket struct {
 	asset.LocalBucket

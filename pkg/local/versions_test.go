@@ -7,8 +7,8 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/runlog"
 )
 
-// TestReadersFollowTheVersionsOfWhatIsUpdated deploys something three times, each time with another content, and looks at a
-// parameter that reads its version.
+// TestReadersFollowTheVersionsOfWhatIsUpdated deploys a versioned resource three times, with different content each time. It checks a
+// parameter that refers to the resource's version.
 func TestReadersFollowTheVersionsOfWhatIsUpdated(t *testing.T) {
 	read := func(value any) object {
 		return resource("AWS::SSM::Parameter", object{"Type": "String", "Value": value})

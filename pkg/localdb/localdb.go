@@ -21,16 +21,15 @@ import (
 // BusyTimeout is how long one statement waits for another process's write before it fails with SQLITE_BUSY.
 const BusyTimeout = 30 * time.Second
 
-// Open opens the database at path, creates it (mode 0600, parents 0700) if it is not there, and brings its
-// schema up to date. A file that a newer Slipway or another program has written is refused and stays as it is.
+// Open opens the database at path and brings its schema up to date. A missing file is created with mode 0600, and missing parent
+// directories with 0700. A file written by a newer Slipway or by another program is rejected and left unchanged.
 //
-// The file is in WAL mode with synchronous=NORMAL: a killed process loses nothing, a power failure at most
-// the last commits, and the file stays consistent in both. Transactions begin IMMEDIATE, so that a
-// transaction that reads before it writes can never fail half-way with a stale snapshot
-// (https://www.sqlite.org/lang_transaction.html).
+// The file is in WAL mode with synchronous=NORMAL. Killing the process loses no data, and a power failure loses at most the last commits.
+// The file stays consistent in both cases. Transactions use BEGIN IMMEDIATE, so a transaction that reads and then writes can't fail
+// halfway because its snapshot is stale (https://www.sqlite.org/lang_transaction.html).
 //
-// The returned pool has one connection. SQLite has one writer anyway, and callers queue fairly for the connection, whereas SQLite's busy
-// handler would sleep and poll. Therefore a caller must close its rows or transaction before it runs another statement.
+// The returned pool has one connection, so a caller must close its rows or transaction before running another statement. SQLite allows
+// only one writer anyway. With a single connection, callers queue fairly, whereas SQLite's busy handler would sleep and poll.
 func Open(path string) (*sql.DB, error) {
 	abs, err := filepath.Abs(path)
 	if err != nil {

@@ -95,7 +95,7 @@ const (
 	increments = 100
 )
 
-// TestMain doubles as the other processes of TestProcessesShareTheFile.
+// TestMain lets the test binary also act as the child processes of TestProcessesShareTheFile.
 func TestMain(m *testing.M) {
 	if path := os.Getenv("LOCALDB_TEST_INCREMENT"); path != "" {
 		if err := increment(path); err != nil {
@@ -107,7 +107,7 @@ func TestMain(m *testing.M) {
 	os.Exit(m.Run())
 }
 
-// increment reads and then writes in one transaction: only IMMEDIATE makes that safe.
+// increment reads and then writes in one transaction. This is safe only with BEGIN IMMEDIATE.
 func increment(path string) error {
 	ctx := context.Background()
 	db, err := localdb.Open(path)
