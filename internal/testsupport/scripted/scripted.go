@@ -1,7 +1,7 @@
-// Package scripted has a provider for every resource type, whose behavior a test decides step by step. A step is a verb and a logical ID,
-// such as "create Queue". The verbs are create, update, delete and poll.
+// Package scripted has a fake provider that handles every resource type. A test scripts the provider's behavior step by step. A step is a
+// verb and a logical ID, such as "create Queue". The verbs are create, update, delete and poll.
 //
-// Unlike the sandbox, it knows no schemas and needs no database or HTTP server.
+// Unlike the sandbox, this provider has no schemas and needs no database or HTTP server.
 package scripted
 
 import (
@@ -20,15 +20,15 @@ import (
 
 // Script is the behavior of a step. The zero value succeeds at once.
 type Script struct {
-	// Takes is how long the step is in progress.
+	// Takes is the duration of the step.
 	Takes time.Duration
 	// Fails returns the error of an attempt, or nil for success.
 	Fails func(attempt int) *provider.Error
 	// Remnant makes a failed create leave its resource behind.
 	Remnant bool
-	// Leaves has the resource's properties after a failed update. If it is nil, they don't change.
+	// Leaves holds the properties that the resource has after a failed update. If the map is nil, the properties don't change.
 	Leaves map[string]any
-	// ID is the physical ID that the step returns, instead of a generated or the current one.
+	// ID is the physical ID that the step returns. It overrides the generated or current ID.
 	ID string
 	// Silent reports whether the step's nth response is lost. Calls and polls are counted together. The step still takes effect.
 	Silent func(n int) bool
@@ -189,7 +189,7 @@ func (c *Cloud) begin(verb string, req provider.Request) Script {
 	return s
 }
 
-// once makes a change, unless an earlier request with the same token has made it.
+// once applies a change, unless an earlier request with the same idempotency token has already applied it.
 func (c *Cloud) once(verb string, req provider.Request, change func(Script) outcome) (provider.Progress, error) {
 	s := c.begin(verb, req)
 	c.mu.Lock()

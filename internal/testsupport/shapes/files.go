@@ -48,7 +48,7 @@ func Read(t testing.TB, path string) (s *Schema) {
 // Check validates a document against the named schema. It uses a different library from the one that generated the schema.
 func Check(name string, document []byte) error { return check(name, document, func(any) {}) }
 
-// CheckPrinted is Check for Slipway's own output. It also rejects any field that the schema does not list.
+// CheckPrinted is like Check, but also rejects any field that the schema does not list. It is used for Slipway's own output.
 func CheckPrinted(name string, document []byte) error { return check(name, document, closeObjects) }
 
 func check(name string, document []byte, prepare func(schema any)) error {

@@ -22,7 +22,7 @@ type Schema = jsonschema.Schema
 type Options struct {
 	// Written means that users write the document, and may omit any field. Closed means that unknown fields are rejected.
 	Written, Closed bool
-	// Own are the schemas of types that encode or decode themselves.
+	// Own holds the schemas of types that have custom JSON encoding or decoding.
 	Own map[reflect.Type]*Schema
 }
 
@@ -106,7 +106,7 @@ func (o Options) describeMembers(t testing.TB, s *Schema, of reflect.Type) {
 		o.describe(t, member, f.Type)
 		member.Description = inJSONWords(sourceOf(t, owner).comments[f.Name], names)
 		if !slices.Contains(s.Required, names[f.Name]) {
-			neverNull(member) // an optional field is omitted instead
+			neverNull(member) // an optional field is omitted rather than set to null
 		}
 	}
 }

@@ -81,7 +81,8 @@ func parse(t testing.TB, dir string) map[string]source {
 
 var word = regexp.MustCompile(`\w+(?:\.\w+)*`)
 
-// commentsOf returns the comment of each field. A field without one gets the nearest comment above it, if that mentions the field.
+// commentsOf returns the comment of each field. A field without its own comment gets the nearest comment above it, provided that the
+// comment mentions the field.
 func commentsOf(s *ast.StructType) map[string]string {
 	comments := map[string]string{}
 	above := ""

@@ -7,7 +7,8 @@ import (
 	"github.com/slipway-cdk/slipway/internal/testsupport/intercept"
 )
 
-// Crash kills a process just after one of its writes. That write takes effect, but it and all later calls return an error.
+// Crash simulates the death of a process just after one of its writes. That write takes effect but returns an error. All later calls also
+// return an error.
 type Crash struct {
 	// After is the number of the write, counted from 1. With 0, the process never dies.
 	After int
@@ -21,7 +22,7 @@ type Crash struct {
 
 var errDead = errors.New("the process is dead")
 
-// Intercept fits World.Intercept. It makes one call at a time.
+// Intercept can be assigned to World.Intercept. It runs one call at a time.
 func (c *Crash) Intercept(call intercept.Call, do func() error) error {
 	c.mu.Lock()
 	defer c.mu.Unlock()

@@ -1,8 +1,8 @@
-// Package testworld builds the world of a test of the engine: stores in memory, and engines that reach them through a fault injector and
-// under the IAM policies of the control plane's functions.
+// Package testworld builds the environment for a test of the engine. It provides in-memory stores, and connects engines to them. Each call
+// to a store passes through a fault injector, and is checked against the IAM policies of the control plane's functions.
 //
-// The other parts of a world have packages of their own, so that a test links only what it uses. Package scripted has a cloud, package
-// machines runs the shipped state machines, and the packages in standins imitate services.
+// The other parts of the environment are in separate packages, so that a test links only what it uses. Package scripted has a fake cloud,
+// package machines runs the shipped state machines, and the packages under standins/ fake AWS services.
 package testworld
 
 import (
@@ -18,14 +18,14 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/state"
 )
 
-// World has what the engines of one test share.
+// World holds the stores and hooks that the engines of one test share.
 type World struct {
 	// Objects and Log are the stores themselves, without faults. A test may replace them between two calls of an engine.
 	Objects *memory.Objects
 	Log     *memory.RunLog
-	// Intercept wraps every call of an engine to a store. It calls do to make the call.
+	// Intercept wraps every call from an engine to a store. The callback that it receives performs the call.
 	Intercept func(c intercept.Call, do func() error) error
-	// Guard fails the test on a call that the function's role denies. A context that names no function is the planner's.
+	// Guard fails the test if the calling function's role denies a call. If the context specifies no function, the planner is assumed.
 	Guard functionroles.Guard
 }
 
@@ -39,7 +39,7 @@ func New(t testing.TB) *World {
 	}
 }
 
-// Connect gives the world's stores to an engine that has a clock, and returns the engine. Each engine stands for one process.
+// Connect attaches the world's stores to e, and returns e. The engine's clock must already be set. Each engine represents one process.
 func (w *World) Connect(e *run.Engine) *run.Engine {
 	e.Objects = intercept.Objects(func(c intercept.Call, do func(objectstore.Store) error) error {
 		return w.Intercept(c, func() error { return do(w.Objects) })
@@ -51,7 +51,7 @@ func (w *World) Connect(e *run.Engine) *run.Engine {
 	return w.Guard.Engine(e)
 }
 
-// States returns a state store for the test's own reads and writes, which meet no faults and no policies.
+// States returns a state store for the test's own reads and writes. This store bypasses fault injection and policy checks.
 func (w *World) States(clk clock.Clock) *state.Store {
 	return &state.Store{Objects: w.Objects, Clock: clk}
 }

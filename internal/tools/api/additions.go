@@ -11,10 +11,11 @@ import (
 	"github.com/slipway-cdk/slipway/internal/util/version"
 )
 
-// publicPackages are meant for use in other programs, and may gain names freely. Their subpackages are not included.
+// publicPackages are meant for use in other programs, and may export new names without giving a reason. Their subpackages are not
+// included.
 var publicPackages = []string{"pkg/assembly", "pkg/diff", "pkg/graph", "pkg/iampolicy", "pkg/state", "pkg/template"}
 
-// additionsFile lists the new names of all other packages, with their reasons.
+// additionsFile lists the newly exported names outside publicPackages, each with the reason for exporting it.
 const additionsFile = "internal/tools/api/additions.txt"
 
 // relative removes the module's path from a package path or a qualified name. It reports whether the name belongs to the module.
@@ -80,8 +81,8 @@ func (f *additionFinder) compareMembers(name string, old, now types.Type) {
 	}
 }
 
-// follow compares the internal and unexported types that are reachable from a name. Other modules can't name these
-// types, but can use their fields and methods.
+// follow compares the internal and unexported types that are reachable from an exported name. Other modules can't refer to these types by
+// name, but can use their fields and methods.
 func (f *additionFinder) follow(name string, old, now types.Type) {
 	type container interface{ Elem() types.Type }
 	switch now := types.Unalias(now).(type) {
@@ -110,7 +111,8 @@ func (f *additionFinder) follow(name string, old, now types.Type) {
 	}
 }
 
-// checkReasons returns an error unless list, the text of additionsFile, gives a reason for exactly the added names.
+// checkReasons returns an error unless list gives a reason for every added name, and for no other name. The list argument is the text of
+// additionsFile.
 func checkReasons(added []string, list string) error {
 	var problems []error
 	listed := map[string]bool{}

@@ -12,7 +12,7 @@ import (
 )
 
 func TestAdditions(t *testing.T) {
-	// module returns the importable packages, with code in the place of one comment.
+	// module returns the importable packages of a test module, after replacing one placeholder comment with the given code.
 	module := func(t *testing.T, place, code string) []*types.Package {
 		all := source{
 			{"internal/cache", `package cache

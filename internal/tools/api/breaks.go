@@ -8,11 +8,11 @@ import (
 	"golang.org/x/exp/apidiff"
 )
 
-// breaks lists the changes from before to now that would break existing code, one line each.
+// breaks compares two versions of the packages, and returns one line for each change that would break existing code.
 //
-// It returns apidiff's list without two harmless kinds of change. apidiff treats a type that has moved to another package as a different
-// type, even if an alias remains in its old place. It also reports a version constant whose value has changed.
-// apidiff does not look into the types of internal packages, so internalTypes compares those.
+// The result is apidiff's list without two harmless kinds of change. The first is a type that has moved to another package and left an
+// alias behind; apidiff treats it as a different type. The second is a new value of a version constant. apidiff does not look into the
+// types of internal packages, so internalTypes compares those.
 func breaks(before, now []*types.Package) []string {
 	current := map[string]*types.Package{}
 	for _, p := range now {
@@ -103,7 +103,7 @@ func (names releasedNames) same(message string, old, now *types.Package) bool {
 	return m != nil && names.in(m[1], old) == names.in(m[2], now)
 }
 
-// in substitutes the released names in a type that apidiff has printed relative to package p.
+// in rewrites text to use the released type names. The text is a type that apidiff has printed relative to package p.
 func (names releasedNames) in(text string, p *types.Package) string {
 	return typeName.ReplaceAllStringFunc(text, func(name string) string {
 		full := name

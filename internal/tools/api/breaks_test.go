@@ -13,7 +13,7 @@ import (
 	"github.com/google/go-cmp/cmp"
 )
 
-// source is the text of packages by path; each comes after what it imports.
+// source lists packages as pairs of path and source text. Each package comes after the packages that it imports.
 type source [][2]string
 
 type importer map[string]*types.Package

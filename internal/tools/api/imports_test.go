@@ -12,8 +12,8 @@ import (
 	"github.com/slipway-cdk/slipway/internal/util/version"
 )
 
-// These lists bound what a package may link besides the standard library. A pattern that ends in "/..." includes subpackages. Every
-// program that uses the package pays for a new entry, so first try to move the code that you need into a smaller package.
+// These lists limit what a package may link besides the standard library. A pattern that ends in "/..." includes subpackages. A new entry
+// is linked into every program that uses the package, so first try to move the code that you need into a smaller package.
 const (
 	basics = ` internal/util/... pkg/construct pkg/diag pkg/format pkg/limits `
 
@@ -47,8 +47,8 @@ var publicImports = map[string]string{
 	"pkg/template":  templateImports,
 }
 
-// engineClients are the only imports of AWS clients below the engine. Both packages were released with their clients beside the types
-// that the engine uses.
+// engineClients are the only imports of AWS clients among the engine's dependencies. Both importing packages were already released with
+// their clients in the same package as types that the engine uses.
 var engineClients = map[string]string{
 	"pkg/macro":  service + "cloudformation/... " + service + "s3",
 	"pkg/secret": service + "kms/... " + service + "secretsmanager " + service + "ssm/...",
@@ -96,7 +96,7 @@ func checkImports(t *testing.T, root string, allowed func(edge) bool) {
 		for _, path := range slices.Sorted(maps.Keys(p.Imports)) {
 			to, _ := relative(path)
 			switch {
-			case p.Imports[path].Module == nil: // It is in the standard library.
+			case p.Imports[path].Module == nil: // The imported package is in the standard library.
 			case !allowed(edge{from: from, to: to, fromLibrary: !ours}):
 				t.Errorf("%s must not link %s, but does: %s -> %[2]s", root, to, chains[from])
 			case chains[to] == "":

@@ -8,13 +8,16 @@ import (
 	"strings"
 )
 
-// internalTypes follows the types of internal packages that a release exposes through an alias, a field or a signature. Other modules
-// can't import such a type, so it may move or get another name. They can use its fields and methods, so those have to stay.
+// internalTypes tracks the types of internal packages that a release exposes through an alias, a field or a signature. Other modules can't
+// import such a type, so the type may be moved or renamed. Other modules can still use its fields and methods, so those must not be
+// removed.
 type internalTypes struct {
 	names releasedNames
-	// current maps a released name to the current one. With names, it makes sure that two types are neither merged nor split.
+	// current maps a released name to the current name. Together with the reverse map in the names field, it ensures that types are neither
+	// merged nor split.
 	current map[string]string
-	// usable are the pairs of types whose values other modules can get. A type that is only a parameter is not among them.
+	// usable holds the released and current form of each type whose values other modules can obtain. It excludes types that appear only as
+	// parameters.
 	usable [][2]*types.Named
 }
 
@@ -37,7 +40,7 @@ func (x *internalTypes) pairPackage(old, now *types.Package) {
 	}
 }
 
-// pair pairs the internal types at the same places in two types.
+// pair matches up the internal types that appear at the same positions in two types.
 func (x *internalTypes) pair(from, to types.Type, usable bool) {
 	type container interface{ Elem() types.Type }
 	to = types.Unalias(to)
@@ -148,7 +151,7 @@ func membersOf(t types.Type) map[string]types.Type {
 	return members
 }
 
-// fieldsOf returns the fields of a struct, after those that its unexported embedded fields promote.
+// fieldsOf returns the fields of a struct. Fields promoted from unexported embedded fields come first.
 func fieldsOf(t types.Type, visited map[types.Type]bool) (fields []*types.Var) {
 	if p, ok := t.(*types.Pointer); ok {
 		t = p.Elem()

@@ -1,6 +1,6 @@
-// Command api compares the exported names of this module's packages with those of every release. It exits with 1 if code that was written
-// for a release would no longer compile, or if a name was exported since the last release without a reason in additions.txt. The six
-// public packages need no reasons.
+// Command api compares the exported names of this module's packages with those of every release. It exits with status 1 if code written
+// for a release would no longer compile. It also fails if a name has been exported since the last release and additions.txt gives no
+// reason. New names in the six public packages need no reason.
 //
 //	go run ./internal/tools/api                             compare the checkout with the releases
 //	go run ./internal/tools/api -dir CHECKOUT -write FILE   record the names of a checkout
@@ -39,7 +39,7 @@ import (
 	"golang.org/x/tools/go/packages"
 )
 
-// released has one file for each release, named for its version, in the format of write.
+// released has one file for each release, named after its version. The files have the format that the write function produces.
 //
 //go:embed released/*.bin
 var released embed.FS
@@ -84,8 +84,8 @@ func record(dir, into string) error {
 	return os.WriteFile(into, body, 0o644)
 }
 
-// compare checks the packages in dir against one release, and their new names too if it is the latest. It loads the packages itself,
-// because breaks adds names to them.
+// compare checks the packages in dir against one release. For the latest release, it also checks the newly exported names. It reloads the
+// packages on every call, because the breaks function adds names to them.
 func compare(dir, file string, latest bool) error {
 	version := versionOf(file)
 	now, err := load(dir)
@@ -187,7 +187,7 @@ func write(list []*types.Package) ([]byte, error) {
 	return body.Bytes(), nil
 }
 
-// read decodes what write has written.
+// read decodes the output of the write function.
 func read(body []byte) ([]*types.Package, error) {
 	z, err := zstd.NewReader(bytes.NewReader(body))
 	if err != nil {
@@ -200,8 +200,8 @@ func read(body []byte) ([]*types.Package, error) {
 	}
 	var list []*types.Package
 	for _, e := range all {
-		// Each package's data includes the types that it needs from others, so each gets its own import map. apidiff matches them by
-		// name.
+		// Each package's data includes the types that it needs from other packages, so each package gets its own import map. apidiff matches the
+		// types by name.
 		p, err := gcexportdata.Read(bytes.NewReader(e.Data), token.NewFileSet(), map[string]*types.Package{}, e.Path)
 		if err != nil {
 			return nil, fmt.Errorf("decoding the released names of %s: %w", e.Path, err)

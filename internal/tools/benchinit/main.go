@@ -1,7 +1,7 @@
-// Command benchinit measures the cold start of the Lambda functions: the time from the start of the process to its first request to
-// the Runtime API. It alternates them with a function that does nothing, so that load on the machine affects all of them equally.
-// It exits with 1 if the ratio of their processor times or the size of an archive has regressed.
-// The archives must be built for this machine:
+// Command benchinit measures the cold start of the Lambda functions: the time from the start of the process to its first request to the
+// Runtime API. The functions take turns with a baseline function that does nothing, so that machine load affects all of them equally. The
+// command exits with status 1 if an archive's size, or a function's processor time relative to the baseline, has regressed. The archives
+// must be built for this machine:
 //
 //	go run ./functions/pack -arch $(go env GOARCH) -out DIR planner provisioner
 //	go run ./internal/tools/benchinit DIR/planner.zip DIR/provisioner.zip
@@ -34,8 +34,8 @@ func main() {
 	benchrun.Main("benchinit", *rounds, func(dir string) error { return measure(dir, flag.Args(), *rounds, *asJSON) })
 }
 
-// row has the measurements of one function, with times in milliseconds. The ratio compares the shortest starts, because other load on the
-// machine can only make a start longer.
+// row has the measurements of one function, with times in milliseconds. The ratio compares the function's fastest start with the
+// baseline's fastest start, because other load on the machine can only slow a start down.
 type row struct {
 	Function string  `json:"function"`
 	ArchiveB int     `json:"archiveBytes"`
@@ -84,7 +84,7 @@ func measure(dir string, archives []string, rounds int, asJSON bool) error {
 	for i, r := range rows[1:] {
 		results = append(results,
 			figures.Figure{Name: r.Function + ": processor time, times hello", Value: ms(processor[i+1]) / ms(processor[0]), Tolerance: 0.5},
-			figures.Figure{Name: r.Function + ": archive, MB", Value: float64(r.ArchiveB) / 1e6, Tolerance: 0.2}, // Compiler flags change it.
+			figures.Figure{Name: r.Function + ": archive, MB", Value: float64(r.ArchiveB) / 1e6, Tolerance: 0.2}, // The size depends on compiler flags.
 		)
 	}
 	return errors.Join(show(rows, asJSON), figures.Check("bench-init", results))

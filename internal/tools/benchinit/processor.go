@@ -13,8 +13,8 @@ import (
 	"github.com/slipway-cdk/slipway/internal/tools/benchrun"
 )
 
-// processorTimes returns the median processor time that the function of each archive needs to start. Unlike the time on the clock, it does
-// not include waiting for a processor, which on a busy machine lengthens a long start more than a short one.
+// processorTimes returns the median processor time that each archive's function needs to start. Unlike wall-clock time, processor time
+// excludes waiting for a processor. On a busy machine, that waiting delays a long start more than a short start.
 func processorTimes(dir string, archives [][]byte, rounds int) ([]time.Duration, error) {
 	var programs []string
 	for i, archive := range archives {
@@ -31,7 +31,7 @@ func processorTimes(dir string, archives [][]byte, rounds int) ([]time.Duration,
 	taken := make([][]time.Duration, len(programs))
 	for range rounds {
 		for i, program := range programs {
-			// Without Lambda's variables, a function exits where it would send its first request to the Runtime API.
+			// Without Lambda's environment variables, a function exits at the point where it would send its first request to the Runtime API.
 			cmd := exec.Command(program)
 			cmd.Env = []string{"GOMAXPROCS=1"}
 			out, err := cmd.CombinedOutput()

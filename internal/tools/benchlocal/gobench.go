@@ -13,7 +13,7 @@ import (
 	"github.com/slipway-cdk/slipway/internal/tools/figures"
 )
 
-// goBenchmarks runs the Go benchmarks of packages, prints their output, and returns how often each allocates.
+// goBenchmarks runs the Go benchmarks of the given packages, prints their output, and returns each benchmark's number of allocations.
 func goBenchmarks(packages []string) ([]figures.Figure, error) {
 	if len(packages) == 0 {
 		return nil, nil

@@ -12,7 +12,7 @@ import (
 	"github.com/slipway-cdk/slipway/internal/tools/figures"
 )
 
-// used is the cost of a deploy: seconds of processor time, and peak memory in megabytes, or 0 if the system does not report it.
+// used is the cost of a deploy: processor time in seconds, and peak memory in megabytes. The memory is 0 if the system does not report it.
 type used struct{ seconds, megabytes float64 }
 
 // grow deploys large stacks to a sandbox without latency, and compares their median costs over several rounds.

@@ -1,10 +1,10 @@
-// Command benchlocal measures how long the CLI takes to start, and to deploy, redeploy and destroy a stack of 200 resources in a
-// sandbox without latency. Each measurement runs the CLI as a separate process. It prints the median and the slowest round, and the
-// project's goal where there is one. It then runs the Go benchmarks of the packages that its arguments name. With -growth it instead
-// measures how the cost of a deploy grows with the size of the stack.
+// Command benchlocal measures how long the CLI takes to start, and to deploy, redeploy and destroy a stack of 200 resources in a sandbox
+// without latency. Each measurement runs the CLI as a separate process. The command prints the median and the slowest round, and the
+// project's goal if there is one. It then runs the Go benchmarks of the packages given as arguments. With -growth, it instead measures how
+// the cost of a deploy grows with the size of the stack.
 //
-// It exits with 1 on a regression of memory, of allocations, or of a ratio of processor times, which also holds on a busy machine.
-// `make bench` and `make bench-growth` run it.
+// The command exits with status 1 if memory use, allocations or a ratio of processor times has regressed. Such a ratio is reliable even on
+// a busy machine. `make bench` and `make bench-growth` run this command.
 package main
 
 import (

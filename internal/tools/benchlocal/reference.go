@@ -11,11 +11,11 @@ import (
 	"github.com/slipway-cdk/slipway/internal/tools/benchrun"
 )
 
-// referenceTolerance is wide, because machines differ in what a system call costs relative to computing.
+// referenceTolerance is wide, because the cost of system calls relative to computation varies between machines.
 const referenceTolerance = 0.5
 
-// referenceWork allocates, hashes and sorts, as a deploy does. Dividing by its processor time takes the machine's speed out of a
-// measurement. If you change it, record the figures again.
+// referenceWork allocates, hashes and sorts, as a deploy does. Measurements are divided by its processor time, to cancel out the speed of
+// the machine. If you change this function, record the figures again.
 func referenceWork() {
 	for range 20 {
 		values := map[string]any{}

@@ -116,7 +116,8 @@ func medianCalls(all []cost) string {
 	return strings.Join(list, ", ")
 }
 
-// writeCalls writes the requests of each tool's last round to the file of -calls, with their start and end in milliseconds.
+// writeCalls writes the requests of each tool's last round to the file given by the -calls flag, with their start and end times in
+// milliseconds.
 func (b bench) writeCalls(tools []tool, costs map[string][]cost) error {
 	var text bytes.Buffer
 	for _, t := range tools {
@@ -128,7 +129,7 @@ func (b bench) writeCalls(tools []tool, costs map[string][]cost) error {
 	return b.saveCalls(text.Bytes())
 }
 
-// saveCalls writes the file of -calls, if there is one.
+// saveCalls writes text to the file given by the -calls flag, if the flag is set.
 func (b bench) saveCalls(text []byte) error {
 	if b.calls == "" {
 		return nil

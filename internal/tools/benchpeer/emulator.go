@@ -60,7 +60,7 @@ func startEmulator(ctx context.Context, dir, work string) (*emulator, error) {
 // stop kills the emulator. It has no data to save.
 func (e *emulator) stop() error {
 	err := e.cmd.Process.Kill()
-	_ = e.cmd.Wait() // it was killed
+	_ = e.cmd.Wait() // the error only reports that the process was killed
 	return err
 }
 
@@ -70,7 +70,7 @@ type site struct {
 	proxy *latencyProxy
 }
 
-// atNewSite calls measure with a site below dir, and removes that afterwards.
+// atNewSite creates a site below dir, passes it to the measure callback, and then removes the site.
 func (b bench) atNewSite(ctx context.Context, dir string, measure func(context.Context, site) error) error {
 	work, err := os.MkdirTemp(dir, "site-")
 	if err != nil {

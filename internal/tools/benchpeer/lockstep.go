@@ -13,24 +13,26 @@ import (
 const (
 	// appRuns is a file in the project that exists while the app runs.
 	appRuns = "synthesizing"
-	// A process is waiting once it was idle in idleSamples samples in a row. It is waiting for its app after appSamples.
+	// A process counts as waiting for responses after idleSamples consecutive idle samples. After appSamples consecutive idle samples, it
+	// counts as waiting for its CDK app.
 	sampleEvery = 3 * time.Millisecond
 	idleSamples = 8
 	appSamples  = 50
 )
 
-// lockstep counts round trips without timing them. It withholds all responses until the process can do nothing more without one, and then
-// releases them together. A thread that waits for a processor is not idle, so load lengthens a round trip but does not split it.
+// lockstep counts sequential round trips without timing them. It withholds all responses until the measured process is idle, and then
+// releases them together. A thread that waits for a processor does not count as idle. Machine load can therefore make a round trip longer,
+// but can't split it into two.
 type lockstep struct {
 	mu sync.Mutex
-	// arrived counts the requests of this round trip, and answered those to which the emulator has responded.
+	// arrived counts the requests of the current round trip. The answered field counts how many of them the emulator has responded to.
 	arrived, answered int
 	release           chan struct{}
-	// trips counts all round trips, and duringApp those that ended while the app was running.
+	// trips counts all round trips. duringApp counts the round trips that ended while the app was running.
 	trips, duringApp int
 }
 
-// hold calls forward, and returns the number of the request's round trip when that is over.
+// hold runs the forward callback, and blocks until the request's round trip is over. It returns the sequence number of that round trip.
 func (l *lockstep) hold(ctx context.Context, forward func()) int {
 	l.mu.Lock()
 	l.arrived++
@@ -48,7 +50,8 @@ func (l *lockstep) hold(ctx context.Context, forward func()) int {
 	return trip
 }
 
-// conduct ends the round trips of a process, and its app, until ctx ends.
+// conduct monitors a process until ctx is done. When the process is waiting for responses, conduct ends the current round trip. When the
+// process is waiting for its CDK app, conduct lets the app finish.
 func (l *lockstep) conduct(ctx context.Context, pid int, appFile string) {
 	var quiet, seen int
 	for ctx.Err() == nil {

@@ -1,17 +1,19 @@
-// Command benchpeer compares the duration of Slipway's deploys with those of other tools, on one emulator. A proxy delays each request by
-// one round trip, and the first request of a connection by two more.
+// Command benchpeer compares how long Slipway and other tools take to deploy to the same emulator. A proxy delays each request by one
+// round-trip time. The first request on a connection is delayed by two more round-trip times.
 //
 //	make bench-peer CDKD=cdkd.mjs CDK=node_modules/aws-cdk/bin/cdk
 //
-// In the case "stack", Slipway and cdkd deploy and destroy 48 resources, first without added latency and then with 100 ms. CDKD is cdkd's
-// program for Node.js. Without it, Slipway is compared with the results in baseline.json. Those come from another machine, so the numbers
-// of calls are comparable, and the times only roughly.
+// In the case "stack", Slipway and cdkd deploy and destroy 48 resources, first without added latency and then with 100 ms. CDKD is the
+// path of cdkd's Node.js program. If it is not given, Slipway is compared with the results in baseline.json. Those results come from
+// another machine, so the call counts are comparable, but the times are only roughly comparable.
 //
-// In the case "edit", the code of one function changes in a stack of 40 resources, 100 ms away. CDK is the CDK CLI's program for Node.js,
-// which deploys the change with --hotswap. BEFORE is a second Slipway program to compare with. Both are optional.
+// In the case "edit", the code of one function changes in a stack of 40 resources, with 100 ms of added latency. CDK is the path of the
+// CDK CLI's Node.js program, which deploys the change with --hotswap. BEFORE is a second Slipway executable to compare with. CDK and
+// BEFORE are optional.
 //
-// The cases "source" and "init" start at a saved file of examples/functions, and end when Lambda has accepted the function's code. They
-// differ in the command of the app. The case "trips" counts the round trips in a row that Slipway needs for the same app.
+// The cases "source" and "init" measure the time from saving a file in examples/functions until Lambda has accepted the function's code.
+// The two cases use different commands to run the app. The case "trips" counts the sequential round trips that Slipway needs for the same
+// app.
 //
 // The command exits with 1 if the number of calls or a ratio of times has regressed. Ratios are checked only against a tool that was
 // measured in the same run.
@@ -98,7 +100,7 @@ type bench struct {
 	farOnly                    bool
 }
 
-// run measures one case, or all if only is empty.
+// run measures the case with the given name, or all cases if the name is empty.
 func (b bench) run(ctx context.Context, dir, only, write string) error {
 	for _, program := range []*string{&b.slipway, &b.before, &b.cdkd, &b.cdk} {
 		if *program == "" {
@@ -250,12 +252,12 @@ func middle[E any, T cmp.Ordered](all []E, of func(E) T) T {
 	return benchrun.Median(collections.Map(all, of))
 }
 
-// show prints each figure as Slipway's / cdkd's, and their ratio.
+// show prints Slipway's and cdkd's values for each figure, separated by a slash, and their ratio.
 func show(ours, theirs []row) error {
 	w := benchrun.Table(os.Stdout)
 	fmt.Fprintln(w, "away\tcommand\twall time\t\tof that, start\tCPU\t\tmemory\t\tcalls to S3\t\tother calls\t\t")
 	for i, o := range ours {
-		// the baseline may not have it
+		// the baseline may not have this row
 		t := theirs[i]
 		start := "?"
 		if t.StartS > 0 {

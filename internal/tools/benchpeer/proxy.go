@@ -21,23 +21,24 @@ import (
 type call struct {
 	service, operation string
 	began, ended       time.Time
-	// trip is the number of its round trip in a lockstep.
+	// trip is the sequence number of the request's round trip, if a lockstep is in use.
 	trip int
 }
 
 // handshakes is how many round trips a new connection costs: one for TCP, and one for TLS 1.3.
 const handshakes = 2
 
-// endpointSuffixes complete the variable AWS_ENDPOINT_URL. Each gets a port, because on AWS a connection serves only one service.
+// endpointSuffixes are appended to AWS_ENDPOINT_URL to form the names of the endpoint variables. Each endpoint gets its own port, because
+// on AWS a connection serves only one service.
 var endpointSuffixes = []string{"", "_S3", "_STS", "_IAM", "_LAMBDA", "_SQS", "_SNS", "_SSM", "_DYNAMODB", "_CLOUDWATCH_LOGS", "_CLOUDFORMATION"}
 
 // latencyProxy is a proxy in front of the emulator that delays and records every request.
 type latencyProxy struct {
 	next   *faultproxy.Proxy
 	server *http.Server
-	// endpoints are the environment variables that lead to the proxy.
+	// endpoints are the environment variables that point clients at the proxy.
 	endpoints []string
-	// steps takes the place of the delay while it is set.
+	// steps, if set, is a lockstep that holds back the responses. The usual delay is then not applied.
 	steps atomic.Pointer[lockstep]
 
 	mu    sync.Mutex
@@ -115,7 +116,7 @@ func (p *latencyProxy) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 	p.mu.Unlock()
 }
 
-// take returns the requests since it was last called, in order of arrival.
+// take returns the requests received since the previous call to take, in order of arrival.
 func (p *latencyProxy) take() []call {
 	p.next.Use(nil)
 	p.mu.Lock()
@@ -137,8 +138,8 @@ func byService(calls []call) map[string]int {
 	return counts
 }
 
-// roundTrips returns the length of the longest series of requests in which each began after the one before it had ended. It depends on
-// the load of the machine much less than a duration does.
+// roundTrips returns the length of the longest series of requests that don't overlap in time. This count is much less sensitive to machine
+// load than a duration is.
 func roundTrips(calls []call) (n int) {
 	var last time.Time
 	for _, c := range slices.SortedFunc(slices.Values(calls), func(a, b call) int { return a.ended.Compare(b.ended) }) {

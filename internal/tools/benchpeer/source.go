@@ -21,14 +21,14 @@ const (
 	initCommand = "npx tsc && npx tsx app.ts"
 )
 
-// sourceGoals are the goals for Slipway's time as a part of that of the CDK CLI, with tsxCommand.
+// sourceGoals are the goals for Slipway's time as a fraction of the CDK CLI's time, when the app runs with tsxCommand.
 var sourceGoals = map[string]float64{"watch": 0.25, "deploy": 0.5}
 
 // contender is a tool with a project of its own.
 type contender struct {
 	tool
 	project *project
-	// live has the seconds from each save until the function had its code, by "watch" or "deploy".
+	// live holds the seconds from each file save until the function had its new code. The keys are "watch" and "deploy".
 	live map[string][]float64
 }
 
@@ -44,7 +44,7 @@ func (b bench) compareFromSource(ctx context.Context, s site, command string) er
 		if err != nil {
 			return err
 		}
-		// This comes before the project has an app, because `cdk bootstrap` would run it without bundling.
+		// Bootstrap before the project has an app, because `cdk bootstrap` would run the app without bundling.
 		if _, err := t.run(ctx, s.proxy, p.dir, t.setUp); err != nil {
 			return err
 		}
@@ -81,7 +81,8 @@ func withApp(args []string, app string) []string {
 	return args
 }
 
-// measure saves a handler, and records when one of the requests that deploy returns has updated the function.
+// measure edits a handler and runs the deploy callback, which returns the requests that were sent. It records the time from the edit to
+// the end of the request that updated the function's code.
 func (c contender) measure(how string, deploy func() ([]call, error)) error {
 	saved := time.Now()
 	if err := c.project.edit(); err != nil {
@@ -101,7 +102,7 @@ func (c contender) measure(how string, deploy func() ([]call, error)) error {
 	return nil
 }
 
-// measureWatches starts the watch of every tool that has one. The tools then take turns.
+// measureWatches starts the watch command of every tool that has such a command. The tools then take turns.
 func (b bench) measureWatches(ctx context.Context, at *latencyProxy, all []contender) error {
 	ctx, cancel := context.WithTimeout(ctx, time.Duration(b.rounds+1)*5*time.Minute)
 	defer cancel()
@@ -120,7 +121,7 @@ func (b bench) measureWatches(ctx context.Context, at *latencyProxy, all []conte
 		}
 		defer func() {
 			child.Kill(cmd)
-			_ = cmd.Wait() // it was killed
+			_ = cmd.Wait() // the error only reports that the process was killed
 		}()
 		outputs = append(outputs, bufio.NewScanner(output))
 	}

@@ -22,7 +22,8 @@ type tool struct {
 	setUp, deploy, destroy []string
 	// edit deploys a change to the code of a function.
 	edit []string
-	// watch deploys after every change, and then prints a line that contains deployed. It is nil if the tool has no such command.
+	// watch holds the arguments of a command that deploys after every change, or nil if the tool has no such command. After each deploy, the
+	// command prints a line that contains the text in the deployed field.
 	watch    []string
 	deployed string
 }
@@ -36,7 +37,7 @@ func slipwayAt(bin, assembly string) tool {
 	}
 }
 
-// slipways returns the program to measure, and the one of -before if there is one.
+// slipways returns the Slipway executable to measure, and the executable given by the -before flag if that flag is set.
 func (b bench) slipways(assembly string) []tool {
 	tools := []tool{slipwayAt(b.slipway, assembly)}
 	if b.before != "" {
@@ -112,8 +113,8 @@ func (t tool) run(ctx context.Context, at *latencyProxy, home string, args []str
 
 func seconds(d time.Duration) float64 { return float64(d.Milliseconds()) / 1000 }
 
-// environment returns this process's environment without the variables that could lead to a real account, and points it at the emulator.
-// It turns off the requests that the CDK CLI and npm send to other hosts.
+// environment returns this process's environment, with the endpoints set to the emulator. It removes the variables that could give access
+// to a real account. It also disables the requests that the CDK CLI and npm send to other hosts.
 func environment(endpoints []string, home string) []string {
 	env := slices.Clone(endpoints)
 	for _, v := range os.Environ() {

@@ -12,8 +12,8 @@ import (
 	"github.com/slipway-cdk/slipway/internal/tools/figures"
 )
 
-// standIn takes the place of the app. It copies an assembly once the lockstep has removed its file, so it lasts as long as Slipway has
-// something to do in the meantime.
+// standIn is a script that replaces the CDK app. It creates the file appRuns, waits until the lockstep removes that file, and then copies
+// an assembly. The script therefore runs for as long as Slipway has other work to do.
 const standIn = `touch ` + appRuns + `; while [ -e ` + appRuns + ` ]; do sleep 0.05; done; cp -R cdk.out/. "$CDK_OUTDIR"`
 
 // countedDeploys are the deploys of the case "trips" in their order, with the goals for their round trips.
@@ -60,7 +60,7 @@ func (b bench) countTrips(ctx context.Context, s site) error {
 	return errors.Join(w.Flush(), b.saveCalls(log.Bytes()), figures.Check("bench-peer", results))
 }
 
-// prepareAccount bootstraps the account and deploys another stack, so that no count has the work that an account needs only once.
+// prepareAccount bootstraps the account and deploys another stack, so that the counts exclude the account's one-time setup.
 func (t tool) prepareAccount(ctx context.Context, at *latencyProxy, dir string) error {
 	out := filepath.Join(dir, "cdk.out")
 	manifest := `{"version": "36.0.0", "artifacts": {"Other": {"type": "aws:cloudformation:stack", "properties": {"templateFile": "other.json"}}}}`

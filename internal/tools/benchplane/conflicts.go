@@ -11,18 +11,19 @@ import (
 	"time"
 )
 
-// conflicts models that DynamoDB cancels a transaction while another one has one of its items, even if both only check a condition.
-// It assumes that a transaction has its items for half of its latency.
+// conflicts simulates DynamoDB's transaction conflicts. DynamoDB cancels a transaction if another transaction is using one of the same
+// items, even if both only check a condition. The model assumes that a transaction holds its items for half of its latency.
 type conflicts struct {
 	mu sync.Mutex
-	// until says when each item is free again.
+	// until maps each item to the time at which it becomes free again.
 	until map[string]time.Time
 }
 
-// cancel returns the response to a transaction that meets another one. Otherwise it takes the items for a time, and returns nil.
+// cancel returns a cancellation response if a transaction conflicts with another transaction. Otherwise it reserves the transaction's
+// items for the given duration, and returns nil.
 func (c *conflicts) cancel(body []byte, held time.Duration) *http.Response {
 	var in dynamoRequest
-	_ = json.Unmarshal(body, &in) // The cloud rejects a request that is not valid.
+	_ = json.Unmarshal(body, &in) // The error is ignored here, because the fake AWS rejects invalid requests.
 	c.mu.Lock()
 	defer c.mu.Unlock()
 	const conflict = `{"Code":"TransactionConflict"}`

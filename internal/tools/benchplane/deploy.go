@@ -25,7 +25,8 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/statebucket"
 )
 
-// pause is the time after each command. The control plane finishes its executions in it, so that all their requests are counted.
+// pause is how long to wait after each command. The wait lets the control plane finish its executions, so that all their requests are
+// counted.
 const pause = 2 * time.Minute
 
 // deployed has the measurements of one command.
@@ -74,7 +75,7 @@ func (w *world) deploy(s scenario) (deployed, error) {
 	return d, err
 }
 
-// open opens the plane of the world's mode, as the command line does.
+// open returns the command.Plane for the mode being measured. It opens the Plane in the same way as the command line.
 func (w *world) open(ctx context.Context, transport http.RoundTripper) (command.Plane, error) {
 	cfg := fakeplane.Config(transport)
 	if w.mode != direct {
@@ -88,7 +89,8 @@ func (w *world) open(ctx context.Context, transport http.RoundTripper) (command.
 	return p, nil
 }
 
-// compare compares the operations since a time with the ideal schedule. Its own requests have no latency and are not recorded.
+// compare compares the operations since the given time with the ideal schedule. The requests made for this comparison have no latency and
+// are not recorded.
 func (w *world) compare(ctx context.Context, s scenario, since time.Time) (c schedule.Comparison, err error) {
 	asm, err := assembly.Read(s.dir)
 	if err != nil {

@@ -99,8 +99,8 @@ func (f *functions) retire() {
 	clear(f.idle)
 }
 
-// open connects an instance as its program in functions/ does, with the default parameters of the control plane's stack. Only the
-// providers differ.
+// open sets up a function instance in the same way as the function's real program in functions/, with the default parameters of the
+// control plane's stack. Only the providers differ.
 func (f *functions) open(function, name string) (*controlplane.Plane, error) {
 	variables := map[string]string{
 		controlplane.StateBucketVariable: fakeplane.StateBucket, controlplane.UploadsBucketVariable: fakeplane.UploadsBucket,
@@ -126,7 +126,8 @@ func (f *functions) open(function, name string) (*controlplane.Plane, error) {
 	return p, nil
 }
 
-// underRole gets the credentials of the stack's role before each request, as the providers for AWS do. The sandbox's providers need none.
+// underRole fetches the credentials of the stack's role before each request, to match the real AWS providers. The sandbox's providers
+// don't need these credentials.
 type underRole struct {
 	next  http.RoundTripper
 	roles run.Roles

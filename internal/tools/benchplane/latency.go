@@ -5,13 +5,13 @@ import "time"
 // These are the latencies of the model. They were chosen before the control plane was tuned, and they may be raised but never lowered.
 // docs/performance.md repeats them for readers. A figure without a source is an assumption.
 const (
-	// callerDistance is the round trip between the command line and the region. It is the distance of `make bench-peer`, and what
-	// https://github.com/sirupsen/napkin-math gives for crossing the Atlantic.
+	// callerDistance is the round-trip time between the command line and the region. `make bench-peer` uses the same value, and
+	// https://github.com/sirupsen/napkin-math gives it for a transatlantic round trip.
 	callerDistance = 100 * time.Millisecond
 
-	// The figures for Step Functions are assumptions, because no benchmark of Standard workflows was found. They follow the timestamps of
-	// two execution histories in public repositories. In those, the first state began 18 and 25 ms after the execution. A task began
-	// 45 to 67 ms after it was scheduled, and its state ended 10 to 17 ms after the task. A Choice state took less than 1 ms.
+	// The figures for Step Functions are assumptions, because no benchmark of Standard workflows was found. They are based on the timestamps
+	// of two execution histories in public repositories. In those histories, the first state began 18 and 25 ms after the execution started. A
+	// task began 45 to 67 ms after it was scheduled, and its state ended 10 to 17 ms after the task ended. A Choice state took less than 1 ms.
 	executionStart  = 25 * time.Millisecond
 	taskTransition  = 65 * time.Millisecond
 	otherTransition = 5 * time.Millisecond
@@ -19,8 +19,8 @@ const (
 	// warmInvocation is Lambda's own time for an invocation. A minimal function responds in 13 ms on average
 	// (https://github.com/codetalkio/patterns-serverless-rust-minimal, benchmark/response-times.md).
 	warmInvocation = 15 * time.Millisecond
-	// coldInvocation is an assumption. The same function needs about 100 to 150 ms. Slipway's functions are much larger, and a new instance
-	// also opens its connections.
+	// coldInvocation is an assumption. A cold start of the minimal function cited above takes about 100 to 150 ms. Slipway's functions are
+	// much larger, and a new instance also has to open its connections.
 	coldInvocation = 400 * time.Millisecond
 
 	// s3Read and s3Write are the medians for small objects in S3 Standard within a region, as collected in
@@ -28,7 +28,7 @@ const (
 	// a write.
 	s3Read  = 27 * time.Millisecond
 	s3Write = 60 * time.Millisecond
-	// s3List is an assumption: one and a half reads.
+	// s3List is assumed to take one and a half times as long as a read.
 	s3List = 40 * time.Millisecond
 
 	// The medians from Lambda are 7.55 ms for PutItem, 25.3 ms for a transaction of 5 items and 32.1 ms for one of 25

@@ -4,7 +4,8 @@
 //
 //	go run ./internal/tools/benchplane [-rounds 5] [-only 'serverless|no change'] [-modes warm] [-trace] [-json] [-distance 20ms] [-conflicts]
 //
-// It exits with 1 if a time or a number of requests has regressed. Figures are recorded only for the default distance, without conflicts.
+// The command exits with status 1 if a time or a request count has regressed. Figures are recorded only for the default caller latency,
+// and without transaction conflicts.
 package main
 
 import (
@@ -47,7 +48,8 @@ func main() {
 	if err != nil {
 		benchrun.Exit("benchplane", err)
 	}
-	// Only package testing provides virtual time, so the benchmark runs as a test. It exits before that package prints its verdict.
+	// Only the testing package provides virtual time, so the benchmark runs as a test. The benchmark exits before the testing package prints
+	// the test result.
 	os.Args = os.Args[:1]
 	testing.Main(regexp.MatchString, []testing.InternalTest{{Name: "benchplane", F: func(t *testing.T) {
 		benchrun.Main("benchplane", o.rounds, func(dir string) error {

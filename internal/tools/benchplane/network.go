@@ -89,7 +89,7 @@ func describe(r *http.Request, body []byte) (span, time.Duration) {
 		return s, s3Write
 	case s.kind == "dynamodb":
 		var in dynamoRequest
-		_ = json.Unmarshal(body, &in) // The cloud rejects a request that is not valid.
+		_ = json.Unmarshal(body, &in) // The error is ignored here, because the fake AWS rejects invalid requests.
 		s.what = operation + in.keys()
 		s.items = len(in.TransactItems)
 		if s.items > 0 {
@@ -97,7 +97,7 @@ func describe(r *http.Request, body []byte) (span, time.Duration) {
 		}
 		return s, dynamoCall
 	case operation == "":
-		form, _ := url.ParseQuery(string(body)) // The action is only a label.
+		form, _ := url.ParseQuery(string(body)) // The action is used only as a label, so a parse error doesn't matter.
 		operation = form.Get("Action")
 	}
 	s.what = operation
@@ -111,7 +111,7 @@ type dynamoRequest struct {
 	TransactItems                        []map[string]dynamoRequest
 }
 
-// keys returns the keys of the first few items, each after a space.
+// keys returns the keys of the first few items, each preceded by a space.
 func (in dynamoRequest) keys() string {
 	words := []string{in.IndexName, in.ExpressionAttributeValues[":pk"].String()}
 	for _, item := range []fakeaws.Item{in.Key, in.Item} {

@@ -4,5 +4,5 @@ package main
 
 import "time"
 
-// processorTime returns 0, because it is measured only on Unix.
+// processorTime returns 0, because processor time is measured only on Unix.
 func processorTime() time.Duration { return 0 }

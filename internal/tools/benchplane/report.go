@@ -20,15 +20,15 @@ type row struct {
 	Goal      float64 `json:"boundS,omitempty"`
 	Processor float64 `json:"processorS"`
 
-	// Before is the time until the first resource starts, and After the time after the last one has ended. The other three are the
-	// overhead on the critical path between them, as in schedule.Lost.
+	// Before is the time until the first resource starts. After is the time from the end of the last resource to the end of the deploy. The
+	// other three fields are the overhead on the critical path in between, as in schedule.Lost.
 	Before    float64 `json:"beforeS"`
 	Calls     float64 `json:"lostInCallsS"`
 	Unnoticed float64 `json:"lostUnnoticedS"`
 	Held      float64 `json:"lostHeldS"`
 	After     float64 `json:"afterS"`
 
-	// These four add up to Time. Each moment counts for the first of them that is at work.
+	// These four fields add up to Time. When several components are busy at once, the time is attributed to the first of them in this list.
 	InWorkers       float64 `json:"inWorkersS"`
 	InPlanner       float64 `json:"inPlannerS"`
 	InStepFunctions float64 `json:"inStepFunctionsS"`
@@ -38,8 +38,9 @@ type row struct {
 	Transitions        int `json:"transitions"`
 	PlannerInvocations int `json:"plannerInvocations"`
 	OtherInvocations   int `json:"otherInvocations"`
-	// S3 and DynamoDB count the engine's requests, which are the caller's with --direct. TransactionItems counts the items in those of them
-	// that are transactions. CallerRequests counts the requests of a control plane's caller to both services.
+	// S3 and DynamoDB count the engine's requests to each service. With --direct, the engine runs in the caller's process. TransactionItems
+	// counts the items in the engine's DynamoDB transactions. CallerRequests counts the requests that a control plane's caller sends to both
+	// services.
 	S3               int     `json:"s3Requests"`
 	DynamoDB         int     `json:"dynamoDBRequests"`
 	TransactionItems int     `json:"transactionItems"`
@@ -116,11 +117,12 @@ func show(out io.Writer, rows []row, o options) error {
 	return w.Flush()
 }
 
-// figuresOf returns the time that each deploy has added to the ideal one, and the requests of those with warm functions.
+// figuresOf returns how much longer than the ideal time each deploy took. For deploys with warm functions, it also returns the request
+// counts.
 func figuresOf(rows []row) (results []figures.Figure) {
 	for _, r := range rows {
 		name := fmt.Sprintf("%s, %s: ", r.Scenario, r.Mode)
-		// The latencies are random, and so is the time until a poll notices that a resource is done. It grows with the resource's time.
+		// The latencies are random, and so is the delay until a poll notices that a resource is done. That delay is longer for slower resources.
 		over := figures.Figure{Name: name + "seconds over the ideal", Value: r.Time - r.Ideal, Tolerance: 0.1, Slack: 0.05 * r.Ideal}
 		if r.Goal > 0 {
 			over.Goal = r.Goal - r.Ideal
@@ -130,7 +132,7 @@ func figuresOf(rows []row) (results []figures.Figure) {
 			continue
 		}
 		requests := figures.Figure{Name: name + "requests per resource", Value: r.PerResource, Tolerance: 0.25}
-		requests.Slack = 2 * r.Ideal / float64(r.Resources) // A resource that happens to take longer is polled more often.
+		requests.Slack = 2 * r.Ideal / float64(r.Resources) // A resource that happens to take longer needs more polls.
 		if r.Changed >= manyResources {
 			requests.Goal = maxStoreRequests
 		}

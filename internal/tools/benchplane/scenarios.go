@@ -20,7 +20,8 @@ const (
 	// A published scenario may take its ideal time multiplied by maxRatio, plus maxOverhead.
 	maxRatio    = 1.03
 	maxOverhead = 3 * time.Second
-	// maxStoreRequests applies to first deploys of at least manyResources. In a smaller stack, the requests of the run itself dominate.
+	// maxStoreRequests applies to the first deploy of a stack with at least manyResources resources. In a smaller stack, the fixed requests
+	// per run dominate.
 	maxStoreRequests = 10
 	manyResources    = 40
 )
@@ -101,8 +102,8 @@ func measure(t *testing.T, dir string, o options) ([]row, error) {
 	return rows, nil
 }
 
-// median returns the median round. The sandbox draws other latencies in each round, so the rounds are ordered by their distance from
-// their goal or, without one, from their ideal time.
+// median returns the median round. The sandbox uses different random latencies in each round. The rounds are therefore sorted by the
+// difference between their time and their goal, or their ideal time if there is no goal.
 func median(rounds []row) row {
 	return benchrun.MedianBy(rounds, func(r row) float64 { return r.Time - cmp.Or(r.Goal, r.Ideal) })
 }

@@ -67,7 +67,8 @@ func printSpans(w io.Writer, began time.Time, spans []span) {
 	}
 }
 
-// covered returns how much of the time before end lies in at least one span that matches. The spans must be ordered by their start.
+// covered returns the total time during which at least one matching span was active, up to the given end time. The spans must be sorted by
+// start time.
 func covered(spans []span, end time.Time, matches func(span) bool) time.Duration {
 	var sum time.Duration
 	var reached time.Time

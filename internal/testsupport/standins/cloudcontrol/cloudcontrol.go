@@ -1,5 +1,6 @@
-// Package cloudcontrol is a stand-in for Cloud Control beside an emulator. The sandbox keeps its resources. A resource that the emulator's
-// own resources depend on is also created on the emulator, and that copy is called its twin.
+// Package cloudcontrol is a stand-in for Cloud Control, for use alongside an AWS emulator. The stand-in stores its resources in the
+// sandbox. If the emulator's resources depend on such a resource, a copy is also created in the emulator. That copy is called the
+// resource's twin.
 package cloudcontrol
 
 import (
@@ -55,7 +56,7 @@ func (s *StandIn) List() ([]sandbox.Resource, error) {
 	return s.cloud.List(s.t.Context(), sandbox.Filter{})
 }
 
-// Serve passes a call to the sandbox. The caller sees the emulator's IDs of the resources that have a twin.
+// Serve passes a call to the sandbox. For a resource that has a twin, the caller sees the twin's ID from the emulator.
 func (s *StandIn) Serve(w http.ResponseWriter, r *http.Request, c Call) error {
 	body := string(c.Body)
 	for id, twin := range s.twins {
@@ -84,7 +85,7 @@ func (s *StandIn) Serve(w http.ResponseWriter, r *http.Request, c Call) error {
 	return err
 }
 
-// createTwins creates the twins that the sandbox's resources of a type still lack.
+// createTwins creates any missing twins for the sandbox's resources of the given type.
 func (s *StandIn) createTwins(typeName string) error {
 	resources, err := s.cloud.List(s.t.Context(), sandbox.Filter{Type: typeName})
 	if err != nil {
@@ -106,7 +107,8 @@ func (s *StandIn) createTwins(typeName string) error {
 	return nil
 }
 
-// create does what the handler of a type does to other resources, and returns how to revert that. It sets Id in the model.
+// create makes the changes in the emulator that the type's create handler would make, and returns a function that reverts them. It sets Id
+// in the model.
 func (s *StandIn) create(typeName string, model map[string]any) (remove func() error, err error) {
 	ctx := s.t.Context()
 	network := ec2.NewFromConfig(s.emulator)

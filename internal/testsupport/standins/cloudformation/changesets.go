@@ -45,7 +45,8 @@ type changeSet struct {
 // ChangeSets returns the number of change sets that were created.
 func (f *StandIn) ChangeSets() int { return len(f.changeSets) }
 
-// Add adds a deployed stack. ids has the physical IDs of the resources that exist, and the others are created.
+// Add adds a deployed stack. The ids map gives the physical IDs of resources that already exist. All other resources in the template are
+// created.
 func (f *StandIn) Add(name string, body []byte, ids map[string]string) *Stack {
 	s := f.newStack(name)
 	maps.Copy(s.IDs, ids)

@@ -19,11 +19,13 @@ type StandIn struct {
 	Stacks []*Stack
 	// ImportedBy has the names of the stacks that import each export.
 	ImportedBy map[string][]string
-	// Refuses is the reason for which the next execution or deletion fails. A change of policies alone still succeeds.
+	// Refuses makes the next change set execution or stack deletion fail, with this text as the reason. A change that affects only policies
+	// still succeeds.
 	Refuses string
-	// Replaces makes every change of properties a replacement. "True" shows in the change set, and "Conditional" only in its execution.
+	// Replaces makes every property change replace the resource. With "True", the change set shows the replacement. With "Conditional", the
+	// replacement becomes apparent only when the change set is executed.
 	Replaces string
-	// Intercept wraps every write. It calls do to make the write.
+	// Intercept wraps every write. The callback that it receives performs the write.
 	Intercept func(c intercept.Call, do func() error) error
 
 	cloud      *scripted.Cloud
@@ -61,7 +63,7 @@ func (f *StandIn) Existing() []*Stack {
 	return slices.DeleteFunc(slices.Clone(f.Stacks), func(s *Stack) bool { return s.Status == deleted })
 }
 
-// Find returns a stack by its ID or, unless it is deleted, by its name. It returns nil if there is none.
+// Find returns a stack by ID or by name, or nil if there is none. A deleted stack can be found only by ID.
 func (f *StandIn) Find(name string) *Stack {
 	for _, s := range f.Stacks {
 		if s.ID == name || s.Name == name && s.Status != deleted {
@@ -116,7 +118,7 @@ func (f *StandIn) ownerOf(physicalID string) string {
 	return ""
 }
 
-// Failure implements cfn.Service. It always names the logical ID "Resource".
+// Failure implements cfn.Service. It always returns the logical ID "Resource".
 func (f *StandIn) Failure(_ context.Context, name string) (logicalID, reason string, err error) {
 	return "Resource", f.Find(name).failure, nil
 }

@@ -8,7 +8,8 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/provider/direct"
 )
 
-// glueJobs serves Glue's jobs. Like Glue, it computes the capacity of a job with workers, and rejects a request that has both.
+// glueJobs serves Glue's jobs. Like Glue, it computes a job's capacity from its workers, and rejects a request that sets both the capacity
+// and the workers.
 func (s *StandIn) glueJobs(operation string, in doc) (any, error) {
 	_, inARN, _ := strings.Cut(direct.Text(in["ResourceArn"]), ":job/")
 	name := cmp.Or(direct.Text(in["Name"]), direct.Text(in["JobName"]), inARN)

@@ -15,7 +15,7 @@ import (
 // Count returns the number of resources that exist.
 func (s *StandIn) Count() int { return len(s.all) }
 
-// NeededID returns a new ID for a resource that a case needs. It has AWS's format where a provider parses it.
+// NeededID returns a new ID for a resource that a test case depends on. If a provider parses IDs of that type, the ID has AWS's format.
 func (s *StandIn) NeededID(typeName string) string {
 	switch typeName {
 	case "AWS::EC2::VPCEndpoint":

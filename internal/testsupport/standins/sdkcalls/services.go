@@ -24,8 +24,8 @@ import (
 
 type doc = map[string]any
 
-// StandIn keeps resources in memory and describes them with the fields that the SDK documents. Each of its service methods takes the
-// input of a call, typed and as a document, and returns nothing for a call of another service.
+// StandIn keeps resources in memory, and describes them with the fields from the SDK's documentation. It has one method per service. Each
+// method takes the input of a call, both as a typed value and as a document, and returns nil if the call belongs to another service.
 type StandIn struct {
 	all []*stored
 	ids int
@@ -36,7 +36,7 @@ type stored struct {
 	id     string
 	fields doc
 	tags   map[string]string
-	// steps are applied one at each describe, so that a resource takes a while. A nil step ends the resource.
+	// steps are pending changes. Each describe call applies one of them, to simulate a slow operation. A nil step deletes the resource.
 	steps []doc
 }
 
@@ -70,7 +70,8 @@ func (r *stored) merge(changes ...doc) {
 	}
 }
 
-// describe returns the resources whose IDs have a prefix, and that have all of the fields given. Each takes its next step.
+// describe returns the resources that have the given ID prefix and all of the given fields. It also applies the next pending step of each
+// resource.
 func (s *StandIn) describe(prefix string, with doc) (found []any) {
 	for _, r := range slices.Clone(s.all) {
 		if !strings.HasPrefix(r.id, prefix) || !direct.Covers("", "", r.fields, with) {
@@ -114,7 +115,8 @@ func reject(code string) (any, error) {
 	}}
 }
 
-// on changes the resource that has an ID, or fails with the code missing. change returns the fields of the output.
+// on applies the change callback to the resource with the given ID. The callback returns the fields of the output. If the resource does
+// not exist, the call fails with the given error code.
 func on[Out any](s *StandIn, id any, missing string, change func(r *stored) doc) (any, error) {
 	i := slices.IndexFunc(s.all, func(r *stored) bool { return r.id == id })
 	if i < 0 {
@@ -123,7 +125,7 @@ func on[Out any](s *StandIn, id any, missing string, change func(r *stored) doc)
 	return respond[Out](change(s.all[i]))
 }
 
-// listOr returns the output with a list in a field, or fails with the code missing if the list is empty.
+// listOr returns an output that has the list in the given field. If the list is empty, the call fails with the given error code.
 func listOr[Out any](field string, list []any, missing string) (any, error) {
 	if len(list) == 0 && missing != "" {
 		return reject(missing)
@@ -131,7 +133,7 @@ func listOr[Out any](field string, list []any, missing string) (any, error) {
 	return respond[Out](doc{field: list})
 }
 
-// passing returns a change after which a resource goes through steps.
+// passing returns a function that applies a change to a resource, and queues the given steps for later describe calls.
 func passing(change doc, steps ...doc) func(*stored) doc {
 	return func(r *stored) doc {
 		r.merge(change)

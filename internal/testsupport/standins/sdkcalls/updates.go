@@ -11,9 +11,9 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/provider/direct"
 )
 
-// These stand-ins serve the cases that an emulator can create, but not update.
+// These stand-ins serve the test cases whose resources an emulator can create but not update.
 
-// routes serves routes to VPC endpoints. EC2 describes the endpoint of a route as its gateway.
+// routes handles calls for routes that target VPC endpoints. EC2 reports the endpoint as the route's gateway.
 func (s *StandIn) routes(input any, in doc) (any, error) {
 	id := fmt.Sprint("route/", in["RouteTableId"], "/", in["DestinationCidrBlock"])
 	target := doc{"GatewayId": in["VpcEndpointId"], "Origin": "CreateRoute", "State": "active"}

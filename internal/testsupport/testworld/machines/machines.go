@@ -1,5 +1,5 @@
-// Package machines runs the shipped state machines in a test's process. It is separate from package testworld, because it links the
-// interpreter of the state machines.
+// Package machines runs the shipped state machines in a test's process. It is separate from package testworld, so that testworld does not
+// link the state machine interpreter.
 package machines
 
 import (
@@ -13,7 +13,7 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/run"
 )
 
-// ARNs names the state machines. A machine without an ARN is not loaded.
+// ARNs holds the ARNs of the state machines. A machine without an ARN is not loaded.
 type ARNs struct{ Run, Settle, Rollout string }
 
 // New returns an executor that keeps its executions in memory, and closes it at the end of the test. The machines call the functions
@@ -36,7 +36,7 @@ func New(t testing.TB, arns ARNs, functions asl.Functions, clk clock.Clock) *asl
 	return x
 }
 
-// Handlers serves the functions of the run and settle machines with one engine.
+// Handlers uses one engine to serve the Lambda functions of the "run" and "settle" state machines.
 type Handlers struct{ Engine *run.Engine }
 
 // Invoke implements asl.Functions.
