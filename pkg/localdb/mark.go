@@ -23,8 +23,8 @@ type Mark struct {
 	Application int32
 	// Newest is the version that is written, and the highest that is read.
 	Newest int
-	// Tables identify the files of early releases, which have no application ID. Every file of this kind has all of these tables, and no
-	// other kind does.
+	// Tables is used to recognize files from early releases, which have no application ID. Only files of this kind contain all of these
+	// tables, and they always do.
 	Tables []string
 }
 
@@ -34,11 +34,11 @@ type Conn interface {
 	ExecContext(ctx context.Context, query string, args ...any) (sql.Result, error)
 }
 
-// Check refuses a file that is not of this kind, is incomplete, or was written by a newer Slipway, with an error of package
-// format. It writes nothing. A file that is not there, or is empty, is fine.
+// Check returns an error from package format if the file is of another kind, is incomplete, or was written by a newer Slipway. It writes
+// nothing. A missing or empty file is accepted.
 func (m Mark) Check(ctx context.Context, path string) error {
 	err := m.check(ctx, path)
-	// Another process may just have moved its write-ahead log into the file.
+	// Retry, because the file can look damaged if another process has just checkpointed its write-ahead log.
 	for wait := time.Millisecond; isDamaged(err) && wait < 100*time.Millisecond; wait *= 4 {
 		time.Sleep(wait)
 		err = m.check(ctx, path)
@@ -116,8 +116,8 @@ func (m Mark) known(path string, version int) error {
 	return nil
 }
 
-// Version returns the version of an open file, or 0 if it has none. marked reports whether the file has this application ID and the newest
-// version.
+// Version returns the version of an open file, or 0 if it has none. The result "marked" is true if the file has this application ID and
+// the newest version.
 func (m Mark) Version(ctx context.Context, path string, c Conn) (version int, marked bool, err error) {
 	var application int32
 	if err := errors.Join(
@@ -129,7 +129,7 @@ func (m Mark) Version(ctx context.Context, path string, c Conn) (version int, ma
 	return version, version == m.Newest && application == m.Application, m.known(path, version)
 }
 
-// Set marks a file as one of this kind, and of the newest version.
+// Set writes this kind's application ID and newest version to a file.
 func (m Mark) Set(ctx context.Context, c Conn) error {
 	for name, value := range map[string]int{"user_version": m.Newest, "application_id": int(m.Application)} {
 		if _, err := c.ExecContext(ctx, fmt.Sprintf("PRAGMA %s = %d", name, value)); err != nil {
@@ -161,7 +161,7 @@ func (h *head) size() int64 {
 	return page * int64(h.number(pagesAt))
 }
 
-// readHead returns a file's header and size. The header is nil if it is not an SQLite file.
+// readHead returns a file's header and size. The header is nil if the file is not an SQLite database.
 func readHead(path string) (*head, int64, error) {
 	f, err := os.Open(path)
 	if errors.Is(err, fs.ErrNotExist) {

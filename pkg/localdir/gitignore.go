@@ -15,8 +15,8 @@ const DefaultName = ".slipway"
 // ignoreAll is the content of the folder's .gitignore.
 const ignoreAll = "*\n"
 
-// keepOutOfGit gives the folder a .gitignore that ignores everything, including itself. It keeps an existing .gitignore. It adds none to a
-// folder that has other files when Slipway first opens it, such as a project's root.
+// keepOutOfGit gives the folder a .gitignore that ignores everything, including itself. An existing .gitignore is kept. No .gitignore is
+// added if the folder already contains unrelated files when Slipway first opens it, as a project's root does.
 func keepOutOfGit(dir string) error {
 	abs, err := filepath.Abs(dir)
 	if err != nil {
@@ -56,7 +56,7 @@ func exists(path string) (bool, error) {
 	return err == nil, err
 }
 
-// onlyOurs reports whether the folder is empty, or holds what Slipway writes and nothing else.
+// onlyOurs reports whether the folder is empty or contains only Slipway's files.
 func onlyOurs(dir string) (bool, error) {
 	entries, err := os.ReadDir(dir)
 	if err != nil {
@@ -68,7 +68,7 @@ func onlyOurs(dir string) (bool, error) {
 		case slices.ContainsFunc([]string{Database, Simulation, Key, lockName}, func(own string) bool { return strings.HasPrefix(name, own) }):
 			certain = true
 		case name == Assets, name == Logs, name == Processes, name == Rollouts, strings.HasPrefix(name, ignore):
-			// These names are too common to prove that Slipway created them.
+			// These file names are too common to prove that Slipway created the files.
 		default:
 			return false, nil
 		}

@@ -11,7 +11,7 @@ func TestTheFolderStaysOutOfGit(t *testing.T) {
 		name  string
 		dir   string
 		files []string
-		want  string // what .gitignore says after Open; "" for none
+		want  string // the content of .gitignore after Open; "" if there is no such file
 	}{
 		{name: "a new folder", dir: "new", want: "*\n"},
 		{name: "a folder of an earlier release", dir: "old", files: []string{"slipway.db", "slipway.db-wal", "sandbox.db", "assets/b/k"}, want: "*\n"},
@@ -35,7 +35,7 @@ func TestTheFolderStaysOutOfGit(t *testing.T) {
 	}
 }
 
-// write creates files under dir that contain "content".
+// write creates the named files under dir. Each file contains the text "content".
 func write(t *testing.T, dir string, names ...string) {
 	t.Helper()
 	for _, name := range names {

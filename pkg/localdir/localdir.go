@@ -19,9 +19,10 @@ const (
 	Database = "slipway.db"
 	// Simulation is the file of the simulated AWS.
 	Simulation = "sandbox.db"
-	// Key is the file of the key that secrets are sealed with.
+	// Key is the file that contains the encryption key for secrets.
 	Key = "vault.key"
-	// Assets contains the published assets, Logs the output of detached runs, and Processes the files that identify running processes.
+	// Assets is the directory of published assets. Logs holds the output of detached runs. Processes holds the files that identify running
+	// processes.
 	Assets    = "assets"
 	Logs      = "logs"
 	Processes = "processes"

@@ -11,15 +11,15 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/diag"
 )
 
-// discarded is the name that StartOver gives the database. The rename is the commit point of the reset, and needs no free disk space. If
-// the process dies after it, the next Open completes the reset.
+// discarded is the name to which StartOver renames the database. The rename is the commit point of the reset, and needs no free disk
+// space. If the process dies after the rename, the next Open completes the reset.
 const discarded = Database + ".discarded"
 
 // lockTimeout is how long StartOver waits for read-only commands to finish.
 const lockTimeout = 2 * time.Second
 
-// StartOver deletes the sandbox and its stacks, locks, runs and secrets. If the folder also contains unrelated files, it keeps the assets
-// and logs. It fails while another process uses the folder. The caller must have closed the folder.
+// StartOver deletes the sandbox and its stacks, locks, runs and secrets. If the folder also contains unrelated files, the assets and logs
+// are kept. StartOver fails if another process is using the folder. The caller must have closed the folder.
 func StartOver(ctx context.Context, dir string) error { return startOver(ctx, dir, lockTimeout) }
 
 func startOver(ctx context.Context, dir string, lockTimeout time.Duration) error {
@@ -43,8 +43,8 @@ func startOver(ctx context.Context, dir string, lockTimeout time.Duration) error
 	return err
 }
 
-// finish deletes the files of a reset. The discarded database goes last, because it marks the reset as unfinished. The caller must hold the
-// exclusive lock.
+// finish completes a reset by deleting the folder's files. The discarded database is deleted last, because its presence marks the reset as
+// unfinished. The caller must hold the exclusive lock.
 func finish(dir string) error {
 	names := []string{Key}
 	for _, db := range []string{Database, Simulation} {

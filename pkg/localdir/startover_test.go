@@ -17,7 +17,7 @@ var everything = []string{
 	"slipway.db", "slipway.db-wal", "slipway.db-shm", "sandbox.db", "sandbox.db-wal", "vault.key", "assets/bucket/key", "logs/run.log",
 }
 
-// left lists the files from write that still exist under dir.
+// left returns those of the write helper's files that still exist under dir.
 func left(t *testing.T, dir string) []string {
 	t.Helper()
 	var names []string

@@ -66,7 +66,8 @@ func full(err error) bool {
 	return slices.ContainsFunc(noRoom(), func(e error) bool { return errors.Is(err, e) })
 }
 
-// damaged reports whether err is a generic I/O error from SQLite. The cause is as often a quota or a limit as a broken disk.
+// damaged reports whether err is a generic I/O error from SQLite. The cause may be a broken disk, but is just as likely to be a quota or a
+// limit.
 func damaged(err error) bool { return sqliteCode(err)&0xff == sqlite3.SQLITE_IOERR }
 
 // forbidden reports whether the user may not write to the folder or a file in it. Permission errors have many other causes, so an error
@@ -88,7 +89,7 @@ func sqliteCode(err error) int {
 	return e.Code()
 }
 
-// fileOf is the file that an error names, "" for none.
+// fileOf returns the file path in an error, or "" if there is none.
 func fileOf(err error) string {
 	var path *fs.PathError
 	var link *os.LinkError
@@ -101,7 +102,7 @@ func fileOf(err error) string {
 	return ""
 }
 
-// concerns reports whether a file is in the folder, or is a directory that the folder is in.
+// concerns reports whether a path is inside the folder, or is one of the folder's parent directories.
 func concerns(dir, file string) bool {
 	dir, err := filepath.Abs(dir)
 	if err != nil {

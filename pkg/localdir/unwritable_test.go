@@ -24,7 +24,7 @@ func TestAFailureToWriteSaysWhatToDo(t *testing.T) {
 	cases := []struct {
 		name string
 		err  error
-		want string // in the summary; "" where the error stays as it is
+		want string // a substring of the summary; "" if the error must be returned unchanged
 	}{
 		{"a full disk", at(inside, noRoom()[0]), "no space is left"},
 		{"a quota", at(inside, noRoom()[1]), "no space is left"},

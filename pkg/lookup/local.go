@@ -12,8 +12,9 @@ import (
 // ForThisRun wraps a lookup result that is valid for one run only and must not be cached.
 type ForThisRun struct{ Value any }
 
-// Local is the registry for runs without an AWS account. It serves availability-zones with the sandbox's zones, {region}a to {region}c,
-// and ssm with the public parameters that every account has. Both are made up, and therefore ForThisRun. Any other lookup fails and says why.
+// Local returns the registry for runs without an AWS account. The availability-zones lookup returns the sandbox's zones, {region}a to
+// {region}c. The ssm lookup supports the public parameters that every account has. The results of both are made up, so they are wrapped in
+// ForThisRun. Any other lookup fails with an explanation.
 func Local() *Registry {
 	r := &Registry{why: func(kind string) error {
 		return &UnavailableError{Kind: kind, Local: slices.Contains(Kinds(), kind)}

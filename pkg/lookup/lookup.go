@@ -1,6 +1,6 @@
-// Package lookup performs the context lookups that a CDK app requests during synthesis, such as the Availability Zones of a region.
-// Each kind of lookup has a Provider, and a Registry holds the providers. Local works without an AWS account, and subpackage cloud
-// queries AWS. Package synth runs the app and caches the results.
+// Package lookup performs the context lookups that a CDK app requests during synthesis, such as the Availability Zones of a region. Each
+// kind of lookup has a Provider, and a Registry holds the providers. The registry returned by Local works without an AWS account. The
+// subpackage "cloud" queries AWS. Package synth runs the app and caches the results.
 package lookup
 
 import (
@@ -23,9 +23,9 @@ type Query struct {
 
 // Provider performs one kind of lookup. It must be safe for concurrent use.
 //
-// The result is a JSON value in the format that the CDK construct expects, and becomes part of the app's context. An error means that
-// the lookup failed, for example because nothing matched or access was denied. If the error has a method Next() string, that returns
-// one sentence of advice.
+// The result is a JSON value in the format that the CDK construct expects, and becomes part of the app's context. An error means that the
+// lookup failed, for example because nothing matched or access was denied. The error may have a method Next() string, which returns one
+// sentence of advice.
 type Provider interface {
 	Lookup(ctx context.Context, q Query) (any, error)
 }
@@ -47,7 +47,7 @@ func Kinds() []string {
 // Registry holds a provider for each kind. The zero value holds none.
 type Registry struct {
 	providers map[string]Provider
-	// why returns the error for a kind that has no provider. If it is nil, the error is a plain *UnavailableError.
+	// why is an optional function that builds the error for a kind without a provider. The default is a plain *UnavailableError.
 	why func(kind string) error
 }
 

@@ -12,13 +12,13 @@ import (
 // urlValidity is how long a template's presigned URL is valid. CloudFormation reads the template when the change set is created.
 const urlValidity = 15 * time.Minute
 
-// Bucket provides templates to CloudFormation from the bucket that already stores them. The client must be for the bucket's region,
-// which may differ from the stack's, because CloudFormation accepts a URL in any region
+// Bucket provides templates to CloudFormation from the bucket that already stores them. The client must be configured for the bucket's
+// region. That region may differ from the stack's region, because CloudFormation accepts a template URL in any region
 // (https://docs.aws.amazon.com/AWSCloudFormation/latest/UserGuide/cfn-using-console-create-stack-template.html).
 //
-// CloudFormation reads a template with the permissions of its caller, which is the stack's role. That role must not have access to a
-// bucket with the state of all stacks, and a role in another account has none. So the URL is presigned with the client's credentials,
-// for one object and a few minutes.
+// CloudFormation reads a template with the permissions of its caller, which is the stack's role. That role must not have access to this
+// bucket, because the bucket holds the state of all stacks. A role in another account has no access anyway. The URL is therefore presigned
+// with the client's credentials, and grants access to one object for a few minutes.
 type Bucket struct {
 	Client *s3.Client
 	Name   string

@@ -27,7 +27,7 @@ func TestATemplateURLIsPresigned(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	// Path style: a bucket's name may hold dots, which no certificate covers. The region is the bucket's own.
+	// The URL must be path-style, because S3's TLS certificate does not cover bucket names with dots. It must use the bucket's region.
 	if got := u.Scheme + "://" + u.Host + u.Path; got != "https://s3.cn-north-1.amazonaws.com.cn/state.bucket/slipway/templates/x.json" {
 		t.Errorf("it is %s", got)
 	}

@@ -24,7 +24,7 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/template"
 )
 
-// emulated is CloudFormation and S3 of an emulator.
+// emulated has the CloudFormation and S3 clients for an emulator.
 type emulated struct {
 	client   *cloudformation.Client
 	s3       *sdk.Client
@@ -77,7 +77,7 @@ func (em *emulated) expand(ctx context.Context, body string, h macro.Handle) (st
 	return string(p.Body), em.expander.Discard(ctx, h)
 }
 
-// remaining lists the transient stacks of these names that have not been deleted.
+// remaining counts the expansion's temporary stacks that have not been deleted.
 func (em *emulated) remaining(ctx context.Context, h macro.Handle) (n int, err error) {
 	out, err := em.client.ListStacks(ctx, &cloudformation.ListStacksInput{})
 	if err != nil {

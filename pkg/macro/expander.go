@@ -25,8 +25,8 @@ const (
 	MaxTemplate = 1 << 20
 	// Timeout is how long macros may take.
 	Timeout = 600 * time.Second
-	// earlyRetries is the number of retries after a rejection by AWS::EarlyValidation. That check inspects resources that the expansion
-	// will never create, and that other deploys may be creating or deleting.
+	// earlyRetries is the number of retries after a rejection by AWS::EarlyValidation. That check inspects the template's resources, although
+	// the expansion never creates them. Other deploys may be creating or deleting those resources at the same time.
 	earlyRetries = 3
 
 	stackPrefix   = "cdkd-macro-expand-"
@@ -39,11 +39,12 @@ type Request struct {
 	// Stack is the name of the template's stack, for messages.
 	Stack string
 	Body  []byte
-	// Key is the object that holds Body, for Templates.
+	// Key is the key of the stored object that contains Body. It is passed to Templates.URL.
 	Key string
 	// Parameters are the supplied values, which macros may read. A placeholder is sent instead of the value of a NoEcho parameter.
 	Parameters map[string]string
-	// Kept are the values of an earlier deploy. One is used if no value is supplied and the parameter's declaration still allows it.
+	// Kept are the parameter values of an earlier deploy. An earlier value is reused if no new value is supplied and the parameter's
+	// declaration still allows the earlier value.
 	Kept map[string]string
 }
 
@@ -73,8 +74,8 @@ type Status int
 const (
 	// Running means that the caller should poll again after Wait.
 	Running Status = iota
-	// Absent means that there is no change set. Either Start has yet to create it, or another process has finished the expansion and
-	// deleted it.
+	// Absent means that there is no change set. Either Start has not created it yet, or another process has finished the expansion and deleted
+	// the change set.
 	Absent
 	// Refused means that AWS::EarlyValidation rejected the change set. Another attempt may succeed.
 	Refused
@@ -98,11 +99,11 @@ type Expander struct {
 	// Templates may be nil. A template larger than MaxInline is then an error.
 	Templates Templates
 	Clock     clock.Clock
-	// Denied is the advice to give when access is denied. If it is "", the advice is to allow the actions.
+	// Denied is the advice to give when access is denied. The default advice is to grant the required IAM actions.
 	Denied string
 }
 
-// Start creates the change set of an attempt. It is idempotent: an existing change set counts as the requested one.
+// Start creates the change set of an attempt. It is idempotent, and succeeds if the change set already exists.
 func (e *Expander) Start(ctx context.Context, req Request, h Handle) (Progress, error) {
 	if len(req.Body) > MaxTemplate {
 		return Progress{}, problem(req, "the template is too large for its macros",
@@ -144,7 +145,7 @@ func (e *Expander) Start(ctx context.Context, req Request, h Handle) (Progress, 
 		// The next poll shows whether the change set was created.
 		return Progress{Wait: pause(e.waited(h))}, nil
 	}
-	// CloudFormation may quote the presigned URL, which lets anybody read the template for a while.
+	// CloudFormation's error may quote the presigned URL. Anybody who sees that URL can read the template until the URL expires.
 	detail := printable(err.Error())
 	if url := aws.ToString(in.TemplateURL); url != "" {
 		detail = strings.ReplaceAll(detail, url, req.Key)

@@ -27,9 +27,9 @@ type bench struct {
 	templates *addresses
 	clock     *clock.Fake
 	expander  *macro.Expander
-	// reasons are why the change sets fail, one per attempt; "" is success.
+	// reasons has the failure reason of each attempt's change set. An empty string means success.
 	reasons []string
-	// fail gives the error of a call, by its name and how often it was called before.
+	// fail returns the error to inject into a call, given the call's name and the number of earlier calls with that name.
 	fail  func(call string, n int) error
 	calls map[string]int
 }

@@ -19,8 +19,8 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/template"
 )
 
-// CloudFormation is the part of the CloudFormation API that the package calls, under the role that deploys the stack. The client of
-// aws-sdk-go-v2 implements it and retries throttled requests itself.
+// CloudFormation is the part of the CloudFormation API that this package uses. The requests are made under the role that deploys the
+// stack. The aws-sdk-go-v2 client implements this interface, and retries throttled requests itself.
 type CloudFormation interface {
 	CreateChangeSet(context.Context, *cloudformation.CreateChangeSetInput, ...func(*cloudformation.Options)) (*cloudformation.CreateChangeSetOutput, error)
 	DescribeChangeSet(context.Context, *cloudformation.DescribeChangeSetInput, ...func(*cloudformation.Options)) (*cloudformation.DescribeChangeSetOutput, error)
@@ -36,8 +36,8 @@ type Templates interface {
 	URL(ctx context.Context, key string) (string, error)
 }
 
-// Refuse returns the errors for a template that uses macros where CloudFormation is not available, as in the sandbox. They name each
-// macro once, the stack, and what to do.
+// Refuse returns the errors for a template whose macros can't be run because CloudFormation is not available, as in the sandbox. The
+// errors mention each macro once, and include the stack's name and advice.
 func Refuse(stack string, uses []template.MacroUse) diag.Diagnostics {
 	var ds diag.Diagnostics
 	var seen []string

@@ -111,7 +111,7 @@ func TestATemplateIsSentInlineOrByURLDependingOnItsSize(t *testing.T) {
 	})
 }
 
-// wantProblem expands a template, which has to fail with the problem and leave nothing.
+// wantProblem expands a template. The expansion must fail with the given problem, and leave no stack behind.
 func wantProblem(t *testing.T, b *bench, body, problem string) {
 	t.Helper()
 	_, err := b.expand(context.Background(), request(body))
@@ -241,7 +241,7 @@ func TestACancelledContextDoesNotFailTheExpansion(t *testing.T) {
 		if !errors.Is(err, context.Canceled) || errors.As(err, new(diag.Diagnostics)) {
 			t.Errorf("%s: the problem is %v", call, err)
 		}
-		b.clean(t) // also with that context
+		b.clean(t) // cleanup must work even after the context is cancelled
 	}
 }
 

@@ -15,7 +15,8 @@ import (
 )
 
 // placeholders returns the parameters of the change set, sorted by name. A parameter gets its supplied value, or else its value from an
-// earlier deploy. If it has neither or is NoEcho, it is left to its Default, or else gets a placeholder that satisfies its constraints.
+// earlier deploy. A NoEcho parameter, or a parameter with neither value, uses its Default. If there is no Default, it gets a placeholder
+// that satisfies its constraints.
 func placeholders(req Request) ([]types.Parameter, error) {
 	declared, err := declaredParameters(req.Body)
 	if err != nil {
@@ -48,7 +49,7 @@ func placeholders(req Request) ([]types.Parameter, error) {
 	return out, ds.Err()
 }
 
-// declaredParameters reads the Parameters of a template whose other sections may have any shape.
+// declaredParameters reads the Parameters section of a template. The other sections don't have to be valid.
 func declaredParameters(body []byte) ([]*template.Parameter, error) {
 	var root map[string]any
 	if err := format.Unmarshal(body, &root); err != nil {

@@ -54,8 +54,8 @@ func (e *Expander) Poll(ctx context.Context, req Request, h Handle) (Progress, e
 	return Progress{Wait: pause(waited)}, nil
 }
 
-// pause returns the delay before the next poll. It grows from 2 s to 10 s, because each poll adds to the history of the run's execution,
-// which is limited.
+// pause returns the delay before the next poll. The delay grows from 2 s to 10 s, because each poll adds events to the run's Step
+// Functions execution history, and the size of that history is limited.
 func pause(waited time.Duration) time.Duration {
 	return min(max(waited/10, 2*time.Second), 10*time.Second).Round(time.Second)
 }

@@ -121,8 +121,8 @@ type roleQuery struct {
 	AssumeRoleAdditionalOptions map[string]any `json:"assumeRoleAdditionalOptions"`
 }
 
-// open finds the credentials for a query. Like the CDK CLI (SdkProvider.forEnvironment), it assumes the lookup role that the app names. If
-// that fails, it uses the caller's own credentials, provided that they belong to the same account.
+// open finds the credentials for a query. Like the CDK CLI (SdkProvider.forEnvironment), it assumes the lookup role that the app
+// specifies. If the role can't be assumed, it uses the caller's own credentials, provided that they belong to the query's account.
 func (a *access) open(ctx context.Context, q lookup.Query) (*environment, error) {
 	var query roleQuery
 	if err := decode(q, &query); err != nil {

@@ -190,7 +190,7 @@ func TestTheIdentityIsTheCallers(t *testing.T) {
 	if account != own || where != "us-west-2" || err != nil {
 		t.Errorf("got %s, %s, %v; want %s and us-west-2", account, where, err, own)
 	}
-	// Credentials that know their account need no call.
+	// If the credentials include an account ID, no call to STS is needed.
 	l := New(Options{Config: func(context.Context) (aws.Config, error) {
 		return aws.Config{Credentials: aws.CredentialsProviderFunc(func(context.Context) (aws.Credentials, error) {
 			return aws.Credentials{AccessKeyID: "a", SecretAccessKey: "b", AccountID: foreign}, nil

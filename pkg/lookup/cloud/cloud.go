@@ -55,12 +55,12 @@ func New(o Options) *Lookups {
 	return l
 }
 
-// Kinds returns the registered kinds of lookup, sorted. They include kinds that always fail with a specific error.
+// Kinds returns the registered kinds of lookup, sorted. The list includes kinds that are registered only to return a specific error.
 func (l *Lookups) Kinds() []string { return l.registry.Kinds() }
 
-// Lookup performs q. If nothing matches and the query sets ignoreErrorOnMissingContext, it returns the query's dummyValue. Errors name the
-// account, the region and the role. These errors have a Next method that says what to do: *NotFoundError, *AmbiguousError, *DeniedError,
-// *AccountError, *RoleError and *CredentialsError.
+// Lookup performs q. If nothing matches and the query sets ignoreErrorOnMissingContext, Lookup returns the query's dummyValue. Error
+// messages include the account, the region and the role. The following error types have a Next method that returns advice: *NotFoundError,
+// *AmbiguousError, *DeniedError, *AccountError, *RoleError and *CredentialsError.
 func (l *Lookups) Lookup(ctx context.Context, q lookup.Query) (any, error) {
 	return l.registry.Lookup(ctx, q)
 }

@@ -24,12 +24,12 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/lookup"
 )
 
-// account is an account of an emulator with lookups on it.
+// account is an account on an emulator, with a Lookups that queries it.
 type account struct {
 	*Lookups
 	cfg aws.Config
 	id  string
-	// name is new in every run: emulators are not emptied in between.
+	// name is unique to each test run, because the emulators are not reset between runs.
 	name string
 }
 

@@ -47,7 +47,7 @@ type DeniedError struct {
 	Err    error
 }
 
-// Error implements error. It omits the message from AWS, because EC2 returns an encoded document there.
+// Error implements error. It omits the message from AWS, because EC2's message contains an encoded document.
 func (e *DeniedError) Error() string { return fmt.Sprintf("%s is not allowed (%s)", e.Action, e.Code) }
 
 // Next says what to do.
@@ -84,7 +84,7 @@ func (e *CredentialsError) Next() string {
 // Unwrap returns the cause.
 func (e *CredentialsError) Unwrap() error { return e.Err }
 
-// AccountError reports that the credentials belong to another account and the app names no lookup role.
+// AccountError reports that the credentials belong to another account and that the app specifies no lookup role.
 type AccountError struct{ Account, Own string }
 
 // Error implements error.
@@ -137,7 +137,8 @@ func isDenial(code string) bool {
 	return slices.Contains([]string{"AccessDenied", "AccessDeniedException", "UnauthorizedOperation", "NotAuthorized"}, code)
 }
 
-// isExpired reports whether the caller's credentials have expired. A fallback to them would only fail later.
+// isExpired reports whether the caller's credentials have expired. Falling back from the lookup role to expired credentials would only
+// delay the failure.
 func isExpired(err error) bool { return strings.HasPrefix(awscall.Code(err), "ExpiredToken") }
 
 // reason says in a few words why a role could not be assumed.

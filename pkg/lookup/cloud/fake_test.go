@@ -32,8 +32,8 @@ const (
 // call is a request that the fake has parsed.
 type call struct {
 	action string
-	key    string // the access key that has signed it
-	region string // that it is signed for
+	key    string // the access key that signed the request
+	region string // the region in the request's signature
 	form   url.Values
 	body   map[string]any
 }
@@ -103,10 +103,10 @@ func (f *fakeAWS) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 	_, _ = io.WriteString(w, body)
 }
 
-// ec2Version is the version of EC2's API: its errors are wrapped in their own way.
+// ec2Version is the version of EC2's API. It identifies EC2 requests, whose errors have a different envelope.
 const ec2Version = "2016-11-15"
 
-// actions are what was called, in order.
+// actions returns the API actions that were called, in order.
 func (f *fakeAWS) actions() []string {
 	f.mu.Lock()
 	defer f.mu.Unlock()
@@ -134,7 +134,7 @@ func (f *fakeAWS) last(t *testing.T, action string) call {
 // identityResponse is the GetCallerIdentity response for the tests' credentials.
 const identityResponse = `<GetCallerIdentityResponse><GetCallerIdentityResult><Arn>arn:aws-cn:iam::` + own + `:user/ann</Arn><Account>` + own + `</Account></GetCallerIdentityResult></GetCallerIdentityResponse>`
 
-// world is a fake with lookups on it, and the notices that they have given.
+// world holds a fake AWS, a Lookups that queries it, and the notices that the lookups have emitted.
 type world struct {
 	*fakeAWS
 	*Lookups
@@ -161,7 +161,7 @@ func newWorld(t *testing.T, responses map[string]func(call) (string, error)) *wo
 	return w
 }
 
-// ask looks up a query whose properties are JSON, in the caller's own account.
+// ask performs a lookup in the caller's own account. The query's properties are given as JSON.
 func (w *world) ask(t *testing.T, kind, props string) (any, error) {
 	t.Helper()
 	return w.askIn(t, own, kind, props)

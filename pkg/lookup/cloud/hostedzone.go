@@ -76,7 +76,7 @@ func zonesNamed(ctx context.Context, client *route53.Client, domain string) ([]t
 	}
 }
 
-// associated keeps the zones that belong to a VPC.
+// associated returns only the zones that are associated with the VPC.
 func associated(ctx context.Context, client *route53.Client, zones []types.HostedZone, vpc string) ([]types.HostedZone, error) {
 	var kept []types.HostedZone
 	for _, z := range zones {

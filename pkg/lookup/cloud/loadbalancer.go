@@ -99,7 +99,7 @@ func loadBalancers(ctx context.Context, client *elb.Client, q loadBalancerQuery)
 // https://docs.aws.amazon.com/elasticloadbalancing/latest/APIReference/API_DescribeTags.html
 const tagsPerCall = 20
 
-// tagged keeps the load balancers that have all of the tags.
+// tagged returns only the load balancers that have all of the tags.
 func tagged(ctx context.Context, client *elb.Client, among []types.LoadBalancer, want []loadBalancerTag) ([]types.LoadBalancer, error) {
 	has := map[string]bool{}
 	for some := range slices.Chunk(among, tagsPerCall) {

@@ -33,7 +33,7 @@ func listeners(next string, items ...string) string {
 		`</NextMarker></DescribeListenersResult></DescribeListenersResponse>`
 }
 
-// tagsOf serves DescribeTags. Every load balancer has env=test, and those in names also have a name.
+// tagsOf serves DescribeTags. Every load balancer has the tag env=test. The load balancers in the given map also have a name tag.
 func tagsOf(names map[string]string) func(call) (string, error) {
 	return func(c call) (string, error) {
 		s := `<DescribeTagsResponse><DescribeTagsResult><TagDescriptions>`
@@ -75,7 +75,7 @@ func TestALoadBalancerByARN(t *testing.T) {
 }
 
 func TestLoadBalancersAreMatchedByAllTagsOnAllPages(t *testing.T) {
-	// Two pages, more than DescribeTags takes at a time.
+	// Return two pages, with more load balancers than one DescribeTags request accepts.
 	var first, second []string
 	for i := range 30 {
 		first = append(first, balancerXML(fmt.Sprintf("arn:%d", i), "network", ""))

@@ -28,7 +28,7 @@ func (e *SecureStringError) Next() string {
 }
 
 // parameter implements the ssm lookup (StringParameter.valueFromLookup). It returns the value as a string, comma-separated for a
-// StringList. A SecureString is an error. The CDK CLI returns its ciphertext, which an app can't use.
+// StringList. Looking up a SecureString is an error. The CDK CLI returns the ciphertext instead, which an app can't use.
 func parameter(ctx context.Context, in *environment, q lookup.Query) (any, error) {
 	var query parameterQuery
 	if err := decode(q, &query); err != nil {

@@ -6,7 +6,7 @@ import (
 	"testing"
 )
 
-// described is a resource as Cloud Control describes it: its properties are JSON within JSON.
+// described returns a resource description in Cloud Control's format, where the properties are a JSON-encoded string.
 func described(id, properties string) string {
 	text, _ := json.Marshal(properties)
 	return `{"Identifier": "` + id + `", "Properties": ` + string(text) + `}`

@@ -34,8 +34,8 @@ type subnet struct {
 	kind                             subnetType
 }
 
-// subnetsOf lists a VPC's subnets. If groupTag is set, that tag names each subnet's group, and every subnet must have it. Otherwise the
-// name comes from the CDK's tag or, failing that, from the subnet's type.
+// subnetsOf lists a VPC's subnets. If groupTag is set, every subnet must have that tag, and the tag's value is the subnet's group name.
+// Otherwise the group name comes from the CDK's tag or, failing that, from the subnet's type.
 func subnetsOf(ctx context.Context, client *ec2.Client, vpc, groupTag string) ([]subnet, error) {
 	of := filters(map[string][]string{"vpc-id": {vpc}})
 	listed, err := awscall.All(ctx, ec2.NewDescribeSubnetsPaginator(client, &ec2.DescribeSubnetsInput{Filters: of}),

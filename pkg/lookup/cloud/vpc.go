@@ -98,7 +98,7 @@ func vpnGateway(ctx context.Context, client *ec2.Client, vpc string) (string, er
 	return aws.ToString(out.VpnGateways[0].VpnGatewayId), nil
 }
 
-// group is subnets of one type and name, sorted by zone.
+// group holds the subnets with the same type and group name, sorted by zone.
 type group struct {
 	kind    subnetType
 	name    string
@@ -166,7 +166,8 @@ func symmetric(out map[string]any, groups []*group, vpc string) error {
 	return nil
 }
 
-// AsymmetricError reports subnet groups in different Availability Zones, which the app's version of aws-cdk-lib does not support.
+// AsymmetricError reports that a VPC's subnet groups are not all in the same Availability Zones. The app's version of aws-cdk-lib does not
+// support such a VPC.
 type AsymmetricError struct {
 	VPC   string
 	Zones [2][]string

@@ -19,7 +19,7 @@ func subnetXML(id, zone string, mapsPublic bool, tags ...string) string {
 	return s + "</tagSet></item>"
 }
 
-// tableXML returns a route table for the subnets, or the main route table if there are none.
+// tableXML returns a route table that is associated with the given subnets. If no subnets are given, it returns the main route table.
 func tableXML(id, route string, subnets ...string) string {
 	s := `<item><routeTableId>` + id + `</routeTableId><routeSet><item>` + route + `</item></routeSet><associationSet>`
 	if len(subnets) == 0 {
@@ -40,7 +40,7 @@ const (
 	oneVPC     = `<DescribeVpcsResponse><vpcSet><item><vpcId>vpc-1</vpcId><cidrBlock>10.0.0.0/16</cidrBlock><ownerId>` + own + `</ownerId></item></vpcSet></DescribeVpcsResponse>`
 )
 
-// inPages serves a list in pages of one item, under the name of its set.
+// inPages serves a list with one item per page. The "set" argument is the name of the XML element that contains the items.
 func inPages(response, set string, items ...string) func(call) (string, error) {
 	return func(c call) (string, error) {
 		at := len(c.form.Get("NextToken"))

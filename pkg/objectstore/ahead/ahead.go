@@ -1,7 +1,7 @@
 // Package ahead prefetches objects concurrently from a remote store, for a step that would otherwise read them one by one.
 //
-// A prefetched result is used once, and is as old as its request. This is as safe as a step that read the object and was then delayed,
-// because the step's writes are conditional on what it read.
+// A prefetched result is used only once, and reflects the object at the time of the prefetch. This is no less safe than if the step had
+// read the object itself and then been delayed, because the step's writes are conditional on the version that it read.
 package ahead
 
 import (
@@ -38,7 +38,8 @@ func Look(ctx context.Context, store objectstore.Store, keys ...string) context.
 	})
 }
 
-// List prefetches a listing, for the next List of that prefix. A write below the prefix does not discard it.
+// List prefetches a listing, to be used by the next Store.List call for that prefix. Writing an object under the prefix does not
+// invalidate the prefetched listing.
 func List(ctx context.Context, store objectstore.Store, prefix string) context.Context {
 	return start(ctx, store, []string{prefix}, listingKey, func(s objectstore.Store, prefix string, into *prefetch) {
 		into.list, into.err = s.List(ctx, prefix)
@@ -88,7 +89,7 @@ func start(ctx context.Context, store objectstore.Store, keys []string, named fu
 
 type prefetchesKey struct{}
 
-// prefetches are the reads of a context whose results have not been used yet.
+// prefetches holds a context's prefetched reads that have not been used yet.
 type prefetches struct {
 	before *prefetches
 	mu     sync.Mutex
@@ -132,7 +133,7 @@ func (q *prefetches) forget(key string) {
 // Get implements objectstore.Store.
 func (s Store) Get(ctx context.Context, key string) (objectstore.Object, error) {
 	if one := prefetchesOf(ctx).take(key); one != nil && (one.fresh || !fresh.Required(ctx)) {
-		// Work that outlives its step may find that the prefetch was cancelled with the step.
+		// A prefetch is cancelled when the step that started it ends. A caller that outlives that step falls back to a normal read.
 		if o, err := one.result(ctx); !errors.Is(err, context.Canceled) || ctx.Err() != nil {
 			return o, err
 		}
@@ -173,7 +174,7 @@ func (one *prefetch) result(ctx context.Context) (objectstore.Object, error) {
 		}
 	}
 	if !one.returned {
-		runtime.Goexit() // the goroutine that made the call has exited too
+		runtime.Goexit() // the prefetch's goroutine exited without returning, so do the same here
 	}
 	return one.object, one.err
 }

@@ -5,11 +5,12 @@ import (
 	"slices"
 )
 
-// Batch keeps the following writes of all runs in memory, for a deploy that expects to change nothing. As soon as a caller waits for one of
-// them, for example to take a lock, they are written in their usual order.
+// Batch buffers all subsequent writes of all runs in memory. It is meant for a deploy that expects to change nothing. As soon as a caller
+// waits for a buffered write, for example in order to take a lock, all buffered writes are stored in their usual order.
 //
-// Call commit when the runs have ended. It writes the last version of each object, all at once. A crash can then leave any part of the
-// closed runs, as an interrupted gc or a lifecycle rule can. It leaves nothing to recover.
+// Call the returned function when the runs have ended. It writes the last version of each object, all at once. A crash during these writes
+// can leave any subset of the closed runs' objects, just as an interrupted `slipway gc` or a lifecycle rule can. No recovery is needed
+// after such a crash.
 func (s *writer) Batch() (commit func(context.Context)) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
@@ -31,7 +32,8 @@ func (s *writer) Batch() (commit func(context.Context)) {
 	}
 }
 
-// holdOf returns what delays a new write of a run, or nil. The caller holds mu, here and below.
+// holdOf returns the hold that delays a run's new writes, or nil if they are not delayed. This method and the methods below must be called
+// with mu locked.
 func (s *writer) holdOf(run string) *hold {
 	if h := s.held[run]; h != nil || run == "" {
 		return h
@@ -39,7 +41,7 @@ func (s *writer) holdOf(run string) *hold {
 	return s.batch
 }
 
-// endBatch ends the delay of the batch's writes, if there is a batch.
+// endBatch stops delaying the writes of the current batch, if there is a batch.
 func (s *writer) endBatch() {
 	if s.batch != nil {
 		close(s.batch.over)
@@ -47,7 +49,8 @@ func (s *writer) endBatch() {
 	}
 }
 
-// mergeBatch returns one write for each object that the batch leaves. It returns none unless all of its runs began and ended in it.
+// mergeBatch merges the batch's writes into one write per object, and omits objects that end up deleted. It returns no writes unless every
+// run in the batch both began and ended during the batch.
 func (s *writer) mergeBatch() (merged []*write, closed bool) {
 	writes := slices.DeleteFunc(slices.Concat(s.open, s.heads), func(w *write) bool { return w.hold != s.batch })
 	created := map[string]bool{}

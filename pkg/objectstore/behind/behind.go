@@ -1,15 +1,17 @@
-// Package behind is a write-behind cache for a remote object store. It is for objects that only this process writes and that no other
-// process relies on until a later write: the records of the process's own runs.
+// Package behind is a write-behind cache for a remote object store. It is meant for the records of this process's own runs. Only this
+// process writes those objects, and no other process relies on them until this process has made a later write.
 //
-// The package preserves the order of writes. Each run has one object, its head, through which readers find all its other objects.
+// The package preserves the order of writes. Each run has one root object, called its head. Readers find all of the run's other objects
+// through the head.
 //
 //   - Documents, which no head refers to yet, are written immediately and concurrently.
 //   - A head is written after all earlier writes, and includes every change that was made in the meantime.
 //   - A run's final event, which repeats what its head says, and deletions are written after all earlier writes.
 //   - A shared object is written after the pending heads and documents are stored, and its caller waits. Flush waits for the same writes.
 //
-// A crash therefore leaves what a slightly earlier crash would have left, plus documents that no head refers to. The one exception is
-// that a run with a result may lack its last decisions, which nothing needs any more.
+// After a crash, the store therefore looks as if the process had crashed slightly earlier, apart from documents that no head refers to.
+// The one exception is that a run may have a stored result but lack the records of its last decisions. Those records are no longer needed
+// at that point.
 package behind
 
 import (
@@ -31,11 +33,12 @@ import (
 // Kind classifies an object by how other processes use it, which determines how its writes are ordered.
 type Kind int
 
-// The kinds of objects. A run has a Head, Documents that are written once, a Last object (its final event), Private files that only the
-// run reads, and a Sign, which is a signal that other processes may write. For a Note, it doesn't matter whether it already exists. This
-// process creates an Own object and writes it once more at the end.
+// These are the kinds of objects. Head is a run's root object. A Document is written once. Last is the run's final event. A Private file
+// is read only by its run. A Sign is a signal to the run, which other processes may write. A Note is an object whose writer doesn't care
+// whether it already exists. An Own object is created by this process and rewritten once, at the end.
 //
-// Other processes also write Shared objects. A Guarded file is written only under its Lock. Nothing depends on a Listed file.
+// A Shared object is also written by other processes. A Guarded file is written only while its Lock is held. A Listed file is one that
+// nothing else depends on.
 const (
 	Shared   = Kind(layout.Shared)
 	Note     = Kind(layout.Note)
@@ -51,7 +54,7 @@ const (
 )
 
 const (
-	// linger is how long a head collects changes when no caller waits for it.
+	// linger is how long the write of a head is delayed to collect more changes, if no caller is waiting for the write.
 	linger = time.Second
 	// maxConcurrentWrites limits concurrent writes. It is enough for the records and events of a whole wave.
 	maxConcurrentWrites = 128
@@ -65,7 +68,7 @@ type Store struct {
 
 // writer performs the background writes.
 type writer struct {
-	// Lost is an optional callback for a run that another process has written to. From then on, all writes of that run are synchronous.
+	// Lost, if set, is called when another process turns out to have written to a run. From then on, all writes of that run are synchronous.
 	Lost func(run string)
 
 	to       objectstore.Store
@@ -74,39 +77,42 @@ type writer struct {
 	capacity chan struct{}
 
 	mu sync.Mutex
-	// order counts the writes whose content is final. open are those that are not stored yet, and latest is the last of them for each
-	// key. heads are the head writes that still collect changes.
+	// order counts the writes whose content is final. The slice "open" has the final writes that are not stored yet, and the map "latest" has
+	// the last such write for each key. The slice "heads" has the head writes that are still collecting changes.
 	order       int
 	open, heads []*write
 	latest      map[string]*write
 	// objects counts the calls of newObject.
 	objects int
-	// ours are the objects that this process created and will write again. made are the documents and notes that it has written once.
+	// ours has the objects that this process created and will write again. The set "made" has the documents and notes that this process has
+	// written once.
 	ours map[string]*object
 	made map[string]bool
-	// carried has the creation times of the runs whose heads this process created. lost are the runs that another process has written to,
-	// and apart are the runs whose writes nothing else waits for.
+	// carried has the creation time of each run whose head this process created. The set "lost" has the runs that another process has written
+	// to. The set "apart" has the runs whose writes don't block any other writes.
 	carried     map[string]time.Time
 	lost, apart map[string]bool
 	// held are the runs whose writes are kept in memory.
 	held map[string]*hold
-	// batch delays the writes of all other runs. It may be nil.
+	// batch delays the writes of all runs that are not in the "held" map. It may be nil.
 	batch *hold
 	// private are the runs that have private files.
 	private map[string]bool
-	// failed is the error of a background write, until it is returned to a caller.
+	// failed holds the error of a background write until that error is returned to a caller.
 	failed error
 	// failures has the error of each run's first failed write.
 	failures map[string]error
-	// announced is the position of the last write that has created a head or an Own object.
+	// announced is the sequence number of the last write that created a Head or Own object.
 	announced int
-	// guards are the locks that this process holds, by group. signs has the time at which each sign was last read.
+	// guards has the locks that this process holds, keyed by the group of files that each lock protects. The map "signs" has the time at which
+	// each Sign object was last read.
 	guards map[string]*guard
 	signs  map[string]time.Time
-	// glanced caches guarded files that were read without their lock. changed is when this process last wrote a guarded file.
+	// glanced caches Guarded files that were read without holding their lock. The field "changed" is the time at which this process last wrote
+	// a Guarded file.
 	glanced map[string]known
 	changed time.Time
-	// snapshot has the results of a snapshot. wrote is when the last synchronous write ended.
+	// snapshot caches the objects that were read for a snapshot. The field "wrote" is the time at which the last synchronous write ended.
 	snapshot map[string]known
 	wrote    time.Time
 }
@@ -115,18 +121,18 @@ type writer struct {
 type object struct {
 	etag string // the ETag in the store
 	next *write // for a head, the write that is collecting changes
-	// tag is the ETag that callers see. It stands for this process's latest write, whether or not that is stored yet.
+	// tag is the ETag that callers see. It represents this process's latest write, even if that write is not stored yet.
 	tag string
 }
 
-// newObject returns an object with a unique tag, which a later object with the same key does not share. The caller holds mu.
+// newObject returns an object with a unique tag. Even a later object with the same key gets a different tag. The caller holds mu.
 func (s *writer) newObject() *object {
 	s.objects++
 	return &object{tag: fmt.Sprintf(`"behind-%d"`, s.objects)}
 }
 
-// New returns a write-behind store. kind classifies each key and returns the run that it belongs to, or "". Shared objects are written
-// synchronously.
+// New returns a write-behind store. The callback returns the Kind of a key, and the run that the key belongs to or "". Shared objects are
+// written synchronously.
 func New(store objectstore.Store, clk clock.Clock, kind func(key string) (k Kind, run string)) *Store {
 	return &Store{Store: store, writer: &writer{
 		to: store, kind: kind, clock: clk, capacity: make(chan struct{}, maxConcurrentWrites),
@@ -137,7 +143,7 @@ func New(store objectstore.Store, clk clock.Clock, kind func(key string) (k Kind
 	}}
 }
 
-// For returns a store with the same background writer that uses caller for reads and synchronous writes.
+// For returns a Store that shares the background writer of s, but uses the given store for reads and synchronous writes.
 func (s *Store) For(caller objectstore.Store) *Store { return &Store{Store: caller, writer: s.writer} }
 
 // Unwrap returns the wrapped store, for objectstore.VersionsOf.
@@ -203,7 +209,7 @@ func (s *writer) waits(kind Kind, run, key string, cond objectstore.Condition) b
 	return cond.IfMatch != "" && !ours || s.lost[run]
 }
 
-// putNow writes an object synchronously, after the pending writes that its readers could depend on.
+// putNow writes an object synchronously. It first waits for the pending writes that the object's readers could depend on.
 func (s *Store) putNow(ctx context.Context, kind Kind, group, key string, body []byte, cond objectstore.Condition) (string, error) {
 	s.mu.Lock()
 	s.release(group)
@@ -218,10 +224,11 @@ func (s *Store) putNow(ctx context.Context, kind Kind, group, key string, body [
 	return s.Store.Put(ctx, key, body, cond)
 }
 
-// before waits for the pending writes that must be stored before a synchronous write.
+// before blocks until all pending writes that must precede a synchronous write are stored.
 //
-// A process that finds a lock or a private file must also be able to find the run and its request. It does not need the run's latest
-// progress, and neither does a reader of a guarded file: the run records each operation that it starts, and recovery checks those again.
+// A process that finds a lock or a private file must also be able to find the corresponding run and the run's request. Neither that
+// process nor a reader of a guarded file needs the run's latest progress, because the run records each operation that it starts, and
+// recovery rechecks those operations.
 func (s *writer) before(ctx context.Context, kind Kind, key string) error {
 	earlier := func(w *write) bool {
 		switch kind {
@@ -237,14 +244,15 @@ func (s *writer) before(ctx context.Context, kind Kind, key string) error {
 	}
 	if kind == Private {
 		_, run := s.kind(key)
-		// The failure of another run does not concern this file. It remains for a caller that it may concern.
+		// A failed write of another run does not affect this file. Leave that error in place for a caller that may be affected.
 		if err := s.await(ctx, earlier); err != nil || s.Failure(run) == nil {
 			return err
 		}
 	}
 	err := s.wait(ctx, earlier)
 	if errors.Is(err, objectstore.ErrPrecondition) || errors.Is(err, objectstore.ErrNotFound) {
-		// The caller would take either for the result of its own condition, and might conclude that its object exists.
+		// Don't wrap these two errors. The caller would mistake them for the result of its own conditional write, and might conclude that its
+		// object exists.
 		return fmt.Errorf("%s was not written, because an earlier write has failed: %s", key, err.Error())
 	}
 	return err
@@ -274,7 +282,7 @@ func (s *Store) Delete(ctx context.Context, key string, cond objectstore.Conditi
 	}
 	s.mu.Unlock()
 	if kind == Lock {
-		kind = Shared // the next holder relies on the run's log
+		kind = Shared // store the run's log first, because the next lock holder relies on it
 	}
 	if err := s.before(ctx, kind, key); err != nil {
 		return err
@@ -283,9 +291,9 @@ func (s *Store) Delete(ctx context.Context, key string, cond objectstore.Conditi
 	return s.Store.Delete(ctx, key, cond)
 }
 
-// Amend changes a head that this process created, and reports whether it is such a head. If not, the caller must read and write the head
-// like any other object. Amend calls change immediately and returns its error. render is called when the head is written. The two never
-// run concurrently.
+// Amend modifies a head that this process created. It returns false for any other head, which the caller must then read and write like an
+// ordinary object. The "change" callback runs immediately, and Amend returns its error. The "render" callback runs later, when the head is
+// written. The two callbacks never run concurrently.
 func (s *writer) Amend(ctx context.Context, key string, change func() error, render func() ([]byte, error)) (ours bool, err error) {
 	_, run := s.kind(key)
 	s.mu.Lock()
@@ -375,7 +383,7 @@ func (s *writer) takeError() error {
 	return err
 }
 
-// Do runs a function in the background. Only Wait waits for it, so nothing may depend on it.
+// Do runs a function in the background. Only the Wait method waits for the function to finish, so nothing may depend on its effects.
 func (s *writer) Do(do func()) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
@@ -402,14 +410,14 @@ func (s *writer) Leave(ctx context.Context, run string) error {
 	return nil
 }
 
-// Apart marks a finished run on which nothing depends, so that the process's other writes no longer wait for it.
+// Apart stops the process's other writes from waiting for the writes of a run. Use it for a finished run that nothing depends on.
 func (s *writer) Apart(run string) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	s.setApart(run, true)
 }
 
-// setApart sets whether other runs may overtake the writes of a run. The caller holds mu.
+// setApart sets whether later writes of other runs may be stored before this run's writes. The caller holds mu.
 func (s *writer) setApart(run string, apart bool) {
 	s.apart[run] = apart
 	for _, w := range slices.Concat(s.open, s.heads) {
@@ -419,8 +427,8 @@ func (s *writer) setApart(run string, apart bool) {
 	}
 }
 
-// Get implements objectstore.Store. It returns a cached object if that is known to be current. Otherwise it waits for this process's
-// pending writes to the key and reads the store.
+// Get implements objectstore.Store. It returns the cached object if the cache is known to be current. Otherwise it waits for this
+// process's pending writes to the key, and then reads the store.
 func (s *Store) Get(ctx context.Context, key string) (objectstore.Object, error) {
 	age := glance
 	if fresh.Required(ctx) {
@@ -438,8 +446,8 @@ func (s *Store) Get(ctx context.Context, key string) (objectstore.Object, error)
 	return o, err
 }
 
-// Head implements objectstore.Store, as Get does. Callers use it to check that an earlier read is still current, so it ignores files that
-// were cached without their lock, unless they belong to a snapshot.
+// Head implements objectstore.Store, and uses the cache like Get, with one exception. Callers use Head to check that an earlier read is
+// still current. Head therefore ignores files that were cached without holding their lock, unless the files belong to a snapshot.
 func (s *Store) Head(ctx context.Context, key string) (objectstore.Info, error) {
 	if k, ok, err := s.cachedOrWait(ctx, key, 0); ok || err != nil {
 		return k.Info, err
@@ -469,7 +477,8 @@ func (s *Store) cachedOrWait(ctx context.Context, key string, age time.Duration)
 	if err := s.await(ctx, func(w *write) bool { return w.key == key }); err != nil || unsent == nil || unsent.err != nil {
 		return o, false, err
 	}
-	// The head's conditional write was sent after this read began. It has succeeded, so a request would return the same content.
+	// The head's conditional write was sent after this read began, and that write succeeded. Reading from the store would therefore return the
+	// same content.
 	return objectstore.Object{Info: objectstore.Info{Key: key, ETag: unsent.etag, Size: int64(len(unsent.body))}, Body: bytes.Clone(unsent.body)}, true, nil
 }
 
@@ -482,7 +491,7 @@ func (s *Store) List(ctx context.Context, prefix string) ([]objectstore.Info, er
 	s.mu.Lock()
 	if kind == Private && !s.carried[run].IsZero() && !s.lost[run] && !s.private[run] {
 		s.mu.Unlock()
-		return nil, ctx.Err() // no other process can have written one
+		return nil, ctx.Err() // no other process can have written a private file of this run
 	}
 	gone := map[string]bool{}
 	for _, w := range s.open {
