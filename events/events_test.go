@@ -1,5 +1,6 @@
-// Package events_test holds the sample payloads of the functions to what the functions read and to what the
-// state machines send. `sam local invoke Planner -e events/planner-open.json` sends one; it needs Docker and credentials.
+// Package events_test checks that the sample Lambda payloads match both the functions' input types and the payloads that the state
+// machines send. To invoke a function with a sample, run `sam local invoke Planner -e events/planner-open.json`. That command needs Docker
+// and credentials.
 package events_test
 
 import (
@@ -19,7 +20,7 @@ import (
 	"github.com/slipway-cdk/slipway/statemachine"
 )
 
-// samples says what each sample is read into, and which state sends it.
+// samples maps each sample file to the Go type that it decodes into, and to the Step Functions state that sends it.
 var samples = map[string]struct {
 	into    func() any
 	machine []byte
@@ -70,7 +71,7 @@ func TestSamplesAreWhatTheFunctionsRead(t *testing.T) {
 			if _, err := dec.Token(); err != io.EOF {
 				t.Fatalf("something follows: %v", err)
 			}
-			// Nothing of the sample is lost: every member of it has a value that the type keeps.
+			// Encode the value again, to check that decoding preserved every field of the sample.
 			again, err := json.Marshal(into)
 			if err != nil {
 				t.Fatal(err)
@@ -112,7 +113,7 @@ func TestSamplesAreWhatTheStateMachinesSend(t *testing.T) {
 	}
 }
 
-// payloadOf finds the payload of a state, however deep the state is.
+// payloadOf returns the payload of the named state, at any depth in a state machine definition.
 func payloadOf(v any, state string) map[string]any {
 	m, ok := v.(map[string]any)
 	if !ok {

@@ -62,7 +62,7 @@ func (i installation) deploy(parameters map[string]string) runlog.Counts {
 	return i.run(run.Submission{Command: runlog.CommandDeploy, Parameters: map[string]map[string]string{i.assembly.Stacks[0].ID: parameters}}).Counts
 }
 
-// inSandbox is the synthesized assembly, to be deployed in a sandbox of its own.
+// inSandbox returns an installation that deploys the synthesized assembly to a new sandbox.
 func inSandbox(t *testing.T) installation {
 	t.Helper()
 	asm, err := assembly.Read(assemblyDir(t))
@@ -111,7 +111,7 @@ func TestItDeploysInTheSandboxRedeploysAsNoChangesAndGoesAway(t *testing.T) {
 		"LogRetentionDays": "7", "JournalDays": "30", "TableDeletionProtection": "false",
 		"PermissionsBoundaryArn": "arn:aws:iam::111122223333:policy/boundary", "AlarmTopicArn": "arn:aws:sns:us-east-1:111122223333:alarms",
 	})
-	// Ten logs, six functions, twelve roles, eleven alarms and the table.
+	// The update affects ten log groups, six functions, twelve roles, eleven alarms and the table.
 	if changed.Updated != 10+6+12+11+1 || changed.Created+changed.Replaced+changed.Deleted+changed.Failed != 0 {
 		t.Errorf("the change of parameters has done %+v", changed)
 	}

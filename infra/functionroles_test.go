@@ -11,7 +11,7 @@ import (
 	"github.com/slipway-cdk/slipway/internal/testsupport/golden"
 )
 
-// mayConcernStores reports whether an action can be one of the services that package functionroles checks.
+// mayConcernStores reports whether an IAM action may belong to one of the services that package functionroles checks.
 func mayConcernStores(action string) bool {
 	service, _, _ := strings.Cut(action, ":")
 	return slices.Contains([]string{"s3", "dynamodb", "kms", "*"}, service)
@@ -31,6 +31,6 @@ func TestTheEngineIsTestedUnderTheseRoles(t *testing.T) {
 			}
 		}
 	}
-	// After an update of the file, run the tests of pkg/run, which work under these roles.
+	// After updating the golden file, run the tests in pkg/run, because they use the permissions of these roles.
 	golden.Check(t, file, want.String())
 }

@@ -66,24 +66,24 @@ type functionSpec struct {
 func newFunctions(s settings, storage stores, undelivered awssqs.CfnQueue, found archives) functions {
 	recovery := []statement{
 		runLogAccess(storage, manageRunLog), vault(storage, "kms:GenerateDataKey", "kms:Decrypt"), s.describeRuns(), wake(), deleteRuns(storage),
-		// Recovery finishes the operations that an interrupted run has started. The planner recovers a run when it finds the run's lock,
-		// and the janitor when it is notified of the interruption.
+		// Recovery finishes the operations that an interrupted run had started. The planner recovers a run when it finds a lock that the run left
+		// behind. The janitor recovers a run when it is notified of the interruption.
 		cloudControl(), s.assumeExecutionRoles(), s.notify(),
 	}
 	withAll := func(more ...statement) []statement { return append(recovery[:len(recovery):len(recovery)], more...) }
 	fns := functions{
 		planner: newFunction(s, storage, found, functionSpec{
 			"Planner", "planner", "Admits uploads, and opens, schedules and closes runs", 1769,
-			// It may plan a deployment of thousands of resources, or spend four minutes recovering an interrupted run.
+			// The planner may plan a deployment of thousands of resources, or spend four minutes recovering an interrupted run.
 			600, 0,
 		}, []condition{s.stateKeyUse(), s.tableKeyUse(), s.uploadsKeyUse("kms:Decrypt", "kms:GenerateDataKey")},
 			withAll(slices.Concat(planFacts(), findAssetStorage(), listRuns(storage, dynamo.OpenIndex, dynamo.RunsIndex))...)...),
 		provisioner: newFunction(s, storage, found, functionSpec{
 			"Provisioner", "provisioner", "Performs one operation on one resource", 512,
-			// A wave works for at most five minutes, and no call runs more than 30 seconds past that.
+			// A wave of operations lasts at most five minutes, and no call runs more than 30 seconds past that limit.
 			360, 0,
 		}, []condition{s.stateKeyUse(), s.tableKeyUse()},
-			// A secret attribute, such as the secret of an access key, goes into the run's vault, and its digest into the run log.
+			// A secret attribute, such as a secret access key, is stored in the run's encrypted vault. The run log gets only its digest.
 			vault(storage, "kms:GenerateDataKey", "kms:Decrypt"),
 			runLogAccess(storage, writeRunLog), cloudControl(), s.assumeExecutionRoles()),
 		publisher: newFunction(s, storage, found, functionSpec{
@@ -97,21 +97,22 @@ func newFunctions(s settings, storage stores, undelivered awssqs.CfnQueue, found
 			}, append(assetBuckets(), imageRepositories()...)...)...),
 		janitor: newFunction(s, storage, found, functionSpec{
 			"Janitor", "janitor", "Recovers runs whose execution was interrupted", 1769,
-			// It recovers twenty operations at a time, and each may take four minutes.
+			// The janitor recovers twenty operations at a time, and each operation may take four minutes.
 			maxTimeout, 0,
 		}, []condition{s.stateKeyUse(), s.tableKeyUse(), s.uploadsKeyUse("kms:GenerateDataKey")},
 			withAll(append(listRuns(storage, dynamo.OpenIndex, dynamo.RunsIndex), s.startRuns(), sendDeadLetters(undelivered))...)...),
 		trigger: newFunction(s, storage, found, functionSpec{
 			"Trigger", "trigger", "Starts a deployment for each assembly that is uploaded to an inbox", 256,
-			// It makes three calls, and is invoked again if they fail.
+			// This function makes three calls, and is invoked again if they fail.
 			60, 0,
 		}, []condition{s.stateKeyUse(), s.uploadsKeyUse("kms:Decrypt")},
 			s.startRuns(), sendDeadLetters(undelivered)),
 		rollout: newRolloutFunction(s, storage, undelivered, found),
 	}
-	// An upgrade replaces the functions one by one, while runs are open. A function that reads what another one writes is replaced first:
-	// the janitor must know the planner's execution names, and the planner those of the rollout function. The planner needs the
-	// trigger's notices.
+	// An upgrade updates the functions one at a time while runs are in progress, so the order matters. A function that reads another
+	// function's data is updated first: the janitor must recognize the execution names that the planner generates, and the planner must
+	// recognize the names that the rollout function generates. The trigger also goes before the planner, because the planner requires the
+	// upload notices that the trigger writes.
 	for _, first := range []function{fns.janitor, fns.trigger, fns.provisioner, fns.publisher} {
 		fns.planner.AddResourceDependency(first.CfnFunction, nil)
 	}
@@ -124,8 +125,8 @@ const maxTimeout = 900
 
 // newFunction adds a function, its role and its log group. Package layout defines the role's access to the buckets.
 //
-// The function has no reserved concurrency, which would reduce the account's quota, and that quota may be small. Each wave already limits
-// its parallel invocations.
+// The function has no reserved concurrency. A reservation would use up part of the account's concurrency quota, which may be small. Each
+// wave of operations already limits its parallel invocations.
 func newFunction(s settings, storage stores, found archives, of functionSpec, under []condition, may ...statement) function {
 	log := newLogGroup(s, of.id+"Log", "/aws/lambda/"+*s.name(of.name))
 	may = slices.Concat([]statement{
@@ -188,8 +189,8 @@ func newLogGroup(s settings, id, name string) awslogs.CfnLogGroup {
 }
 
 // networkUse lets Lambda create the network interfaces of a function in a VPC. Lambda requires these actions on all resources
-// (https://docs.aws.amazon.com/lambda/latest/dg/configuration-vpc.html#configuration-vpc-permissions). As that page advises, they are
-// denied to the function's own code.
+// (https://docs.aws.amazon.com/lambda/latest/dg/configuration-vpc.html#configuration-vpc-permissions). As that page advises, the policy
+// denies the same actions to the function's own code.
 func (s settings) networkUse(name string) condition {
 	actions := []string{
 		"ec2:CreateNetworkInterface", "ec2:DeleteNetworkInterface", "ec2:DescribeNetworkInterfaces", "ec2:DescribeSubnets",

@@ -58,7 +58,7 @@ func TestEveryParameterIsDescribedAndOnlyTheStateBucketIsRequired(t *testing.T) 
 func TestFunctionsAreWhatLambdaRuns(t *testing.T) {
 	f := readTemplate(t)
 	codes := map[string]bool{}
-	// A wave works for at most five minutes. The janitor spends up to four minutes on each batch of twenty operations.
+	// A wave of operations lasts at most five minutes. The janitor spends up to four minutes on each batch of twenty operations.
 	timeouts := map[string]string{"Planner": "600", "Provisioner": "360", "Publisher": "900", "Janitor": "900", "Trigger": "60", "Rollout": "900"}
 	for id, r := range f.of(t, "AWS::Lambda::Function", 6) {
 		p := r.Properties
@@ -171,7 +171,7 @@ func TestRolesAllowNoMoreThanTheyNeed(t *testing.T) {
 	}
 }
 
-// allowed lists what a role allows on a kind of resource: the actions by resource.
+// allowed returns the actions of one service that a role allows, by resource.
 func (f templateFile) allowed(role, service string) map[string]string {
 	out := map[string]string{}
 	for _, s := range f.statements(role) {
@@ -312,7 +312,8 @@ func TestStateMachinesAreTheShippedOnesWithEveryPlaceholderFilled(t *testing.T) 
 				t.Errorf("%s is not the shipped definition", id)
 			}
 		} else {
-			// The local executor does not support intrinsic functions, so replace the only one and validate the rest.
+			// The local executor does not support Step Functions intrinsic functions. The definition has only one such call, so replace that call and
+			// validate the rest.
 			const intrinsic = "States.StringToJson($.input)"
 			if strings.Count(definition, intrinsic) != 1 {
 				t.Errorf("%s reads the execution's input in another way", id)
@@ -334,7 +335,7 @@ func TestStateMachinesAreTheShippedOnesWithEveryPlaceholderFilled(t *testing.T) 
 			t.Errorf("%s: its properties are %s", id, text(p))
 		}
 	}
-	// The functions derive the run state machine's ARN from this name.
+	// The Lambda functions derive the ARN of the state machine RunMachine from this name.
 	if got := rendered(machines["RunMachine"].Properties["StateMachineName"]); got != "[NamePrefix]-run" {
 		t.Errorf("the run state machine is called %s", got)
 	}
@@ -420,7 +421,7 @@ func TestSAMIsPointedAtTheTemplate(t *testing.T) {
 func TestTheTemplatePassesCDKValidation(t *testing.T) {
 	b, err := os.ReadFile(filepath.Join(assemblyDir(t), "validation-report.json"))
 	if os.IsNotExist(err) {
-		return // it is written only where there is something to report
+		return // the CDK writes the file only if there is something to report
 	}
 	if err != nil {
 		t.Fatal(err)

@@ -16,7 +16,7 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/runlog"
 )
 
-// ReviewDocument is what runs approve and runs reject print with --json.
+// ReviewDocument is the JSON output of `slipway runs approve` and `slipway runs reject`.
 type ReviewDocument struct {
 	RunID   string         `json:"runId"`
 	Command runlog.Command `json:"command"`
@@ -26,7 +26,8 @@ type ReviewDocument struct {
 	Audit   *runlog.Audit `json:"audit,omitempty"`
 	// Unreviewed are the stacks that still need an approval.
 	Unreviewed []runlog.StackRef `json:"unreviewed,omitempty"`
-	// Plan belongs to a deploy, destroy or rollback. Report is the dry run of any other command, as its own --json prints it.
+	// Plan is set for a deploy, destroy or rollback. For any other command, Report holds the result of the dry run, in that command's --json
+	// format.
 	Plan   []plan.StackView `json:"plan,omitempty"`
 	Report json.RawMessage  `json:"report,omitempty"`
 }

@@ -18,11 +18,11 @@ import (
 // RolloutDocument is a rollout with its events.
 type RolloutDocument struct {
 	eventlog.Summary
-	// Reverts are the finished returns of environments to an earlier version.
+	// Reverts lists the finished reverts. A revert restores an earlier version of one environment.
 	Reverts []eventlog.Revert `json:"reverts,omitempty"`
-	// Plans are the plans of the approval that the rollout waits for. In the output of approve, they are those that were approved.
+	// Plans are the plans that are awaiting approval. In the output of the approve command, they are the plans that were just approved.
 	Plans []review.Plan `json:"plans,omitempty"`
-	// Reverted names the earlier environments that have been reverted while the rollout waits for that approval.
+	// Reverted lists the environments earlier in the flow that were reverted while the rollout was waiting for approval.
 	Reverted []string         `json:"reverted,omitempty"`
 	Events   []eventlog.Event `json:"events"`
 }
@@ -40,7 +40,7 @@ func NewRolloutDocument(id string) *RolloutDocument {
 	return &RolloutDocument{Summary: eventlog.Summary{ID: id, Status: eventlog.Running}, Events: []eventlog.Event{}}
 }
 
-// Rollouts prints rollouts, one a line.
+// Rollouts prints one line for each rollout.
 func (s *Streams) Rollouts(list []eventlog.Summary, asJSON bool) error {
 	if asJSON {
 		return WriteJSON(s.Out, list)
@@ -113,7 +113,7 @@ func shortCommit(commit string) string {
 	return hash
 }
 
-// RolloutPlans prints the plans of the approval that a rollout waits for, each with its warnings.
+// RolloutPlans prints a rollout's plans that are awaiting approval, each with its warnings.
 func (s *Streams) RolloutPlans(r *RolloutDocument) {
 	for _, p := range r.Plans {
 		title := place(p.Step)
@@ -170,7 +170,7 @@ func (s *Streams) Rollout(r *RolloutDocument, asJSON bool) error {
 	return s.RolloutResult(r, asJSON)
 }
 
-// RolloutProgress prints a rollout's new events. shown is the number that have already been printed.
+// RolloutProgress prints a rollout's new events. The shown argument is the number of events that were already printed.
 func (s *Streams) RolloutProgress(r *RolloutDocument, shown int) {
 	s.rolloutEvents(s.Err, r, shown, s.Quiet)
 }
@@ -217,7 +217,7 @@ func rolloutEvent(id string, e eventlog.Event) string {
 	return texts.JoinNonEmpty(": ", place(e.Data), e.Message, cmp.Or(e.Data.Error, e.Data.Reason))
 }
 
-// place names a stage, a step or a service.
+// place returns the display name of a stage, a step or a service.
 func place(d rollout.Data) string {
 	if d.Environment == d.Stage {
 		d.Environment = ""
@@ -229,7 +229,7 @@ func lastWord(name string) string { return name[strings.LastIndexByte(name, '.')
 
 // RolloutResult prints a rollout's status, and the cause if it failed.
 func (s *Streams) RolloutResult(r *RolloutDocument, asJSON bool) error {
-	// A revert command fails because the revert of an environment failed. That error is printed below, so don't repeat it.
+	// If a revert command failed, the cause is the failed revert of an environment. That error is printed below, so don't repeat it here.
 	if ofRevert := r.Version == "" && len(r.Reverts) > 0; r.Failure != nil && (asJSON || !ofRevert) {
 		s.flowFailure("the rollout has failed", *r.Failure)
 	}
@@ -268,14 +268,14 @@ func (s *Streams) RolloutResult(r *RolloutDocument, asJSON bool) error {
 	return nil
 }
 
-// canBeRetried reports whether a rollout failed after its first step started, with an error that a retry might not repeat.
+// canBeRetried reports whether a rollout failed after its first step started, with an error that might not occur again on a retry.
 func (r *RolloutDocument) canBeRetried() bool {
 	return r.Over() && r.Version != "" && r.Failure != nil && !slices.Contains([]string{"stale", "alarm_not_found", "output_not_found"}, lastWord(r.Failure.Reason)) &&
 		!strings.HasSuffix(r.Failure.Error, spec.StartNew) &&
 		slices.ContainsFunc(r.Events, func(e eventlog.Event) bool { return e.Type == rollout.StepStarted })
 }
 
-// decided returns the result of a decision as a participle.
+// decided returns the past participle for an approval decision, such as "approved".
 func decided(result string) string {
 	if result == "approve" || result == "reject" {
 		return strings.TrimSuffix(result, "e") + "ed"

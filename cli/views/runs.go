@@ -11,18 +11,18 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/runlog"
 )
 
-// RunEntry is one run in the output of runs list.
+// RunEntry is one run in the output of `slipway runs list`.
 type RunEntry struct {
 	RunID   string         `json:"runId"`
 	Command runlog.Command `json:"command"`
-	// Stacks are the names of the stacks that it is about.
+	// Stacks are the names of the run's stacks.
 	Stacks []string `json:"stacks"`
-	// Account is the account of these stacks, if they have only one. Accounts lists the account of each of them.
+	// Account is set if all of the run's stacks are in the same account. Accounts lists the account of each stack.
 	Account  string        `json:"account,omitempty"`
 	Accounts []string      `json:"accounts,omitempty"`
 	Region   string        `json:"region,omitempty"`
 	Status   runlog.Status `json:"status"`
-	// Result is empty while the run goes on.
+	// Result is empty while the run is in progress.
 	Result     runlog.Result  `json:"result,omitempty"`
 	CreatedAt  time.Time      `json:"createdAt"`
 	StartedAt  time.Time      `json:"startedAt,omitzero"`
@@ -31,7 +31,7 @@ type RunEntry struct {
 	Error      *ErrorDocument `json:"error,omitempty"`
 	// Cancelled is true if the result is FAILED because the run was cancelled.
 	Cancelled bool `json:"cancelled,omitempty"`
-	// Waiting is set while the run, or that of one of its stacks, waits for an earlier run, an approval, the queue or a lock.
+	// Waiting is set while the run or one of its stack runs is queued, or is waiting for an earlier run, an approval or a lock.
 	Waiting *runlog.Waiting `json:"waiting,omitempty"`
 	// Audit says who requested the run. In a list, a stack's run shows the audit record of its deployment.
 	Audit *runlog.Audit `json:"audit,omitempty"`
@@ -39,7 +39,7 @@ type RunEntry struct {
 	stacks []runlog.StackRef
 }
 
-// AddStack adds a stack that the run is about.
+// AddStack adds a stack to the run's entry.
 func (e *RunEntry) AddStack(stack runlog.StackRef) {
 	e.Stacks, e.Accounts, e.stacks = append(e.Stacks, stack.Name), append(e.Accounts, stack.Account), append(e.stacks, stack)
 	if e.Account = stack.Account; slices.ContainsFunc(e.Accounts, func(account string) bool { return account != stack.Account }) {
@@ -118,11 +118,11 @@ func NewStackRunDocument(h runlog.Header, ops []runlog.Op) StackRunDocument {
 	return d
 }
 
-// RunDetailDocument is what runs show prints with --json.
+// RunDetailDocument is the JSON output of `slipway runs show`.
 type RunDetailDocument struct {
 	RunEntry
 	Runs []StackRunDocument `json:"runs"`
-	// Next says how to go on, where there is something to do.
+	// Next is the suggested next step, if there is one.
 	Next string `json:"next,omitempty"`
 }
 
@@ -191,7 +191,7 @@ func waitingState(w *runlog.Waiting) string {
 	return ""
 }
 
-// RunTable prints runs, one a line.
+// RunTable prints one line for each run.
 func (s *Streams) RunTable(list []RunEntry) {
 	if len(list) == 0 {
 		s.Notice("There are no runs.")

@@ -3,7 +3,7 @@ package views
 // SchemaEntry is one JSON Schema.
 type SchemaEntry struct {
 	Name string `json:"name"`
-	// Title says which commands print the document, or which file it is.
+	// Title identifies the commands whose output the schema describes, or the file that it describes.
 	Title string `json:"title"`
 }
 

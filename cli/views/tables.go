@@ -28,7 +28,8 @@ func (s *Streams) table(header []string, rows [][]string) {
 	}
 }
 
-// tableWithAccounts prints a table that has a column "region". If the rows are in several accounts, it puts a column "account" before it.
+// tableWithAccounts prints a table that has a "region" column. If the rows span several accounts, it inserts an "account" column before
+// the "region" column.
 func (s *Streams) tableWithAccounts(header []string, rows [][]string, account func(row int) string) {
 	accounts := map[string]bool{}
 	for i := range rows {
@@ -45,7 +46,7 @@ func (s *Streams) tableWithAccounts(header []string, rows [][]string, account fu
 	s.table(header, rows)
 }
 
-// StackEntry is one stack in the output of list and synth.
+// StackEntry is one stack in the output of the list and synth commands.
 type StackEntry struct {
 	ID          string   `json:"id"`
 	DisplayName string   `json:"displayName"`
@@ -71,7 +72,7 @@ func (s *Streams) StackTable(list []StackEntry) {
 	s.table([]string{"stack", "name", "account", "region", "depends on"}, rows)
 }
 
-// StateEntry is one stack in the output of state list.
+// StateEntry is one stack in the output of `slipway state list`.
 type StateEntry stacklist.Entry
 
 // StateTable prints the stacks that have state.
@@ -102,7 +103,7 @@ func moment(t time.Time) string {
 	return t.UTC().Format("2006-01-02 15:04:05Z")
 }
 
-// RecordResource is one resource in the output of state show.
+// RecordResource is one resource in the output of `slipway state show`.
 type RecordResource struct{ LogicalID, Type, PhysicalID, ProvisionedBy string }
 
 // Record prints a stack's state without its property values; --json shows those.

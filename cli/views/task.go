@@ -41,7 +41,7 @@ func Edits(w io.Writer, r tasks.EditReport) bool {
 	return len(r.Edits) > 0
 }
 
-// Imports is Edits for an import. It says why there may be nothing to import.
+// Imports is like Edits, for the import command. If there is nothing to import, it prints the possible reasons.
 func Imports(w io.Writer, r tasks.EditReport) bool {
 	if len(r.Edits) > 0 {
 		return Edits(w, r)

@@ -9,11 +9,12 @@ import (
 )
 
 // terminal emulates the terminal features that a frame uses: printing, CR, LF, cursor up, erase below, SGR and private modes. It measures
-// characters with a different library than the renderer. It wraps lines unless that is switched off, and counts the wraps.
+// character widths with a different library than the renderer uses. Unless automatic wrapping is turned off, it wraps long lines and
+// counts the wraps.
 type terminal struct {
 	t             *testing.T
 	width, height int
-	lines         []string // everything ever on the terminal
+	lines         []string // all lines, including the scrollback
 	row           int
 	col           int
 	noWrap        bool
@@ -88,8 +89,9 @@ func (v *terminal) feed() {
 	v.top = max(v.top, v.row+1-v.height)
 }
 
-// resize changes the terminal's size. A shorter terminal drops the rows below the cursor first. With reflow, a narrower one wraps its lines
-// and pushes the top ones into the scrollback, like tmux. Without reflow it hides their ends, like xterm.
+// resize changes the terminal's size. If the height shrinks, the rows below the cursor are dropped first. If the width shrinks and reflow
+// is true, long lines wrap and push the top lines into the scrollback, as in tmux. If reflow is false, long lines are cut off, as in
+// xterm.
 func (v *terminal) resize(width, height int, reflow bool) {
 	v.width, v.height = width, height
 	var lines []string

@@ -99,7 +99,7 @@ func Elapsed(d time.Duration) string {
 	}
 }
 
-// plural counts a noun: "1 stack", "2 stacks".
+// plural formats a count with a singular or plural noun: "1 stack", "2 stacks".
 func plural(n int, noun string) string {
 	if n == 1 {
 		return "1 " + noun

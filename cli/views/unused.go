@@ -17,18 +17,19 @@ type UnusedDocument struct {
 	Deleted bool           `json:"deleted"`
 	Unused  []unused.Asset `json:"unused"`
 	Bytes   int64          `json:"bytes"`
-	// Published is how many assets there are, or were, in all, and Records how many state files were read.
+	// Published is the total number of assets before any deletion. Records is the number of state files that were read.
 	Published int `json:"published"`
 	Records   int `json:"records"`
-	// Unrecorded are the keys of the states whose assets are not recorded. If there is one, no asset is listed.
+	// Unrecorded lists the keys of state files that have no record of their assets. If this list is not empty, no asset is reported as unused.
 	Unrecorded []string `json:"unrecorded,omitempty"`
-	// Uncertain are the keys of files that describe a retained resource without its assets. Older assets are kept for it.
+	// Uncertain lists the keys of files that describe a retained resource but don't record its assets. Assets that are old enough to be used
+	// by such a resource are kept.
 	Uncertain []string `json:"uncertain,omitempty"`
-	// Withheld is the number of assets that are kept only for these two reasons.
+	// Withheld is the number of assets that are kept only because of the files in Unrecorded or Uncertain.
 	Withheld int `json:"withheld,omitempty"`
-	// Old is what was found with --runs.
+	// Old is the result of the search for old runs with --runs.
 	Old *retention.Found `json:"old,omitempty"`
-	// Previews is what was found with --previews.
+	// Previews lists the previews found with --previews.
 	Previews []stackgroup.Status `json:"previews,omitzero"`
 }
 

@@ -16,7 +16,8 @@ type ProgressView interface {
 	Failures() []runlog.Event
 }
 
-// SetStacks gives a view from Progress the run's known stacks. Call it before the first event. Other stacks are added from their events.
+// SetStacks registers the run's known stacks with a view that Progress returned. Call it before the first event. Other stacks are added
+// when their events arrive.
 func SetStacks(view ProgressView, known *addrs.Set) {
 	switch v := view.(type) {
 	case *Live:
@@ -26,7 +27,8 @@ func SetStacks(view ProgressView, known *addrs.Set) {
 	}
 }
 
-// Progress returns a Live view if Err is an interactive terminal, and a Plain view otherwise. left estimates the run's remaining time.
+// Progress returns a Live view if Err is an interactive terminal, and a Plain view otherwise. The callback estimates the run's remaining
+// time.
 func (s *Streams) Progress(title string, expect Expectation, left func(time.Time) timeleft.Estimate) ProgressView {
 	m := verbosity{quiet: s.Quiet, verbose: s.Verbose && !s.Quiet, left: left}
 	if s.Live {
@@ -58,7 +60,7 @@ func (m *verbosity) shows(e runlog.Event) bool {
 	return !m.quiet || slices.Contains([]runlog.EventType{runlog.Warned, runlog.WaitingForLock, runlog.ApprovalRequested, runlog.Queued, runlog.RollbackStarted}, e.Type)
 }
 
-// timeLeft is "about 3 min left", or "" where nothing is known.
+// timeLeft returns text such as "about 3 min left", or "" if there is no estimate.
 func (m *verbosity) timeLeft(now time.Time) string {
 	if m.left == nil || now.Sub(m.asOf) < time.Second {
 		return m.estimate

@@ -64,7 +64,7 @@ type Streams struct {
 	InTerminal bool
 	// Live is true if progress may be redrawn in place on Err. It is false without a terminal, in CI and on a dumb terminal.
 	Live bool
-	// Verbose shows what is normally left out: skipped detail, full values.
+	// Verbose shows extra detail and untruncated values.
 	Verbose bool
 	// Quiet hides progress, but not warnings, failures or results.
 	Quiet bool
@@ -74,7 +74,7 @@ type Streams struct {
 	Asking func() (answered func())
 	// CompleteCommands, when set, adds flags to the commands that a message suggests in backquotes.
 	CompleteCommands func(message string) string
-	// WithoutApp says that plans are not of the user's app, so `slipway diff` would not show them.
+	// WithoutApp indicates that the plans are not for the user's app, so `slipway diff` would not show them.
 	//
 	// Deprecated: It has no effect, because every plan shows its IAM and security group changes.
 	WithoutApp bool
@@ -85,8 +85,8 @@ type Streams struct {
 	unfiltered io.Writer
 }
 
-// NewStreams describes the process's own streams. getenv reads the environment: NO_COLOR turns colours off
-// (https://no-color.org), CI and TERM=dumb turn drawing in place off.
+// NewStreams returns the Streams for this process, and reads its settings with getenv. NO_COLOR disables colours (https://no-color.org).
+// Setting CI or TERM=dumb disables redrawing in place.
 func NewStreams(in, out, errs *os.File, getenv func(string) string) *Streams {
 	dumb := getenv("TERM") == "dumb"
 	colourless := getenv("NO_COLOR") != ""
@@ -124,7 +124,7 @@ func (s *Streams) Filter(through func(io.Writer) io.Writer) {
 	s.unfiltered, s.Err.Writer = s.Err.Writer, through(s.Err.Writer)
 }
 
-// hint applies CompleteCommands to a message, if it is set.
+// hint passes a message through CompleteCommands, if that callback is set.
 func (s *Streams) hint(message string) string {
 	if s.CompleteCommands == nil {
 		return message
@@ -132,10 +132,10 @@ func (s *Streams) hint(message string) string {
 	return s.CompleteCommands(message)
 }
 
-// isSet reads a switch from the environment the way CI systems set it: any value but "", "0" and "false".
+// isSet reports whether an environment variable's value means true. As in CI systems, that is any value except "", "0" and "false".
 func isSet(v string) bool { return v != "" && v != "0" && v != "false" }
 
-// palette paints text, or leaves it alone when colours are off.
+// palette adds colour to text, or leaves the text unchanged when colours are off.
 type palette struct{ on bool }
 
 func (p palette) paint(code, s string) string {

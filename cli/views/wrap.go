@@ -14,8 +14,9 @@ import (
 // wrapWord matches a word and its leading spaces. A command in backticks counts as one word, and so does a duration such as "3 s".
 var wrapWord = regexp.MustCompile(" *(?:`[^`]*`|[0-9] s\\b|[^ ])+")
 
-// wrap breaks a line between words into rows of at most width columns, and indents all but the first by hang. Width 0 means no
-// limit. A word that fits no row is broken, unless it is a command or a URL: the terminal wraps those, so that they can be copied.
+// wrap breaks a line between words into rows of the given width. A width of 0 means no limit. The hang argument is the indentation of
+// every row after the first. A word that is longer than a row is split. Commands and URLs are left for the terminal to wrap instead, so
+// that they can still be copied.
 func wrap(line string, width, hang int) string {
 	if width <= 0 || ansi.StringWidth(line) <= width {
 		return line
@@ -56,8 +57,8 @@ func wrap(line string, width, hang int) string {
 // painted matches a colour code and its text, so that wrap can reset the colour at the end of each row.
 var painted = regexp.MustCompile(`\x1b\[[1-9]\d*m[^\x1b]*`)
 
-// say prints text that the caller has already cleaned. On a terminal it wraps each line, and indents the continuation rows by hang more
-// columns than the line itself.
+// say prints text from which the caller has already removed control characters. On a terminal it wraps each line. The hang argument is the
+// extra indentation of continuation rows, relative to their line.
 func (s Stream) say(text string, hang int) {
 	width := s.Width()
 	for line := range strings.SplitSeq(text, "\n") {

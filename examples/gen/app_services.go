@@ -86,7 +86,7 @@ func restAPI(a *app) {
 	s.output("Url", sub("https://${Api}.execute-api.${AWS::Region}.${AWS::URLSuffix}/${Stage}/v1/shops"))
 }
 
-// subnets adds a network and n subnets in it, and returns references to them.
+// subnets adds a VPC with n subnets, and returns references to the subnets.
 func (s *stack) subnets(block string, n int) list {
 	s.add("Vpc", "AWS::EC2::VPC", object{"CidrBlock": block, "Tags": tags("Name", sub("${AWS::StackName}/Vpc"))})
 	var out list

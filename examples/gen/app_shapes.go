@@ -16,8 +16,8 @@ func oneQueue(a *app) {
 	}
 }
 
-// chainOf builds a chain of n parameters, each of which holds the previous one's value. Version 2 gives the middle one a custom name, which
-// replaces it. Version 3 changes the first value, and therefore all the others.
+// chainOf builds a chain of n SSM parameters, each of which holds the value of the previous parameter. Version 2 gives the middle
+// parameter a custom name, which forces its replacement. Version 3 changes the first value, and therefore all the others.
 func chainOf(n int) func(*app) {
 	return func(a *app) {
 		s := a.stack(fmt.Sprintf("Chain%d", n))
@@ -47,7 +47,7 @@ func diamond(a *app) {
 	s.parameterOf("Left", sub("left of ${Top}"))
 	right := s.queue("Right", object{"Tags": tags("topic", att("Top", "TopicName"))})
 	bottom := list{ref("Left"), att(right, "Arn")}
-	if a.since(2) { // adds a resource between the top and the bottom
+	if a.since(2) { // version 2 adds a resource between the top and the bottom of the graph
 		s.parameterOf("Middle", ref("Top"))
 		bottom = append(bottom, ref("Middle"))
 	}
@@ -65,7 +65,7 @@ func lattice(a *app) {
 				s.parameterOf(id(row, column), fmt.Sprintf("seed %d", column))
 				continue
 			}
-			// Join the names, because joined values would double in length with each row.
+			// Join the parameters' names rather than their values, because joined values would double in length with each row.
 			s.parameterOf(id(row, column), join(" ", ref(id(row-1, column)), ref(id(row-1, column+1))))
 		}
 	}

@@ -71,7 +71,7 @@ type fileAsset struct {
 	hash  string
 	name  string
 	zip   bool
-	files map[string]string // path → content; a single entry with an empty path for a file
+	files map[string]string // path → content; a single-file asset has one entry with an empty path
 }
 
 func (s *stack) section(name string) object {
@@ -136,7 +136,7 @@ func (s *stack) parameter(name string, p object) { s.section("Parameters")[name]
 
 func (s *stack) mapping(name string, m object) { s.section("Mappings")[name] = m }
 
-// condition adds a condition; holds is what it evaluates to in eu-west-1 with the defaults.
+// condition adds a template condition. The last argument is the condition's value in eu-west-1 with default parameter values.
 func (s *stack) condition(name string, expression any, holds bool) {
 	s.section("Conditions")[name] = expression
 	if !holds {
@@ -192,7 +192,7 @@ func (a fileAsset) source() string {
 	return "asset." + a.hash + filepath.Ext(a.name)
 }
 
-// write writes the assembly to dir, and its asset sources to the directory assets, which stages share with their app.
+// write writes the assembly to dir. The asset sources go into a second directory, which an app shares with its stages.
 func (a *app) write(dir, assets string) error {
 	artifacts := object{}
 	for _, s := range a.stacks {

@@ -46,9 +46,8 @@ func writeAll(dir string, list []entry) ([]Spec, error) {
 	return out, nil
 }
 
-// Variant writes version v of a named assembly into dir. Version 1 is what Assemblies writes; the higher ones
-// change it: properties updated in place, resources replaced, added, removed and renamed, outputs changed.
-// Spec.Versions says how many there are.
+// Variant writes version v of the named assembly into dir. Version 1 is the same as the output of Assemblies. Later versions update
+// properties in place, change outputs, and replace, add, remove or rename resources. Spec.Versions is the number of versions.
 func Variant(dir, name string, v int) (Spec, error) {
 	list := catalogue()
 	i := slices.IndexFunc(list, func(e entry) bool { return e.name == name })
@@ -61,9 +60,8 @@ func Variant(dir, name string, v int) (Spec, error) {
 	return list[i].write(dir, v)
 }
 
-// Stack200 writes one stack of 200 resources with the dependencies of a real service landscape: 20 services,
-// each with a role, a policy, a log group, a table, a queue with its dead-letter queue, a function, an event
-// source mapping, a rule and an alarm. Benchmarks deploy it.
+// Stack200 writes a stack of 200 resources with realistic dependencies, for benchmarks. It has 20 services, each with a role, a policy, a
+// log group, a table, a queue with its dead-letter queue, a function, an event source mapping, a rule and an alarm.
 func Stack200(dir string) (Spec, error) { return Wide(dir, 200) }
 
 // Deep writes one stack of n queues and parameters, which form ten dependency chains.
@@ -93,7 +91,7 @@ func Deep(dir string, n int) (Spec, error) {
 	return e.write(dir, 1)
 }
 
-// Wide writes one stack like Stack200 with n resources, n being at least 1.
+// Wide is like Stack200, but writes a stack with n resources. n must be at least 1.
 func Wide(dir string, n int) (Spec, error) {
 	if n < 1 {
 		return Spec{}, fmt.Errorf("a stack of %d resources is not possible", n)

@@ -20,7 +20,7 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/template"
 )
 
-// versions writes every version of every assembly, the wide ones included, and calls f with each.
+// versions writes every version of every assembly, including the assemblies from Wide, and calls f with each.
 func versions(t *testing.T, f func(t *testing.T, spec Spec, version int, asm *assembly.Assembly)) {
 	t.Helper()
 	visit := func(name string, v int, write func(dir string) (Spec, error)) {
@@ -108,8 +108,8 @@ func TestTheCatalogueIsVaried(t *testing.T) {
 	}
 }
 
-// TestPropertiesAreValid resolves every template, with stand-ins for what only a deploy can know, and checks
-// every resource against what AWS accepts.
+// TestPropertiesAreValid resolves every template, with placeholders for values that are known only at deploy time. It then checks that AWS
+// would accept each resource's properties.
 func TestPropertiesAreValid(t *testing.T) {
 	versions(t, func(t *testing.T, spec Spec, _ int, asm *assembly.Assembly) {
 		live := 0
@@ -152,7 +152,7 @@ func TestPropertiesAreValid(t *testing.T) {
 	})
 }
 
-// scopeOf is the scope of a first deploy: no resource exists, and every import is pending.
+// scopeOf returns the scope for evaluating intrinsic functions in a first deploy: no resource exists, and no import is resolved yet.
 func scopeOf(t *testing.T, s *assembly.Stack, tmpl *template.Template) *intrinsic.Scope {
 	t.Helper()
 	bound, ds := tmpl.BindParameters(nil, nil)
@@ -236,7 +236,7 @@ func TestEveryAssetCanBePublished(t *testing.T) {
 				if err != nil || len(out.Destinations) != 1 {
 					t.Fatalf("%s: %v", a.DisplayName, err)
 				}
-				// The template must name the object, by its key.
+				// The template must contain the asset's S3 key.
 				if !strings.Contains(string(s.Template), `"`+out.Destinations[0].Key+`"`) {
 					t.Errorf("%s: no resource uses %s", s.Name, out.Destinations[0].Key)
 				}
@@ -245,7 +245,7 @@ func TestEveryAssetCanBePublished(t *testing.T) {
 	})
 }
 
-// TestEachVersionChangesSomething guards against versions that are the same in all but number.
+// TestEachVersionChangesSomething checks that the versions of an assembly really differ.
 func TestEachVersionChangesSomething(t *testing.T) {
 	for _, e := range catalogue() {
 		seen := map[string]int{}

@@ -163,7 +163,7 @@ func publishedSample(a *app) {
 	s.permission("UrlPermission", "ApiFn", "cloudfront.amazonaws.com", join("", "arn:aws:cloudfront::", ref("AWS::AccountId"), ":distribution/", ref("Distribution")))
 }
 
-// worker adds a function with its role and a policy for what it uses.
+// worker adds a Lambda function, its role, and a policy that grants access to the given resources.
 func (s *stack) worker(id string, properties object, uses ...string) {
 	s.role(id+"Role", "lambda.amazonaws.com", lambdaBasics)
 	var resources list
@@ -196,7 +196,7 @@ func (s *stack) frontDoor(function string) {
 	s.permission("ApiPermission", function, "apigateway.amazonaws.com", join("", "arn:aws:execute-api:", ref("AWS::Region"), ":", ref("AWS::AccountId"), ":", ref("Api"), "/*/*/"))
 }
 
-// distribution adds a distribution with one origin, and its access control.
+// distribution adds a CloudFront distribution with one origin, and an origin access control.
 func (s *stack) distribution(domain any, origin object) {
 	s.add("Oac", "AWS::CloudFront::OriginAccessControl", object{"OriginAccessControlConfig": object{
 		"Name": s.name, "OriginAccessControlOriginType": "s3", "SigningBehavior": "always", "SigningProtocol": "sigv4"}})
@@ -205,7 +205,7 @@ func (s *stack) distribution(domain any, origin object) {
 		"DefaultCacheBehavior": object{"TargetOriginId": "origin", "ViewerProtocolPolicy": "redirect-to-https", "CachePolicyId": "658327ea-f89d-4fab-a63d-7e88639e58f6"}}})
 }
 
-// internet adds a network with a gateway.
+// internet adds a VPC with an internet gateway.
 func (s *stack) internet() {
 	s.add("Vpc", "AWS::EC2::VPC", object{"CidrBlock": "10.0.0.0/16"})
 	s.add("Igw", "AWS::EC2::InternetGateway", nil)
@@ -226,7 +226,7 @@ func (s *stack) publicSubnet(n int) string {
 	return s.subnet(id, n, n-1)
 }
 
-// nattedNetwork adds a network over two zones, whose private subnets reach out through a NAT gateway.
+// nattedNetwork adds a VPC that spans two Availability Zones. Its private subnets reach the internet through a NAT gateway.
 func (s *stack) nattedNetwork() {
 	s.internet()
 	s.publicSubnet(1)

@@ -2,8 +2,8 @@ package gen
 
 import "fmt"
 
-// This file makes the resources that many assemblies use. Each function adds one resource, with the
-// properties a reviewer would expect, and returns its logical id.
+// This file has helpers for resources that many assemblies use. Each helper adds one resource with typical properties, and returns its
+// logical ID.
 
 // parameterOf adds an SSM parameter: the cheapest resource there is, with a value that can hold any reference.
 func (s *stack) parameterOf(id string, value any, opts ...option) string {
@@ -74,12 +74,12 @@ func (s *stack) role(id, service string, managed ...string) string {
 
 const lambdaBasics = "service-role/AWSLambdaBasicExecutionRole"
 
-// policy adds an inline policy of a role: a type that Cloud Control can't provision.
+// policy adds an inline policy to a role. Cloud Control can't provision this resource type.
 func (s *stack) policy(id, role string, document object) string {
 	return s.add(id, "AWS::IAM::Policy", object{"PolicyName": id, "PolicyDocument": document, "Roles": list{ref(role)}})
 }
 
-// function adds a Lambda function of one inline file.
+// function adds a Lambda function with inline code.
 func (s *stack) function(id, role string, properties object, opts ...option) string {
 	p := object{
 		"Code":    object{"ZipFile": "exports.handler = async () => 'ok';"},
@@ -100,7 +100,7 @@ func (s *stack) permission(id, function, service string, source any) string {
 	})
 }
 
-// services fills a stack with n resources of small services; see Stack200.
+// services adds n resources to a stack, grouped into small services; see Stack200.
 func services(s *stack, n int) {
 	left := n
 	next := func(add func()) {
@@ -147,7 +147,7 @@ func services(s *stack, n int) {
 	}
 }
 
-// neighbour returns the queue that service i sends to, which belongs to the previous service. Every fifth service has none, so the services
+// neighbour returns the previous service's queue, to which service i sends messages. Every fifth service has no neighbour, so the services
 // form chains of five.
 func (s *stack) neighbour(i int) any {
 	if i%5 == 1 {

@@ -28,7 +28,7 @@ func (e entry) write(dir string, version int) (Spec, error) {
 	return s, nil
 }
 
-// describe adds the app's counts to s, and its intrinsic functions to used.
+// describe adds the app's counts to s, and adds the app's intrinsic functions to the given set.
 func (a *app) describe(s *Spec, used map[string]bool) {
 	for _, st := range a.stacks {
 		s.Stacks++

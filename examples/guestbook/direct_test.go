@@ -71,7 +71,7 @@ func TestDirect(t *testing.T) {
 	if err := doomed.Process.Kill(); err != nil {
 		t.Fatal(err)
 	}
-	_ = doomed.Wait() // it was killed
+	_ = doomed.Wait() // the error is expected, because the child was killed
 
 	// The killed deploy may already have created the new queue.
 	if c := directly(t, p, second, runlog.CommandDeploy); c.Created > 1 || c.Updated < 1 || c.Failed+c.Replaced+c.Deleted != 0 {
@@ -92,7 +92,7 @@ func TestDirect(t *testing.T) {
 	}
 }
 
-// TestADoomedDeploy is the process that is killed: its calls for queues never return.
+// TestADoomedDeploy runs as the child process that TestDirect kills. Its provider calls for queues never return.
 func TestADoomedDeploy(t *testing.T) {
 	if os.Getenv(doomedAssembly) == "" {
 		return // This is not the child process of TestDirect.
@@ -132,7 +132,7 @@ func openDirect(t *testing.T, bucket, dir string, wrap func(provider.Provider) p
 	return p
 }
 
-// directly runs a command and returns the combined counts of both stacks.
+// directly is a helper that runs a command in --direct mode. It returns the combined counts of both stacks.
 func directly(t *testing.T, p *direct.Plane, asm *assembly.Assembly, command runlog.Command) runlog.Counts {
 	t.Helper()
 	ctx, cancel := context.WithTimeout(t.Context(), 3*time.Minute)

@@ -18,7 +18,8 @@ import (
 func main() {
 	defer jsii.Close()
 	app := awscdk.NewApp(&awscdk.AppProps{Context: &map[string]any{
-		// Strong references use exports, which protect the data stack. The CDK warns unless the choice is explicit.
+		// Strong cross-stack references use exports, which can't be removed from the data stack while they are imported. The CDK warns unless this
+		// option is set explicitly.
 		"@aws-cdk/core:defaultCrossStackReferences": "strong",
 	}})
 	cfg, err := configure(app)
@@ -46,7 +47,7 @@ type config struct {
 	message string
 	// visibility is the queue's visibility timeout in seconds; changing it updates the queue in place.
 	visibility int
-	// route is the path of the guestbook; changing it puts new routes in place of the old ones.
+	// route is the URL path of the guestbook; changing it replaces the routes.
 	route string
 	// archive adds a dead-letter queue; changing it creates or deletes a resource.
 	archive bool
@@ -84,8 +85,8 @@ func setting(app constructs.Construct, name, fallback string) string {
 //go:embed handler
 var handler embed.FS
 
-// unpackHandler writes the function's code into a directory, from which CDK copies it into the assembly. It is part of
-// the binary, so the app runs from any directory.
+// unpackHandler writes the function's code into a directory, from which the CDK copies it into the assembly. The code is embedded in the
+// binary, so that the app can run from any directory.
 func unpackHandler() (dir string, err error) {
 	code, err := fs.Sub(handler, "handler")
 	if err != nil {

@@ -32,7 +32,7 @@ const (
 // taken is the name of a queue that already exists outside the app.
 const taken = "inbox"
 
-// newPlane is a simulated AWS in which the name of a queue is taken.
+// newPlane returns a simulated AWS with an existing queue, so that tests can cause a name conflict.
 func newPlane(t *testing.T) *local.Plane {
 	t.Helper()
 	p, err := local.Open(t.Context(), local.Options{Dir: t.TempDir(), Account: account, Region: region})
@@ -63,7 +63,7 @@ func newPlane(t *testing.T) *local.Plane {
 func deploy(t *testing.T, p *local.Plane, asm *assembly.Assembly, opts run.Options) runlog.Header {
 	t.Helper()
 	ctx := context.Background()
-	opts.DisableValidation = true // The taken name has to fail the deploy, and not its plan.
+	opts.DisableValidation = true // The name conflict must occur during the deploy, not during planning.
 	id, err := p.Submit(ctx, asm, asm.Stacks, run.Submission{Command: runlog.CommandDeploy, Options: opts, Caller: "test@host"})
 	if err != nil {
 		t.Fatal(err)
@@ -252,7 +252,7 @@ func anonymous(t *testing.T, rec *state.Record) map[string]any {
 		}
 	}
 	text := string(body)
-	// Longer ones first: a name can be part of an ARN.
+	// Replace longer strings first, because a name can be part of an ARN.
 	order := slices.SortedFunc(maps.Keys(names), func(a, b string) int {
 		return cmp.Or(len(b)-len(a), strings.Compare(names[a], names[b]))
 	})

@@ -1,5 +1,5 @@
-// The janitor function recovers runs whose execution has died: either the run in its payload, or all that it finds. Its payload is
-// run.SettleInput. Package controlplane defines its environment variables.
+// The janitor function recovers runs whose Step Functions execution has died. It handles either the run given in its payload, or every
+// such run that it finds. Its payload is run.SettleInput. Package controlplane defines its environment variables.
 package main
 
 import (

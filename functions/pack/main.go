@@ -25,7 +25,7 @@ import (
 // entryTime is the time of every entry: the earliest that a zip archive can hold.
 var entryTime = time.Date(1980, 1, 1, 0, 0, 0, 0, time.UTC)
 
-// functions are the names of all functions, which are their directories.
+// functions lists the Lambda functions. Each name is also the name of the function's source directory.
 var functions = []string{"janitor", "planner", "provisioner", "publisher", "rollout", "trigger"}
 
 // packer says how functions are built and where their archives go.
@@ -52,8 +52,9 @@ func main() {
 	}
 }
 
-// tagsOf returns the build tags of a function. lambda.norpc omits the RPC server, which only the runtime before provided.al2023 needed.
-// noproviders omits the clients of the SDK providers, because the linker removes their unused calls but not their initialization.
+// tagsOf returns the build tags of a function. The tag lambda.norpc omits the RPC server, which the provided.al2023 runtime, unlike its
+// predecessor, does not need. The tag noproviders omits the AWS clients of the SDK providers. Without that tag, the linker would remove
+// the clients' unused calls but keep their initialization code.
 func tagsOf(name string) string {
 	if name == "publisher" || name == "rollout" {
 		return "lambda.norpc,noproviders"
@@ -66,7 +67,7 @@ func (p packer) command(name, file string) *exec.Cmd {
 	// The version control stamp would make an archive differ for every commit.
 	build := exec.Command("go", "build", "-buildvcs=false", "-tags", tagsOf(name), "-ldflags", "-s -w -buildid=", "-o", file)
 	if !p.emulated {
-		// Inlining stays on: without it the schema tables of the AWS SDK become code that the linker must keep.
+		// Don't disable inlining. Without inlining, the AWS SDK's schema tables compile to code that the linker can't remove.
 		build.Args = append(build.Args, "-trimpath")
 		build.Env = append(os.Environ(), "GOOS=linux", "GOARCH="+p.arch, "CGO_ENABLED=0")
 	}
@@ -106,7 +107,7 @@ func (p packer) pack(name string) error {
 		return err
 	}
 	file := filepath.Join(p.out, name+".zip")
-	// A reader sees the old archive or the new one, never half of one.
+	// Write to a temporary file and rename it, so that a reader never sees a partial archive.
 	if err := os.WriteFile(file+".tmp", archive.Bytes(), 0o644); err != nil {
 		return err
 	}

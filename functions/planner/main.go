@@ -1,5 +1,5 @@
-// The planner function opens runs, chooses their waves and closes them. Its payload is run.PlannerInput. Package controlplane defines its
-// environment variables.
+// The planner function starts runs, schedules their operations in waves, and closes the runs. Its payload is run.PlannerInput. Package
+// controlplane defines its environment variables.
 package main
 
 import (

@@ -1,5 +1,5 @@
-// The rollout function admits messages about rollouts, advances rollouts by replay, and closes those whose execution has died. Its
-// payload is durable.Input. Package controlplane defines its environment variables.
+// The rollout function checks rollout requests against the admission policy, advances rollouts by replaying them, and closes rollouts
+// whose Step Functions execution has died. Its payload is durable.Input. Package controlplane defines its environment variables.
 package main
 
 import (

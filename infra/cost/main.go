@@ -72,7 +72,7 @@ func (c counted) bill() []line {
 	}
 }
 
-// atRest returns the bill for a month without deploys: the fixed charges and the scheduled sweeps.
+// atRest returns the bill for a month without deploys: the fixed charges and the janitor's scheduled sweeps.
 func atRest() []line {
 	bill := []line{{prices.Key, 1}, {prices.Alarm, 11}, {prices.Dashboard, 1}}
 	for _, price := range []string{prices.Invocation, prices.GBSecond, prices.Read, prices.Put, prices.Logged} {
@@ -114,7 +114,7 @@ func summary(w io.Writer, deploys []counted) {
 		fmt.Fprintf(w, "| a %s, of %d resources in one stack | %.4f |\n", c.What, c.Resources, total(c.bill()))
 	}
 	fmt.Fprintf(w, "| a month in which nothing is deployed | %.2f |\n", total(atRest()))
-	// A drift check is one execution with one invocation of the planner, as a deploy without changes is.
+	// A drift check costs the same as a deploy without changes: one execution with one invocation of the planner.
 	for _, c := range deploys {
 		if c.What == "deploy without changes" {
 			fmt.Fprintf(w, "| plus a month of daily drift checks, for each 100 stacks | %.2f |\n", 30*100*total(c.bill()))

@@ -1,4 +1,5 @@
-// Exports is a CDK app of two stacks. One exports the name of a queue and a secret; a stack nested in the other imports both.
+// Exports is a CDK app with two stacks. The first stack exports a queue name and a secret. The second has a nested stack that imports both
+// values.
 package main
 
 import (
