@@ -109,7 +109,7 @@ func TestCoerceFollowsTheAlternativeThatFits(t *testing.T) {
 	}
 }
 
-// Coercing twice is coercing once, and the result is always JSON.
+// Coerce is idempotent, and its result can always be encoded as JSON.
 func TestCoerceIsIdempotent(t *testing.T) {
 	names := []string{"AWS::SQS::Queue", "AWS::Lambda::Function", "AWS::EC2::SecurityGroup", "AWS::CloudWatch::Alarm", "AWS::S3::Bucket", "AWS::ECS::TaskDefinition"}
 	rapid.Check(t, func(rt *rapid.T) {

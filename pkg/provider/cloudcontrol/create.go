@@ -11,7 +11,7 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/provider"
 )
 
-// availability says whether a resource had the identifier before the create. The zero value means that this is not known.
+// availability says whether the identifier was already in use before the create. The zero value means unknown.
 type availability string
 
 const (
@@ -19,11 +19,12 @@ const (
 	nameTaken availability = "taken"
 )
 
-// maxChecks limits how often a failed read before a create is repeated, to about half a minute.
+// maxChecks is the maximum number of retries of the read that precedes a create. The retries take about half a minute in total.
 const maxChecks = 5
 
-// Create implements provider.Provider. If the properties determine the identifier, it first reads that identifier, so that a failed create
-// can tell its own remnant from somebody else's resource. Poll then sends the request.
+// Create implements provider.Provider. If the properties determine the identifier, Create first checks whether a resource with that
+// identifier exists. If none does, Poll sends the create request. Should the create fail, the check distinguishes a partly created
+// resource from somebody else's resource.
 func (p *Provider) Create(ctx context.Context, req provider.Request) (provider.Progress, error) {
 	return p.create(ctx, req, handle{Operation: string(types.OperationCreate), Unsent: true})
 }
@@ -33,13 +34,14 @@ func (p *Provider) create(ctx context.Context, req provider.Request, h handle) (
 	if err != nil {
 		return provider.Progress{}, invalid("the desired state of %s can't be written as JSON", req.LogicalID, err)
 	}
-	// provider.Named gives Poll the generated name only if the request has no physical ID.
+	// Skip the check if the request has a physical ID, because provider.Named would then not pass the generated name to Poll.
 	if id := expectedIdentifier(req); id != "" && h.Name == "" && req.PhysicalID == "" {
 		switch _, err := p.readBack(ctx, req, id); {
 		case err == nil:
-			h.Name = nameTaken // The handler still decides, because some settings can be read before they are created.
+			h.Name = nameTaken // Send the create anyway, because some resources are settings that are readable before they are created.
 		case provider.IsNotFound(err):
-			// The engine stores the handle before the request is sent. After a crash, another read could find our own resource.
+			// Return now, so that the engine stores the handle before the request is sent. If the read were repeated after a crash, it could find the
+			// resource that this operation created.
 			h.Name = nameFree
 			return unfinished(req, h, 0)
 		case provider.IsThrottled(err), provider.IsUndecided(err) && codeOf(err) == "":
@@ -60,8 +62,8 @@ func (p *Provider) create(ctx context.Context, req provider.Request, h handle) (
 	return p.progress(ctx, req, out.ProgressEvent, handle{Name: h.Name, Repeat: req.Repeat})
 }
 
-// failedCreate names the remnant of a failed create in its error, if the resource is known to come from this operation. id is the
-// identifier of the failed request, which by itself only repeats the name that was requested.
+// failedCreate adds the ID of the partly created resource to the error, but only if this operation is known to have created that resource.
+// id is the identifier that the failed request reports. It does not prove ownership, because it may just echo the requested name.
 func failedCreate(req provider.Request, h handle, id string, failure *provider.Error) error {
 	switch {
 	case id == "", h.Name == nameTaken:

@@ -10,11 +10,11 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/provider"
 )
 
-// HandlerKind is the kind of a handler error code that an operation ("CREATE", "UPDATE", "DELETE") failed with,
-// KindFailed for an unknown one.
+// HandlerKind classifies the handler error code of a failed operation ("CREATE", "UPDATE" or "DELETE"). It returns KindFailed for an
+// unknown code.
 //
-// ResourceConflict means that the resource can't be changed at the moment. In a delete, the cause is that something still uses the resource.
-// Otherwise it is a concurrent operation, which will end.
+// ResourceConflict means that the resource can't be changed at the moment. In a delete, the cause is that something still uses the
+// resource. In a create or an update, the cause is a concurrent operation, so the error is temporary.
 func HandlerKind(operation, code string) provider.Kind {
 	if code == string(types.HandlerErrorCodeResourceConflict) && operation != string(types.OperationDelete) {
 		return provider.KindConflict
@@ -25,7 +25,7 @@ func HandlerKind(operation, code string) provider.Kind {
 	return provider.KindFailed
 }
 
-// APIKind is the kind of an exception of the API itself, KindFailed for one that is not known.
+// APIKind classifies an exception of the Cloud Control API itself. It returns KindFailed for an unknown code.
 func APIKind(code string) provider.Kind {
 	if k, ok := apiKinds[code]; ok {
 		return k
@@ -118,8 +118,8 @@ func wrap(err error) error {
 	return e
 }
 
-// classified classifies an error by its code, or else by its HTTP status. Without either, the connection failed or timed out,
-// and the kind is KindUnavailable.
+// classified classifies an error by its code, or else by its HTTP status. An error that has neither means that the connection failed or
+// timed out, and gets KindUnavailable.
 func classified(err error) *provider.Error {
 	e := &provider.Error{Kind: provider.KindUnavailable, Err: err}
 	if api, ok := errors.AsType[smithy.APIError](err); ok {

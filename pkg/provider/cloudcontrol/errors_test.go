@@ -135,7 +135,7 @@ func TestEveryHandlerCodeHasItsKind(t *testing.T) {
 	}
 }
 
-// The only text from the service in an error is Message, which the caller redacts.
+// An error contains text from the service only in its Message field. The caller redacts that field.
 func TestTheTextIsCodeAndMessage(t *testing.T) {
 	err := wrap(response(400, "request-1", &types.InvalidRequestException{Message: ptr("bad size")}))
 	if got := err.Error(); got != "InvalidRequestException: bad size" {

@@ -15,8 +15,8 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/provider"
 )
 
-// created reports whether a resource with this identifier can only come from this create. That is so if the identifier was free just before
-// the request, or if AWS generated it.
+// created reports whether this operation must have created the resource with the given identifier. It returns true if the identifier was
+// unused just before the request, or if AWS generated the identifier.
 func created(req provider.Request, h handle, id string) bool {
 	switch {
 	case id == "", h.Name == nameTaken:
@@ -27,8 +27,8 @@ func created(req provider.Request, h handle, id string) bool {
 	return generated(req, id)
 }
 
-// expectedIdentifier returns the identifier that the properties give a new resource, or "" if they don't determine it. An ARN is only a
-// guess, which counts if the request later reports the same one.
+// expectedIdentifier predicts a new resource's identifier from its properties, or returns "" if they don't determine it. A predicted ARN
+// is only a guess, and is trusted only if the create request later reports the same ARN.
 func expectedIdentifier(req provider.Request) string {
 	t := req.Schema()
 	parts := givenParts(req)
@@ -59,8 +59,9 @@ func givenParts(req provider.Request) []string {
 	})
 }
 
-// generated reports whether an identifier ends in something that does not come from the request, such as "vpc-0a1b2c3d". A handler
-// gets such an identifier only by creating the resource. That is not so for a slot, which a create may find occupied.
+// generated reports whether an identifier ends in a value that does not come from the request, such as "vpc-0a1b2c3d". A handler normally
+// gets such an identifier only by creating the resource. The exception is a type that occupies a slot, meaning a setting of another
+// resource. Its create may find the slot already occupied, so the result is always false for such a type.
 func generated(req provider.Request, id string) bool {
 	given := givenParts(req)
 	parts := strings.Split(id, "|")
@@ -88,7 +89,7 @@ func generated(req provider.Request, id string) bool {
 	return false
 }
 
-// words returns the runs of letters and digits in text, in lowercase, with a space added on both sides of each.
+// words splits text into alphanumeric words and returns them in lowercase, each surrounded by spaces.
 func words(text string) string {
 	runs := strings.FieldsFunc(strings.ToLower(text), func(r rune) bool { return !unicode.IsLetter(r) && !unicode.IsDigit(r) })
 	return " " + cmp.Or(strings.Join(runs, "  "), "-") + " "

@@ -21,9 +21,9 @@ type PatchOperation struct {
 	Value any    `json:"value,omitempty"`
 }
 
-// Patch returns the patch that leads from the properties that were sent last to the desired ones, or nil if there is nothing to change.
-// Both are coerced. live is the model that Cloud Control reads and applies the patch to. If it is nil, the readable part of previous
-// takes its place.
+// Patch returns the JSON Patch from the previously sent properties to the desired properties, or nil if there is nothing to change. Both
+// sets of properties are coerced. The live argument is the model that Cloud Control reads and applies the patch to. If live is nil, Patch
+// uses the readable part of the previous properties instead.
 //
 //   - An object that the live model has is patched field by field, so that it keeps what AWS has added. Lists and free JSON, such as
 //     policies, are single values.
@@ -33,7 +33,8 @@ type PatchOperation struct {
 //   - Tags that the template has never had are kept, and so are those that begin with "aws:".
 //   - Values that AWS returns but does not accept are taken out.
 //
-// A value is set with "add", which also replaces. It is removed with "add" and "remove", which works whether or not the model has it.
+// The patch sets a value with "add", which also overwrites an existing value. It removes a value with an "add" followed by a "remove",
+// because that pair succeeds even if the model lacks the value.
 func Patch(t *schema.Type, previous, desired, live map[string]any) []PatchOperation {
 	if t == nil {
 		t = &schema.Type{}
@@ -58,10 +59,10 @@ type patcher struct {
 	t       *schema.Type
 	rules   resourcetype.HandlerRules
 	desired map[string]any
-	// model is the live model with the operations so far applied.
+	// model is the live model after applying the operations collected so far.
 	model      map[string]any
 	operations []PatchOperation
-	// changed is true if an operation does more than send a value again.
+	// changed is true if any operation changes a value, as opposed to resending an unchanged value.
 	changed bool
 }
 
@@ -74,8 +75,8 @@ func (p *patcher) property(name string, was, is, live any) {
 	p.value(at, was, is, live, edited)
 }
 
-// value patches one path, given its previous, desired and live values. edited is true if the template has changed the top-level property.
-// All of that property then has to reach the handler, also the parts that the read handler does not return.
+// value patches one path, given its previous, desired and live values. The edited flag is true if the template has changed the enclosing
+// top-level property. The update handler must then receive that whole property, including the parts that the read handler does not return.
 func (p *patcher) value(at []string, was, is, live any, edited bool) {
 	if p.fixed(at) || p.fields(at, was, is, live, edited) || p.items(at, was, is, live, edited) {
 		return
@@ -99,7 +100,7 @@ func (p *patcher) value(at []string, was, is, live any, edited bool) {
 	}
 }
 
-// fixed reports whether a patch must not name a path.
+// fixed reports whether a path is read-only or create-only, and therefore must not appear in a patch.
 func (p *patcher) fixed(at []string) bool { return p.t.IsReadOnly(at) || p.createOnly(at) }
 
 func (p *patcher) createOnly(at []string) bool { return livemodel.CreateOnly(p.t, at) }
@@ -114,7 +115,7 @@ func (p *patcher) fields(at []string, was, is, live any, edited bool) bool {
 	}
 	property := p.t.At(at)
 	structured := property != nil && (property.Kind == schema.KindObject || property.Kind == schema.KindMap)
-	// A repeated update finds the new object in the live model, and has to send the same patch as before.
+	// A retried update may find the new object already in the live model, but must still send the same patch as the first time.
 	repeated := was == nil && jsonvalue.Equal(is, live)
 	if (!structured || is == nil || repeated || p.t.IsWriteOnly(at)) && !contains(live, at, p.fixed) {
 		return false
@@ -125,8 +126,8 @@ func (p *patcher) fields(at []string, was, is, live any, edited bool) bool {
 	return true
 }
 
-// items patches a list by index if its items have create-only fields, and the live items are in the template's order. It returns false
-// otherwise. Other lists are replaced, because AWS may return them in another order with every read.
+// items patches a list item by item, and reports whether it did. It does so only if the items have create-only fields and the live items
+// are in the template's order. Other lists are replaced as a whole, because AWS may return their items in a different order on every read.
 func (p *patcher) items(at []string, was, is, live any, edited bool) bool {
 	previous, _ := was.([]any)
 	desired, _ := is.([]any)
@@ -149,13 +150,14 @@ func (p *patcher) items(at []string, was, is, live any, edited bool) bool {
 	return true
 }
 
-// resent reports whether an unchanged value is sent along with other changes, because the live model lacks some of it.
+// resent reports whether an unchanged value must be sent along with other changes, because the live model omits its write-only parts.
 func (p *patcher) resent(at []string, v any) bool {
 	compared := p.rules.ComparesWriteOnly != nil && p.rules.ComparesWriteOnly(p.desired)
 	if compared && slices.Contains(p.t.ConditionalCreateOnly, strings.Join(at, "/")) {
 		return false
 	}
-	// A value that is documented as create-only could count as a change, even if the registry does not list it.
+	// Resending a value that is documented as create-only could count as a change, even if the registry schema does not mark the value as
+	// create-only.
 	return p.t.Replacement(at) != schema.ReplaceAlways && contains(v, at, p.t.IsWriteOnly)
 }
 
@@ -187,14 +189,14 @@ func (p *patcher) remove(at []string, placeholder any) {
 	delete(p.parent(at), at[len(at)-1])
 }
 
-// parent returns the object of the patched model that a path ends in, or nil if there is none.
+// parent returns the object in the patched model that contains the last element of a path, or nil if there is no such object.
 func (p *patcher) parent(at []string) map[string]any {
 	v, _ := jsonvalue.At(p.model, at[:len(at)-1])
 	object, _ := v.(map[string]any)
 	return object
 }
 
-// contains reports whether the value at a path has a part that match selects.
+// contains reports whether match(path) is true for any part of the value v.
 func contains(v any, at []string, match func(path []string) bool) bool {
 	return !jsonvalue.Equal(v, livemodel.Without(v, at, match))
 }

@@ -9,7 +9,7 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/schema"
 )
 
-// dropRefused removes the values from the model that the type's update handler is known to reject.
+// dropRefused removes from the model any value that the type's update handler is known to reject.
 func (p *patcher) dropRefused(live map[string]any) {
 	for _, refused := range p.rules.Refused {
 		at := strings.Split(refused.Path, "/")
@@ -19,9 +19,10 @@ func (p *patcher) dropRefused(live map[string]any) {
 	}
 }
 
-// satisfySchema repairs a model that the type's own schema rejects, because Cloud Control validates all of it. Read handlers return empty
-// values for what is not set, and leave out required ones. The template's value takes their place. Where the template has none, the empty
-// value is removed, which can't reset a setting. Any other value stays, because the embedded schema may be older or stricter than AWS's.
+// satisfySchema repairs a model that violates the type's own schema, because Cloud Control validates the whole model. Read handlers cause
+// such violations by returning empty values for unset properties and by omitting required properties. An empty or missing value is
+// replaced with the template's value. If the template has no value, the empty value is removed; removing it can't reset a setting. Other
+// invalid values stay, because the embedded schema may be older or stricter than AWS's.
 func (p *patcher) satisfySchema() {
 	if p.t.Properties == nil {
 		return
@@ -45,7 +46,8 @@ func (p *patcher) satisfySchema() {
 	}
 }
 
-// repair replaces or removes the smallest value around an invalid path that a patch can name.
+// repair replaces or removes an invalid value. If a patch can't address the value directly, repair uses the closest enclosing value that a
+// patch can address.
 func (p *patcher) repair(path []string) {
 	at := path
 	for n := 1; n < len(path); n++ {
@@ -59,7 +61,7 @@ func (p *patcher) repair(path []string) {
 		current, _ := jsonvalue.Field(p.model, at...)
 		switch {
 		case declared != nil && len(at) < len(path) && p.parent(path[:len(at)+1]) != nil:
-			return // The object is as the template has it, or an earlier repair has removed the value.
+			return // The object already matches the template, or an earlier repair has removed the value.
 		case declared != nil, current != nil && empty(current):
 			p.asDeclared(at)
 			return
@@ -69,7 +71,7 @@ func (p *patcher) repair(path []string) {
 	}
 }
 
-// asDeclared gives a path of the model the template's value, or removes it if the template has none.
+// asDeclared sets a path in the model to the template's value. If the template has no value there, it removes the path.
 func (p *patcher) asDeclared(at []string) {
 	declared, _ := jsonvalue.Field(p.desired, at...)
 	declared = livemodel.Sendable(p.t, declared, at)

@@ -13,8 +13,8 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/secret"
 )
 
-// tags patches a property that holds tags, and keeps the live tags that the template has never had. It returns false if the property
-// needs no such care.
+// tags patches a property that holds tags, preserving any tags that were added outside the template. It returns false if the property can
+// be patched in the ordinary way.
 func (p *patcher) tags(name string, was, is, live any) bool {
 	at := []string{name}
 	if !strings.HasSuffix(name, "Tags") || p.t.IsWriteOnly(at) {
@@ -23,9 +23,11 @@ func (p *patcher) tags(name string, was, is, live any) bool {
 	previous := tagsByKey(was)
 	desired := tagsByKey(is)
 	current := tagsByKey(live)
-	// Other properties with such a name may select resources, so only AWS's own tags are known to be foreign there.
+	// A property with a tag-like name may be a resource selector instead of the resource's own tags. In such a property, only AWS's reserved
+	// tags are preserved.
 	own := name == cmp.Or(p.t.TagProperty, "Tags")
-	// The same holds if the previous keys are secret, because any live tag may then be one of them.
+	// Likewise, preserve only AWS's reserved tags if a previous tag key is secret, because any live tag could then have come from the
+	// template.
 	for key := range previous {
 		own = own && !strings.Contains(key, secret.Mask) && !secret.HasReference(key)
 	}

@@ -48,7 +48,7 @@ func TestPatch(t *testing.T) {
 	}
 	cases := []struct {
 		name, previous, desired string
-		live                    string // what was read last; "" when that is not known
+		live                    string // the last model that was read, or "" if unknown
 		want                    string // the operations: "set A", "remove B"
 		// on is the live model that the patch is applied to, and result is the expected model afterwards. They default to
 		// previous and desired.
@@ -155,8 +155,8 @@ func TestPatchOperationsKeepEmptyValues(t *testing.T) {
 	}
 }
 
-// For types without special paths, applying the patch to the previous properties gives the desired ones. That also holds if somebody has
-// removed a property from the live model.
+// For types without create-only, read-only or write-only paths, applying the patch to the previous properties gives the desired
+// properties. The result is the same if somebody has removed a property from the live model.
 func TestApplyingThePatchGivesTheDesiredProperties(t *testing.T) {
 	scalar := rapid.Custom(func(rt *rapid.T) any {
 		switch rapid.IntRange(0, 3).Draw(rt, "kind") {

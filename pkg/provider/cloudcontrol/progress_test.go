@@ -16,7 +16,8 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/provider"
 )
 
-// scripted responds to every write and status request with event, and to every read with model or readErr.
+// scripted is a fake Cloud Control API. It returns its event field for every write and status request, and its model or readErr field for
+// every read.
 type scripted struct {
 	event   *types.ProgressEvent
 	model   string
@@ -111,12 +112,12 @@ func TestAStepStartsARequestUnderItsToken(t *testing.T) {
 	if text := string(p.Handle.Data); !strings.Contains(text, "request-1") || strings.Contains(text, `"q"`) || p.Handle.Version != 1 {
 		t.Errorf("the handle is %s, version %d", text, p.Handle.Version)
 	}
-	// The hint lies in the past: poll at once.
+	// RetryAfter is in the past, so the next poll is immediate.
 	s.event.RetryAfter = ptr(now.Add(-time.Second))
 	if p, err = with(s).Poll(t.Context(), queue, *p.Handle); err != nil || p.Done || p.RetryAfter != 0 {
 		t.Errorf("got %+v, %v; want an unfinished operation without a delay", p, err)
 	}
-	// No hint.
+	// The event has no RetryAfter.
 	s.event.RetryAfter = nil
 	if p, err = with(s).Poll(t.Context(), queue, *p.Handle); err != nil || p.RetryAfter != time.Second {
 		t.Errorf("got %+v, %v; want a delay of 1s", p, err)
@@ -183,7 +184,7 @@ func TestACancellationUnderWayIsPolled(t *testing.T) {
 	}
 }
 
-// A request that has succeeded has had its effect, even if it fails because a needed attribute can't be read.
+// If the request succeeds but a needed attribute can't be read, the operation fails. The request has still taken effect.
 func TestAResourceThatCannotBeReadBack(t *testing.T) {
 	vpc := provider.Request{Type: "AWS::EC2::VPC", Properties: map[string]any{"EnableDnsSupport": true}, WantAttributes: []string{"DefaultNetworkAcl"}}
 	code := func(c string) error { return &smithy.GenericAPIError{Code: c, Message: "m"} }
@@ -261,7 +262,7 @@ func TestAnUpdateSendsAPatch(t *testing.T) {
 	if want := `[{"op":"add","path":"/DelaySeconds","value":5},{"op":"add","path":"/VisibilityTimeout","value":60},{"op":"remove","path":"/VisibilityTimeout"}]`; s.patch != want || s.token != "token-1" {
 		t.Errorf("the patch is %s under %s", s.patch, s.token)
 	}
-	// "5" was recorded, 5 is desired: there is nothing to send.
+	// The state has "5" and the template has 5, so there is nothing to send.
 	s.calls = nil
 	req.Previous = req.Properties
 	req.Properties = map[string]any{"QueueName": "q", "DelaySeconds": json.Number("5")}
@@ -298,7 +299,8 @@ func TestDeletionProtectionIsReported(t *testing.T) {
 	}
 }
 
-// Secrets Manager frees a secret's name minutes after a delete without recovery. The error is the same as for a secret that can be restored.
+// After a secret is deleted without a recovery window, its name stays unavailable for minutes. During that time, a create gets the same
+// error as for a deleted secret that can still be restored.
 func TestASecretsNameThatIsBeingFreedIsTriedAgain(t *testing.T) {
 	for _, code := range []types.HandlerErrorCode{types.HandlerErrorCodeInvalidRequest, types.HandlerErrorCodeGeneralServiceException, types.HandlerErrorCodeAlreadyExists} {
 		e := failedEvent(types.OperationCreate, code, "")

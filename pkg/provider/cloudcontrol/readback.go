@@ -21,10 +21,11 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/schema"
 )
 
-// maxReads limits how often the resource of a finished request is read before it counts as unreadable, to about two minutes.
+// maxReads is the maximum number of attempts to read a resource after its request has finished. The attempts take about two minutes in
+// total, after which the resource is considered unreadable.
 const maxReads = 10
 
-// readDelay grows from one second to sixteen.
+// readDelay returns the delay before the next read. The delay grows from one second to sixteen.
 func readDelay(reads int) time.Duration { return time.Second << min(reads, 4) }
 
 // readBack reads a resource, and returns it as the result of an operation.
@@ -37,7 +38,8 @@ func (p *Provider) readBack(ctx context.Context, req provider.Request, id string
 	return provider.Progress{Done: true, PhysicalID: id, Attributes: found.Attributes, Observed: found.Properties}, nil
 }
 
-// transient reports whether it is worth delaying a request to retry a failed read. A read handler that crashes once tends to crash every time.
+// transient reports whether a failed read is worth retrying, given that the retry delays the request. A crash of the read handler is not,
+// because a handler that crashes once tends to crash every time.
 func transient(err error) bool {
 	return provider.IsUndecided(err) && codeOf(err) != "HandlerInternalFailureException"
 }
@@ -50,8 +52,9 @@ func codeOf(err error) string {
 	return ""
 }
 
-// finish reads the resource of a successful request, because the event's model often has only the identifier. It waits for throttling and
-// eventual consistency. The request has had its effect, so the error of a create names the resource.
+// finish reads the resource after a successful request, because the model in the progress event often has only the identifier. It retries
+// reads that fail because of throttling or eventual consistency. If the read after a create still fails, the error includes the resource's
+// ID, because the resource was created.
 func (p *Provider) finish(ctx context.Context, req provider.Request, ev *types.ProgressEvent, h handle) (provider.Progress, error) {
 	done, err := p.readBack(ctx, req, h.Identifier)
 	switch updated := ev.Operation == types.OperationUpdate; {
@@ -64,11 +67,11 @@ func (p *Provider) finish(ctx context.Context, req provider.Request, ev *types.P
 		h.Reads++
 		return unfinished(req, h, readDelay(h.Reads-1))
 	case updated && provider.IsNotFound(err):
-		return done, err // Cloud Control could read it before the update, so it has been deleted since.
+		return done, err // Cloud Control could read the resource before the update, so the resource has been deleted since.
 	case updated:
 		return unread(req, h.Identifier, attributesAfterUpdate(req), err)
 	case provider.IsNotFound(err) && h.Repeat:
-		// Cloud Control reports the old success for a repeated token even if the resource has been deleted since.
+		// For a reused client token, Cloud Control reports the original request's success, even if the resource has since been deleted.
 	default:
 		done, err = unread(req, h.Identifier, attributesOfEvent(req.Schema(), ev), err)
 	}
@@ -80,15 +83,16 @@ func (p *Provider) finish(ctx context.Context, req provider.Request, ev *types.P
 	return done, err
 }
 
-// unread is the result of an operation whose resource can't be read. It has no drift baseline, and only the attributes that are known
-// without a read. It is an error if the template needs another one.
+// unread builds the result of an operation whose resource can't be read. The result has no drift baseline, and has only the attributes
+// that are known without a read. If the template needs any other attribute, unread returns an error.
 func unread(req provider.Request, id string, attributes map[string]any, cause error) (provider.Progress, error) {
 	home := partition.Of(req.Region)
 	scope := &intrinsic.Scope{Pseudo: intrinsic.Pseudo{AccountID: req.Account, Region: req.Region, Partition: home.Name, URLSuffix: home.URLSuffix}}
 	resource := intrinsic.Resource{Type: req.Type, PhysicalID: id, Properties: req.Properties, Attributes: attributes}
 	code := cmp.Or(codeOf(cause), string(provider.KindOf(cause)))
 	for _, name := range req.WantAttributes {
-		// A rollback requests every attribute that the state had, which includes the properties of the model.
+		// A rollback requests every attribute that the state had, and the state also stores the model's properties as attributes. Only the
+		// attributes that the schema defines are required.
 		if _, known := intrinsic.Attribute(scope, resource, name); !known && (!req.Undoing || req.Schema().Attributes[name] != nil) {
 			return provider.Progress{}, &provider.Error{
 				Kind: provider.KindOf(cause), Code: code, Err: cause,
@@ -101,7 +105,7 @@ func unread(req provider.Request, id string, attributes map[string]any, cause er
 	return provider.Progress{Done: true, PhysicalID: id, Attributes: attributes, Warning: warning}, nil
 }
 
-// attributesOfEvent returns what the event of a successful create says about its resource.
+// attributesOfEvent extracts the resource's attributes from the progress event of a successful create.
 func attributesOfEvent(t *schema.Type, ev *types.ProgressEvent) map[string]any {
 	model, _ := decode(aws.ToString(ev.ResourceModel)) // Most events have no model.
 	readable, _ := livemodel.Without(model, nil, t.IsWriteOnly).(map[string]any)

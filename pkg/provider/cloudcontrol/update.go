@@ -47,8 +47,9 @@ func (p *Provider) Update(ctx context.Context, req provider.Request) (provider.P
 	return live, nil
 }
 
-// sendPatch starts the request. After a lost response, the first patch may have changed the live model, so that the repeated step has
-// another patch for the same token. That patch leads to the same properties, and is sent under a derived token once the first has finished.
+// sendPatch starts the update request. If a response was lost, the first patch may already have changed the live model. The retry then
+// computes a different patch for the same client token. That second patch produces the same properties. It is sent with a derived token
+// once the first request has finished.
 func (p *Provider) sendPatch(ctx context.Context, req provider.Request, patch []PatchOperation) (provider.Progress, error) {
 	document, err := encode(patch)
 	if err != nil {
@@ -82,7 +83,7 @@ func (p *Provider) sendPatch(ctx context.Context, req provider.Request, patch []
 // failedUpdate ends an update that AWS has rejected. A handler that rejected an update often rejects its rollback too. The rollback then
 // counts as a success if the live resource has none of the update's changes.
 func (p *Provider) failedUpdate(ctx context.Context, req provider.Request, failure *provider.Error) (provider.Progress, error) {
-	// A handler returns NotUpdatable before it changes anything, and would have returned it to every earlier attempt.
+	// A handler returns NotUpdatable before it changes anything, and every earlier attempt would have failed in the same way.
 	failure.NoEffect = failure.NoEffect || failure.Kind == provider.KindImmutable
 	if !req.Undoing || provider.Retryable(failure) || failure.Kind == provider.KindTimeout {
 		return provider.Progress{}, failure
@@ -95,8 +96,8 @@ func (p *Provider) failedUpdate(ctx context.Context, req provider.Request, failu
 	return live, nil
 }
 
-// reverted reports whether the live value shows that a change from one value to another is in effect. It returns false for a write-only value,
-// which can't be checked.
+// reverted reports whether the live value reflects the change between the two given values. It returns false for a write-only value, which
+// can't be checked.
 func reverted(t *schema.Type, at []string, from, to, live any) bool {
 	previous, wasObject := from.(map[string]any)
 	desired, isObject := to.(map[string]any)

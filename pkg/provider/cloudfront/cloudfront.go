@@ -1,5 +1,5 @@
-// Package cloudfront provisions the resource types of Amazon CloudFront through its own API. Every change must name the resource's
-// current version, so it takes a read and then a write.
+// Package cloudfront provisions the resource types of Amazon CloudFront through its own API. Every write must include the resource's
+// current ETag, so each change needs a read first.
 package cloudfront
 
 import (
@@ -32,7 +32,8 @@ var errorKinds = direct.Codes(map[provider.Kind]string{
 	provider.KindDependencyViolation: "OriginAccessControlInUse CachePolicyInUse FunctionInUse CloudFrontOriginAccessIdentityInUse",
 	provider.KindConflict:            "PreconditionFailed InvalidIfMatchVersion DistributionNotDisabled",
 	provider.KindInvalid:             "InvalidArgument IllegalUpdate InconsistentQuantities InvalidViewerCertificate",
-	// The caller reference is unique to this attempt, so the distribution is ours. It is looked up as after a lost response.
+	// The caller reference is unique to this attempt, so this attempt created the existing distribution. KindUnavailable makes the provider
+	// look the distribution up, as it does after a lost response.
 	provider.KindUnavailable: "DistributionAlreadyExists",
 })
 

@@ -8,7 +8,7 @@ import (
 
 type object = map[string]any
 
-// tenantOnly is the ConnectionMode of a distribution that refuses several settings, even at their defaults.
+// tenantOnly is the ConnectionMode in which CloudFront rejects several settings, even if they have their default values.
 const tenantOnly = "tenant-only"
 
 // configOf converts a template's DistributionConfig to the API's fields. It fills in all defaults, because an update requires

@@ -11,7 +11,7 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/provider/direct"
 )
 
-// submit is direct.Submit for a service that takes every list as Items with their Quantity.
+// submit is like direct.Submit, but encodes each list as an object with Items and Quantity, as CloudFront requires.
 func submit[In, Out any](ctx context.Context, call func(context.Context, *In, ...func(*cloudfront.Options)) (*Out, error), in *In, values map[string]any) (*Out, error) {
 	values, _ = counted(values, reflect.TypeFor[In]()).(map[string]any)
 	return direct.Submit(ctx, call, in, values, nil)
@@ -57,7 +57,7 @@ func counted(v any, t reflect.Type) any {
 	return out
 }
 
-// countedInTemplates names the lists that templates also write as objects with Items and Quantity.
+// countedInTemplates contains the names of the lists that are objects with Items and Quantity in templates as well as in the API.
 var countedInTemplates = []string{"OriginGroups", "Members", "StatusCodes", "GeoRestriction"}
 
 // uncounted converts a response to JSON values, with plain lists instead of Items and Quantity.

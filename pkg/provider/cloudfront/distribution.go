@@ -16,8 +16,8 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/provider/direct"
 )
 
-// distribution waits for the deployment to the edge locations only with WaitFull. That takes minutes and can't fail, and the ID and domain
-// name are known immediately.
+// distribution returns the provider for distributions. Only WaitFull makes it wait for the deployment to the edge locations. That
+// deployment takes minutes and can't fail, and the ID and domain name are known immediately.
 func distribution() kind {
 	return kind{
 		Type: "AWS::CloudFront::Distribution", Identity: direct.ByToken, Deadline: 90 * time.Minute,
@@ -38,7 +38,7 @@ func distribution() kind {
 					return err
 				}
 				live := out.Distribution.DistributionConfig
-				// IPv6 is enabled in a distribution that was created without this setting.
+				// IPv6 is enabled by default in a distribution that was created without IPV6Enabled.
 				ipv6 := aws.ToBool(live.IsIPV6Enabled) || direct.Dig(c.Previous, "DistributionConfig/IPV6Enabled") != nil
 				config := configOf(c.Properties["DistributionConfig"], aws.ToString(live.CallerReference))
 				if config["ConnectionMode"] != tenantOnly {
@@ -76,7 +76,7 @@ func getDistribution(ctx context.Context, c *call) (*cloudfront.GetDistributionO
 	return c.Client.GetDistribution(ctx, &cloudfront.GetDistributionInput{Id: &c.PhysicalID})
 }
 
-// createDistribution writes the mark into the caller reference, so that it needs no tag.
+// createDistribution puts the ownership mark in the caller reference, so that the distribution needs no ownership tag.
 func createDistribution(ctx context.Context, c *call) (string, error) {
 	values := object{"DistributionConfig": configOf(c.Properties["DistributionConfig"], c.Mark()+"-"+strconv.Itoa(c.Attempt))}
 	if tags := direct.TagModel(direct.TagsOf(c.Properties["Tags"])); tags != nil {

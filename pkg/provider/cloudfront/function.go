@@ -55,7 +55,7 @@ func describeFunction(ctx context.Context, c *call) (*cloudfront.DescribeFunctio
 	return c.Client.DescribeFunction(ctx, &cloudfront.DescribeFunctionInput{Name: functionName(c), Stage: types.FunctionStageDevelopment})
 }
 
-// atVersion is a step that needs the function's ETag.
+// atVersion wraps a step that needs the function's current ETag.
 func atVersion(step func(ctx context.Context, c *call, version *string) error) func(context.Context, *call) error {
 	return func(ctx context.Context, c *call) error {
 		out, err := describeFunction(ctx, c)

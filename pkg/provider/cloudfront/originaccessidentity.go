@@ -10,8 +10,8 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/provider/direct"
 )
 
-// originAccessIdentity uses the mark as its caller reference. CloudFront responds to a repeated create with the identity that has it.
-// https://docs.aws.amazon.com/cloudfront/latest/APIReference/API_CloudFrontOriginAccessIdentityConfig.html
+// originAccessIdentity uses the ownership mark as the caller reference. If the create is retried, CloudFront returns the existing identity
+// with that caller reference. https://docs.aws.amazon.com/cloudfront/latest/APIReference/API_CloudFrontOriginAccessIdentityConfig.html
 func originAccessIdentity() kind {
 	const property = "CloudFrontOriginAccessIdentityConfig"
 	get := direct.ReadByID((*cloudfront.Client).GetCloudFrontOriginAccessIdentity, "Id")

@@ -22,7 +22,7 @@ const (
 	rangeTime = "2006-01-02T15:04:05"
 )
 
-// detectorMetric are the properties that name the metric. CloudWatch identifies a detector by them.
+// detectorMetric lists the properties that specify the metric. CloudWatch uses these properties to identify a detector.
 var detectorMetric = []string{"Dimensions", "MetricName", "Namespace", "Stat", singleMetric, metricMath}
 
 func anomalyDetector() direct.Kind[*cloudwatch.Client] {
@@ -35,8 +35,8 @@ func anomalyDetector() direct.Kind[*cloudwatch.Client] {
 		Find: func(ctx context.Context, c *call) (direct.Found, error) {
 			return direct.LikeAt(ctx, c, detectorID(c.Properties), readDetector)
 		},
-		// PutAnomalyDetector replaces the whole configuration, so one that is removed from the template is removed from the detector.
-		// cdkd has seen that on AWS (cloudwatch-anomaly-detector-provider.ts in https://github.com/go-to-k/cdkd).
+		// PutAnomalyDetector replaces the whole configuration, so removing Configuration from the template also removes it from the detector. The
+		// cdkd project observed this behavior on AWS (cloudwatch-anomaly-detector-provider.ts in https://github.com/go-to-k/cdkd).
 		Facets: []direct.Facet[*cloudwatch.Client]{{Properties: []string{"Configuration"}, Created: true, Put: putDetector}},
 		Read:   readDetector,
 		Delete: func(ctx context.Context, c *call) error {
@@ -78,7 +78,7 @@ func detectorID(properties map[string]any) string {
 	return id
 }
 
-// rewriteRanges returns properties in which change has replaced each time of an excluded range.
+// rewriteRanges returns the properties with the given function applied to the start and end time of each excluded range.
 func rewriteRanges(properties map[string]any, change func(text string) string) map[string]any {
 	for _, field := range []string{"StartTime", "EndTime"} {
 		properties = direct.Rewrite(properties, "Configuration/ExcludedTimeRanges/*/"+field, func(v any) any { return change(direct.Text(v)) })
@@ -116,7 +116,8 @@ func readDetector(ctx context.Context, c *call) (direct.Live, error) {
 			if !watches(c, live, known) {
 				continue
 			}
-			// CloudWatch returns a single metric in both of its forms, and a template has one.
+			// CloudWatch returns a single metric twice, as top-level fields and as SingleMetricAnomalyDetector. A template uses only one of these
+			// forms.
 			maps.DeleteFunc(live, func(name string, _ any) bool { return slices.Contains(detectorMetric, name) })
 			maps.Copy(live, known)
 			live = rewriteRanges(live, func(text string) string { return strings.TrimSuffix(text, "Z") })
@@ -135,6 +136,6 @@ func watches(c *call, live, metric map[string]any) bool {
 	if metric[metricMath] != nil {
 		return direct.Covers(c.Type, metricMath, live[metricMath], metric[metricMath])
 	}
-	own := c.Account + ":" // CloudWatch may name the account that a template leaves out.
+	own := c.Account + ":" // CloudWatch may include the account ID even if the template omits it.
 	return strings.TrimPrefix(detectorID(live), own) == strings.TrimPrefix(detectorID(metric), own)
 }

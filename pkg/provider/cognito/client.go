@@ -10,7 +10,8 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/secret"
 )
 
-// client sends all properties in an update, because the API resets omitted ones to their defaults.
+// client returns the provider for user pool clients. An update sends all properties, because the API resets omitted properties to their
+// defaults.
 func client() mapped.Kind {
 	r := &mapped.Resource{
 		Type: "AWS::Cognito::UserPoolClient", Identity: direct.ByMark, Name: "ClientName", Fixed: "GenerateSecret UserPoolId",
@@ -45,12 +46,14 @@ func client() mapped.Kind {
 	return k
 }
 
-// maxClientAge is the age up to which a client with the template's name may come from this operation.
+// maxClientAge is the maximum age of a user pool client that findClient may attribute to this operation, when the client has a custom
+// name.
 const maxClientAge = 20 * time.Minute
 
-// findClient looks for the client of an earlier create. A client has no tags or description for the mark, and names are not unique. A name
-// that this operation generated identifies the client. With a custom name, the client must also be recent and have the desired properties. An
-// older match is another resource, perhaps the one that is being replaced.
+// findClient looks for a user pool client that an earlier create request created. A client has no tags or description to hold the
+// ownership mark, and names are not unique. If this operation generated the name, the name alone identifies the client. With a custom
+// name, the client must also be recent and have the desired properties. An older match is a different resource, perhaps the client that is
+// being replaced.
 func findClient(ctx context.Context, r *mapped.Resource, c call) (direct.Found, error) {
 	items, err := r.Listed(ctx, &c)
 	for _, item := range items {

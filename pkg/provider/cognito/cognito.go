@@ -25,7 +25,7 @@ var errorRules = []mapped.Refusal{
 	{Code: "InvalidParameterException", Saying: "No such domain", Is: provider.KindNotFound},
 	{Code: "InvalidParameterException", Of: "CreateUserPoolDomain", Saying: "already exists", Is: provider.KindAlreadyExists},
 	{Code: "InvalidParameterException", Of: "CreateUserPoolDomain", Saying: "already associated", Is: provider.KindAlreadyExists},
-	{Code: "InvalidParameterException", Of: "AddCustomAttributes", Saying: "already", Is: provider.KindConflict}, // A delayed request has added the attribute.
+	{Code: "InvalidParameterException", Of: "AddCustomAttributes", Saying: "already", Is: provider.KindConflict}, // An earlier request arrived late and has already added the attribute.
 	{Code: "InvalidParameterException", Of: "AddCustomAttributes", Saying: "not unique", Is: provider.KindConflict},
 	{Code: "UserImportInProgressException", Is: provider.KindConflict},
 	{Code: "InvalidParameterException", Of: "Delete", Saying: "has a domain configured", Is: provider.KindDependencyViolation},
@@ -36,7 +36,8 @@ var errorRules = []mapped.Refusal{
 // page is the maximum page size of the list operations.
 const page = "60"
 
-// domain waits by default until the domain is active, because a custom domain can still fail. Its attribute is available immediately.
+// domain returns the provider for user pool domains. By default it waits until the domain is active, because a custom domain can fail
+// after the create call returns. The domain's Fn::GetAtt attribute is available immediately.
 func domain() mapped.Kind {
 	r := &mapped.Resource{
 		Type: "AWS::Cognito::UserPoolDomain", Fixed: "Domain UserPoolId",

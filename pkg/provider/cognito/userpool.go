@@ -53,14 +53,14 @@ func userPool() mapped.Kind {
 	)
 }
 
-// sending adds the settings that other calls manage to an update, because UpdateUserPool resets omitted fields.
+// sending completes an UpdateUserPool request with the settings that other API calls manage, because UpdateUserPool resets omitted fields.
 // https://docs.aws.amazon.com/cognito-user-identity-pools/latest/APIReference/API_UpdateUserPool.html
 func (r pool) sending(ctx context.Context, c *call, in doc) error {
 	mapped.Move(in, "Name", "PoolName")
 	if mapped.Creating(c) {
 		return nil
 	}
-	// Cognito returns both of these fields but rejects an update that has both, which a drift revert would send.
+	// Cognito returns both of these fields, but rejects an update that contains both. Reverting drift would otherwise send such an update.
 	if mapped.Text(in, "Policies/PasswordPolicy/TemporaryPasswordValidityDays") != "" && in["AdminCreateUserConfig"] != nil {
 		in["AdminCreateUserConfig"] = mapped.Object(in, "AdminCreateUserConfig", "UnusedAccountValidityDays")
 	}
@@ -117,7 +117,7 @@ func (r pool) putFactors(ctx context.Context, c *call) error {
 	return r.Do(ctx, c, "SetUserPoolMfaConfig", in)
 }
 
-// byName indexes user attributes by their names in templates, which have no "dev:" or "custom:" prefix.
+// byName indexes user attributes by name. As in templates, the names have no "dev:" or "custom:" prefix.
 func byName(attributes []any) map[string]doc {
 	out := map[string]doc{}
 	for _, a := range attributes {
@@ -128,8 +128,8 @@ func byName(attributes []any) map[string]doc {
 	return out
 }
 
-// addAttributes adds new user attributes. Cognito can't change or remove one. Removing an attribute from the template is ignored, because
-// otherwise the update that added it could not be rolled back.
+// addAttributes adds new user attributes. Cognito can't change or remove an existing attribute. Removing an attribute from the template is
+// ignored, because otherwise an update that added an attribute could not be rolled back.
 func (r pool) addAttributes(ctx context.Context, c *call) error {
 	described, err := r.Describe(ctx, c)
 	if err != nil {

@@ -53,8 +53,8 @@ func identityPool() mapped.Kind {
 	}))
 }
 
-// roleAttachment manages a pool's single set of roles. The API keys each role mapping by its identity provider. A template may name the
-// provider inside the mapping instead, because keys can't use intrinsic functions.
+// roleAttachment manages a pool's single set of roles. In the API, the key of each role mapping is its identity provider. A template may
+// specify the identity provider inside the mapping instead, because keys can't use intrinsic functions.
 func roleAttachment() mapped.Kind {
 	r := &mapped.Resource{
 		Type: "AWS::Cognito::IdentityPoolRoleAttachment", Fixed: "IdentityPoolId",

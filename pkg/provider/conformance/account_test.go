@@ -26,7 +26,7 @@ import (
 
 var onAccount = realaccount.Flags()
 
-// TestOnAnAccount is the first half of `make test-aws`: the life cycle of every case on an AWS account.
+// TestOnAnAccount runs the lifecycle of every case on a real AWS account. It is the first half of `make test-aws`.
 func TestOnAnAccount(t *testing.T) {
 	if onAccount.Dir == "" {
 		return // No run on an account was requested.
@@ -37,7 +37,7 @@ func TestOnAnAccount(t *testing.T) {
 	}
 	var all []realaccount.Case
 	for _, c := range cases {
-		// Each check creates the resource, and two of them create a second one.
+		// Each check creates one resource, and two of the checks also create a second resource.
 		one := realaccount.Case{Name: c.Name, Types: []string{c.Type}, Rounds: len(lifeCycle) + 2}
 		for _, n := range c.Needs {
 			one.Types = append(one.Types, n.Type)

@@ -17,8 +17,9 @@ import (
 //go:embed testdata/*.json
 var files embed.FS
 
-// Case is one resource. Values may refer to the resources that it needs, {"Ref": "Key"} and {"Fn::GetAtt": ["Key", "Arn"]},
-// and to the account and region of the run, {"Fn::Sub": "arn:aws:sqs:${AWS::Region}:${AWS::AccountId}:q"}.
+// Case describes the test of one resource. Property values may refer to the resource's dependencies, as in {"Ref": "Key"} and
+// {"Fn::GetAtt": ["Key", "Arn"]}. They may also refer to the account and region, as in {"Fn::Sub":
+// "arn:aws:sqs:${AWS::Region}:${AWS::AccountId}:q"}.
 type Case struct {
 	// Name is the file's name without ".json".
 	Name string `json:"-"`
@@ -31,15 +32,18 @@ type Case struct {
 	Named bool `json:"named"`
 	// Shared is true if a second create succeeds on the existing resource, as it does in CloudFormation.
 	Shared bool `json:"shared"`
-	// Heals is true if updating a deleted resource recreates it, because the provider can't distinguish that from a partial update.
+	// Heals is true if updating a deleted resource recreates it. This happens when the provider can't distinguish a deleted resource from a
+	// partly updated one.
 	Heals bool `json:"heals"`
 	// Stays is true if the resource can still be read after its deletion, because it is a setting of another resource.
 	Stays bool `json:"stays"`
-	// Once is the pattern of the physical ID, for a type whose create can't be repeated because only its response has the secret.
+	// Once is set for a type whose create can't be retried, because the create returns a secret that can't be read later. The value is the
+	// pattern of the physical ID.
 	Once string `json:"once"`
-	// Replace holds other values for properties that replace the resource.
+	// Replace holds alternative values for properties whose change causes a replacement.
 	Replace map[string]any `json:"replace"`
-	// Change holds another value for every mutable property. Each is changed alone and back, then all together and back.
+	// Change holds an alternative value for every mutable property. The test changes and reverts each property separately, and then all of
+	// them together.
 	Change map[string]any `json:"change"`
 	// Together lists properties that the test changes only with all the others, because the service rejects changing them alone.
 	Together []string `json:"together"`
@@ -51,15 +55,15 @@ type Case struct {
 	Unread []string `json:"unread"`
 	// Attributes lists the dotted names of the attributes that must have a value after the create.
 	Attributes []string `json:"attributes"`
-	// Unlike explains, by attribute or for "id", why no emulator returns the value in the format that AWS and the sandbox use. The
-	// value must actually differ.
+	// Unlike lists the values that no emulator returns in the format that AWS and the sandbox use. It maps an attribute name, or "id", to an
+	// explanation. The test fails if a listed value does not differ.
 	Unlike map[string]string `json:"unlike"`
 	// Creates is the API call that creates a new resource each time. It is "" if the create call is idempotent.
 	Creates string `json:"creates"`
 	// Calls is how many calls each step may make.
 	Calls Calls `json:"calls"`
-	// Differs lists where an emulator differs from AWS. The check still runs and must fail with the error that the matrix
-	// records, so that the entry hides no other failure and is removed once the emulator is fixed.
+	// Differs lists the checks in which an emulator differs from AWS. Such a check still runs, and must fail with the error recorded in the
+	// matrix. An entry therefore can't hide another failure, and has to be removed once the emulator is fixed.
 	Differs []Difference `json:"differs"`
 }
 
@@ -73,7 +77,7 @@ type Need struct {
 // Calls has the maximum number of API calls per step, including those that read the resource back.
 type Calls struct {
 	Create int `json:"create"`
-	// Update is the limit for changing one property, whichever needs the most calls.
+	// Update is the limit for an update of any single property.
 	Update int `json:"update"`
 	Delete int `json:"delete"`
 }
@@ -81,13 +85,14 @@ type Calls struct {
 // Difference is a check that an emulator can't pass.
 type Difference struct {
 	Emulator string `json:"emulator"`
-	// Check is a column of the matrix. It may also be "faults", which moves the fault run to another emulator, or, with Call, a
-	// column of the fault report.
+	// Check is normally the name of a column of the matrix. The value "faults" moves the case's fault injection tests to another emulator. If
+	// Call is set, Check is the name of a column of the fault report.
 	Check string `json:"check"`
-	// Call is an API call to exclude from fault injection. The column must fail when the call is included, and then runs again without it.
+	// Call is an API call to exclude from fault injection. The check runs first with the call included, and must fail. It then runs again with
+	// the call excluded.
 	Call string `json:"call,omitempty"`
-	// Properties lists the affected properties or attributes. The check must fail with them, and then runs again without them. If it is empty,
-	// the whole check is affected.
+	// Properties lists the affected properties or attributes. The check runs first with them, and must fail. It then runs again without them.
+	// An empty list means that the whole check is affected.
 	Properties []string `json:"properties"`
 	Because    string   `json:"because"`
 }

@@ -23,7 +23,8 @@ import (
 	"github.com/aws/aws-sdk-go-v2/service/route53"
 )
 
-// living builds the ids argument of chosen for a list that includes deleted resources. It omits those by their state.
+// living returns a function that extracts IDs from a list response, for use with chosen(). The function skips resources whose state shows
+// that they are deleted.
 func living[Out any](ids, states string) func(*Out) []string {
 	return func(out *Out) (alive []string) {
 		state := textsAt(out, states)
@@ -36,7 +37,7 @@ func living[Out any](ids, states string) func(*Out) []string {
 	}
 }
 
-// computeTypes counts the types for compute, databases and load balancing.
+// computeTypes returns the resource counters for compute, database and load balancing types.
 func computeTypes() map[string]counting {
 	const balancing = "AWS::ElasticLoadBalancingV2::"
 	front := cloudfront.NewFromConfig
@@ -90,7 +91,7 @@ func computeTypes() map[string]counting {
 	}
 }
 
-// only counts just the resources whose ID contains text.
+// only restricts the counter to resources whose ID contains the given text.
 func (k counting) only(text string) counting {
 	return counting{by: k.by, list: func(ctx context.Context, cfg aws.Config, l *life) (map[string]bool, error) {
 		all, err := k.list(ctx, cfg, l)
@@ -99,7 +100,8 @@ func (k counting) only(text string) counting {
 	}}
 }
 
-// signal sends a success signal to the URL of a WaitConditionHandle. It always sends it to the emulator, whichever host the URL names.
+// signal sends a success signal to the URL of a WaitConditionHandle. The request always goes to the emulator, regardless of the URL's
+// host.
 func signal(t *testing.T, cfg aws.Config, handle string) error {
 	address, err := url.Parse(handle)
 	if err != nil {

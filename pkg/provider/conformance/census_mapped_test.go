@@ -14,8 +14,8 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/provider/direct"
 )
 
-// documents builds a counting from a call with a JSON protocol. Each of given is "field=Property", or "field=value" if the case
-// has no such property.
+// documents builds a resource counter from an API call that uses a JSON protocol. Each trailing argument sets an input field. Its form is
+// "field=Property" for a property of the case, or "field=value" for a literal.
 func documents(service, operation, path string, given ...string) counting {
 	return counting{by: operation, list: func(ctx context.Context, cfg aws.Config, l *life) (map[string]bool, error) {
 		in := jsonapi.Doc{}
@@ -32,7 +32,7 @@ func documents(service, operation, path string, given ...string) counting {
 	}}
 }
 
-// mappedTypes counts the types that use package mapped.
+// mappedTypes returns the resource counters for the types that are implemented with the "mapped" package.
 func mappedTypes() map[string]counting {
 	const rest, graph, ids = "restApiId=RestApiId", "apiId=ApiId", "item/*/id"
 	return map[string]counting{

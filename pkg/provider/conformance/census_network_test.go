@@ -10,7 +10,7 @@ import (
 	ec2types "github.com/aws/aws-sdk-go-v2/service/ec2/types"
 )
 
-// network counts the networking types of EC2.
+// network returns the resource counters for EC2's networking types.
 func network() map[string]counting {
 	rules := func(egress bool) counting {
 		return chosen("DescribeSecurityGroupRules", ec2.NewFromConfig, (*ec2.Client).DescribeSecurityGroupRules,

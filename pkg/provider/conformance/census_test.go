@@ -34,17 +34,17 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/provider/direct"
 )
 
-// counting counts the resources of a type with the service's own list call.
+// counting is a resource counter. It counts the resources of a type with the service's own list call.
 type counting struct {
 	by   string
 	list func(ctx context.Context, cfg aws.Config, l *life) (map[string]bool, error)
 }
 
-// dial makes the client of a service.
+// dial creates the client of a service.
 type dial[C, O any] = func(aws.Config, ...func(*O)) C
 
-// chosen builds a counting from one call. It does not paginate, because the emulator has little besides this run's resources. ids extracts the
-// IDs to count from the response.
+// chosen builds a resource counter from one API call. It does not paginate, because the emulator holds few resources other than this
+// test's. The ids function extracts the IDs to count from the response.
 func chosen[C, In, Out, O any](by string, client dial[C, O], list direct.Operation[C, In, Out, O], ids func(*Out) []string, prepare ...func(*life, *In)) counting {
 	return counting{by: by, list: func(ctx context.Context, cfg aws.Config, l *life) (map[string]bool, error) {
 		in := new(In)
@@ -63,13 +63,13 @@ func chosen[C, In, Out, O any](by string, client dial[C, O], list direct.Operati
 	}}
 }
 
-// listed is like chosen for the IDs at a path of the response, such as "Roles/*/Arn".
+// listed is like chosen(), but takes the IDs from a path in the response, such as "Roles/*/Arn".
 func listed[C, In, Out, O any](by string, client dial[C, O], list direct.Operation[C, In, Out, O], path string, prepare ...func(*life, *In)) counting {
 	return chosen(by, client, list, func(out *Out) []string { return textsAt(out, path) }, prepare...)
 }
 
-// within builds a counting that makes one call for each of the case's dependencies of a type, with that resource's ID in field. The service
-// may return an error instead of an empty list.
+// within builds a counter for child resources. The parents are the case's dependencies of the given type. The counter makes one call per
+// parent, passing the parent's ID in the named input field. The service may return an error instead of an empty list.
 func within[C, In, Out, O any](by, typeName string, client dial[C, O], list direct.Operation[C, In, Out, O], field, path string, prepare ...func(*In)) counting {
 	return counting{by: by, list: func(ctx context.Context, cfg aws.Config, l *life) (map[string]bool, error) {
 		all := map[string]bool{}
@@ -106,10 +106,10 @@ func within[C, In, Out, O any](by, typeName string, client dial[C, O], list dire
 	}}
 }
 
-// nothing lists the error codes that mean an empty list.
+// nothing is the set of error codes that are treated as an empty list.
 var nothing = direct.Errors{"NoSuchBucketPolicy": provider.KindNotFound, "404": provider.KindNotFound}
 
-// without omits the resources whose ID contains text.
+// without returns a counter that skips resources whose ID contains the given text.
 func (k counting) without(text string) counting {
 	return counting{by: k.by, list: func(ctx context.Context, cfg aws.Config, l *life) (map[string]bool, error) {
 		all, err := k.list(ctx, cfg, l)
@@ -146,7 +146,7 @@ func textsAt(answer any, path string) []string {
 	return texts
 }
 
-// census returns the counting of every type.
+// census returns a resource counter for every type.
 func census() map[string]counting {
 	all := network()
 	maps.Copy(all, mappedTypes())
@@ -156,7 +156,7 @@ func census() map[string]counting {
 	return all
 }
 
-// others counts the remaining types.
+// others returns the resource counters for the remaining types.
 func others() map[string]counting {
 	const queue, topic, role, bucket, function, api = "AWS::SQS::Queue", "AWS::SNS::Topic", "AWS::IAM::Role", "AWS::S3::Bucket", "AWS::Lambda::Function", "AWS::ApiGatewayV2::Api"
 	alarms := func(cfg aws.Config, _ ...func(*cloudwatch.Options)) *cloudwatch.Client {

@@ -24,7 +24,7 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/provider/direct"
 )
 
-// withoutCloudControl counts the types that Cloud Control lacks and an emulator has.
+// withoutCloudControl returns the resource counters for types that an emulator supports but Cloud Control does not.
 func withoutCloudControl() map[string]counting {
 	return map[string]counting{
 		"AWS::DAX::Cluster": listed("DescribeClusters", dax.NewFromConfig, (*dax.Client).DescribeClusters, "Clusters/*/ClusterName"),
@@ -56,8 +56,8 @@ func withoutCloudControl() map[string]counting {
 	}
 }
 
-// groupsOf counts the resources of a type whose case consists of n items. The items that the first listing does not have are one
-// resource if there are exactly n. Any other number is reported as two resources, which is never what a fault run expects.
+// groupsOf builds a counter for a type whose test resource consists of n items. It considers only items added since its first listing.
+// Exactly n new items count as one resource. Any other nonzero number counts as two resources, so that the fault injection test fails.
 func groupsOf(n int, items counting) counting {
 	first := map[*life]map[string]bool{}
 	return counting{by: items.by, list: func(ctx context.Context, cfg aws.Config, l *life) (map[string]bool, error) {
@@ -82,7 +82,7 @@ func groupsOf(n int, items counting) counting {
 	}}
 }
 
-// plainFlink creates the applications that logging options belong to. They end with the emulator.
+// plainFlink creates the Flink applications that the logging option cases depend on. The applications are discarded with the emulator.
 func plainFlink(t *testing.T, cfg aws.Config) map[string]maker {
 	return map[string]maker{"AWS::KinesisAnalyticsV2::Application": func(properties map[string]any) (string, func() error, error) {
 		_, err := direct.Submit(t.Context(), flink.NewFromConfig(cfg).CreateApplication, &flink.CreateApplicationInput{}, properties, nil)

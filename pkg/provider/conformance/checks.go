@@ -63,7 +63,7 @@ func (l *life) checkCreate() error {
 	return l.replace(r)
 }
 
-// checkAgain checks that a repeated create returns the same resource, both with the same token and in the next attempt.
+// checkAgain checks that a retried create returns the same resource, whether the retry reuses the token or is a new attempt.
 func (l *life) checkAgain() error {
 	if l.c.Once != "" {
 		return l.checkOnce()
@@ -330,7 +330,7 @@ func (l *life) eachCall(f fault) error {
 	return nil
 }
 
-// nilFault disables a fault until hit is cleared.
+// nilFault sets *hit, which disables the fault f until the caller clears the flag.
 func nilFault(f func(int, string) (error, bool), hit *bool) func(int, string) (error, bool) {
 	*hit = true
 	return f
@@ -427,7 +427,7 @@ func (l *life) checkCalls() error {
 		}
 		to := with(l.c.Properties, name, l.c.Change[name])
 		reset()
-		// An emulator that drops the change makes the provider read again and again. The check "change" reports that.
+		// If the emulator ignores the change, the provider keeps rereading the resource. The "change" check reports that problem.
 		if _, err := l.runStep(l.provider().Update, l.change(r, to)); notApplied(err) {
 			continue
 		} else if err != nil {

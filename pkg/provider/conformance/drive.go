@@ -18,21 +18,23 @@ const (
 	deleting action = "delete"
 )
 
-// tries is the number of failures of each kind at which the engine gives up an operation (see the retry ladders in pkg/run).
+// tries maps each error kind to the number of failures after which the engine gives up on an operation (see the retry schedules in
+// pkg/run).
 var tries = map[provider.Kind]int{
 	provider.KindThrottled: 12, provider.KindUnavailable: 5, provider.KindConflict: 5,
 	provider.KindPropagation: 65, provider.KindRecentlyDeleted: 12,
 }
 
 const (
-	// inUseTries is the limit for deleting a resource that is still in use.
+	// inUseTries is the maximum number of attempts to delete a resource that is still in use.
 	inUseTries = 9
 	// maxUnknownOutcomes is the engine's limit on consecutive calls with an unknown outcome (pkg/run).
 	maxUnknownOutcomes = 20
 )
 
-// drive runs an operation as the engine does. It retries an undecided call with the same token, and a transient failure in a new attempt.
-// Before a new attempt, it deletes the resource that a failed create left behind. Each call uses a new provider, as a new process would.
+// drive runs an operation as the engine does. A call with an unknown outcome is retried with the same token. A transient failure starts a
+// new attempt. Before a new attempt, drive deletes any resource that the failed create left behind. Each call uses a new provider, as a
+// new process would.
 func (l *life) drive(do action, req provider.Request) (provider.Progress, error) {
 	operation := req.Operation
 	failures := map[provider.Kind]int{}

@@ -28,12 +28,12 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/provider/services"
 )
 
-// lifeCycle are the checks that run for every case, also in a sample.
+// lifeCycle lists the checks that run for every case, even when the test runs only a sample of the matrix.
 var lifeCycle = []string{"create", "change", "remove", "delete"}
 
-// TestMatrix runs the checks of every case against the emulator, and compares what it measures with what the matrix says.
-// The checks with faults take most of the time, so a sample runs them only for some cases. The laws are checked for every case, on one
-// of the emulators.
+// TestMatrix runs the checks of every case against the emulator, and compares the results with the recorded matrix. The fault injection
+// checks take most of the time, so a sampled run includes them only for some cases. The provider rules in laws.go are checked for every
+// case, on one of the emulators.
 func TestMatrix(t *testing.T) {
 	cases, err := Cases()
 	if err != nil {
@@ -81,8 +81,9 @@ func TestMatrix(t *testing.T) {
 	}
 }
 
-// run runs a check and returns its cell. If the case says that the emulator differs, the check must fail, and runs again without the affected
-// properties. The cell then has the error, so that any other error changes the matrix.
+// run runs a check and returns the text of its matrix cell. If the case says that the emulator differs from AWS, the check must fail, and
+// is then run again without the affected properties. The cell includes the error, so that a different error shows up as a change in the
+// matrix.
 func run(t *testing.T, c Case, k check, emulator string) string {
 	missing, err := attempt(t, c, k)
 	because := ""
@@ -118,7 +119,7 @@ func run(t *testing.T, c Case, k check, emulator string) string {
 	return fmt.Sprintf("passes without %s: %s", strings.Join(properties, ", "), because)
 }
 
-// attempt runs one check, and retries it if the emulator dropped a connection by itself.
+// attempt runs one check, and retries it if the emulator dropped a connection without an injected fault.
 func attempt(t *testing.T, c Case, k check) (missing string, err error) {
 	for range 3 {
 		var broken bool
@@ -129,7 +130,7 @@ func attempt(t *testing.T, c Case, k check) (missing string, err error) {
 	return missing, err
 }
 
-// once runs one check with new resources. missing is the call that the emulator does not implement, if any.
+// once runs one check with new resources. Its first result is the name of an API call that the emulator does not implement, if any.
 func once(t *testing.T, c Case, k check) (missing string, broken bool, err error) {
 	l := &life{lab: newLab(t), c: c}
 	defer func() {
@@ -175,7 +176,7 @@ func labAt(t *testing.T, cfg aws.Config) *lab {
 	l := &lab{
 		clock: clock.NewFake(time.Date(2026, 3, 1, 12, 0, 0, 0, time.UTC)), wire: new(direct.Recorder),
 		account: account, region: "us-east-1", seed: hex.EncodeToString(seed[:]),
-		// Some operations take real time in the emulators, and the test's fake clock runs far ahead of that.
+		// Some operations take real time in the emulators, whereas the test's fake clock advances much faster.
 		yield: func(d time.Duration) { time.Sleep(min(d/50, 100*time.Millisecond)) },
 	}
 	l.wire.Heard = func(c direct.WireCall) { l.broken = l.broken || c.Answer != nil && connectionBroken(c.Answer) }

@@ -5,15 +5,16 @@ import (
 	"strings"
 )
 
-// exemption says why some types can't obey a law. docs/resource-types.md lists them all.
+// exemption says why some types can't obey one of the provider rules in laws.go. docs/resource-types.md lists all exemptions.
 type exemption struct {
 	law law
-	// types lists type names without "AWS::", and subjects lists the subjects of violations. Both are space-separated.
+	// Both fields are space-separated lists. The first has type names without the "AWS::" prefix. The second has the exempted properties or
+	// API operations (see violation.subject).
 	types, subjects string
 	reason          string
 }
 
-// everything is the subject of an exemption from a whole law.
+// everything is the wildcard subject, which exempts a type from a whole law.
 const everything = "*"
 
 func exempt(l law, typeName, subject string) bool {

@@ -14,7 +14,7 @@ import (
 type faultColumn struct {
 	name  string
 	fault faultproxy.Fault
-	// again is an additional fault for the following call.
+	// again is a second fault, injected into the next call.
 	again faultproxy.Fault
 	says  string
 }
@@ -30,7 +30,7 @@ var faultColumns = []faultColumn{
 	{"half answer", faultproxy.Cut, faultproxy.None, "the call has its effect, and the connection is closed in the middle of the answer"},
 }
 
-// faultResults are what the last fault run of a case has measured.
+// faultResults are the results of a case's last fault injection run.
 type faultResults struct {
 	Type     string `json:"type"`
 	Emulator string `json:"emulator"`
@@ -43,20 +43,20 @@ type faultResults struct {
 }
 
 type faultCell struct {
-	// Create, Update and Delete count the calls of each step into which the fault was injected.
+	// Create, Update and Delete are the number of calls in each step that received the fault.
 	Create int `json:"create"`
 	Update int `json:"update"`
 	Delete int `json:"delete"`
 	// Result is "pass" or a description of the failure.
 	Result string `json:"result"`
-	// Expected is the error that the fault causes on the call that the case excludes.
+	// Expected is the error that results from injecting the fault into the excluded call (Difference.Call).
 	Expected string `json:"expected,omitempty"`
 }
 
 func (c faultCell) calls() int { return c.Create + c.Update + c.Delete }
 
-// agrees reports whether two runs have the same results. It ignores exact call counts, which depend on how often a slow emulator is polled.
-// The matrix checks those counts.
+// agrees reports whether two runs have the same results. It ignores exact call counts, because a slower emulator is polled more times. The
+// matrix checks those counts.
 func (r faultResults) agrees(with faultResults) bool {
 	if r.Type != with.Type || r.Emulator != with.Emulator || r.Listed != with.Listed || !slices.Equal(r.Without, with.Without) || len(r.Cells) != len(with.Cells) {
 		return false
@@ -78,7 +78,7 @@ func faultCases(cases []Case) []Case {
 	of := map[string]Case{}
 	for _, c := range cases {
 		if c.Stays || c.Once != "" {
-			continue // There is nothing to count, or a lost response fails the create.
+			continue // Either the resources can't be counted, or the create can't survive a lost response.
 		}
 		if have, ok := of[c.Type]; !ok || len(c.Name) < len(have.Name) {
 			of[c.Type] = c
@@ -87,8 +87,8 @@ func faultCases(cases []Case) []Case {
 	return slices.SortedFunc(maps.Values(of), func(a, b Case) int { return strings.Compare(a.Type, b.Type) })
 }
 
-// better returns the emulator on which a case passes the most checks. It skips emulators that are unsuitable for the fault run, such as one
-// that accepts a duplicate that AWS rejects.
+// better returns the emulator on which a case passes the most checks. It skips emulators that are unsuitable for fault injection, for
+// example because they accept duplicate resources where AWS does not.
 func (c Case) better(r results) string {
 	best := ""
 	most := -1
@@ -107,7 +107,7 @@ func (c Case) better(r results) string {
 	return best
 }
 
-// faultsDiffer is why an emulator can't be used for the fault run of a case, "" when it can.
+// faultsDiffer returns the reason why an emulator can't run a case's fault injection tests, or "" if it can.
 func (c Case) faultsDiffer(emulator string) string {
 	for _, d := range c.Differs {
 		if d.Emulator == emulator && d.Check == faultsCheck {
@@ -117,7 +117,8 @@ func (c Case) faultsDiffer(emulator string) string {
 	return ""
 }
 
-// spared returns the call to exclude from a fault because the emulator treats it differently from AWS, and the reason.
+// spared returns the API call to exclude from fault injection, and the reason. A call is excluded if the emulator handles it differently
+// from AWS.
 func (c Case) spared(emulator, column string) (call, because string) {
 	for _, d := range c.Differs {
 		if d.Emulator == emulator && d.Check == column && d.Call != "" {
@@ -127,10 +128,10 @@ func (c Case) spared(emulator, column string) (call, because string) {
 	return "", ""
 }
 
-// faultsCheck is the name of the fault run among a case's differences.
+// faultsCheck is the value of Difference.Check that refers to the whole fault injection run.
 const faultsCheck = "faults"
 
-// faultReport renders what has been measured.
+// faultReport renders the recorded fault injection results.
 func faultReport(dir string, cases []Case) (string, error) {
 	var b strings.Builder
 	b.WriteString(`# What direct providers make of faults

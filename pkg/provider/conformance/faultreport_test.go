@@ -9,7 +9,7 @@ import (
 
 const faultFile = "testdata/faults.md"
 
-// TestFaultReport keeps testdata/faults.md in step with what the fault runs have measured.
+// TestFaultReport checks that testdata/faults.md matches the recorded fault injection results.
 func TestFaultReport(t *testing.T) {
 	cases, err := Cases()
 	if err != nil {

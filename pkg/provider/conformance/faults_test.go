@@ -132,7 +132,7 @@ func faultLab(t *testing.T, c Case) (*life, *faultproxy.Proxy, aws.Config) {
 	return l, proxy, cfg
 }
 
-// proxyConfig configures clients to send requests through the proxy, labelled with their operation.
+// proxyConfig configures clients to send requests through the proxy. Each request is labelled with its API operation.
 func proxyConfig(t *testing.T, proxy *faultproxy.Proxy) aws.Config {
 	t.Helper()
 	cfg := emulators.Config(t)
@@ -151,7 +151,7 @@ func proxyConfig(t *testing.T, proxy *faultproxy.Proxy) aws.Config {
 	return cfg
 }
 
-// everyCall injects the fault into the nth call of each step, for every n, except into the call named spared.
+// everyCall injects the fault into the nth call of each step, for every n. It skips the API call given in the spared argument.
 func (l *life) everyCall(t *testing.T, proxy *faultproxy.Proxy, f faultColumn, spared string, list func() (map[string]bool, error)) (cell faultCell, err error) {
 	t.Helper()
 	cell.Result = pass
@@ -252,7 +252,7 @@ func (l *life) faultLife(during func(*int, func() error) error, cell *faultCell,
 	return r, nil
 }
 
-// other returns the case's properties with one changed, or nil if none can be changed.
+// other returns the case's properties with one property changed, or nil if no property can be changed.
 func (l *life) other() map[string]any {
 	names := slices.DeleteFunc(slices.Sorted(maps.Keys(l.c.Change)), func(n string) bool { return slices.Contains(l.c.Together, n) })
 	if l.c.Faults != "" && l.c.Change[l.c.Faults] != nil {

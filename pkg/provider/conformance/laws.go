@@ -14,7 +14,7 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/state"
 )
 
-// law is a rule that the provider of every type obeys, unless exemptions says why it can't.
+// law is a rule that every provider must obey, unless exemptions.go lists an exemption for the type.
 type law string
 
 const (
@@ -30,7 +30,7 @@ const (
 // violation is one breach of a law.
 type violation struct {
 	law law
-	// subject is what an exemption names: a property, or an operation of the service.
+	// subject is the property or API operation that violated the law. Exemptions are matched against it.
 	subject, detail string
 }
 
@@ -39,7 +39,7 @@ func (v violation) Error() string { return fmt.Sprintf("%s, %s: %s", v.law, v.su
 // audit checks a case's resource against all laws. It continues after a violation, so that one run finds them all.
 type audit struct {
 	*life
-	// entry is the resource as the state has it, with its drift baseline.
+	// entry is the resource's entry in the state, including its drift baseline.
 	entry      *state.Resource
 	violations []violation
 }
@@ -84,8 +84,9 @@ func (a *audit) run() error {
 	return a.checkFalseNotFound()
 }
 
-// forLaws chooses the emulator on which the laws of a case are checked: the first one that can create and update the resource, or else
-// create it. It returns the case without what that emulator gets wrong, and no emulator if none can create the resource.
+// forLaws chooses the emulator on which to check a case against the laws. It prefers the first emulator that can create and update the
+// resource, and falls back to the first that can create it. The returned case omits the properties that this emulator handles incorrectly.
+// The emulator is "" if none can create the resource.
 func (c Case) forLaws(known results) (emulator string, lawful Case) {
 	for _, needed := range [][]string{{"create", "change", "delete"}, {"create", "delete"}} {
 		for _, emulator := range tried {
@@ -142,11 +143,11 @@ func (a *audit) entryOf(p provider.Progress, properties map[string]any) *state.R
 // asStored returns a model as it comes back from the state file.
 func asStored(model map[string]any) map[string]any {
 	stored := map[string]any{}
-	_ = format.Unmarshal([]byte(text(model)), &stored) // A model that is not JSON is empty, which the checks report.
+	_ = format.Unmarshal([]byte(text(model)), &stored) // If the model is not valid JSON, the result is empty and the checks fail.
 	return stored
 }
 
-// checkQuiet checks "Quiet afterwards": neither diff nor drift has anything to report.
+// checkQuiet checks the law "Quiet afterwards": after an operation, neither a diff nor a drift check reports a difference.
 func (a *audit) checkQuiet(after string, p provider.Progress) error {
 	if p.Effective != nil && !direct.Same("", "", p.Effective, a.entry.Properties) {
 		a.violates(quietAfterwards, "diff", "after %s, the state has other properties than the template", after)
@@ -154,14 +155,14 @@ func (a *audit) checkQuiet(after string, p provider.Progress) error {
 	subject := drift.Subject{Resource: a.entry, Unread: map[string]string{}}
 	req := a.removal(a.c.Type, a.resource())
 	if len(req.Previous) == 0 {
-		// The engine passes the generated name, because a request without properties makes the provider read everything.
+		// Pass the generated name, as the engine does. A request without any properties would make the provider read every property.
 		req.Previous = maps.Clone(a.entry.ObservedProperties)
 		maps.DeleteFunc(req.Previous, func(name string, _ any) bool { return !slices.Contains(req.Schema().CreateOnly, name) })
 	}
 	req.AlsoRead = subject.AlsoRead()
 	live, err := a.look(req)
 	if err != nil {
-		req.AlsoRead = nil // The emulator may lack one of those calls.
+		req.AlsoRead = nil // The emulator may not implement one of the extra calls that AlsoRead requires.
 		if live, err = a.look(req); err != nil {
 			return fmt.Errorf("reading after %s: %w", after, err)
 		}

@@ -18,7 +18,7 @@ import (
 // detaching matches the operations that take something away from a resource.
 var detaching = regexp.MustCompile(`^(Delete|Deregister|Detach|Disassociate|Remove|Revoke|Unsubscribe|Untag)`)
 
-// withoutDelays runs a step without giving the emulator real time. It is for steps that are expected to time out.
+// withoutDelays runs a step without sleeping between polls. It is for steps that are expected to time out.
 func (l *lab) withoutDelays(step func()) {
 	yield := l.yield
 	l.yield = func(time.Duration) {}
@@ -26,8 +26,9 @@ func (l *lab) withoutDelays(step func()) {
 	l.yield = yield
 }
 
-// checkNamesake checks "Not ours, not touched" for a create. Another operation creates the same resource while its first write fails
-// with an unknown outcome. Whatever becomes of that create, it must not claim or change the resource that was there before.
+// checkNamesake checks the law "Not ours, not touched" for a create. A second operation tries to create a resource that already exists,
+// and its first write fails with an unknown outcome. Whether that operation succeeds or fails, it must not adopt or change the existing
+// resource.
 func (a *audit) checkNamesake() error {
 	if a.c.Shared {
 		return nil
@@ -66,8 +67,8 @@ func (a *audit) checkNamesake() error {
 	return nil
 }
 
-// checkForeignAttachments checks "Not ours, not touched" for a delete. The resource's lists have items that the template does not know.
-// The delete may fail because of them, but no request may name one.
+// checkForeignAttachments checks the law "Not ours, not touched" for a delete. The resource's list properties have items that are not in
+// the template. The delete may fail because of those items, but no request may refer to any of them.
 func (a *audit) checkForeignAttachments(declared made) {
 	writes := a.tap.during(nil, func() {
 		a.withoutDelays(func() { _, _ = a.runStep(a.provider().Delete, a.removal(a.c.Type, declared)) })
@@ -86,8 +87,8 @@ func (a *audit) checkForeignAttachments(declared made) {
 	}
 }
 
-// checkFalseNotFound checks "Gone means gone". The first request of each kind in a delete gets a false NotFound. The delete may fail, but it
-// must not succeed while the resource exists.
+// checkFalseNotFound checks the law "Gone means gone". During a delete, the first request to each API operation gets a spurious NotFound.
+// The delete may fail, but it must not succeed while the resource exists.
 func (a *audit) checkFalseNotFound() error {
 	if a.c.Stays {
 		return nil

@@ -58,7 +58,7 @@ type (
 	queueCall = direct.Call[*sqs.Client]
 )
 
-// auditOfQueue checks the laws for the real provider of queues, after plant has changed it.
+// auditOfQueue checks the real SQS queue provider against the laws. The callback modifies the provider first.
 func auditOfQueue(t *testing.T, plant func(*queueKind)) error {
 	t.Helper()
 	service := queues.Service().(direct.Service[*sqs.Client])
@@ -83,7 +83,7 @@ func auditOfQueue(t *testing.T, plant func(*queueKind)) error {
 	}}).checkLaws()
 }
 
-// before makes a provider's update of the attributes call something else first.
+// before modifies the provider to call the given function before it updates the queue's attributes.
 func before(k *queueKind, first func(context.Context, *queueCall) error) {
 	put := k.Facets[0].Put
 	k.Facets[0].Put = func(ctx context.Context, c *queueCall) error { return errors.Join(first(ctx, c), put(ctx, c)) }
@@ -194,7 +194,8 @@ func TestExemptionsNameTypesAndReasons(t *testing.T) {
 	}
 }
 
-// TestEveryRetentionAndProtectionIsKnownToThePlan finds the settings by their names, so that it covers those that no emulator has.
+// TestEveryRetentionAndProtectionIsKnownToThePlan finds retention and protection settings by property name, so it also covers settings
+// that no emulator supports.
 func TestEveryRetentionAndProtectionIsKnownToThePlan(t *testing.T) {
 	named := regexp.MustCompile(`Retention|DeletionProtection|DisableApiTermination`)
 	lowered := [][2]any{{"7", "1"}, {true, false}, {"ACTIVE", "INACTIVE"}, {"prevent-all-deletion", "none"}}

@@ -35,7 +35,8 @@ func (a *audit) checkUpdates() error {
 		if _, err := a.watch(name, a.c.Properties); err != nil {
 			return fmt.Errorf("changing %s back: %w", name, err)
 		}
-		// Only a value that can be read before and after shows a dropped change. One property proves that the type is read back.
+		// An ignored change is detectable only if the value is readable before and after the update. Detecting it for one property is enough to
+		// prove that the provider verifies its updates.
 		unread := slices.Contains(a.c.Unread, name) || provider.Request{Type: a.c.Type}.Schema().IsWriteOnly([]string{name})
 		if detected || !plainlyDiffers(a.c.Properties[name], to[name]) || len(writes) == 0 || unread || !resourcetype.Of(a.c.Type).ReadsBack(name) {
 			continue
@@ -72,7 +73,8 @@ func plainlyDiffers(was, is any) bool {
 	return !strings.Contains(a, b) && !strings.Contains(b, a) && strings.HasPrefix(a, "arn:") == strings.HasPrefix(b, "arn:")
 }
 
-// failsWhenDropped repeats an update against a service that gives the same responses and changes nothing.
+// failsWhenDropped reports whether an update fails when the service ignores it. It repeats the update and replays the recorded responses
+// instead of sending the writes.
 func (a *audit) failsWhenDropped(to map[string]any, writes []write) bool {
 	var err error
 	a.withoutDelays(func() {
@@ -83,7 +85,7 @@ func (a *audit) failsWhenDropped(to map[string]any, writes []write) bool {
 	return err != nil
 }
 
-// watch makes the update of one property and checks the laws that apply to every update.
+// watch updates one property and checks the laws that apply to every update.
 func (a *audit) watch(name string, to map[string]any) (writes []write, err error) {
 	r := a.resource()
 	var p provider.Progress
@@ -101,13 +103,13 @@ func (a *audit) watch(name string, to map[string]any) (writes []write, err error
 	return writes, a.checkQuiet("a change of "+name, p)
 }
 
-// checkAccess checks "Grant before revoke" between two writes. Every grant that both templates have must exist, and a granting property that
-// both templates set must not be empty.
+// checkAccess checks the law "Grant before revoke" between two writes. Every grant that is in both the old and the new template must
+// exist. If both templates set a property that grants access, its live value must not be empty.
 func (a *audit) checkAccess(changed string, r made, to map[string]any, next string) {
 	if !granting.MatchString(changed) || r.properties[changed] == nil || to[changed] == nil {
 		return
 	}
-	// A provider reads only the policies that the request names, so the resource is read once with each template.
+	// A provider reads only the policies listed in the request, so the resource is read twice, with the old and with the new template.
 	asBefore, _ := a.read(r.id, r.properties)
 	asAfter, _ := a.read(r.id, to)
 	for name, was := range r.properties {
@@ -126,8 +128,8 @@ func among(list []any, item any) bool {
 	return slices.ContainsFunc(list, func(other any) bool { return direct.Covers("", "", other, item) })
 }
 
-// checkDestruction checks "No hidden destruction". A request that deletes or disables something has to follow from a removal that the
-// plan shows, or the plan has to call the update destructive. A lower retention always has to be called so.
+// checkDestruction checks the law "No hidden destruction". A request may delete or disable something only if the plan shows that removal
+// or flags the update as destructive. Shortening a retention period must always be flagged as destructive.
 func (a *audit) checkDestruction(name string, was, is any, writes []write) {
 	if planned(a.c.Type, name, was, is).Destructive() {
 		return
@@ -144,12 +146,12 @@ func (a *audit) checkDestruction(name string, was, is any, writes []write) {
 	}
 }
 
-// planned is the update of one property as a plan has it.
+// planned returns the change that a plan would show for an update of one property.
 func planned(typeName, name string, was, is any) diff.Change {
 	return diff.Change{Type: typeName, Action: diff.ActionUpdate, Changes: []diff.PropertyChange{{Path: name, Old: was, New: is}}}
 }
 
-// removes reports whether a new value lacks a part of the old one, or turns one off.
+// removes reports whether the new value omits or disables any part of the old value.
 func removes(was, is any) bool {
 	switch was := was.(type) {
 	case nil:
@@ -170,7 +172,8 @@ func (a *audit) checkOutsideChanges() error {
 	outside := declared
 	outside.properties = maps.Clone(declared.properties)
 	maps.Copy(outside.properties, a.c.Change)
-	// changeOutside writes the other values. The request has the template's values as the previous ones, so that the provider sends them all.
+	// changeOutside simulates an out-of-band change by applying the values in Case.Change. The request gives the template's values as the
+	// previous values, so that the provider sends every change.
 	changeOutside := func() error {
 		_, err := a.runStep(a.provider().Update, a.change(declared, outside.properties))
 		return err
@@ -189,7 +192,7 @@ func (a *audit) checkOutsideChanges() error {
 		}
 		previous := declared
 		previous.properties = with(declared.properties, name, a.c.Change[name])
-		// The service may reject this mixture of values. What matters is what the requests have changed.
+		// The service may reject this mixture of values. The error is ignored, because only the effects of the requests are checked.
 		a.withoutDelays(func() { _, _ = a.runStep(a.provider().Update, a.change(previous, declared.properties)) })
 		after, err := a.read(outside.id, outside.properties)
 		if err != nil {
@@ -208,7 +211,7 @@ func (a *audit) checkOutsideChanges() error {
 	if a.expectGone(outside) == nil {
 		return nil
 	}
-	// An out-of-band change has blocked the delete. If it can't be reverted, the next delete fails too.
+	// An out-of-band change has blocked the delete, so revert that change. If the revert fails, the next delete fails too.
 	a.withoutDelays(func() { _, _ = a.runStep(a.provider().Update, a.change(outside, declared.properties)) })
 	if _, err := a.runStep(a.provider().Delete, a.removal(a.c.Type, declared)); err != nil {
 		return fmt.Errorf("deleting: %w", err)
