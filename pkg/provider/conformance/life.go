@@ -19,7 +19,7 @@ import (
 
 // lab creates resources in an emulator.
 type lab struct {
-	// open returns the provider of a type as a new process would have it, or nil if the type has none.
+	// open returns a fresh provider for a type, as if in a new process, or nil if the type has no provider.
 	open    func(typeName string) provider.Provider
 	clock   *clock.Fake
 	wire    *direct.Recorder
@@ -28,7 +28,7 @@ type lab struct {
 	region  string
 	// yield gives the emulator real time to work while an operation waits.
 	yield func(time.Duration)
-	// plain creates the dependencies whose types have no SDK provider, with plain API calls.
+	// plain holds functions that create dependencies with plain API calls, for types that have no SDK provider.
 	plain map[string]func(properties map[string]any) (id string, remove func() error, err error)
 	// seed makes the tokens of this run differ from those of any other.
 	seed   string
@@ -45,7 +45,7 @@ type life struct {
 	// needs are the resources that the case refers to.
 	needs map[string]made
 	order []Need
-	// all lists the resources of the case's type that make has created, including those of failed creates.
+	// all lists every resource of the case's type that life.make has created, including leftovers of failed creates.
 	all []made
 }
 
@@ -75,7 +75,8 @@ func (l *life) change(r made, to map[string]any) provider.Request {
 	req.PhysicalID = r.id
 	req.Attributes = r.attributes
 	req.Previous = r.properties
-	// A protection that is removed stays on. The checks turn it off as a rollback does, so that they can delete the resource.
+	// Deletion protection stays enabled when its property is removed from the template. Setting Former disables it, as in a rollback, so that
+	// the checks can delete the resource.
 	for _, name := range []string{"DeletionProtection", "DeletionProtectionEnabled", "DisableApiTermination"} {
 		if direct.Text(r.properties[name]) == "true" && to[name] == nil {
 			req.Former = map[string]any{name: false}
@@ -136,7 +137,7 @@ func looksAgain(last, call direct.WireCall) bool {
 	return last.Operation == call.Operation && last.Err == nil && call.Err == nil
 }
 
-// provider returns a new provider of the case's type, as a new process would have.
+// provider returns a fresh provider for the case's type, as if in a new process.
 func (l *life) provider() provider.Provider { return l.open(l.c.Type) }
 
 func (l *life) make(req provider.Request) (made, error) {
@@ -154,7 +155,7 @@ func (l *life) make(req provider.Request) (made, error) {
 	return r, nil
 }
 
-// update updates a resource and checks its live properties, then repeats both.
+// update updates a resource and checks its live properties. It then repeats the update and the check.
 func (l *life) update(r made, to map[string]any) (made, error) {
 	req := l.change(r, to)
 	for _, when := range []string{"", " again"} {

@@ -15,7 +15,7 @@ var tried = []string{"ministack", "moto"}
 // the call X, or "differs: …" if it behaves differently from AWS.
 const pass = "pass"
 
-// results are what the last run of a case has measured: by emulator and check.
+// results holds the results of a case's last run, by emulator and check.
 type results map[string]map[string]string
 
 // matrix renders the recorded results.

@@ -64,7 +64,7 @@ func TestEveryTypeHasACaseAndEveryPropertyARoute(t *testing.T) {
 				t.Errorf("%s has no property %s", c.Type, name)
 			}
 		}
-		// Some case must change each mutable property, and remove each optional one.
+		// Every mutable property must be changed by at least one case, and every optional property must be removed by at least one case.
 		for _, name := range c.Handled {
 			mutable := typ.Replacement([]string{name}) == schema.ReplaceNever && !slices.Contains(c.Fixed, name)
 			if mutable && !slices.ContainsFunc(cases, func(k Case) bool { return k.Type == c.Type && k.Change[name] != nil }) {
@@ -74,7 +74,7 @@ func TestEveryTypeHasACaseAndEveryPropertyARoute(t *testing.T) {
 	}
 }
 
-// handled is the coverage as data.
+// handled converts the providers' coverage reports to the format of package coverage.
 func handled(list []direct.Coverage) coverage.Coverage {
 	out := coverage.Coverage{}
 	for _, c := range list {

@@ -21,7 +21,8 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/schema"
 )
 
-// unobserved lists, by reason, the nested fields that a create does not send to a service that returns only empty responses.
+// unobserved lists the nested fields that this test can't observe, grouped by reason. A create does not send them when the service returns
+// only empty responses.
 var unobserved = map[string][]string{
 	"put after a read": {
 		"ApiGateway::Stage AccessLogSetting", "ApiGateway::Stage MethodSettings", "AutoScaling::AutoScalingGroup MetricsCollection",
@@ -80,7 +81,8 @@ func TestEveryFieldOfAPropertyIsSentOrRouted(t *testing.T) {
 	t.Log(counts)
 }
 
-// surroundings returns the properties of a type's cases as created, as changed, and without one property.
+// surroundings returns base properties to which the test can add a field. Each case of the type contributes three sets: its initial
+// properties, its changed properties, and its properties without the given one.
 func surroundings(cases []Case, typeName, property string) (all []any) {
 	for _, c := range cases {
 		if c.Type != typeName {
@@ -110,14 +112,15 @@ func (l *listener) hear(r *http.Request, sent string) (int, string) {
 	for _, name := range []string{"Authorization", "X-Amz-Date", "Amz-Sdk-Request", "X-Amz-Content-Sha256"} {
 		headers.Del(name)
 	}
-	// Maps are written in any order.
+	// Map entries are serialized in random order, so the comparison ignores order.
 	letters := []byte(anyUUID.ReplaceAllString(fmt.Sprint(r.URL, headers, sent), ""))
 	slices.Sort(letters)
 	l.calls = append(l.calls, string(letters))
 	return http.StatusOK, ""
 }
 
-// listenTo reduces a service's Kinds to their writes, and makes each continue whatever an empty response causes.
+// listenTo modifies a service's Kinds so that they skip all reads and only write. Each write step reports success, even if the empty
+// response causes an error or a panic.
 func listenTo(set direct.Set) *listener {
 	l := new(listener)
 	replace := func(step reflect.Value, call bool) {
@@ -149,7 +152,8 @@ func listenTo(set direct.Set) *listener {
 	return l
 }
 
-// missing matches the errors of both kinds of client for a field that the API requires and the schema does not.
+// missing matches the error for a missing required field, in the formats of both kinds of client. The error occurs when the API requires a
+// field that is optional in the schema.
 var missing = regexp.MustCompile(`(\w+) is missing|missing required field, \S*\.(\w+)\.`)
 
 // sends reports whether a nested field reaches the service when it is added to the base properties.
@@ -194,7 +198,7 @@ func nestedFields(typ *schema.Type, properties []string) (paths [][]string) {
 			for _, name := range slices.Sorted(maps.Keys(def.Properties)) {
 				walk(def.Properties[name], append(slices.Clip(path), name), seen)
 			}
-			if typ.Name != "AWS::WAFv2::WebACL" { // Its statements nest in any order, so each is visited only once.
+			if typ.Name != "AWS::WAFv2::WebACL" { // A web ACL's statement types can nest in any order, so each type is visited only once.
 				delete(seen, p.Ref)
 			}
 		}
@@ -205,7 +209,7 @@ func nestedFields(typ *schema.Type, properties []string) (paths [][]string) {
 	return paths
 }
 
-// richest returns the alternative of a union that has fields, or else the last one.
+// richest picks one alternative of a union type. It prefers an alternative with fields, and otherwise returns the last alternative.
 func richest(p *schema.Property) *schema.Property {
 	for i, a := range p.Alternatives {
 		if a.Ref != "" || a.Elem != nil && a.Elem.Ref != "" || i == len(p.Alternatives)-1 {
@@ -224,7 +228,7 @@ type sample struct {
 	required map[string]bool
 }
 
-// object returns base with the definition's required fields, and with a value at path if one is given.
+// object adds the definition's required fields to base and returns the result. If a path is given, it also sets a value there.
 func (s sample) object(def *schema.Definition, base any, path []string) map[string]any {
 	out := map[string]any{}
 	given, _ := base.(map[string]any)

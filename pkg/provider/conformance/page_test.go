@@ -38,7 +38,7 @@ func row(b *strings.Builder, cells ...string) {
 	b.WriteString("| " + strings.Join(cells, " | ") + " |\n")
 }
 
-// quoted lists names as code.
+// quoted formats names as a list of Markdown code spans.
 func quoted(names ...string) string {
 	if len(names) == 0 {
 		return ""
@@ -140,7 +140,7 @@ CloudFormation applies it in an update.
 	}
 }
 
-// laws has each law with what it means.
+// laws lists each law with its explanation.
 var laws = []struct {
 	law   law
 	means string

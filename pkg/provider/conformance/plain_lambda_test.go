@@ -18,7 +18,7 @@ import (
 // plainLambda creates the dependencies of the Lambda cases.
 func plainLambda(t *testing.T, cfg aws.Config) map[string]func(map[string]any) (string, func() error, error) {
 	return map[string]func(map[string]any) (string, func() error, error){
-		// The stream of a new table. The ID is its ARN.
+		// Creates a table with a stream. The ID is the stream's ARN.
 		"Stream": func(properties map[string]any) (string, func() error, error) {
 			client := dynamodb.NewFromConfig(cfg)
 			table := aws.String(direct.Text(properties["TableName"]))
@@ -39,7 +39,7 @@ func plainLambda(t *testing.T, cfg aws.Config) map[string]func(map[string]any) (
 				return present(err)
 			}, nil
 		},
-		// A new version of a function, which is changed so that it can be published. The ID is the version number.
+		// Changes a function, because publishing requires a change, and then publishes a new version. The ID is the version number.
 		"NextVersion": func(properties map[string]any) (string, func() error, error) {
 			client := lambda.NewFromConfig(cfg)
 			name := aws.String(direct.Text(properties["FunctionName"]))

@@ -19,8 +19,8 @@ import (
 
 type maker = func(map[string]any) (string, func() error, error)
 
-// plainNetwork creates the targets of routes and addresses, and the S3 objects of state machine definitions. The emulator is discarded after
-// the run, so resources that block no delete are left there.
+// plainNetwork creates the targets of routes and Elastic IP addresses, and the S3 objects that hold state machine definitions. These
+// resources are cleaned up only if they would block a delete, because the emulator is discarded after the run.
 func plainNetwork(t *testing.T, cfg aws.Config) map[string]maker {
 	client := ec2.NewFromConfig(cfg)
 	ctx := t.Context()
@@ -109,7 +109,7 @@ func plainNetwork(t *testing.T, cfg aws.Config) map[string]maker {
 	}
 }
 
-// definition puts an object with the text of a state machine into a bucket.
+// definition uploads a state machine definition to a bucket.
 func definition(t *testing.T, cfg aws.Config, properties map[string]any) (string, func() error, error) {
 	objects := s3.NewFromConfig(cfg)
 	bucket, key := direct.Text(properties["Bucket"]), direct.Text(properties["Key"])

@@ -16,7 +16,7 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/provider/direct"
 )
 
-// plain creates the dependencies of cases whose types have no SDK provider.
+// plain returns functions that create dependencies with plain API calls, for types that have no SDK provider.
 func plain(t *testing.T, cfg aws.Config) map[string]func(map[string]any) (string, func() error, error) {
 	cfg = cfg.Copy()
 	cfg.APIOptions = nil // these calls are not the provider's

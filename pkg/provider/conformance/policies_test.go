@@ -12,7 +12,7 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/provider/direct/directtest"
 )
 
-// lifeOf prepares a case for a test of its own.
+// lifeOf prepares the named case for use in a standalone test.
 func lifeOf(t *testing.T, name string) *life {
 	t.Helper()
 	cases, err := Cases()
@@ -37,7 +37,7 @@ func TestARollingUpdateTerminatesEveryInstanceOnce(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	// The test does not change the launch template, because moto reports the group's current one for every instance.
+	// The test does not change the launch template, because moto reports the group's current launch template for every instance.
 	req := l.change(r, with(r.properties, "PlacementGroup", "near"))
 	req.UpdatePolicy = directtest.Object(`{"AutoScalingRollingUpdate": {"MinInstancesInService": 1, "WaitOnResourceSignals": true, "SuspendProcesses": ["AZRebalance"]}}`)
 	_, err = l.runStep(l.provider().Update, req)

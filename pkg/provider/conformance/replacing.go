@@ -26,7 +26,8 @@ func (l *life) checkUnchanged(r made) error {
 
 var reading = regexp.MustCompile(`^(Get|BatchGet|Describe|List|Head)`)
 
-// replace deletes a resource. If the case has a replacement, it creates that first, and checks that it survives the old resource's delete.
+// replace deletes the old resource. If the case defines a replacement, it creates the replacement first, and checks that the replacement
+// still exists after the delete.
 func (l *life) replace(old made) error {
 	if len(l.c.Replace) == 0 {
 		return l.remove(old)
@@ -48,8 +49,8 @@ func (l *life) replace(old made) error {
 	return nil
 }
 
-// checkOnce replaces the retry checks for a create whose response has a secret. If that response is lost, neither this process nor the next
-// may create a second resource, and both must name the existing one in their errors.
+// checkOnce runs instead of the retry checks for a create whose response contains a secret. If that response is lost, neither this process
+// nor the next may create a second resource. Both must return an error that identifies the existing resource.
 func (l *life) checkOnce() error {
 	l.wire.Reset()
 	l.wire.Lose = func(_ int, operation string) (error, bool) {

@@ -14,7 +14,7 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/schema"
 )
 
-// empty reports whether a value only says that there is nothing, as "", [] and {"Variables": {}} do.
+// empty reports whether a value has no content, such as "", [] or {"Variables": {}}.
 func empty(v any) bool {
 	switch v := v.(type) {
 	case map[string]any:
@@ -25,7 +25,8 @@ func empty(v any) bool {
 	return v == nil || v == ""
 }
 
-// unsourced returns the problems of the values that the removed properties of a type get.
+// unsourced checks the values that a type's properties are reset to when they are removed from the template. It returns the problems that
+// it finds, such as a value without a documented source.
 func unsourced(typeName string, results map[string]any) (problems []string) {
 	for _, name := range slices.Sorted(maps.Keys(results)) {
 		stated := resourcetype.Of(typeName).Reset(name)
@@ -41,8 +42,8 @@ func unsourced(typeName string, results map[string]any) (problems []string) {
 	return problems
 }
 
-// TestEveryResetHasASource checks the defaults that the providers declare, and the results that the cases expect of a removal. The
-// latter include the resets that a provider makes in its own code.
+// TestEveryResetHasASource checks that the value of each removed property has a documented source. It checks both the defaults that the
+// providers declare and the values that the test cases expect. The test cases also cover resets that a provider makes in its own code.
 func TestEveryResetHasASource(t *testing.T) {
 	cases, err := Cases()
 	if err != nil {
@@ -86,7 +87,7 @@ func TestTheEvidenceNamesSourcesAndProperties(t *testing.T) {
 	}
 }
 
-// A link to the root of a repository does not let a reader check a fact.
+// A source must be more specific than the root of a repository, so that a reader can verify the fact.
 func TestTheEvidenceSaysWhatWasComparedAndWhere(t *testing.T) {
 	specific := regexp.MustCompile(`^https://github.com/[^/]+/[^/]+/(blob|tree|issues|pull)/.+`)
 	for facts := range resourcetype.All() {

@@ -127,13 +127,13 @@ var generatedPatterns = []struct {
 	pattern     *regexp.Regexp
 	placeholder string
 }{
-	{regexp.MustCompile(`^[a-z0-9]{6,10}$`), "{random}"}, // of an API and its parts
+	{regexp.MustCompile(`^[a-z0-9]{6,10}$`), "{random}"}, // the ID of an API or one of its child resources
 	{regexp.MustCompile(`\b(AKIA|da2-)[A-Za-z0-9-]{8,}|^[A-Za-z0-9+/_-]{40,}$`), "{key}"},
-	{regexp.MustCompile(`\b_[A-Za-z0-9]{9,}\b`), "_{random}"}, // of a user pool
-	{regexp.MustCompile(`\|[a-z0-9]{6,}$`), "|{random}"},      // of a child resource, in Cloud Control's format
+	{regexp.MustCompile(`\b_[A-Za-z0-9]{9,}\b`), "_{random}"}, // the suffix of a user pool ID
+	{regexp.MustCompile(`\|[a-z0-9]{6,}$`), "|{random}"},      // the ID of a child resource, in Cloud Control's format
 	{regexp.MustCompile(`\w+\.cloudfront\.net$`), "{random}.cloudfront.net"},
-	{regexp.MustCompile(`(-\d{1,3}){4}\b`), "-{ip}"},                       // in the name of a host
-	{regexp.MustCompile(`-Resource-[a-z0-9]{8}\.`), "-Resource-{random}."}, // of a load balancer
+	{regexp.MustCompile(`(-\d{1,3}){4}\b`), "-{ip}"},                       // an IP address in a host name
+	{regexp.MustCompile(`-Resource-[a-z0-9]{8}\.`), "-Resource-{random}."}, // part of a load balancer's host name
 	{regexp.MustCompile(`\w+\.use1\.cache`), "{random}.use1.cache"},
 	{regexp.MustCompile(`/apikeys/[0-9a-f]{6}$`), "/apikeys/{random}"},
 	{regexp.MustCompile(`localhost:\d+`), "localhost"},
@@ -141,13 +141,13 @@ var generatedPatterns = []struct {
 	{regexp.MustCompile(`\d{4}-\d\d-\d\dT\d\d:\d\d:\d\d[0-9.Z:+-]*`), "{time}"},
 	{regexp.MustCompile(`\b\d{1,3}\.\d{1,3}\.\d{1,3}\.\d{1,3}\b`), "{ip}"},
 	{regexp.MustCompile(`\b[0-9a-f]{8,}\b`), "{hex}"},
-	{regexp.MustCompile(`^[A-Z0-9]{13,22}$`), "{random}"},                 // of a distribution, of a zone
-	{regexp.MustCompile(`/[a-z0-9]{16}\b`), "/{random}"},                  // of a load balancer and its parts
-	{regexp.MustCompile(`\b[a-z0-9]{12}\.`), "{random}."},                 // of a database's host
-	{regexp.MustCompile(`\bA(ROA|NPA)[A-Z0-9]{12,}\b`), "{random}"},       // of a role, of a managed policy
-	{regexp.MustCompile(`-[A-Za-z0-9]{6}$`), "-{random}"},                 // of a secret
-	{regexp.MustCompile(`\b[a-z0-9]{20,}\b`), "{random}"},                 // of a URL
-	{regexp.MustCompile(`\bus-east-1[a-f]\b|\x00.\x00[a-f]\b`), "{zone}"}, // that a subnet gets
+	{regexp.MustCompile(`^[A-Z0-9]{13,22}$`), "{random}"},                 // the ID of a distribution or a hosted zone
+	{regexp.MustCompile(`/[a-z0-9]{16}\b`), "/{random}"},                  // the ID of a load balancer or a related resource
+	{regexp.MustCompile(`\b[a-z0-9]{12}\.`), "{random}."},                 // part of a database's host name
+	{regexp.MustCompile(`\bA(ROA|NPA)[A-Z0-9]{12,}\b`), "{random}"},       // the ID of a role or a managed policy
+	{regexp.MustCompile(`-[A-Za-z0-9]{6}$`), "-{random}"},                 // the suffix of a secret's ARN
+	{regexp.MustCompile(`\b[a-z0-9]{20,}\b`), "{random}"},                 // the generated part of a URL
+	{regexp.MustCompile(`\bus-east-1[a-f]\b|\x00.\x00[a-f]\b`), "{zone}"}, // the Availability Zone assigned to a subnet
 	{regexp.MustCompile(`\buse1-az[1-6]\b`), "{zone id}"},
 	{regexp.MustCompile(`\b[A-Za-z]*[0-9][A-Za-z0-9]{5,}\b|\b[A-Za-z0-9]{5,}[0-9][A-Za-z0-9]*\b`), "{random}"},
 }
@@ -174,7 +174,7 @@ func (w words) text(s string) string {
 	return s
 }
 
-// value applies text to every string in v, and replaces every number with a placeholder.
+// value calls w.text on every string in v, and replaces every number with a placeholder.
 func (w words) value(v any) any {
 	return jsonvalue.Map(v, func(leaf any) any {
 		switch leaf := leaf.(type) {
@@ -187,8 +187,8 @@ func (w words) value(v any) any {
 	})
 }
 
-// differences describes the parts of a shape that match none of the recorded shapes. One match is enough, because each emulator
-// gets some formats wrong.
+// differences describes the parts of a shape that match none of the recorded shapes. A part needs to match only one emulator's shape,
+// because each emulator gets some formats wrong.
 func (s shape) differences(recorded map[string]shape) []string {
 	var out []string
 	differ := func(what string, of func(shape) any) {

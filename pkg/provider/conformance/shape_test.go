@@ -17,7 +17,7 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/schema"
 )
 
-// sandboxLab is a lab whose resources are the sandbox's.
+// sandboxLab returns a lab that creates its resources in the sandbox.
 func sandboxLab(t *testing.T) *lab {
 	t.Helper()
 	clk := clock.NewFake(time.Date(2026, 3, 1, 12, 0, 0, 0, time.UTC))
@@ -72,7 +72,7 @@ func sandboxLab(t *testing.T) *lab {
 	return l
 }
 
-// implied has the properties that the plain calls set on dependencies of these types in the emulators.
+// implied lists, by type, the properties that the lab.plain functions set when they create a dependency in an emulator.
 var implied = map[string]map[string]any{
 	"AWS::ApiGatewayV2::Authorizer": {"AuthorizerType": "REQUEST", "Name": "implied"},
 	"AWS::EC2::PrefixList":          {"AddressFamily": "IPv4", "PrefixListName": "implied"},

@@ -7,14 +7,14 @@ import (
 	"testing"
 )
 
-// unstable matches the parts of an error that stableError leaves out, except for the one group.
+// unstable matches the parts of an error that stableError removes. The text of the capturing group is kept.
 var unstable = regexp.MustCompile(strings.Join([]string{
-	`^(?:after )?call \d+: `, // The number depends on how often the provider has polled.
+	`^(?:after )?call \d+: `, // The call number depends on how many times the provider has polled.
 	`(should be \d+): .*`,    // A list of IDs follows.
 	` \(the calls: .*`,
-	`, want .*`, // The desired value is in the case.
+	`, want .*`, // The test case already records the desired value.
 	`operation error |https response error `,
-	`, RequestID: (?:, .*|[^,]*)`, // A response without a request ID is an error page, and the rest is the complaint of a parser.
+	`, RequestID: (?:, .*|[^,]*)`, // A response without a request ID is an error page, and the remaining text is a parse error.
 }, "|"))
 
 // generated matches the values that differ in each run.
@@ -34,7 +34,7 @@ func stableError(err error) string {
 	return generated.ReplaceAllString(unstable.ReplaceAllString(line, "$1"), "*")
 }
 
-// expectedError separates the reason in a cell of the matrix from its error.
+// expectedError is the text between the reason and the error in a cell of the matrix.
 const expectedError = ". The expected error is "
 
 func TestAStableErrorKeepsTheCauseAndNoGeneratedValue(t *testing.T) {

@@ -18,11 +18,11 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/provider/services"
 )
 
-// standInName is the key of a shape that no emulator can record.
+// standInName replaces the emulator's name as the key of a shape that was recorded from a fake service.
 const standInName = "stand-in"
 
-// standInCases are the cases with calls that neither emulator has. The value is true if neither can even create the resource, so that
-// its shape is recorded here.
+// standInCases lists the cases that need API calls that neither emulator implements. The value is true if neither emulator can even create
+// the resource. The resource's shape is then recorded from the fake service.
 var standInCases = map[string]bool{
 	"cloudwatch-anomalydetector": true, "dms-replicationinstance": true, "ec2-clientvpnendpoint": true,
 	"ec2-clientvpntargetnetworkassociation": true, "ec2-networkinterfacepermission": true, "cloudfront-originaccessidentity": true,
@@ -30,8 +30,8 @@ var standInCases = map[string]bool{
 	"appscaling-policy-step": false, "ec2-route-endpoint": false, "logs-loggroup-policies": false, "glue-job": false, "glue-job-capacity": false,
 }
 
-// TestCasesThatNoEmulatorHas runs every check of the matrix against a stand-in. That shows that the providers survive lost responses and
-// crashes, and send and read back every property. It does not show that AWS behaves like the stand-in.
+// TestCasesThatNoEmulatorHas runs every check of the matrix against a fake service (sdkcalls.StandIn). The test shows that the providers
+// survive lost responses and crashes, and that they send and read back every property. It does not show that AWS behaves like the fake.
 func TestCasesThatNoEmulatorHas(t *testing.T) {
 	cases, err := Cases()
 	if err != nil {
@@ -80,7 +80,7 @@ func checkStandInShape(t *testing.T, c Case) {
 	}
 }
 
-// standInLife prepares a case whose providers call a stand-in. What the case needs of other types is only an ID.
+// standInLife prepares a case whose providers call a fake service. Dependencies of other types are represented only by an ID.
 func standInLife(t *testing.T, c Case) (*life, *sdkcalls.StandIn) {
 	t.Helper()
 	service := new(sdkcalls.StandIn)

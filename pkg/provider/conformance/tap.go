@@ -30,7 +30,7 @@ type write struct {
 	body   []byte
 }
 
-// during returns the writes of a step. intercept may be nil.
+// during runs a step and returns the writes that the step made. The intercept function may be nil.
 func (t *tap) during(intercept func(write) *write, step func()) []write {
 	t.writes = nil
 	t.intercept = intercept
@@ -69,7 +69,7 @@ func (t *tap) Do(r *http.Request) (*http.Response, error) {
 	if err != nil {
 		return nil, err
 	}
-	defer func() { _ = response.Body.Close() }() // It has been read, or the error of reading it is returned.
+	defer func() { _ = response.Body.Close() }() // The error of Close is irrelevant, because a read error is returned anyway.
 	if w.body, err = io.ReadAll(response.Body); err != nil {
 		return nil, err
 	}

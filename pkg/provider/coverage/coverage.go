@@ -1,6 +1,6 @@
-// Package coverage lists, as data, the types that have an SDK provider and the properties that each can set. It is for code that must
-// route types as on AWS without linking the services' clients. The data is generated from the providers (SLIPWAY_TEST_UPDATE=1 go test
-// ./pkg/provider/conformance), and a test checks that it is current.
+// Package coverage lists the types that have an SDK provider and the properties that each provider can set. It lets code choose between an
+// SDK provider and Cloud Control as a real deploy does, without linking the AWS service clients. The data is generated from the providers
+// (SLIPWAY_TEST_UPDATE=1 go test ./pkg/provider/conformance), and a test checks that it is current.
 package coverage
 
 import (
@@ -16,7 +16,7 @@ import (
 //go:embed coverage.json
 var data []byte
 
-// Coverage is the properties that the SDK provider of each type sets, by type name.
+// Coverage maps each type name to the properties that the type's SDK provider can set.
 type Coverage map[string][]string
 
 // Load returns the coverage of this release.
@@ -40,7 +40,7 @@ func (c Coverage) Unhandled(typeName string, properties []string) []string {
 	return slices.DeleteFunc(slices.Clone(properties), func(p string) bool { return slices.Contains(handled, p) })
 }
 
-// Encode writes a coverage as the data file has it: a line for each type.
+// Encode returns the coverage in the format of the data file, with one line per type.
 func (c Coverage) Encode() ([]byte, error) {
 	lines := make([]string, 0, len(c))
 	for _, name := range c.Types() {

@@ -17,7 +17,8 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/provider"
 )
 
-// This test routes each resource as Registry.For does. It omits custom resources, which use neither route.
+// This test chooses an SDK provider or Cloud Control for each resource, as Registry.For does. It omits custom resources, which use
+// neither.
 func TestMostOfTheCorpusUsesSDKProviders(t *testing.T) {
 	files, _ := filepath.Glob(filepath.Join(outsidedata.Corpus(t), "assemblies", "*", "*.template.json"))
 	if len(files) == 0 {

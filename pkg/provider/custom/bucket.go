@@ -19,8 +19,8 @@ import (
 	s3store "github.com/slipway-cdk/slipway/pkg/objectstore/s3"
 )
 
-// urlValidity is how long a handler may upload its response, twice the maximum ServiceTimeout. The URL expires earlier if the
-// credentials that signed it do.
+// urlValidity is the lifetime of the presigned URL to which a handler uploads its response. It is twice the maximum ServiceTimeout. The
+// URL also stops working when the signing credentials expire.
 // https://docs.aws.amazon.com/AmazonS3/latest/userguide/using-presigned-url.html
 const urlValidity = 2 * time.Hour
 
@@ -30,8 +30,8 @@ type Bucket struct {
 	Name   string
 	// Owner is the account that the bucket must belong to.
 	Owner string
-	// Signer provides the credentials that sign URLs, and is called for each URL. Nil means the client's credentials. A URL has their
-	// permissions and expires with them.
+	// Signer provides the credentials that sign URLs, and is called for each URL. Nil means the client's credentials. A URL has the
+	// permissions of the signing credentials, and expires when they expire.
 	Signer aws.CredentialsProvider
 	// Clock is used to compute when a URL expires. Nil means the real clock.
 	Clock clock.Clock
@@ -102,8 +102,8 @@ func (b *Bucket) Get(ctx context.Context, key string) ([]byte, bool, error) {
 	return body, true, nil
 }
 
-// Delete implements Responses. It deletes all versions of the response. If it can't, it deletes the object in the ordinary way and returns
-// the reason.
+// Delete implements Responses. It deletes all versions of the response object. If that fails, it falls back to a plain DeleteObject and
+// returns the original error.
 func (b *Bucket) Delete(ctx context.Context, key string) error {
 	store := &s3store.Store{Client: b.Client, Bucket: b.Name, Owner: b.Owner, Clock: b.Clock}
 	failure := erase.Versions(ctx, store, key)

@@ -30,9 +30,9 @@ type Provider struct {
 	Topics    func(account, region string) Topics
 	Responses Responses
 	Clock     clock.Clock
-	// Attend is how long a step waits for an invocation to return, unless Request.Release ends the wait. A result within that time,
-	// especially a failure, is known immediately. After it, the function keeps running and the provider polls for its response. 0
-	// means five seconds.
+	// Attend is how long a step waits for a Lambda invocation to return. Request.Release can end the wait early. If the function returns or
+	// fails within this time, the step sees the result immediately. Otherwise the function keeps running and the provider polls for its
+	// response. 0 means five seconds.
 	Attend time.Duration
 }
 
@@ -43,7 +43,7 @@ type Functions interface {
 	Invoke(context.Context, *lambda.InvokeInput, ...func(*lambda.Options)) (*lambda.InvokeOutput, error)
 }
 
-// Topics is the part of the SNS client that is used.
+// Topics is the subset of the SNS client that the provider uses.
 type Topics interface {
 	Publish(context.Context, *sns.PublishInput, ...func(*sns.Options)) (*sns.PublishOutput, error)
 }
@@ -79,19 +79,20 @@ const (
 	defaultTimeout = time.Hour
 	// readyTimeout is how long the function may take to become ready.
 	readyTimeout = 10 * time.Minute
-	// defaultAttend is longer than most handlers take. It does not exceed the shortest time slice of a wave, so it does not delay the wave.
+	// defaultAttend is longer than most handlers take. It is no longer than the shortest time that a wave allows its operations, so the wait
+	// does not delay the wave.
 	defaultAttend = 5 * time.Second
 )
 
-// phase is what a handle waits for.
+// phase says what the operation is waiting for.
 type phase string
 
 const (
 	phaseReady    phase = "ready"    // the function is being created or updated
-	phaseResponse phase = "response" // the request is delivered
+	phaseResponse phase = "response" // the request was delivered, and the response is pending
 )
 
-// handle has what Poll needs. The handler's request is not stored, but rebuilt from the step.
+// handle holds the state that Poll needs. It does not store the request for the handler, because Poll can rebuild that request.
 type handle struct {
 	Request string    `json:"request"` // RequestType
 	Phase   phase     `json:"phase"`
@@ -151,8 +152,8 @@ func (p *Provider) Read(context.Context, provider.Request) (provider.Snapshot, e
 	return provider.Snapshot{}, &provider.Error{Kind: provider.KindUnsupported, Message: "a custom resource can't be read"}
 }
 
-// Clean implements provider.Cleaner. It deletes the response, which may contain secrets, once the step's result is recorded. It
-// uses only the field Responses.
+// Clean implements provider.Cleaner. Once the step's result is recorded, it deletes the response, which may contain secrets. It needs only
+// p.Responses to be set.
 func (p *Provider) Clean(ctx context.Context, req provider.Request) error {
 	if err := p.Responses.Delete(ctx, responseKey(req)); err != nil {
 		return fmt.Errorf("removing the response of the handler of %s: %w", req.LogicalID, err)
@@ -180,7 +181,7 @@ func RequestID(token string) string {
 // ResponsesPrefix is the key prefix of responses.
 const ResponsesPrefix = layout.ResponsesPrefix
 
-// responseKey is the object that holds a response.
+// responseKey returns the key of the object that holds the response.
 func responseKey(req provider.Request) string {
 	return layout.Response.Key(RequestID(req.Token))
 }
@@ -277,7 +278,8 @@ const (
 	serviceTimeout = "ServiceTimeout"
 )
 
-// properties returns the properties of a request, which name the handler and its timeout. A delete uses those in the state.
+// properties returns the resource properties for a request, including ServiceToken and ServiceTimeout. A delete uses the properties from
+// the state.
 func properties(req provider.Request, requestType string) map[string]any {
 	if requestType == requestDelete {
 		return req.Previous

@@ -227,7 +227,7 @@ func TestASlowFunctionContinuesInTheBackground(t *testing.T) {
 	}
 }
 
-// slowFunctions keep running after the caller stops waiting, until end is called.
+// slowFunctions fakes Lambda functions that keep running after the caller stops waiting. Calling end() finishes them.
 type slowFunctions struct {
 	*handlers
 	payload []byte
@@ -255,7 +255,7 @@ func TestServiceTimeoutBoundsTheWait(t *testing.T) {
 	}
 }
 
-// expiring is a Responses whose URLs expire, like those that temporary credentials have signed.
+// expiring is a Responses whose URLs expire, like URLs signed with temporary credentials.
 type expiring struct {
 	*handlers
 	after time.Duration
@@ -413,7 +413,7 @@ func TestAHandleOfAnotherReleaseIsRefused(t *testing.T) {
 	}
 }
 
-// sent is a function that has received its request and takes four seconds.
+// sent fakes a Lambda function that receives its request and then runs for four seconds.
 type sent struct{ *handlers }
 
 func (s sent) Invoke(ctx context.Context, _ *lambda.InvokeInput, _ ...func(*lambda.Options)) (*lambda.InvokeOutput, error) {
@@ -428,12 +428,12 @@ func (s sent) Invoke(ctx context.Context, _ *lambda.InvokeInput, _ ...func(*lamb
 
 func TestAReleasedStepStopsWaitingForTheInvocation(t *testing.T) {
 	for name, test := range map[string]struct {
-		released time.Duration // after the start; 0 is never
+		released time.Duration // time from the start until the step is released; 0 means never
 		want     time.Duration
 	}{
 		"nobody waits":               {0, 4 * time.Second},
 		"somebody does":              {3 * time.Second, 3 * time.Second},
-		"somebody did at the start":  {time.Nanosecond, time.Second}, // the request must have arrived
+		"somebody did at the start":  {time.Nanosecond, time.Second}, // the step still allows a second for the request to arrive
 		"somebody does when it ends": {4*time.Second + 1, 4 * time.Second},
 	} {
 		t.Run(name, func(t *testing.T) {

@@ -89,8 +89,9 @@ func (p *Provider) invoke(ctx context.Context, req provider.Request, at handle, 
 	return p.wait(req, delivered)
 }
 
-// cancelOnRelease stops waiting for an invocation once the step is released, but no sooner than a second after the request was written. A
-// function that has received the request keeps running, whereas one that has not would never respond.
+// cancelOnRelease stops waiting for an invocation when Request.Release fires, but no sooner than a second after the request was written.
+// The delay lets the request arrive. A function that has received the request keeps running, but canceling before delivery would mean that
+// no response ever comes.
 func cancelOnRelease(ctx context.Context, cancel func(), release <-chan struct{}) context.Context {
 	return httptrace.WithClientTrace(ctx, &httptrace.ClientTrace{WroteRequest: func(wrote httptrace.WroteRequestInfo) {
 		if wrote.Err != nil || release == nil {
@@ -119,7 +120,7 @@ func (p *Provider) undelivered(cause error) error {
 	return err
 }
 
-// request builds the message for the handler. until is when the response URL expires, or zero if that is unknown.
+// request builds the message for the handler. It also returns the expiry time of the response URL, or zero if that is unknown.
 func (p *Provider) request(ctx context.Context, req provider.Request, requestType string) (message []byte, until time.Time, err error) {
 	if _, err := timeoutOf(properties(req, requestType)); err != nil {
 		return nil, until, err
@@ -152,7 +153,7 @@ func functionReady(ctx context.Context, functions Functions, to arn.ARN) (bool, 
 	return true, nil
 }
 
-// functionFailed is the failure of a function that has ended with an error and has not responded.
+// functionFailed returns the error for a function that failed without uploading a response.
 func functionFailed(payload []byte) error {
 	var reported struct {
 		ErrorType    string `json:"errorType"`
@@ -168,9 +169,9 @@ func functionFailed(payload []byte) error {
 	return failure
 }
 
-// returnedResponse parses a response that the function returned instead of uploading it, as many small handlers do. The payload needs a
-// Status, or else a PhysicalResourceId or Data, which imply success. Without a physical ID, an existing resource keeps its ID and a new one
-// gets its logical ID.
+// returnedResponse parses a response from the function's return value. Many small handlers return their response instead of uploading it.
+// The payload must have a Status, a PhysicalResourceId or Data, and a missing Status means success. If the payload has no physical ID, an
+// existing resource keeps its ID, and a new resource uses its logical ID.
 func returnedResponse(payload []byte, req provider.Request, requestType string) (response, bool) {
 	var fields map[string]json.RawMessage
 	if json.Unmarshal(payload, &fields) != nil {
@@ -187,7 +188,7 @@ func returnedResponse(payload []byte, req provider.Request, requestType string) 
 		r.Status = statusSuccess
 	}
 	if r.Status != statusSuccess && r.Status != statusFailed {
-		return response{}, false // The Status field means something else.
+		return response{}, false // This Status field is not a custom resource status.
 	}
 	if r.PhysicalResourceID == "" && r.Status == statusSuccess {
 		r.PhysicalResourceID = req.PhysicalID

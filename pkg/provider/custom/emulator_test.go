@@ -28,7 +28,7 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/provider"
 )
 
-// emulated is the provider over an emulator's S3, Lambda and SNS.
+// emulated is a provider that uses an emulator's S3, Lambda and SNS.
 type emulated struct {
 	cfg       aws.Config
 	functions *lambda.Client
@@ -40,7 +40,7 @@ type emulated struct {
 func newEmulated(t *testing.T) *emulated {
 	t.Helper()
 	e := &emulated{cfg: emulators.Config(t), clk: &hasty{}}
-	// The emulator verifies the credentials of a presigned URL, although it accepts any for other requests.
+	// The emulator verifies the credentials of a presigned URL, although it accepts any credentials for other requests.
 	e.cfg.Credentials = credentials.NewStaticCredentialsProvider("test", "test", "")
 	client := s3.NewFromConfig(e.cfg, func(o *s3.Options) { o.UsePathStyle = true })
 	e.functions = lambda.NewFromConfig(e.cfg)
@@ -148,7 +148,7 @@ func TestAResponseComesThroughItsURL(t *testing.T) {
 	}
 }
 
-// handlerCode is a handler that does what its resource's property Do says.
+// handlerCode is the source of a handler whose behavior is selected by the resource property "Do".
 const handlerCode = `
 import json, time, urllib.request
 

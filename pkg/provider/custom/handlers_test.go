@@ -42,7 +42,7 @@ type handlers struct {
 	due       time.Time
 	then      func()
 
-	// answer returns the function's result. It can call respond to upload a response.
+	// answer returns the function's result. It can call h.respond to upload a response.
 	answer func(h *handlers, e event) (payload string, functionError bool)
 }
 
@@ -124,7 +124,7 @@ func (h *handlers) Delete(_ context.Context, key string) error {
 	return nil
 }
 
-// respond uploads the response that cfn-response would, with the given fields overridden.
+// respond uploads the same response as cfn-response, with the given fields overridden.
 func (h *handlers) respond(e event, with object) {
 	r := object{
 		"Status": "SUCCESS", "RequestId": e.RequestID, "StackId": e.StackID, "LogicalResourceId": e.LogicalResourceID,

@@ -36,7 +36,8 @@ func unusable(format string, args ...any) *provider.Error {
 	return &provider.Error{Kind: provider.KindFailed, Code: "InvalidResponse", Message: "the handler's response can't be used: " + fmt.Sprintf(format, args...)}
 }
 
-// parseResponse decodes an uploaded response. Its errors don't quote the body, which may not come from the handler.
+// parseResponse decodes an uploaded response. Its errors don't quote the body, because somebody other than the handler may have uploaded
+// it.
 func parseResponse(body []byte) (response, error) {
 	if len(body) > maxResponse {
 		return response{}, unusable("it has %d bytes, more than %d", len(body), maxResponse)

@@ -32,7 +32,7 @@ func CreateNamed[C, In, Out, O any](operation Operation[C, In, Out, O], name str
 	}
 }
 
-// intoTags writes the Tags of an input, which are a list with some services and a map with others.
+// intoTags sets the Tags field of an SDK input. The field is a list in some services and a map in others.
 func intoTags[In any](tags map[string]string, in *In) error {
 	if f, _ := reflect.TypeFor[In]().FieldByName("Tags"); f.Type.Kind() == reflect.Slice {
 		return Into(map[string]any{"Tags": TagModel(tags)}, in, nil)
@@ -72,8 +72,8 @@ func PutOrRemove[C any](property string, put, remove func(context.Context, *Call
 	}
 }
 
-// TagsBy builds the Tags facet from calls like TagResource and UntagResource, whose inputs have Tags and TagKeys. The named field of each
-// input gets the result of id, usually an ARN.
+// TagsBy builds the Tags facet from calls like TagResource and UntagResource, whose inputs have Tags and TagKeys. The id function returns
+// the resource's identifier, usually an ARN, which goes into the named field of each input.
 func TagsBy[C, Set, SetOut, Drop, DropOut, O any](set Operation[C, Set, SetOut, O], drop Operation[C, Drop, DropOut, O], field string, id func(*Call[C]) *string) Facet[C] {
 	tagged := inputBuilder[Set](field)
 	untagged := inputBuilder[Drop](field)
@@ -96,7 +96,7 @@ func TagsBy[C, Set, SetOut, Drop, DropOut, O any](set Operation[C, Set, SetOut, 
 		})
 }
 
-// ID is the physical ID, for TagsBy.
+// ID returns the physical ID. It can be passed to TagsBy.
 func ID[C any](c *Call[C]) *string { return &c.PhysicalID }
 
 // inputBuilder returns a function that builds an input with a resource's ID in the named field. If there is no such field, it panics when the

@@ -1,7 +1,7 @@
 package direct
 
-// Describe sends a request that both Kind.Stable and Kind.Read need. The read that ends an operation gets the response in which Stable has
-// just found the resource ready, and sends none.
+// Describe lets Kind.Stable and Kind.Read share one API request. If Stable has just found the resource ready, the Read at the end of the
+// operation reuses Stable's response instead of sending the request again.
 func Describe[C, Out any](c *Call[C], request func() (*Out, error)) (*Out, error) {
 	if c.pos == nil {
 		return request()

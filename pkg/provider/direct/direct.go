@@ -2,8 +2,8 @@
 // resource type with data and small functions. The package turns it into a provider.Provider, and supplies recovery from lost
 // responses, waiting, retries, tags, error classification, property mapping and reading back. README.md shows how to write a Kind.
 //
-// A facet is a group of properties that has its own API call. The mark identifies the operation that created a resource, usually in a
-// tag, so that the provider can find the resource after a lost response.
+// A facet is a group of properties that has its own API call. The ownership mark, or just "the mark", identifies the operation that
+// created a resource. It is usually stored in a tag, and lets the provider find the resource after a lost response.
 //
 // An operation is a sequence of phases. A create sends the request (create), searches for the resource if the outcome is unknown
 // (doubt), waits for it (stable), applies the facets that the request did not set (facets), waits again, and reads the resource. An
@@ -25,11 +25,11 @@ type Identity int
 
 // The identities.
 const (
-	// ByName is for types whose name comes from the template or from provider.Named. Find reads the resource with that name. The resource is
-	// ours if its tags have the mark or, for a type without tags, if its properties match.
+	// ByName is for types whose name comes from the template or from provider.Named. Find reads the resource with that name. The resource
+	// belongs to this operation if its tags include the ownership mark. For a type without tags, its properties must match instead.
 	ByName Identity = iota
-	// ByMark is for types whose ID the service generates and whose create call accepts tags. Find searches for the mark (Call.Mark). After a
-	// lost response, the provider searches for the duration of Kind.Window before it retries the create.
+	// ByMark is for types whose ID the service generates and whose create call accepts tags. Find searches for the ownership mark (Call.Mark).
+	// After a lost response, the provider searches for the duration of Kind.Window before it retries the create.
 	ByMark
 	// ByToken is for types whose create call accepts a client token (Call.Token), so that a retry returns the same resource.
 	ByToken
@@ -57,72 +57,73 @@ type Kind[C any] struct {
 	// Type is the CloudFormation type.
 	Type     string
 	Identity Identity
-	// LookFirst is true if the service responds to a create with a taken name by returning the existing resource. Find is then called
-	// before the first create. ByName only.
+	// LookFirst is true if the service's create call returns the existing resource when the name is already in use. Find is then called before
+	// the first create. It applies only to ByName.
 	LookFirst bool
-	// Unmarkable is true for a type that has no place for the mark, so that Find returns its properties. Properties can't
-	// distinguish our resource from somebody else's identical one, so Find is called before the first create. Only a resource
-	// that appears later can be ours. ByName only.
+	// Unmarkable is true for a type that has nowhere to store the ownership mark. Find then returns the resource's properties instead.
+	// Properties can't distinguish this operation's resource from somebody else's identical resource, so Find is also called before the first
+	// create. Only a resource that appears after that call can belong to this operation. Unmarkable applies only to ByName.
 	Unmarkable bool
 
 	// Create creates the resource and returns its physical ID (docs/state-format.md#physical-ids). It makes one API call. Properties
 	// that this call can't set belong in a facet.
 	Create func(ctx context.Context, c *Call[C]) (id string, err error)
-	// NeedsMark is true if reading other resources depends on this one's mark, so it must never be created without the mark.
+	// NeedsMark is true if the resource must never be created without the ownership mark, because reads of other resources rely on the mark.
 	NeedsMark bool
 	// DeniedAtFirst is true if the service may briefly deny access to a new resource, even to the account that created it.
 	DeniedAtFirst bool
 	// CreateOnly lists the top-level properties that Create sets and no facet changes. If AWS can update one of them in place and
 	// provider.SharesID is true for the type, that update is left to Cloud Control.
 	CreateOnly []string
-	// Implied has the values of create-only properties that the template leaves out. Adding or removing such a value is not a change.
+	// Implied has the default values of create-only properties. Adding such a property with its default value, or removing it, does not count
+	// as a change.
 	Implied map[string]any
-	// CheckUpdate rejects an update that the service would fail halfway. It is called before the first facet and sends no request.
+	// CheckUpdate rejects an update that would fail partway through. It is called before the first facet and sends no request.
 	CheckUpdate func(c *Call[C]) error
-	// Find looks for the resource of an earlier create, by name or by Call.Mark. If there is none, it returns KindNotFound or a zero
-	// Found.
+	// Find looks for a resource that an earlier create request created, by name or by Call.Mark. If there is none, it returns KindNotFound or
+	// a zero Found.
 	Find func(ctx context.Context, c *Call[C]) (Found, error)
-	// Stable returns how far the resource has stabilized. If it is nil, the resource is Settled as soon as the call returns. An error
-	// ends the operation, because the resource will not stabilize. Stable and Gone must only read if Call.Peek is set.
+	// Stable returns how far the resource has stabilized. If Stable is nil, the resource is Settled as soon as the API call returns. An error
+	// means that the resource will not stabilize, and ends the operation. When Call.Peek is set, Stable and Gone must not change anything.
 	Stable func(ctx context.Context, c *Call[C]) (Level, error)
 	// Facets are the groups of properties that can be updated, in the order in which they are applied.
 	Facets []Facet[C]
-	// Read returns the live resource c.PhysicalID, KindNotFound when there is none. c.Properties is empty in a drift check.
+	// Read returns the live resource identified by c.PhysicalID, or KindNotFound if it does not exist. c.Properties is empty in a drift check.
 	Read func(ctx context.Context, c *Call[C]) (Live, error)
 	// Prepare removes anything that would block the delete. It is optional and must be idempotent.
 	Prepare func(ctx context.Context, c *Call[C]) error
-	// Delete removes the resource. After a KindNotFound, Gone or Read has to confirm that it is gone.
+	// Delete removes the resource. If it returns KindNotFound, the provider calls Gone or Read to confirm that the resource no longer exists.
 	Delete func(ctx context.Context, c *Call[C]) error
-	// Snapshots is true if Prepare or Delete takes the final snapshot that Call.FinalSnapshot names.
+	// Snapshots is true if Prepare or Delete takes the final snapshot requested in Call.FinalSnapshot.
 	Snapshots bool
-	// Gone reports whether a deletion has finished; KindNotFound also means that it has. If Gone is nil, the deletion is finished when
-	// Delete returns.
+	// Gone reports whether a deletion has finished. A KindNotFound error also counts as finished. If Gone is nil, the deletion is finished
+	// when Delete returns.
 	Gone func(ctx context.Context, c *Call[C]) (bool, error)
 
-	// Unhandled lists the properties that this Kind can't set, with the reason. A resource that has one is created through Cloud
+	// Unhandled lists the properties that this Kind can't set, with the reason. A resource that uses any of them is created through Cloud
 	// Control.
 	Unhandled map[string]string
 	// Window is how long to search for a resource after the response to its create was lost. 0 means 30 seconds. ByMark only.
 	Window time.Duration
-	// Deadline is how long an operation may take, 30 minutes when it is 0.
+	// Deadline is how long an operation may take. 0 means 30 minutes.
 	Deadline time.Duration
 }
 
 // Facet is a group of a resource's properties that has its own API call, such as the versioning of a bucket.
 type Facet[C any] struct {
-	// Properties are the top-level properties that it covers.
+	// Properties are the top-level properties that the facet covers.
 	Properties []string
 	// Created is true if Create also sets these properties, so a create skips Put.
 	Created bool
-	// AfterCreate makes every create call Put. It is for a side effect that no property describes.
+	// AfterCreate is true if Put must run after every create. It is for a side effect that no property describes.
 	AfterCreate bool
-	// Defaults has the values for properties that are removed from the template. Put sees them as if the template had set them. For a
-	// property without a default, Put uses Call.Removed. A property that is provider.KeptWhenRemoved gets its default only in a
-	// rollback to a resource that had no value for it. Every other default that is not empty needs a source in the Removals of package
-	// resourcetype.
+	// Defaults has the values for properties that are removed from the template. Put sees them as if the template had set them. For a property
+	// without a default, Put uses Call.Removed. If provider.KeptWhenRemoved is true for a property, its default applies only in a rollback,
+	// and only if the property was unset before the failed deploy. Any other non-empty default must have a documented source in the Removals
+	// of package resourcetype.
 	Defaults map[string]any
-	// Put applies the facet's values from c.Properties. It must be idempotent. If a facet needs several calls that each wait for the
-	// previous one, Put makes one call and returns ErrAgain while more remain.
+	// Put applies the facet's values from c.Properties. It must be idempotent. Some facets need several API calls, with a wait after each. Put
+	// then makes one call at a time, and returns ErrAgain until no calls remain.
 	Put func(ctx context.Context, c *Call[C]) error
 	// Settle is true if the provider must wait until the resource is Usable again before it applies the next facet.
 	Settle bool
@@ -135,13 +136,13 @@ var ErrAgain = errors.New("the facet is to be put again")
 type Found struct {
 	// ID is the physical ID, or "" if no resource was found.
 	ID string
-	// Tags are the resource's tags, including the mark.
+	// Tags are the resource's tags, including the ownership mark.
 	Tags map[string]string
-	// Properties are compared with the desired ones where the type has no tags.
+	// Properties is set for a type without tags, and is compared with the desired properties.
 	Properties map[string]any
 }
 
-// Live is a resource as its service describes it, in CloudFormation's shapes.
+// Live is the current state of a resource in AWS, converted to CloudFormation's format.
 type Live struct {
 	Properties map[string]any
 	// Attributes are what Fn::GetAtt reads.
@@ -165,7 +166,7 @@ type Call[C any] struct {
 	skipped map[string]bool
 }
 
-// Has reports whether the template gives a property.
+// Has reports whether the template sets a property.
 func (c *Call[C]) Has(property string) bool { return c.Properties[property] != nil }
 
 // Text returns a property as a string, or "" if the template does not set it.

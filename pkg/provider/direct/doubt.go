@@ -9,8 +9,9 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/provider"
 )
 
-// findCreated looks for the resource of an earlier create. A resource with the mark is ours. A resource without tags is ours if its name was
-// free before the first create, an earlier request may have created it, and it has the desired properties.
+// findCreated looks for a resource that an earlier create request created. A resource with the ownership mark belongs to this operation. A
+// resource without tags must meet three conditions instead: its name was unused before the first create, an earlier request may have
+// created it, and it has the desired properties.
 func (m *machine[C]) findCreated(ctx context.Context, c *Call[C], pos *position) (time.Duration, error) {
 	var found Found
 	if m.kind.Find != nil {
@@ -18,7 +19,8 @@ func (m *machine[C]) findCreated(ctx context.Context, c *Call[C], pos *position)
 		switch found, err = m.kind.Find(ctx, c); {
 		case err == nil, m.errors.IsKind(err, provider.KindNotFound):
 		case pos.Unsent && !m.kind.LookFirst && m.errors.IsKind(err, provider.KindAccessDenied):
-			// The service itself rejects a name that is taken, so the create can proceed. Only recovery from a lost response is impossible.
+			// The create can proceed without the lookup, because the service itself rejects a duplicate name. The provider only loses the ability to
+			// recover from a lost response.
 			found = Found{}
 			pos.Unchecked = true
 		default:
@@ -38,13 +40,14 @@ func (m *machine[C]) findCreated(ctx context.Context, c *Call[C], pos *position)
 		pos.Phase = phaseCreate
 		pos.Unsent = false
 		if pos.Tries > 0 {
-			return time.Second, nil // The stored handle says that nothing was sent. Waiting stores a new one before the create.
+			return time.Second, nil // The stored handle still has Unsent set. Returning a wait stores an updated handle before the create is sent.
 		}
 		return 0, nil
 	case pos.Taken && pos.Tries < maxTries:
 		return pause(pos.Tries), nil // the name is taken by something that can't be read yet
 	case pos.Taken:
-		// The resource with that name may have been deleted in the meantime. If not, the second create fails with the service's own error.
+		// Retry the create, because the resource with that name may have been deleted in the meantime. If it still exists, the retry fails with
+		// the service's own error.
 	case m.kind.Identity == ByMark && m.clock.Now().Sub(pos.since(m.clock.Now())) < orElse(m.kind.Window, defaultWindow):
 		return pause(pos.Tries), nil
 	}
@@ -71,8 +74,8 @@ func (m *machine[C]) looksFirst() bool {
 	return m.kind.Identity == ByName && (m.kind.LookFirst || m.kind.Unmarkable)
 }
 
-// withoutEffect marks the error of a create if it is certain that the operation has created nothing: no request was sent, or the
-// service has rejected each one.
+// withoutEffect sets NoEffect on the error of a create if the operation has certainly created nothing, because no request was sent or the
+// service rejected every request.
 func withoutEffect[C any](c *Call[C], err error) error {
 	failure, ok := errors.AsType[*provider.Error](err)
 	if !ok || !c.Creating() || c.pos.ID != "" || failure.PhysicalID != "" {

@@ -19,7 +19,7 @@ func unmarkable() Kind[*store] {
 	return k
 }
 
-// createWithRetries creates "q" as the engine does when another process takes over at every wait.
+// createWithRetries creates the resource "q" as the engine would if a new process took over after every wait.
 func (b *bench) createWithRetries() (progress provider.Progress, err error) {
 	req := request(map[string]any{"QueueName": "q"})
 	for range 10 {

@@ -106,7 +106,7 @@ func (e Errors) wrap(err error) *provider.Error {
 	return provider.Refined(failure)
 }
 
-// retryAfter is the service's hint in seconds, 0 when there is none.
+// retryAfter returns the delay from the Retry-After header, which is in seconds, or 0 if there is no such header.
 func retryAfter(h http.Header) time.Duration {
 	if n, err := strconv.Atoi(h.Get("Retry-After")); err == nil && n > 0 {
 		return time.Duration(n) * time.Second
@@ -124,7 +124,7 @@ func Invalid(message string) error {
 	return &provider.Error{Kind: provider.KindInvalid, Code: "InvalidProperties", Message: message}
 }
 
-// HandOver returns the error that leaves an update to Cloud Control. Return it before changing anything.
+// HandOver returns the error that delegates an update to Cloud Control. Return it before changing anything.
 func HandOver(message string) error {
 	return &provider.Error{Kind: provider.KindImmutable, Code: provider.CodeHandOver, Message: message}
 }
@@ -135,7 +135,7 @@ func Says(err error, words string) bool {
 	return ok && strings.Contains(apiErr.ErrorMessage(), words)
 }
 
-// Of returns an error of the SDK as a *provider.Error, and nil for nil.
+// Of converts an SDK error to a *provider.Error. It returns nil if err is nil.
 func (e Errors) Of(err error) error {
 	if err == nil {
 		return nil

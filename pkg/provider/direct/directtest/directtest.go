@@ -16,7 +16,7 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/provider/direct"
 )
 
-// Service returns the response to a request. sent is the request's body.
+// Service is a fake service. It receives a request and the request's body, and returns the response.
 type Service func(r *http.Request, sent string) (status int, answer string)
 
 // Do implements aws.HTTPClient.
