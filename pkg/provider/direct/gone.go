@@ -11,8 +11,9 @@ import (
 // goneTimeout is how long a resource may stay readable while its delete returns NotFound.
 const goneTimeout = 5 * time.Minute
 
-// deleteOrConfirm sends the delete and reports whether the resource is known to be gone already. A NotFound is confirmed by a read, because
-// it may be about another resource, or come from a server that does not know ours yet. While the resource exists, the delete is repeated.
+// deleteOrConfirm sends the delete and reports whether the resource is known to be gone already. It confirms a NotFound error with a read,
+// because the error may refer to another resource or result from eventual consistency. The delete is retried for as long as the resource
+// exists.
 func (m *machine[C]) deleteOrConfirm(ctx context.Context, c *Call[C]) (gone bool, err error) {
 	notFound := m.kind.Delete(ctx, c)
 	if !m.errors.IsKind(notFound, provider.KindNotFound) {
@@ -27,11 +28,11 @@ func (m *machine[C]) deleteOrConfirm(ctx context.Context, c *Call[C]) (gone bool
 	case gone, m.errors.IsKind(err, provider.KindNotFound):
 		return true, nil
 	case m.errors.IsKind(err, provider.KindAccessDenied):
-		return true, nil // A role that may delete but not read has to trust the delete's response.
+		return true, nil // If the role may delete the resource but not read it, trust the delete's response.
 	case err != nil && !errors.Is(err, ErrWait):
 		return false, err
 	case m.kind.Gone != nil, c.Since("still exists") < goneTimeout:
-		return false, ErrWait // A delete in the background takes as long as the deadline allows.
+		return false, ErrWait // An asynchronous delete may take until the operation's deadline.
 	}
 	failure := m.errors.wrap(notFound)
 	return false, &provider.Error{

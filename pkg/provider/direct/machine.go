@@ -16,15 +16,16 @@ import (
 const (
 	defaultWindow   = 30 * time.Second
 	defaultDeadline = 30 * time.Minute
-	// maxTries limits the retries of a phase whose call was throttled, lost or too early. With the delays of pause, they take about a minute.
+	// maxTries limits the retries of a phase whose call was throttled, lost its response or was made too early. With the delays from pause(),
+	// the retries take about a minute.
 	maxTries = 10
-	// maxRounds limits how often one facet may return ErrAgain.
+	// maxRounds limits how many times one facet may return ErrAgain.
 	maxRounds = 100
-	// maxUnknownCreates limits how often a create is retried after a lost response.
+	// maxUnknownCreates limits how many times a create is retried after a lost response.
 	maxUnknownCreates = 4
 )
 
-// machine is the provider.Provider of a Kind.
+// machine is the state machine that implements provider.Provider for a Kind.
 type machine[C any] struct {
 	kind   Kind[C]
 	errors Errors
@@ -79,15 +80,15 @@ func (m *machine[C]) Poll(ctx context.Context, req provider.Request, h provider.
 	return m.run(ctx, req, pos)
 }
 
-// peek checks once whether a resource is stable or gone, and does not go on to the next phase. It counts no try, so that the handle
-// stays the same while the service is at work.
+// peek checks once whether a resource is stable or gone, without running the next phase. It does not increment pos.Tries, so the handle
+// stays the same while the service is still working.
 func (m *machine[C]) peek(ctx context.Context, req provider.Request, pos position) (provider.Progress, error) {
 	_, wait, err := m.step(ctx, m.call(req, &pos), &pos)
 	if err != nil {
 		return provider.Progress{}, m.errors.wrap(err)
 	}
 	if m.clock.Now().Add(wait).Sub(pos.Begun) > orElse(m.kind.Deadline, defaultDeadline) {
-		return provider.Progress{}, nil // run reports the timeout
+		return provider.Progress{}, nil // machine.run reports the timeout
 	}
 	h, err := pos.handle()
 	return provider.Progress{PhysicalID: pos.ID, Handle: h, RetryAfter: wait}, err
@@ -176,7 +177,7 @@ func (m *machine[C]) run(ctx context.Context, req provider.Request, pos position
 	}
 }
 
-// done is the progress of an operation that has ended.
+// done returns the progress of a finished operation.
 func (m *machine[C]) done(req provider.Request, pos position, live Live) provider.Progress {
 	if pos.Operation == opDelete {
 		return provider.Progress{Done: true, PhysicalID: req.PhysicalID}
@@ -217,7 +218,7 @@ func (m *machine[C]) step(ctx context.Context, c *Call[C], pos *position) (live 
 			return live, 0, err
 		}
 		if level < needed(c.Wait) {
-			delete(pos.Notes, staleNote) // The service is still working, so the timeout of the read-back restarts.
+			delete(pos.Notes, staleNote) // The service is still working, so restart the timer for readBackTimeout.
 			return live, pause(pos.Tries), nil
 		}
 		pos.Phase = phaseRead
@@ -261,7 +262,7 @@ func (m *machine[C]) step(ctx context.Context, c *Call[C], pos *position) (live 
 	return live, wait, err
 }
 
-// facets applies the next facet that is due.
+// facets applies the next facet that the operation needs.
 func (m *machine[C]) facets(ctx context.Context, c *Call[C], pos *position) error {
 	for ; pos.Facet < len(m.kind.Facets); pos.Facet++ {
 		f := m.kind.Facets[pos.Facet]
@@ -289,7 +290,7 @@ func (m *machine[C]) facets(ctx context.Context, c *Call[C], pos *position) erro
 	return nil
 }
 
-// pending reports whether any remaining facet is due.
+// pending reports whether any remaining facet needs to be applied.
 func (m *machine[C]) pending(c *Call[C], pos position) bool {
 	return slices.ContainsFunc(m.kind.Facets[min(pos.Facet, len(m.kind.Facets)):], func(f Facet[C]) bool { return f.due(c, pos.Operation) })
 }
@@ -367,7 +368,7 @@ func (m *machine[C]) afterFailure(ctx context.Context, c *Call[C], pos *position
 	case phasePrepare, phaseGone:
 		if failure.Kind == provider.KindNotFound {
 			if pos.Phase == phasePrepare {
-				pos.Phase = phaseDelete // The delete shows whether the resource itself is gone.
+				pos.Phase = phaseDelete // The NotFound may refer to something else. The delete will show whether the resource itself is gone.
 			} else {
 				pos.Phase = phaseDone
 			}
@@ -387,8 +388,8 @@ func (m *machine[C]) afterFailure(ctx context.Context, c *Call[C], pos *position
 	return 0, failure
 }
 
-// transient reports whether a failed call is retried within its phase, which keeps the progress so far. Other retries, such as waiting for a
-// deleted name to become available, are left to the engine.
+// transient reports whether a failed call is retried within its phase, without losing the operation's progress. Other retries are left to
+// the engine, such as waiting for the name of a deleted resource to become available.
 func transient(k provider.Kind) bool {
 	switch k {
 	case provider.KindThrottled, provider.KindUnavailable, provider.KindConflict, provider.KindPropagation:
@@ -397,7 +398,7 @@ func transient(k provider.Kind) bool {
 	return false
 }
 
-// withPhysicalID adds the ID of the resource that a failed create leaves behind to its error.
+// withPhysicalID annotates the error of a failed create with the ID of the resource that was left behind.
 func (m *machine[C]) withPhysicalID(pos position, err error) error {
 	var failure *provider.Error
 	if pos.Operation != opCreate || pos.ID == "" || !errors.As(err, &failure) {

@@ -133,7 +133,7 @@ func kind(identity Identity) Kind[*store] {
 	}
 }
 
-// bench is a provider over a store.
+// bench is a test fixture with a provider that calls the fake service.
 type bench struct {
 	*testing.T
 	store *store
@@ -151,7 +151,7 @@ func request(properties map[string]any) provider.Request {
 	return provider.Request{Type: "AWS::SQS::Queue", LogicalID: "Q", Properties: properties, Token: "t1", Operation: "op"}
 }
 
-// runStep calls a step and polls until it finishes, through stored handles.
+// runStep calls a step and polls until it finishes. Each poll resumes from a stored handle.
 func (b *bench) runStep(do func(context.Context, provider.Request) (provider.Progress, error), req provider.Request) (provider.Progress, error) {
 	b.Helper()
 	progress, err := do(b.Context(), req)
@@ -171,7 +171,7 @@ func (b *bench) runStep(do func(context.Context, provider.Request) (provider.Pro
 	return progress, err
 }
 
-// once fails a call the first time.
+// once makes only the first request to the named API call fail.
 func once(call string, after bool, err error) func(string, bool) error {
 	done := false
 	return func(c string, a bool) error {

@@ -8,11 +8,12 @@ import (
 	"github.com/slipway-cdk/slipway/internal/util/lazy"
 )
 
-// markText matches the mark at the end of a string.
+// markText matches the ownership mark at the end of a string.
 var markText = lazy.Regexp(` ?\(` + regexp.QuoteMeta(markKey) + ` ([0-9a-f]{32})\)$`)
 
-// Marked appends the mark to a string such as a description, so that a resource without tags can be recognized after a lost response. longest
-// is the service's length limit. If both don't fit, Marked returns only the mark, and the Whole facet sets the string afterwards.
+// Marked appends the ownership mark to a string such as a description, so that a resource without tags can be recognized after a lost
+// response. The longest argument is the service's length limit. If the result would exceed the limit, Marked returns only the mark, and
+// the facet built by Whole sets the string afterwards.
 func (c *Call[C]) Marked(text string, longest int) string {
 	mark := "(" + markKey + " " + c.Mark() + ")"
 	if with := strings.TrimPrefix(text+" "+mark, " "); len(with) <= longest {
@@ -21,11 +22,11 @@ func (c *Call[C]) Marked(text string, longest int) string {
 	return mark
 }
 
-// Unmarked removes the mark from a string.
+// Unmarked removes the ownership mark from a string.
 func Unmarked(text string) string { return markText().ReplaceAllString(text, "") }
 
-// MarkOf returns the mark in a string as a value for Found.Tags. Without a mark the map is empty but not nil, so the resource
-// counts as somebody else's.
+// MarkOf extracts the ownership mark from a string, in the form that Found.Tags expects. If the string has no mark, the map is empty but
+// not nil, so the resource counts as somebody else's.
 func MarkOf(text string) map[string]string {
 	tags := map[string]string{}
 	if m := markText().FindStringSubmatch(text); m != nil {
@@ -34,8 +35,9 @@ func MarkOf(text string) map[string]string {
 	return tags
 }
 
-// Whole builds the facet that sets a string after the create if it was too long to be sent with the mark (see Marked). That removes the mark,
-// so if the result is never recorded, a later attempt treats the resource as somebody else's. Updates of the string need another facet.
+// Whole builds a facet for a string that was too long to be sent together with the ownership mark (see Marked). The facet sets the string
+// after the create, overwriting the mark. If the result of the create is then never recorded, a later attempt treats the resource as
+// somebody else's. Updates of the string need a separate facet.
 func Whole[C any](property string, longest int, put func(ctx context.Context, c *Call[C]) error) Facet[C] {
 	return Facet[C]{Properties: []string{property}, Put: func(ctx context.Context, c *Call[C]) error {
 		if c.Previous != nil || Unmarked(c.Marked(c.Text(property), longest)) != "" {

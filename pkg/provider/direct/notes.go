@@ -10,12 +10,12 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/provider"
 )
 
-// ErrWait is returned by a step that must be called again after a pause, until the deadline. The step's notes are stored first.
-// Read must not return it.
+// ErrWait is returned by a step that must be called again after a pause. The calls continue until the operation's deadline. Values saved
+// with Call.Note are persisted before the pause. Read must not return ErrWait.
 var ErrWait = errors.New("the step has to wait")
 
-// Note saves a string for the later steps of this attempt. It is stored in the handle at the next wait, so it must not be secret, and a crash
-// before that wait loses it.
+// Note saves a string for the later steps of this attempt. The string is stored in the handle at the next wait, so it must not be secret.
+// It is lost if the process crashes before that wait.
 func (c *Call[C]) Note(key, text string) {
 	if c.pos.Notes == nil {
 		c.pos.Notes = map[string]string{}
@@ -26,7 +26,7 @@ func (c *Call[C]) Note(key, text string) {
 // Noted returns the string that Note saved, or "".
 func (c *Call[C]) Noted(key string) string { return c.pos.Notes[key] }
 
-// Since returns the time since its first call with this key. Note(key, "") restarts the timer.
+// Since returns the time elapsed since it was first called with this key. Note(key, "") restarts the timer.
 func (c *Call[C]) Since(key string) time.Duration {
 	first, err := time.Parse(time.RFC3339Nano, c.Noted(key))
 	if err != nil {

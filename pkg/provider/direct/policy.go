@@ -8,15 +8,15 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/provider"
 )
 
-// PolicyOn describes a type that applies one policy to several resources, like AWS::SNS::TopicPolicy. Its physical ID is built from the
-// resources that it was created with.
+// PolicyOn describes a type that applies one policy to several target resources, like AWS::SNS::TopicPolicy. The physical ID is built from
+// the targets that were listed at creation.
 type PolicyOn[C any] struct {
 	Type string
-	// Property is the property that lists the resources. What is the noun for one of them in messages.
+	// Property is the property that lists the target resources. The What field is the noun that messages use for a target.
 	Property, What string
-	// FirstOnly is true if the physical ID is the first resource. Otherwise it is all of them, separated by commas.
+	// FirstOnly is true if the physical ID is the first target resource. Otherwise the ID is a comma-separated list of all targets.
 	FirstOnly bool
-	// Errors are those of the service.
+	// Errors classifies the service's own error codes.
 	Errors Errors
 	// Put sets the policy of a resource. Remove restores the default policy. Get reads the policy, and returns nil for the default.
 	Put    func(ctx context.Context, c *Call[C], resource, policy string) error
@@ -24,7 +24,7 @@ type PolicyOn[C any] struct {
 	Get    func(ctx context.Context, c *Call[C], resource string) (*string, error)
 }
 
-// Kind returns the type.
+// Kind builds the Kind for the policy type.
 func (p PolicyOn[C]) Kind() Kind[C] {
 	return Kind[C]{
 		Type: p.Type, Identity: ByPut,
@@ -62,7 +62,7 @@ func (p PolicyOn[C]) Kind() Kind[C] {
 	}
 }
 
-// on returns the resources that a property's value lists or, if it is empty, those in the physical ID.
+// on returns the target resources listed in a property value. If the value is empty, it takes the targets from the physical ID.
 func (p PolicyOn[C]) on(c *Call[C], recorded any) []string {
 	if on := Texts(recorded); len(on) > 0 {
 		return on
@@ -83,7 +83,8 @@ func (p PolicyOn[C]) put(ctx context.Context, c *Call[C], on []string) error {
 	return nil
 }
 
-// remove removes the policy from all the resources. If one of them is not found, it returns that error at the end.
+// remove removes the policy from all the given resources. If a resource is not found, it continues with the rest and then returns the
+// NotFound error.
 func (p PolicyOn[C]) remove(ctx context.Context, c *Call[C], from []string) (notFound error) {
 	for _, resource := range from {
 		err := p.Remove(ctx, c, resource)

@@ -21,7 +21,7 @@ const (
 
 	phaseCreate  = "create"
 	phaseDoubt   = "doubt"
-	phaseUnmark  = "unmark" // before a create without the mark
+	phaseUnmark  = "unmark" // checking the name before a create without the ownership mark
 	phaseStable  = "stable" // waiting until the next facet can be applied
 	phaseFacets  = "facets"
 	phaseAwait   = "await" // waiting as long as the wait mode requires
@@ -38,7 +38,7 @@ type position struct {
 	Phase     string `json:"phase"`
 	// Facet is the index of the next facet to apply.
 	Facet int `json:"facet,omitempty"`
-	// Rounds counts how often the facet has returned ErrAgain.
+	// Rounds counts how many times the facet has returned ErrAgain.
 	Rounds int `json:"rounds,omitempty"`
 	// ID is the physical ID of the resource, once it is known.
 	ID string `json:"id,omitempty"`
@@ -51,16 +51,17 @@ type position struct {
 	UnknownSince   time.Time `json:"doubtSince,omitzero"`
 	// Unsent is true until the lookup before the first create has ended. No create request of the operation has been sent until then.
 	Unsent bool `json:"unsent,omitempty"`
-	// Unchecked is true if that lookup was denied, so that a resource with the name may have existed before.
+	// Unchecked is true if access was denied for the lookup before the first create. A resource with the same name may then have existed
+	// already.
 	Unchecked bool `json:"unchecked,omitempty"`
 	// Taken is true if the service has reported that the name is taken.
 	Taken bool `json:"taken,omitempty"`
-	// Unmarked is true if the create is sent without the mark. The name was free before.
+	// Unmarked is true if the create is sent without the ownership mark. It is set only after the name was found to be unused.
 	Unmarked bool      `json:"unmarked,omitempty"`
 	Begun    time.Time `json:"begun,omitzero"`
 	// Notes has the strings that the Kind's steps saved with Call.Note.
 	Notes map[string]string `json:"notes,omitempty"`
-	// described is the response that Describe has got in the current or the last step. It is not stored.
+	// described caches the response that Describe received in the current or the previous step. It is not stored in the handle.
 	described any
 }
 
@@ -71,7 +72,7 @@ func (p *position) created(id string) {
 	p.Facet = 0
 }
 
-// since returns when the search for a create with an unknown outcome began.
+// since returns when the provider began searching for the resource after a create with an unknown outcome.
 func (p *position) since(now time.Time) time.Time {
 	if p.UnknownSince.IsZero() {
 		p.UnknownSince = now

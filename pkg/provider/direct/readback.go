@@ -19,14 +19,15 @@ const (
 
 	// readBackTimeout is how long reads of a stable resource may still return its previous values.
 	readBackTimeout = 5 * time.Minute
-	// staleNote is the key of the note that has the time of the first such read.
+	// staleNote is the Call.Note key for the time of the first read that returned stale values.
 	staleNote = "stale"
 )
 
-// readBack checks the read that ends an update. It returns how long to wait before the next read if a change is not visible yet, and an
-// error if it stays invisible.
+// readBack checks that the read at the end of an update shows the changes. If a change is not visible yet, it returns the delay before the
+// next read. If the change never becomes visible, it returns an error.
 func readBack[C any](c *Call[C], live Live) (time.Duration, error) {
-	// With --no-wait, the user has accepted that changes may be pending. A rollback leaves the settings that AWS can't revert.
+	// Skip the check with --no-wait, because the user has accepted that changes may be pending. Skip it in a rollback too, because AWS can't
+	// revert some settings.
 	if c.pos.Operation != opUpdate || c.Wait == provider.WaitNone || c.Undoing {
 		return 0, nil
 	}
@@ -43,8 +44,9 @@ func readBack[C any](c *Call[C], live Live) (time.Duration, error) {
 	}
 }
 
-// stillPrevious reports whether a changed property certainly has its previous value. Services normalize values, so one that merely differs
-// from the template proves nothing. The live value has to equal the previous one, and the change has to be more than another spelling.
+// stillPrevious reports whether a changed property certainly still has its previous value. Services normalize values, so a difference
+// between the live value and the template proves nothing. The live value must equal the previous value, and the new value must not be just
+// another spelling of it.
 func stillPrevious[C any](c *Call[C], name string, live any) bool {
 	was := c.Previous[name]
 	is := c.Properties[name]
@@ -61,7 +63,7 @@ func stillPrevious[C any](c *Call[C], name string, live any) bool {
 	return differ([]string{name}, was, is, compared)
 }
 
-// differ reports whether a new value has a part that no service would normalize to the previous value.
+// differ reports whether the new value differs from the previous value in a way that a service's normalization could not remove.
 func differ(path []string, was, is any, compared func(path []string) bool) bool {
 	if was == nil || is == nil || !compared(path) {
 		return false
@@ -75,7 +77,7 @@ func differ(path []string, was, is any, compared func(path []string) bool) bool 
 	case []any:
 		before, isList := Parsed(was).([]any)
 		if !isList {
-			before = []any{was} // Policies take one value for a list of one.
+			before = []any{was} // In policies, a single value is equivalent to a one-item list.
 		}
 		return len(before) > 0 && slices.ContainsFunc(is, func(item any) bool {
 			return !slices.ContainsFunc(before, func(old any) bool { return !differ(append(slices.Clip(path), "*"), old, item, compared) })
@@ -88,7 +90,7 @@ func differ(path []string, was, is any, compared func(path []string) bool) bool 
 	return scalarsDiffer(strings.ToLower(Text(was)), strings.ToLower(Text(is)))
 }
 
-// placeholders are words with which a template leaves the value to the service, or names a value indirectly.
+// placeholders are keywords that let the service choose a value, or that refer to a value indirectly.
 var placeholders = []string{"alias", "all", "auto", "automatic", "default", "intelligent", "latest", "specified", "x"}
 
 func scalarsDiffer(was, is string) bool {
@@ -109,7 +111,7 @@ func scalarsDiffer(was, is string) bool {
 	b := " " + strings.Join(words(is), " ") + " "
 	switch {
 	case strings.HasPrefix(was, "arn:") != strings.HasPrefix(is, "arn:"), strings.Contains(a, b), strings.Contains(b, a):
-		return false // an ARN and a name, or a version and its prefix
+		return false // the values may be an ARN and a name, or a version and its prefix
 	case len(words(is)) == 0, strings.ReplaceAll(a, " ", "") == strings.ReplaceAll(b, " ", ""):
 		return false
 	}

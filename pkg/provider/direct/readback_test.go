@@ -18,7 +18,7 @@ func TestAnUpdateIsReadBack(t *testing.T) {
 	const never = 24 * time.Hour
 	for _, c := range []struct {
 		name string
-		// busy is how long the service is busy, and shown is when reads return the change.
+		// The service stays busy for c.busy. Reads start to return the change after c.shown.
 		busy, shown time.Duration
 		change      func(*provider.Request)
 		fails       bool

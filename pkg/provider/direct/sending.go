@@ -30,8 +30,7 @@ func (c *Call[C]) Emptied(property string) bool {
 	return len(Texts(c.Previous[property])) > 0 && len(Texts(c.Properties[property])) == 0
 }
 
-// Members returns the items to add to and remove from a live list so that it reflects a list property. Items that someone else added
-// are kept.
+// Members compares a list property with the live list, and returns the items to add and to remove. Items that someone else added are kept.
 func (c *Call[C]) Members(property string, live []string) (add, drop []string) {
 	want := Texts(c.Properties[property])
 	gone := Without(Texts(c.Previous[property]), want)
@@ -49,7 +48,7 @@ func Submit[In, Out, O any](ctx context.Context, call func(context.Context, *In,
 // Err discards the response of a call and returns its error.
 func Err[Out any](_ Out, err error) error { return err }
 
-// Rewrite returns a copy of model in which change has replaced every value at a path such as "Rules/*/Id".
+// Rewrite returns a copy of model with the given function applied to every value at a path such as "Rules/*/Id".
 func Rewrite(model map[string]any, path string, change func(any) any) map[string]any {
 	out, _ := rewrite(model, strings.Split(path, "/"), change).(map[string]any)
 	return out

@@ -15,21 +15,21 @@ import (
 type Service[C any] struct {
 	// Name is the service's endpoint prefix: "sqs".
 	Name string
-	// New makes the client.
+	// New creates the client.
 	New func(aws.Config) C
 	// Errors classifies the service's own error codes.
 	Errors Errors
 	Kinds  []Kind[C]
 }
 
-// NewService returns a Service whose client the SDK makes from the configuration alone: NewService("sqs", sqs.NewFromConfig, …).
+// NewService returns a Service that uses the SDK's standard client constructor, as in NewService("sqs", sqs.NewFromConfig, …).
 func NewService[C, O any](name string, client func(aws.Config, ...func(*O)) C, errors Errors, kinds ...Kind[C]) Service[C] {
 	return Service[C]{Name: name, New: func(cfg aws.Config) C { return client(cfg) }, Errors: errors, Kinds: kinds}
 }
 
-// Set is a Service with any client type.
+// Set is the interface that every Service implements, regardless of its client type.
 type Set interface {
-	// Providers makes a provider for each type.
+	// Providers creates a provider for each type.
 	Providers(Env) map[string]provider.Provider
 	// Coverage reports which properties each type's provider can set.
 	Coverage() []Coverage
@@ -48,7 +48,7 @@ type Coverage struct {
 	Handled []string
 	// Fixed are the handled properties that can't be changed after the resource is created.
 	Fixed []string
-	// Defaults are the values that its facets send for removed properties.
+	// Defaults are the values that the provider sends for properties that are removed from the template.
 	Defaults map[string]any
 	// Unhandled has the properties that the provider can't set, with the reason.
 	Unhandled map[string]string

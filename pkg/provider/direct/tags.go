@@ -12,7 +12,7 @@ import (
 )
 
 const (
-	// markKey is the key of the tag that identifies the operation that created a resource. Reads omit it.
+	// markKey is the key of the ownership tag, which identifies the operation that created a resource. Reads omit this tag.
 	markKey = "slipway:operation"
 	// maxTags is how many tags a resource can have.
 	// https://docs.aws.amazon.com/tag-editor/latest/userguide/best-practices-and-strats.html
@@ -24,14 +24,14 @@ const (
 // MarkKey is the key of the tag that Find looks for; its value is Call.Mark.
 const MarkKey = markKey
 
-// Mark is the value of the mark: the same for all attempts of the operation, different for any other.
+// Mark returns the operation's ownership mark. The mark is the same for all attempts of one operation, and differs between operations.
 func (c *Call[C]) Mark() string {
 	sum := sha256.Sum256([]byte(c.operation() + "\x00" + c.LogicalID))
 	return hex.EncodeToString(sum[:16])
 }
 
-// Tags returns the tags for the create call, which are the template's tags and the mark. It omits the mark if the tag limit is reached or the
-// caller may not set tags. It returns nil if there are no tags.
+// Tags returns the tags for the create call, which are the template's tags and the ownership mark. It omits the mark if the tag limit is
+// reached or the caller may not set tags. It returns nil if there are no tags.
 func (c *Call[C]) Tags() map[string]string {
 	tags := TagsOf(c.Properties[tagProperty(c.Type)])
 	if len(tags) < maxTags && !c.unmarked {
@@ -50,8 +50,8 @@ func tagProperty(typeName string) string {
 	return "Tags"
 }
 
-// Tags builds the facet for a type's tags. set adds or overwrites tags, and drop removes them. Both get only the differences. If the type's
-// create call does not accept tags, set Created to false in the result.
+// Tags builds the facet for a type's tags. The first callback adds or overwrites tags, and the second removes tags. Both receive only the
+// tags that changed. If the type's create call does not accept tags, set Created to false in the result.
 func Tags[C any](property string, set func(ctx context.Context, c *Call[C], tags map[string]string) error, drop func(ctx context.Context, c *Call[C], keys []string) error) Facet[C] {
 	return Facet[C]{
 		Properties: []string{property}, Created: true,
@@ -87,7 +87,7 @@ func tagDiff(before, after map[string]string) (add map[string]string, gone []str
 	return add, gone
 }
 
-// TagsOf reads a tag property: a list of Key and Value, or a map, also as JSON text.
+// TagsOf parses a tag property, which is either a list of Key and Value pairs or a map. It also accepts a JSON string.
 func TagsOf(v any) map[string]string {
 	tags := map[string]string{}
 	switch v := Parsed(v).(type) {
@@ -145,7 +145,7 @@ func TagModel(tags map[string]string) any {
 	return list
 }
 
-// withoutMark hides the mark and AWS's own tags.
+// withoutMark hides the ownership mark and AWS's own tags.
 func withoutMark(typeName string, model map[string]any) map[string]any {
 	property := tagProperty(typeName)
 	hidden := func(k string) bool { return k == markKey || strings.HasPrefix(k, awsPrefix) }

@@ -14,11 +14,11 @@ import (
 // https://docs.aws.amazon.com/service-authorization/latest/reference/reference_policies_actions-resources-contextkeys.html
 var tagging = lazy.Regexp(`\b[a-z0-9-]+:(?:Tag[A-Z][A-Za-z]*|AddTags[A-Za-z]*|CreateTags|CreateOrUpdateTags|PutBucketTagging)\b`)
 
-// taggingAction returns the tagging action that an error names, or "".
+// taggingAction returns the IAM tagging action mentioned in an error, or "".
 func taggingAction(failure *provider.Error) string { return tagging().FindString(failure.Message) }
 
-// untaggable is called when a create was denied the permission to tag. If the mark is the only tag, and a name or token also identifies the
-// resource, the create is retried without the mark. The template's tags are never omitted.
+// untaggable handles a create that failed because the caller may not set tags. The create is retried without the ownership mark if the
+// mark is the only tag and the resource can be identified by a name or a client token. The template's tags are never omitted.
 func (m *machine[C]) untaggable(c *Call[C], pos *position, failure *provider.Error) error {
 	why := ""
 	switch {
@@ -37,8 +37,8 @@ func (m *machine[C]) untaggable(c *Call[C], pos *position, failure *provider.Err
 	return &refused
 }
 
-// unmark checks that the name is free before a create without the mark, so that a resource that has the name afterwards belongs to this
-// operation. It returns a wait so that the result is stored in the handle and survives a crash.
+// unmark checks that the name is unused before a create without the ownership mark. Any resource that has the name afterwards then belongs
+// to this operation. unmark returns a delay, so that the result is stored in the handle and survives a crash.
 func (m *machine[C]) unmark(ctx context.Context, c *Call[C], pos *position) (time.Duration, error) {
 	if m.kind.Find != nil {
 		switch found, err := m.kind.Find(ctx, c); {

@@ -13,7 +13,7 @@ import (
 func (m *machine[C]) checkUpdate(c *Call[C]) error {
 	for _, name := range changed(c) {
 		if !slices.ContainsFunc(m.kind.Facets, func(f Facet[C]) bool { return slices.Contains(f.Properties, name) }) {
-			code := "NotUpdatable" // Both codes hand the update over. Which type gets which is part of the released events.
+			code := "NotUpdatable" // Both codes delegate the update to Cloud Control. Each type keeps its code, because released versions report it in events.
 			if provider.SharesID(c.Type) {
 				code = provider.CodeHandOver
 			}
@@ -26,8 +26,8 @@ func (m *machine[C]) checkUpdate(c *Call[C]) error {
 	return m.kind.CheckUpdate(c)
 }
 
-// effective returns the update that is carried out. It leaves out the differences between the templates that change nothing in AWS.
-// In a rollback, a property that the failed deploy added gets its former value instead of a default.
+// effective returns the update request to carry out. It drops template changes that have no effect in AWS. In a rollback, a property that
+// the failed deploy added gets its former value instead of a default.
 func (m *machine[C]) effective(req provider.Request) provider.Request {
 	if req.Previous == nil {
 		return req

@@ -98,5 +98,5 @@ func Without(list, other []string) []string {
 	return out
 }
 
-// Partition returns the partition of a region, as ARNs name it.
+// Partition returns the name of a region's partition, as used in ARNs.
 func Partition(region string) string { return partition.Of(region).Name }

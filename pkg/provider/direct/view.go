@@ -11,17 +11,17 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/schema"
 )
 
-// View locates properties and attributes in a service's description of a resource, by paths like "Groups/*/GroupId".
+// View locates properties and attributes in a service's Describe response, by paths like "Groups/*/GroupId".
 type View struct {
-	// Properties has the paths of the properties that the description names differently. A property with the path "" is not read.
+	// Properties has the paths of the properties that have a different name in the response. A property with the path "" is not read.
 	Properties map[string]string
 	// Attributes has the path of every attribute of Fn::GetAtt. Nested attributes have dotted names.
 	Attributes map[string]string
-	// Renames has the service's names of nested fields, as for From.
+	// Renames has the service's names for nested fields. It works like the renames argument of From.
 	Renames Renames
 }
 
-// Of converts a service's descriptions to a Live resource. The descriptions are merged, and later ones take precedence.
+// Of converts a service's Describe responses to a Live resource. The responses are merged, and later ones take precedence.
 func (v View) Of(typeName string, descriptions ...any) Live {
 	all := map[string]any{}
 	for _, d := range descriptions {
@@ -99,8 +99,9 @@ func Dig(v any, path string) any {
 // Asks reports whether a Read should make the extra API call that one property needs. See AsksAny.
 func (c *Call[C]) Asks(property string) bool { return c.AsksAny(property) }
 
-// AsksAny reports whether a Read should make the extra API call that some properties need. It should if the template or the state has
-// one of them, or if AsksAll. Otherwise the properties are reported as unread, so that drift detection does not take them for unset.
+// AsksAny reports whether a Read should make the extra API call that the given properties need. It returns true if the template or the
+// state has any of the properties, or if AsksAll is true for any. Otherwise it marks the properties as unread, so that drift detection
+// does not treat them as unset.
 func (c *Call[C]) AsksAny(properties ...string) bool {
 	if slices.ContainsFunc(properties, func(name string) bool { return c.Known(name) != nil || c.AsksAll(name) }) {
 		return true
@@ -109,13 +110,13 @@ func (c *Call[C]) AsksAny(properties ...string) bool {
 	return false
 }
 
-// AsksAll reports whether a Read should return a property in full, including list items that the template does not name. That is so
-// if the request names the property in AlsoRead, or has no properties at all.
+// AsksAll reports whether a Read should return a property in full, including list items that are not in the template. It returns true if
+// the request lists the property in AlsoRead, or if the request has no properties at all.
 func (c *Call[C]) AsksAll(property string) bool {
 	return slices.Contains(c.AlsoRead, property) || len(c.Properties)+len(c.Previous) == 0
 }
 
-// Skips reports properties as unread.
+// Skips marks properties as not read.
 func (c *Call[C]) Skips(properties ...string) {
 	if c.skipped == nil {
 		return
@@ -139,7 +140,7 @@ func FoundAt[C any](ctx context.Context, c *Call[C], id string, read func(contex
 	return Found{ID: found.ID, Tags: TagsOf(found.Properties[tagProperty(c.Type)])}, err
 }
 
-// LikeAt is like FoundAt for a type without the mark, which is recognized by its properties.
+// LikeAt is like FoundAt, for a type without the ownership mark. A resource of such a type is recognized by its properties.
 func LikeAt[C any](ctx context.Context, c *Call[C], id string, read func(context.Context, *Call[C]) (Live, error)) (Found, error) {
 	at := *c
 	at.PhysicalID = id

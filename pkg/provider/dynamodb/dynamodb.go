@@ -21,8 +21,8 @@ func Service() direct.Set {
 	return direct.NewService("dynamodb", dynamodb.NewFromConfig, errorKinds, table(), globalTable())
 }
 
-// errorKinds classifies the service's own codes. ResourceInUseException means that the table is being changed or, in a create, that it exists
-// (see taken). LimitExceededException usually refers to the number of concurrent operations.
+// errorKinds classifies the service's own codes. ResourceInUseException means that the table is being changed. In a create, it means that
+// the table exists; the taken function handles that case. LimitExceededException usually refers to the number of concurrent operations.
 // https://docs.aws.amazon.com/amazondynamodb/latest/APIReference/API_UpdateTable.html#API_UpdateTable_Errors
 var errorKinds = direct.Codes(map[provider.Kind]string{
 	provider.KindConflict:  "ResourceInUseException TableInUseException ContinuousBackupsUnavailableException ReplicatedWriteConflictException",
@@ -38,9 +38,9 @@ func taken(err error) error {
 	return overQuota(err)
 }
 
-// overQuota makes a LimitExceededException permanent if a few minutes of waiting would not help. Only the message distinguishes a quota from
-// too many concurrent operations.
-// https://github.com/aws-controllers-k8s/dynamodb-controller, docs/api-quirks, DDB-TABLE-171
+// overQuota marks a LimitExceededException as not retryable if a few minutes of waiting would not help. Only the message distinguishes an
+// exceeded quota from too many concurrent operations. https://github.com/aws-controllers-k8s/dynamodb-controller, docs/api-quirks,
+// DDB-TABLE-171
 func overQuota(err error) error {
 	permanent := []string{"exceeds per-table limit", "is above the per ", "exceeds TableMax", "limit to be exceeded", "decreases are limited"}
 	failure, ok := errors.AsType[smithy.APIError](err)

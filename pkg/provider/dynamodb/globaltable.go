@@ -23,7 +23,7 @@ import (
 var (
 	// sharedProperties are the properties that are the same in all regions.
 	sharedProperties = strings.Fields("AttributeDefinitions BillingMode GlobalSecondaryIndexes SSESpecification StreamSpecification TimeToLiveSpecification WarmThroughput")
-	// regional are the fields of a replica that are properties of the table in its region.
+	// regional lists the replica fields that map to properties of the table in the replica's region.
 	regional = strings.Fields("ContributorInsightsSpecification DeletionProtectionEnabled KinesisStreamSpecification PointInTimeRecoverySpecification " +
 		"ResourcePolicy TableClass Tags")
 )
@@ -74,8 +74,8 @@ func putChanged(ctx context.Context, t *call, f direct.Facet[*dynamodb.Client]) 
 	return f.Put(ctx, t)
 }
 
-// checkReplicaKeys leaves a change of an existing replica's KMS key to Cloud Control. DynamoDB rejects it in ReplicaUpdates.
-// https://github.com/aws-controllers-k8s/dynamodb-controller, docs/api-quirks, DDB-TABLE-309
+// checkReplicaKeys delegates the update to Cloud Control if an existing replica's KMS key changes. DynamoDB rejects that change in
+// ReplicaUpdates. https://github.com/aws-controllers-k8s/dynamodb-controller, docs/api-quirks, DDB-TABLE-309
 func checkReplicaKeys(c *call) error {
 	for _, region := range otherRegions(c, c.Properties) {
 		if before := replicaIn(c.Previous, region); before != nil && overrides(before, replicaIn(c.Properties, region))["KMSMasterKeyId"] != nil {

@@ -11,14 +11,14 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/provider/direct"
 )
 
-// A table streams to one Kinesis destination at a time. DynamoDB rejects a change while a destination is between two states. It accepts
-// any stream, and reports only later that it could not enable it. These rules were measured on AWS:
+// A table streams to one Kinesis destination at a time. DynamoDB rejects a change while a destination is in a transitional state. DynamoDB
+// accepts any stream at first, and reports a failure to enable the destination only later. These rules were measured on AWS:
 // https://github.com/aws-controllers-k8s/dynamodb-controller (docs/api-quirks)
 
-// destinationLag is how long a description may show the state from before a request.
+// destinationLag is how long DescribeKinesisStreamingDestination may return stale data after a change.
 const destinationLag = 10 * time.Second
 
-// streaming reports whether a destination gets records, or will.
+// streaming reports whether a destination is receiving records or is about to.
 func streaming(d types.KinesisDataStreamDestination) bool {
 	return d.DestinationStatus == types.DestinationStatusActive || inTransition(d) && d.DestinationStatus != types.DestinationStatusDisabling
 }
@@ -46,7 +46,7 @@ func destinations(ctx context.Context, c *call) (map[string]types.KinesisDataStr
 	return all, nil
 }
 
-// putKinesis sends the next request that leads to the template's destination, and waits until that destination is active.
+// putKinesis switches the table to the template's destination, one request per call, and waits until that destination is active.
 func putKinesis(ctx context.Context, c *call) error {
 	before := object(c.Previous["KinesisStreamSpecification"])
 	now := object(c.Properties["KinesisStreamSpecification"])
@@ -65,7 +65,7 @@ func putKinesis(ctx context.Context, c *call) error {
 	switch {
 	case was != is && streaming(live[was]):
 		_, err = c.Client.DisableKinesisStreamingDestination(ctx, &dynamodb.DisableKinesisStreamingDestinationInput{TableName: &c.PhysicalID, StreamArn: &was})
-		if err == nil && is != "" || direct.Says(err, "must be ACTIVE") { // The latter means that the description was out of date.
+		if err == nil && is != "" || direct.Says(err, "must be ACTIVE") { // The "must be ACTIVE" error means that the status read earlier was stale.
 			return direct.ErrWait
 		}
 	case is == "":
@@ -80,10 +80,12 @@ func putKinesis(ctx context.Context, c *call) error {
 	return err
 }
 
-// enabledNote is the key under which an attempt notes when it enabled a destination. A global table has one in each region.
+// enabledNote returns the Call.Note key for the time when this attempt enabled a destination. The key includes the region, because a
+// global table has a destination in each region.
 func enabledNote(c *call) string { return "destination enabled in " + c.Region }
 
-// enableDestination enables a destination that is not active, once in an attempt. If it is still not active afterwards, it has failed.
+// enableDestination enables an inactive destination. It sends the request only once per attempt, and returns an error if the destination
+// is still inactive afterwards.
 func enableDestination(ctx context.Context, c *call, arn string, precision types.ApproximateCreationDateTimePrecision, live types.KinesisDataStreamDestination) error {
 	note := enabledNote(c)
 	if c.Noted(note) != "" {
@@ -100,6 +102,6 @@ func enableDestination(ctx context.Context, c *call, arn string, precision types
 	if _, err := c.Client.EnableKinesisStreamingDestination(ctx, &in); err != nil {
 		return err
 	}
-	c.Since(note) // This starts the clock.
+	c.Since(note) // The first call starts the timer.
 	return direct.ErrWait
 }

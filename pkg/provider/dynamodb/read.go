@@ -13,8 +13,8 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/provider/direct"
 )
 
-// readTable reads the properties that need extra API calls only if the template or the state has them. A drift check also reads time to live
-// and point-in-time recovery, because somebody may have changed their defaults.
+// readTable reads the table. Properties that need extra API calls are read only if the template or the state has them. A drift check also
+// reads time to live and point-in-time recovery, because somebody may have changed those settings from their defaults.
 func readTable(ctx context.Context, c *call) (direct.Live, error) {
 	t, err := describe(ctx, c)
 	if err != nil {

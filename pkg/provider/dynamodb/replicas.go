@@ -44,7 +44,8 @@ func idleTable(ctx context.Context, c *call) (*types.TableDescription, map[strin
 	return t, states, err
 }
 
-// changeReplica sends a change and makes the step wait. It sends it only once per attempt, because DescribeTable may not show it yet.
+// changeReplica sends a replica update and makes the step wait. The update is sent only once per attempt, because DescribeTable may not
+// reflect it immediately.
 func changeReplica(ctx context.Context, c *call, note string, change types.ReplicationGroupUpdate) error {
 	if c.Noted(note) == "" {
 		_, err := c.Client.UpdateTable(ctx, &dynamodb.UpdateTableInput{TableName: &c.PhysicalID, ReplicaUpdates: []types.ReplicationGroupUpdate{change}})
@@ -59,8 +60,9 @@ func changeReplica(ctx context.Context, c *call, note string, change types.Repli
 	return direct.ErrWait
 }
 
-// tooEarly reports whether the rejection of a new replica may be temporary. Either the table is new, or the region has an unlisted replica,
-// which is being deleted or was just created by a call whose response was lost.
+// tooEarly reports whether an error from adding a replica may be temporary. There are two such cases: the table is new, or the region
+// already has a replica that DescribeTable does not list. That replica is either being deleted, or was just created by a call whose
+// response was lost.
 func tooEarly(err error) bool {
 	switch awscall.Code(err) {
 	case "AccessDeniedException":
@@ -71,8 +73,8 @@ func tooEarly(err error) bool {
 	return false
 }
 
-// dropReplicas deletes the replicas that were removed from the template. When the table is deleted, it deletes all of them, unless deletion
-// protection will block that delete.
+// dropReplicas deletes the replicas that were removed from the template. When the whole table is being deleted, it deletes all replicas,
+// unless deletion protection will prevent the table's deletion.
 func dropReplicas(ctx context.Context, c *call) error {
 	gone := direct.Without(otherRegions(c, c.Previous), otherRegions(c, c.Properties))
 	if len(gone) == 0 {
@@ -145,7 +147,7 @@ func putReplica(ctx context.Context, c *call, region string) error {
 	return nil
 }
 
-// overrides returns the changed settings of a replica that are updated through the table in the stack's region.
+// overrides returns a replica's changed settings, limited to those that must be updated through the table in the stack's region.
 func overrides(before, now map[string]any) map[string]any {
 	limit := func(before, now map[string]any) any {
 		if direct.Text(before[reads]) == direct.Text(now[reads]) {

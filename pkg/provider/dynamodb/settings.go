@@ -12,9 +12,9 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/provider/direct"
 )
 
-// checkTimeToLive rejects changing the attribute of a TTL that stays enabled. It would take two requests, and DynamoDB rejects the second one
-// for half an hour or more, so that neither the update nor its rollback could enable the TTL again.
-// https://docs.aws.amazon.com/amazondynamodb/latest/APIReference/API_UpdateTimeToLive.html
+// checkTimeToLive rejects a change of the TTL attribute while the TTL stays enabled. The change would take one request to disable the TTL
+// and another to enable it. DynamoDB rejects the second request for half an hour or more, so neither the update nor its rollback could
+// enable the TTL again. https://docs.aws.amazon.com/amazondynamodb/latest/APIReference/API_UpdateTimeToLive.html
 func checkTimeToLive(c *call) error {
 	if was, is := expiresBy(c.Previous), expiresBy(c.Properties); was != "" && is != "" && was != is {
 		return direct.Invalid("the TTL attribute can't be changed while the TTL is enabled: deploy with the TTL disabled, wait an hour, " +
@@ -41,7 +41,8 @@ func putTimeToLive(ctx context.Context, c *call) error {
 	return nil
 }
 
-// setTimeToLive enables or disables the TTL. DynamoDB rejects a request for the current state, so an error is checked against that state.
+// setTimeToLive enables or disables the TTL. DynamoDB rejects a request that changes nothing, so after an error it checks whether the TTL
+// is already as desired.
 func setTimeToLive(ctx context.Context, c *call, attribute string, enabled bool) error {
 	_, err := c.Client.UpdateTimeToLive(ctx, &dynamodb.UpdateTimeToLiveInput{
 		TableName: &c.PhysicalID, TimeToLiveSpecification: &types.TimeToLiveSpecification{AttributeName: &attribute, Enabled: &enabled},
@@ -79,7 +80,7 @@ func putRecovery(ctx context.Context, c *call) error {
 			return err
 		}
 	} else if c.Previous == nil {
-		return nil // A new table has it disabled already.
+		return nil // The setting is already disabled on a new table.
 	}
 	_, err := c.Client.UpdateContinuousBackups(ctx, &dynamodb.UpdateContinuousBackupsInput{TableName: &c.PhysicalID, PointInTimeRecoverySpecification: &spec})
 	return err
@@ -91,7 +92,7 @@ type insight struct {
 	mode    types.ContributorInsightsMode
 }
 
-// insights returns the settings by index name. The table's own has the key "".
+// insights returns the Contributor Insights settings by index name. The setting of the table itself has the key "".
 func insights(properties map[string]any) map[string]insight {
 	read := func(v any) insight {
 		spec := object(v)
@@ -143,7 +144,7 @@ func putPolicy(ctx context.Context, c *call, arn string, given any) error {
 	return err
 }
 
-// putStream puts the policy and the tags of a stream. A stream that has been replaced has neither.
+// putStream sets the policy and the tags of the table's stream. When a stream is replaced, the new stream starts without a policy or tags.
 func putStream(ctx context.Context, c *call) error {
 	before := object(c.Previous["StreamSpecification"])
 	now := object(c.Properties["StreamSpecification"])

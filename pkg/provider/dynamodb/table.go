@@ -120,7 +120,7 @@ func tableTags(ctx context.Context, c *call) (map[string]string, error) {
 	}
 }
 
-// describe returns the table, NotFound when there is none.
+// describe returns the table, or NotFound if it does not exist.
 func describe(ctx context.Context, c *call) (*types.TableDescription, error) {
 	out, err := c.Client.DescribeTable(ctx, &dynamodb.DescribeTableInput{TableName: &c.PhysicalID})
 	if err != nil {
@@ -129,8 +129,8 @@ func describe(ctx context.Context, c *call) (*types.TableDescription, error) {
 	return out.Table, nil
 }
 
-// stableTable waits for a table and its indexes, because no other index can be changed while one is being built. The duration of a backfill
-// depends on the table's size, so it doesn't count toward the deadline. A timeout would make the rollback delete the index.
+// stableTable waits for a table and its indexes, because no index can be changed while another is being built. Time spent on a backfill
+// doesn't count toward the deadline, because it depends on the table's size, and a timeout would make the rollback delete the index.
 func stableTable(ctx context.Context, c *call) (direct.Level, error) {
 	t, err := describe(ctx, c)
 	if err != nil {

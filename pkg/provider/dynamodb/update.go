@@ -16,11 +16,10 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/provider/direct"
 )
 
-// putTable compares the changes with the live table and sends the first update that is due. UpdateTable accepts only one kind
-// of change, or one index to create or delete, at a time. Indexes are deleted first, to make room for new ones. The billing
-// mode comes next, because it determines the throughput that a new index needs. Encryption is last, because a key's alias does
-// not show whether the table already uses that key.
-// https://docs.aws.amazon.com/amazondynamodb/latest/APIReference/API_UpdateTable.html
+// putTable compares the changes with the live table and sends the first update that is still needed. UpdateTable accepts only one kind of
+// change at a time, and creates or deletes only one index. Indexes are deleted first, to make room for new ones. The billing mode comes
+// next, because it determines the throughput that a new index needs. Encryption is last, because a key's alias does not show whether the
+// table already uses that key. https://docs.aws.amazon.com/amazondynamodb/latest/APIReference/API_UpdateTable.html
 func putTable(ctx context.Context, c *call) error {
 	live, err := describe(ctx, c)
 	if err != nil {
@@ -51,7 +50,7 @@ func putTable(ctx context.Context, c *call) error {
 	return overQuota(err)
 }
 
-// index is a global secondary index as the template gives it.
+// index is a global secondary index as declared in the template.
 type index struct {
 	types.GlobalSecondaryIndex
 }
@@ -76,7 +75,7 @@ func names(list []index) []string {
 	return out
 }
 
-// built returns the live index with a name, or nil.
+// built returns the live index with the given name, or nil.
 func built(live *types.TableDescription, name string) *types.GlobalSecondaryIndexDescription {
 	for i := range live.GlobalSecondaryIndexes {
 		if aws.ToString(live.GlobalSecondaryIndexes[i].IndexName) == name {
@@ -105,7 +104,7 @@ func (i index) builtAs(live *types.GlobalSecondaryIndexDescription) bool {
 	return slices.Equal(keys(i.KeySchema), keys(live.KeySchema)) && slices.Equal(projected(i.Projection), projected(live.Projection))
 }
 
-// previousIndex returns an index as the previous template had it, or nil if it had none of that name.
+// previousIndex returns the named index from the previous template, or nil if that template had no such index.
 func previousIndex(c *call, name *string) map[string]any {
 	return itemWith(c.Previous["GlobalSecondaryIndexes"], "IndexName", *name)
 }
@@ -118,8 +117,8 @@ func indexChanged(c *call, name *string, fields ...string) bool {
 	return slices.ContainsFunc(fields, func(field string) bool { return !direct.Same(c.Type, field, before[field], now[field]) })
 }
 
-// dropIndexes deletes the indexes that the template has removed, and those whose keys or projection it has changed. The planner asks
-// for consent to the latter.
+// dropIndexes deletes the indexes that were removed from the template. It also deletes indexes whose keys or projection changed; the
+// planner asks the user to consent to such a rebuild.
 func dropIndexes(c *call, live *types.TableDescription) (due []*dynamodb.UpdateTableInput, err error) {
 	if !c.Changed("GlobalSecondaryIndexes") {
 		return nil, nil
@@ -212,8 +211,8 @@ func sameThroughput(want *types.ProvisionedThroughput, live *types.ProvisionedTh
 	return want == nil || live != nil && aws.ToInt64(want.ReadCapacityUnits) == aws.ToInt64(live.ReadCapacityUnits) && aws.ToInt64(want.WriteCapacityUnits) == aws.ToInt64(live.WriteCapacityUnits)
 }
 
-// keepScaled returns the desired capacity with the live number for whichever of reads and writes the template has not changed. UpdateTable
-// takes only both at once, and auto scaling may have moved the other one.
+// keepScaled returns the throughput to send. If the template has not changed the read capacity or the write capacity, that capacity keeps
+// its live value. UpdateTable requires both values, and auto scaling may have adjusted the unchanged one.
 func keepScaled(previous any, want *types.ProvisionedThroughput, live *types.ProvisionedThroughputDescription) *types.ProvisionedThroughput {
 	if want == nil || live == nil {
 		return want
@@ -293,9 +292,8 @@ func changeBilling(c *call, live *types.TableDescription) ([]*dynamodb.UpdateTab
 	return []*dynamodb.UpdateTableInput{&in}, nil
 }
 
-// changeWarmThroughput raises the warm throughput of the table and its indexes. DynamoDB rejects a decrease, so a removed value and a rollback
-// change nothing.
-// https://docs.aws.amazon.com/amazondynamodb/latest/developerguide/warm-throughput.html
+// changeWarmThroughput raises the warm throughput of the table and its indexes. DynamoDB rejects a decrease, so removing the property or
+// rolling back leaves the throughput unchanged. https://docs.aws.amazon.com/amazondynamodb/latest/developerguide/warm-throughput.html
 func changeWarmThroughput(c *call, live *types.TableDescription) (due []*dynamodb.UpdateTableInput, err error) {
 	if c.Undoing {
 		return nil, nil

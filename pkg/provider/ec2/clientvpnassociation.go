@@ -12,8 +12,8 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/provider/direct"
 )
 
-// clientVPNAssociation associates a subnet, or an Availability Zone of a transit gateway, with a Client VPN endpoint. It takes minutes,
-// can fail until the end, and routes of the endpoint need it, so the default waits for it.
+// clientVPNAssociation associates a subnet, or an Availability Zone of a transit gateway, with a Client VPN endpoint. The association
+// takes minutes and can fail at any point, and the endpoint's routes depend on it. The provider therefore waits for it by default.
 func clientVPNAssociation() direct.Kind[*ec2.Client] {
 	fixed := []string{"AvailabilityZone", "AvailabilityZoneId", "ClientVpnEndpointId", "SubnetId"}
 	return direct.Kind[*ec2.Client]{
@@ -79,7 +79,8 @@ func getTargetNetwork(ctx context.Context, c *call) (*types.TargetNetwork, error
 	return targetNetwork(ctx, c, func(n types.TargetNetwork) bool { return aws.ToString(n.AssociationId) == c.PhysicalID })
 }
 
-// targetNetwork returns the first association of the endpoint that matches and has not ended. Its Status is not nil.
+// targetNetwork returns the endpoint's first matching association, ignoring associations that have ended. The result's Status is never
+// nil.
 func targetNetwork(ctx context.Context, c *call, matches func(types.TargetNetwork) bool) (*types.TargetNetwork, error) {
 	endpoint := direct.Text(c.Known("ClientVpnEndpointId"))
 	if endpoint == "" {

@@ -46,7 +46,8 @@ func clientVPNEndpoint() direct.Kind[*ec2.Client] {
 		},
 		Facets: []direct.Facet[*ec2.Client]{{
 			Properties: clientVPNSettings, Created: true, Put: putClientVPNEndpoint,
-			// These keep their values when they are removed (provider.KeptWhenRemoved). Only a rollback to an endpoint without them sends this.
+			// These properties keep their values when they are removed from the template (provider.KeptWhenRemoved). The defaults are sent only in a
+			// rollback, if the endpoint did not have the properties before.
 			Defaults: map[string]any{
 				"ClientConnectOptions": off, "ClientLoginBannerOptions": off, "DevicePostureOptions": off,
 				"ClientRouteEnforcementOptions": map[string]any{"Enforced": false}, "Description": "",
@@ -63,7 +64,7 @@ func clientVPNEndpoint() direct.Kind[*ec2.Client] {
 	}
 }
 
-// clientVPNTags returns the template's tag specifications, with the mark among the tags of the endpoint.
+// clientVPNTags returns the template's tag specifications, with the ownership mark added to the endpoint's tags.
 func clientVPNTags(c *call) []any {
 	tags := map[string]string{}
 	var others []any

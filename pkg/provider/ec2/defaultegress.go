@@ -13,8 +13,8 @@ import (
 // AWS::EC2::SecurityGroupEgress for the group, and the CDK's allowAllOutbound: false relies on it.
 // https://github.com/aws-cloudformation/cfn-language-discussion/issues/157
 
-// isDefault reports whether a live egress rule is one that EC2 created with the group. An allow-all rule with a description or a tag
-// was written on purpose, as the CDK's allowAllOutbound: true is.
+// isDefault reports whether a live egress rule is a default rule that EC2 created with the group. An allow-all rule with a description or
+// a tag is not a default rule. Such a rule was added deliberately, for example by the CDK's allowAllOutbound: true.
 func (r rule) isDefault() bool {
 	return r.allowsAll() && r.description == "" && len(r.tags) == 0
 }
@@ -32,13 +32,13 @@ func closeDefaultEgress(ctx context.Context, c *call) error {
 		return err
 	}
 	if !slices.ContainsFunc(live, func(r rule) bool { return r.id == c.PhysicalID }) {
-		// Listings are eventually consistent. One that lacks the new rule may lack the default rules too.
+		// Listings are eventually consistent. If this listing lacks the new rule, it may lack the default rules too.
 		return direct.NotFound("security group rule", c.PhysicalID)
 	}
 	return revokeEgress(ctx, c, slices.DeleteFunc(live, func(r rule) bool { return !r.isDefault() || r.id == c.PhysicalID }))
 }
 
-// makeRoomFor revokes the default rule that an allow-all rule of the template would duplicate.
+// makeRoomFor revokes a default rule if the template's allow-all rule would be a duplicate of it.
 func makeRoomFor(ctx context.Context, c *call, want rule) error {
 	if !want.allowsAll() {
 		return nil
@@ -50,8 +50,8 @@ func makeRoomFor(ctx context.Context, c *call, want rule) error {
 	return err
 }
 
-// revokeEgress revokes rules of the group that a rule resource belongs to. The other rule resources of the group may be revoking the same
-// rules at this moment, so each rule has its own request and may be gone already.
+// revokeEgress revokes the given rules from the security group of a SecurityGroupEgress resource. Other such resources may be revoking the
+// same rules concurrently. Each rule is therefore revoked in a separate request, and may already be gone.
 func revokeEgress(ctx context.Context, c *call, rules []rule) error {
 	for _, r := range rules {
 		_, err := c.Client.RevokeSecurityGroupEgress(ctx, &ec2.RevokeSecurityGroupEgressInput{GroupId: new(c.Text("GroupId")), SecurityGroupRuleIds: []string{r.id}})
@@ -62,16 +62,17 @@ func revokeEgress(ctx context.Context, c *call, rules []rule) error {
 	return nil
 }
 
-// egressWithoutInlineRules returns the rules that a group keeps when its template no longer has SecurityGroupEgress. before are the
-// inline rules that it had.
+// egressWithoutInlineRules returns the rules that a group keeps when SecurityGroupEgress is removed from its template. The before argument
+// lists the group's previous inline rules.
 //
-// A closed group is not opened, because the CDK removes the property when it adds the first rule resource. An open group keeps its
-// allow-all rule as the default rule, which that rule resource then revokes. Only a rollback brings the default rule back.
+// A group with restricted egress does not get an allow-all rule, because the CDK removes the property when it adds the first standalone
+// egress rule. A group that allowed all egress keeps its allow-all rule as the default rule, and creating the standalone rule then revokes
+// it. Only a rollback brings the default rule back.
 func egressWithoutInlineRules(c *call, before, live []rule) []rule {
 	var open []rule
 	for _, r := range live {
 		if _, inline := r.among(before); r.marked() || !inline && !r.allowsAll() {
-			return nil // The group has rule resources, so it has no default rule.
+			return nil // The group has standalone egress rules, so it has no default rule.
 		}
 		if r.allowsAll() {
 			open = append(open, rule{protocol: r.protocol, ipv4: r.ipv4, ipv6: r.ipv6})

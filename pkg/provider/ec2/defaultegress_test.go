@@ -15,9 +15,9 @@ import (
 // outbound is the egress side of a security group. Each rule allows every protocol to one range of addresses.
 type outbound struct {
 	rules []outboundRule
-	// unlisted is the number of listings that are still empty.
+	// unlisted is how many more list calls return an empty result.
 	unlisted int
-	// writes has "+" and the range for each rule that was authorized, and "-" for each one that was revoked.
+	// writes logs the changes, as "+" followed by the address range for an authorized rule, and likewise with "-" for a revoked rule.
 	writes []string
 }
 

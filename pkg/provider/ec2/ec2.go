@@ -28,12 +28,12 @@ func Service() direct.Set {
 // errorKinds classifies the service's own codes. Package direct already recognizes those that end in ".NotFound".
 // https://docs.aws.amazon.com/AWSEC2/latest/APIReference/errors-overview.html
 var errorKinds = direct.Codes(map[provider.Kind]string{
-	// InvalidSubnet.Conflict: the range is taken
+	// InvalidSubnet.Conflict means that the CIDR range is already in use.
 	provider.KindAlreadyExists: "InvalidSubnet.Conflict FlowLogAlreadyExists Resource.AlreadyAssociated RouteAlreadyExists InvalidGroup.Duplicate " +
 		"InvalidPermission.Duplicate InvalidLaunchTemplateName.AlreadyExistsException NetworkAclEntryAlreadyExists",
 	provider.KindConflict:            "IncorrectState InvalidState InvalidVPCNetworkStateFault ConcurrentTagAccess IncorrectInstanceState IncorrectModificationState",
 	provider.KindInvalid:             "InvalidSubnet.Range InvalidVpc.Range InvalidParameter OperationNotPermitted InvalidPermission.Malformed",
-	provider.KindFailed:              "InsufficientInstanceCapacity", // It has the HTTP status 500, but is not transient.
+	provider.KindFailed:              "InsufficientInstanceCapacity", // This error has HTTP status 500, but is not transient.
 	provider.KindPropagation:         "InvalidLaunchTemplateId.VersionNotFound",
 	provider.KindThrottled:           "RequestResourceCountExceeded",
 	provider.KindNotFound:            "InvalidNetworkAclEntry.Unknown Gateway.NotAttached NatGatewayNotFound InvalidLaunchTemplateName.NotFoundException InvalidLaunchTemplateId.NotFoundException",
@@ -48,7 +48,7 @@ func canonical(text string) string {
 	return text
 }
 
-// mark is the filter that finds what this operation has created.
+// mark returns a filter for resources that have this operation's ownership mark.
 func mark(c *call) []types.Filter {
 	return []types.Filter{filter("tag:"+direct.MarkKey, c.Mark())}
 }
@@ -63,7 +63,8 @@ type listing[T any] struct {
 	known func(T) (id string, tags []types.Tag)
 }
 
-// listed builds a listing from a Describe call. fill writes the call's input, and of extracts the resources from its response.
+// listed builds a listing from a Describe call. The first callback fills in the call's input, and the second extracts the resources from
+// the response.
 func listed[In, Out, T any](name string, describe direct.Operation[*ec2.Client, In, Out, ec2.Options], fill func(in *In, ids []string, filters []types.Filter), of func(*Out) []T, known func(T) (string, []types.Tag)) listing[T] {
 	return listing[T]{name: name, known: known, list: func(ctx context.Context, c *call, ids []string, filters []types.Filter) ([]T, error) {
 		in := new(In)
@@ -76,7 +77,7 @@ func listed[In, Out, T any](name string, describe direct.Operation[*ec2.Client, 
 	}}
 }
 
-// find implements Kind.Find. It filters by the mark, and then verifies the mark on each result.
+// find implements Kind.Find. It filters by the ownership mark, and then verifies the mark on each result.
 func (l listing[T]) find(ctx context.Context, c *call) (direct.Found, error) {
 	list, err := l.list(ctx, c, nil, mark(c))
 	if err != nil {
@@ -102,7 +103,7 @@ func (l listing[T]) get(ctx context.Context, c *call, id string) (*T, error) {
 	return &list[0], nil
 }
 
-// stableWhen builds a Kind.Stable that waits until available returns true.
+// stableWhen builds a Kind.Stable that waits until the callback returns true.
 func (l listing[T]) stableWhen(available func(*T) bool) func(context.Context, *call) (direct.Level, error) {
 	return func(ctx context.Context, c *call) (direct.Level, error) {
 		one, err := l.get(ctx, c, c.PhysicalID)
@@ -129,7 +130,7 @@ func filter(name, value string) types.Filter {
 	return types.Filter{Name: &name, Values: []string{value}}
 }
 
-// tagged returns the tag specification for a create, or nil without tags, because EC2 rejects an empty one.
+// tagged returns the tag specification for a create. It returns nil if there are no tags, because EC2 rejects an empty specification.
 func tagged(c *call, kind types.ResourceType) []types.TagSpecification {
 	tags := direct.TagList(c.Tags(), tag)
 	if len(tags) == 0 {
@@ -144,7 +145,7 @@ func pair(t types.Tag) (k, v *string) { return t.Key, t.Value }
 // model converts EC2 tags to a Tags property.
 func model(tags []types.Tag) any { return direct.TagModel(direct.TagMap(tags, pair)) }
 
-// tags is the facet of the tags, which is the same for all types of the service.
+// tags returns the facet that manages tags. All EC2 types share it.
 func tags() direct.Facet[*ec2.Client] {
 	return tagsOf(func(c *call) string { return c.PhysicalID })
 }

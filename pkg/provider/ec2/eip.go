@@ -13,7 +13,7 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/provider/direct"
 )
 
-// elasticIP has the physical ID "publicIp|allocationId". An address is usable once it is allocated, so no wait mode waits.
+// elasticIP has the physical ID "publicIp|allocationId". An address is usable as soon as it is allocated, so the provider never waits.
 func elasticIP() direct.Kind[*ec2.Client] {
 	atCreation := []string{"Address", "IpamPoolId", "NetworkBorderGroup"}
 	return direct.Kind[*ec2.Client]{
@@ -56,8 +56,8 @@ func elasticIP() direct.Kind[*ec2.Client] {
 			}
 			_, err := c.Client.ReleaseAddress(ctx, &ec2.ReleaseAddressInput{AllocationId: &id})
 			if code := awscall.Code(err); code == "InvalidNetworkInterfaceID.NotFound" {
-				// Just after a NAT gateway is deleted, this is about its network interface. The address is still allocated.
-				// https://github.com/hashicorp/terraform-provider-aws/issues/49299
+				// Just after a NAT gateway is deleted, this NotFound error refers to the gateway's network interface. The address itself is still
+				// allocated. https://github.com/hashicorp/terraform-provider-aws/issues/49299
 				return &provider.Error{Kind: provider.KindConflict, Code: code, Message: "the address is still being disassociated", Err: err}
 			}
 			return err
@@ -113,7 +113,7 @@ func readAddress(ctx context.Context, c *call) (direct.Live, error) {
 	if err != nil {
 		return direct.Live{}, err
 	}
-	delete(properties, "PublicIpv4Pool") // "amazon" for most
+	delete(properties, "PublicIpv4Pool") // EC2 reports "amazon" for most addresses
 	if c.Known("Address") == nil {
 		delete(properties, "Address")
 	}

@@ -12,8 +12,8 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/provider/direct"
 )
 
-// gatewayAttachment attaches a gateway to a VPC. Its physical ID is "gateway|vpc", and keeps the original gateway after an update. The current
-// gateway therefore comes from the template or the state.
+// gatewayAttachment attaches a gateway to a VPC. Its physical ID is "gateway|vpc", and does not change when an update switches to another
+// gateway. The current gateway therefore comes from the template or the state.
 func gatewayAttachment() direct.Kind[*ec2.Client] {
 	return direct.Kind[*ec2.Client]{
 		Type: "AWS::EC2::VPCGatewayAttachment", Identity: direct.ByName, LookFirst: true,
@@ -96,7 +96,7 @@ func gatewayOf(properties map[string]any) (string, error) {
 	return internet + vpn, nil
 }
 
-// attachedGateway is the gateway of an attachment that exists.
+// attachedGateway returns the gateway of an existing attachment.
 func attachedGateway(c *call) string {
 	for _, properties := range []map[string]any{c.Properties, c.Previous} {
 		if gateway, err := gatewayOf(properties); err == nil {
@@ -122,7 +122,7 @@ func attachmentModel(c *call, gateway string) map[string]any {
 	return map[string]any{"VpcId": attachedVPC(c), "InternetGatewayId": gateway}
 }
 
-// attachment is the state of the gateway's attachment to the VPC, "" when there is none.
+// attachment returns the state of the gateway's attachment to the VPC, or "" if there is no attachment.
 func attachment(ctx context.Context, c *call, gateway string) (string, error) {
 	if strings.HasPrefix(gateway, "vgw-") {
 		out, err := c.Client.DescribeVpnGateways(ctx, &ec2.DescribeVpnGatewaysInput{VpnGatewayIds: []string{gateway}})
@@ -187,7 +187,7 @@ func moveAttachment(ctx context.Context, c *call) error {
 	err = attach(ctx, c, gateway)
 	if errorKinds.IsKind(err, provider.KindAlreadyExists) {
 		if state, readErr := attachment(ctx, c, gateway); readErr == nil && state != "" {
-			return nil // An earlier call, whose response was lost, attached it.
+			return nil // An earlier call attached the gateway, but its response was lost.
 		}
 	}
 	return err

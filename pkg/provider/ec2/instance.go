@@ -39,12 +39,13 @@ func instance() direct.Kind[*ec2.Client] {
 		Delete: func(ctx context.Context, c *call) error {
 			return direct.Err(c.Client.TerminateInstances(ctx, &ec2.TerminateInstancesInput{InstanceIds: []string{c.PhysicalID}}))
 		},
-		// Its subnet and security groups can't be deleted until it is terminated.
+		// The instance's subnet and security groups can't be deleted until the instance is terminated.
 		Gone: direct.UntilNotFound(getInstance),
 	}
 }
 
-// instances lists the instances that are not terminated. A create also sees its own terminated instance, so that it can report the reason.
+// instances lists the instances that are not terminated. During a create, the new instance is included even if it has terminated, so that
+// the error can give the reason.
 func instances() listing[types.Instance] {
 	return listing[types.Instance]{
 		name:  "instance",
@@ -125,7 +126,7 @@ func instanceLevel(ctx context.Context, c *call) (direct.Level, error) {
 	return checked(ctx, c)
 }
 
-// checked applies a CreationPolicy, with the instance's status checks in place of its signal.
+// checked implements a CreationPolicy by waiting for the instance's status checks instead of a resource signal.
 func checked(ctx context.Context, c *call) (direct.Level, error) {
 	signals, err := resourcepolicy.SignalsOf(c.CreationPolicy)
 	if err != nil {
@@ -166,7 +167,7 @@ var instanceView = direct.View{
 		"Affinity": "Placement/Affinity", "AvailabilityZone": "Placement/AvailabilityZone", "HostId": "Placement/HostId", "Tenancy": "Placement/Tenancy",
 		"HostResourceGroupArn": "Placement/HostResourceGroupArn", "PlacementGroupName": "Placement/GroupName",
 		"SecurityGroupIds": "SecurityGroups/*/GroupId", "SecurityGroups": "SecurityGroups/*/GroupName",
-		// These are not read, because they include the AMI's devices and those that other resources attach.
+		// These properties are not read, because the live values include the AMI's devices and any devices that other resources attach.
 		"BlockDeviceMappings": "", "NetworkInterfaces": "",
 	},
 	Attributes: map[string]string{

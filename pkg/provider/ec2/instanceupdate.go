@@ -16,13 +16,14 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/provider/direct"
 )
 
-// started is the note that this operation has started the instance again.
+// started is the Call.Note key that records that this operation has restarted the instance.
 const started = "started"
 
 // whileStopped lists the properties that can be changed only while the instance is stopped.
 var whileStopped = []string{"EbsOptimized", "InstanceType", "UserData"}
 
-// instanceFacets have the defaults of https://docs.aws.amazon.com/AWSCloudFormation/latest/TemplateReference/aws-resource-ec2-instance.html.
+// instanceFacets returns the facets of an instance. The defaults come from
+// https://docs.aws.amazon.com/AWSCloudFormation/latest/TemplateReference/aws-resource-ec2-instance.html.
 func instanceFacets() []direct.Facet[*ec2.Client] {
 	attribute := func(name string, defaultValue any, created bool) direct.Facet[*ec2.Client] {
 		return direct.Facet[*ec2.Client]{
@@ -65,8 +66,8 @@ func putInstanceAttribute(ctx context.Context, c *call, name string) error {
 	return direct.Err(direct.Submit(ctx, c.Client.ModifyInstanceAttribute, &in, map[string]any{name: map[string]any{"Value": data}}, nil))
 }
 
-// putWhileStopped stops the instance if one of these properties differs, changes them, and starts it again. It acts on the live state, so that
-// a rollback starts an instance that a failed update left stopped.
+// putWhileStopped updates the properties in whileStopped. If any of them differs, it stops the instance, makes the changes and restarts
+// the instance. It acts on the live state, so a rollback restarts an instance that a failed update left stopped.
 func putWhileStopped(ctx context.Context, c *call) error {
 	i, err := getInstance(ctx, c)
 	if err != nil {
@@ -113,7 +114,7 @@ func putInstanceGroups(ctx context.Context, c *call) error {
 	return direct.Err(c.Client.ModifyInstanceAttribute(ctx, &ec2.ModifyInstanceAttributeInput{InstanceId: &c.PhysicalID, Groups: groups}))
 }
 
-// defaultGroups returns the VPC's default security group, which applies if a resource names none.
+// defaultGroups returns the VPC's default security group, which applies if a resource specifies no groups.
 func defaultGroups(ctx context.Context, c *call, vpc string) ([]string, error) {
 	out, err := c.Client.DescribeSecurityGroups(ctx, &ec2.DescribeSecurityGroupsInput{Filters: []types.Filter{filter("vpc-id", vpc), filter("group-name", "default")}})
 	return direct.Texts(direct.Dig(direct.Tree(out), "SecurityGroups/*/GroupId")), err

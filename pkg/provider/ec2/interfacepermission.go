@@ -44,7 +44,7 @@ func interfacePermission() direct.Kind[*ec2.Client] {
 			permission, err := getInterfacePermission(ctx, c)
 			return direct.View{Attributes: map[string]string{"Id": "NetworkInterfacePermissionId"}}.Of(c.Type, permission), err
 		},
-		// Without Force, EC2 refuses while the other account uses the interface.
+		// Without Force, EC2 rejects the delete while the other account uses the interface.
 		Delete: direct.CallByID((*ec2.Client).DeleteNetworkInterfacePermission, "NetworkInterfacePermissionId"),
 		Gone:   direct.UntilNotFound(getInterfacePermission),
 	}
