@@ -7,7 +7,7 @@ import (
 	"time"
 )
 
-// Kind classifies a provider failure. The engine decides on kinds only, never on message text.
+// Kind classifies a provider failure. The engine bases its decisions only on the kind, never on the message text.
 type Kind string
 
 // The kinds. Anything that fits none of them is KindFailed: it is not retried.
@@ -16,21 +16,21 @@ const (
 	KindNotFound            Kind = "NotFound"
 	KindAlreadyExists       Kind = "AlreadyExists"
 	KindThrottled           Kind = "Throttled"
-	KindUnavailable         Kind = "Unavailable" // 5xx, network, handler internal failure: worth repeating
+	KindUnavailable         Kind = "Unavailable" // a 5xx status, a network error or an internal failure of the handler; retryable
 	KindAccessDenied        Kind = "AccessDenied"
 	KindImmutable           Kind = "Immutable"           // the update would change a create-only property
 	KindDependencyViolation Kind = "DependencyViolation" // something still uses the resource
 	KindConflict            Kind = "Conflict"            // another operation runs on the resource
 	KindInvalid             Kind = "Invalid"             // the request itself is wrong
-	KindUnsupported         Kind = "Unsupported"         // this route does not support the step for this type
-	KindTimeout             Kind = "Timeout"             // it did not stabilise in time
+	KindUnsupported         Kind = "Unsupported"         // this provider does not support the step for this type
+	KindTimeout             Kind = "Timeout"             // the resource did not stabilize in time
 	KindTokenConflict       Kind = "TokenConflict"       // the client token was used for another request
 	KindPropagation         Kind = "Propagation"         // a role, policy or key that the call needs has not propagated yet, or is wrong
 	KindProtected           Kind = "Protected"           // deletion protection is enabled
 	KindRecentlyDeleted     Kind = "RecentlyDeleted"     // the name of a recently deleted resource can't be reused yet
 )
 
-// Error is a failed step. Message is masked by the caller before it leaves the process.
+// Error describes a failed step. The caller redacts Message before the text leaves the process.
 type Error struct {
 	Kind      Kind
 	Code      string // the service's own code: "ThrottlingException", "AlreadyExists"
@@ -38,14 +38,13 @@ type Error struct {
 	RequestID string
 	// PhysicalID identifies the resource that the failed step left behind, if any.
 	PhysicalID string
-	// RetryAfter is the service's hint, zero when it gave none.
+	// RetryAfter is the retry delay that the service suggested, or zero if it suggested none.
 	RetryAfter time.Duration
-	// Undecided is true if the step's outcome is unknown, or the service did not accept the request: the response was lost, or the
-	// service was too busy. Repeating the step with the same token resolves this; with another token it could take effect twice. It is
-	// false for a failure that the service has recorded for the token.
+	// Undecided is true if the response was lost, or if the service was too busy to accept the request. The step must then be retried with the
+	// same token, because with a new token it could take effect twice. Undecided is false if the service has recorded a failure for the token.
 	Undecided bool
-	// NoEffect is true if the operation is known to have changed nothing, in this attempt or an earlier one. The next attempt then
-	// starts afresh, and a rollback has nothing to undo. False means that it is not known.
+	// NoEffect is true if it is known that no attempt of the operation has changed anything. The next attempt then starts afresh, and a
+	// rollback has nothing to revert. False means that the operation may have had an effect.
 	NoEffect bool
 	Err      error
 }
@@ -80,10 +79,10 @@ func IsNotFound(err error) bool { return KindOf(err) == KindNotFound }
 // IsAlreadyExists reports whether the name is taken by another resource.
 func IsAlreadyExists(err error) bool { return KindOf(err) == KindAlreadyExists }
 
-// IsThrottled reports whether the service asked to slow down.
+// IsThrottled reports whether the service throttled the request.
 func IsThrottled(err error) bool { return KindOf(err) == KindThrottled }
 
-// IsUnavailable reports whether the same call may succeed when it is simply repeated.
+// IsUnavailable reports whether the same call may succeed if it is retried.
 func IsUnavailable(err error) bool { return KindOf(err) == KindUnavailable }
 
 // IsAccessDenied reports whether the caller lacks a permission.
@@ -98,13 +97,13 @@ func IsDependencyViolation(err error) bool { return KindOf(err) == KindDependenc
 // IsConflict reports whether another operation is running on the resource.
 func IsConflict(err error) bool { return KindOf(err) == KindConflict }
 
-// IsPropagation reports whether the service can't use a role, policy or key yet. If that was just created or changed, a later retry will
-// succeed. Otherwise the error is permanent.
+// IsPropagation reports whether the service can't use a role, policy or key yet. If the role, policy or key was just created or changed, a
+// later retry will succeed. Otherwise the error is permanent.
 //
 // Deprecated: Compare the result of [KindOf] with [KindPropagation].
 func IsPropagation(err error) bool { return KindOf(err) == KindPropagation }
 
-// IsRecentlyDeleted reports whether the name can't be taken yet because its last owner was deleted a moment ago.
+// IsRecentlyDeleted reports whether the name can't be reused yet, because a resource with that name was just deleted.
 //
 // Deprecated: Compare the result of [KindOf] with [KindRecentlyDeleted].
 func IsRecentlyDeleted(err error) bool { return KindOf(err) == KindRecentlyDeleted }
@@ -114,7 +113,7 @@ func IsRecentlyDeleted(err error) bool { return KindOf(err) == KindRecentlyDelet
 // Deprecated: Compare the result of [KindOf] with [KindProtected].
 func IsProtected(err error) bool { return KindOf(err) == KindProtected }
 
-// IsUnsupported reports whether this route cannot do the step for this type.
+// IsUnsupported reports whether the provider does not support the step for this type.
 func IsUnsupported(err error) bool { return KindOf(err) == KindUnsupported }
 
 // IsUndecided reports whether the step must be retried with the same token. See Error.Undecided.
@@ -123,11 +122,11 @@ func IsUndecided(err error) bool {
 	return errors.As(err, &e) && e.Undecided
 }
 
-// Retryable reports whether a later attempt may succeed without anybody changing anything. For KindPropagation that is true only while the
-// role, policy or key is new.
+// Retryable reports whether a later attempt may succeed without anybody changing anything. For KindPropagation, a retry helps only while
+// the role, policy or key is new.
 func Retryable(err error) bool { return RetryableKind(KindOf(err)) }
 
-// RetryableKind is Retryable for a recorded failure.
+// RetryableKind is like Retryable, but takes the kind of a recorded failure.
 func RetryableKind(k Kind) bool {
 	switch k {
 	case KindThrottled, KindUnavailable, KindConflict, KindPropagation, KindRecentlyDeleted:

@@ -6,7 +6,7 @@ import (
 	"github.com/slipway-cdk/slipway/internal/model/resourcetype"
 )
 
-// Fixed reports whether a property can't be changed at all, so that the planner must reject a change to it.
+// Fixed reports whether a property can't be changed at all. The planner must reject a change to such a property.
 func Fixed(typeName, property string) bool {
 	return slices.Contains(resourcetype.Of(typeName).Immutable, property)
 }

@@ -5,10 +5,11 @@ import (
 	"errors"
 )
 
-// handedOver changes a resource through Cloud Control although an SDK provider created it and knows it by another ID. The state keeps
-// the physical ID, the route and the attributes of the SDK provider, so references to the resource and its drift baseline stay valid.
+// handedOver uses Cloud Control to change a resource that an SDK provider created, when the two use different IDs for the resource. The
+// state still records the SDK provider, with its physical ID and attributes. The drift baseline and all references to the resource
+// therefore stay valid.
 type handedOver struct {
-	// Provider is the SDK provider. It creates and reads.
+	// Provider is the SDK provider, which still handles Create and Read.
 	Provider
 	cloudControl Provider
 	identifier   func(Request) string
@@ -38,7 +39,7 @@ func (h handedOver) Update(ctx context.Context, req Request) (Progress, error) {
 	return h.result(ctx, req, progress, err)
 }
 
-// Delete implements Provider. The SDK provider deletes a resource that Cloud Control does not find.
+// Delete implements Provider. If Cloud Control does not find the resource, Delete falls back to the SDK provider.
 func (h handedOver) Delete(ctx context.Context, req Request) (Progress, error) {
 	theirs, err := h.translate(ctx, req)
 	switch {
@@ -62,7 +63,7 @@ func (h handedOver) Poll(ctx context.Context, req Request, handle Handle) (Progr
 	return h.result(ctx, req, progress, err)
 }
 
-// result translates Cloud Control's progress back, and reads an updated resource with the SDK provider.
+// result converts Cloud Control's progress to the SDK provider's form. After an update, it reads the resource with the SDK provider.
 func (h handedOver) result(ctx context.Context, req Request, progress Progress, err error) (Progress, error) {
 	if err != nil {
 		return Progress{}, err

@@ -4,7 +4,8 @@ import (
 	"github.com/slipway-cdk/slipway/internal/model/resourcetype"
 )
 
-// CodeHandOver is the error code with which an SDK provider leaves an update to Cloud Control. The provider has sent no request.
+// CodeHandOver is the error code that an SDK provider returns to delegate an update to Cloud Control. It implies that the provider has
+// sent no request.
 const CodeHandOver = "NotUpdatableDirectly"
 
 // SharesID reports whether a type's SDK provider and Cloud Control use the same physical ID, so that each can manage a resource

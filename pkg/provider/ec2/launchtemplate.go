@@ -15,7 +15,7 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/provider/direct"
 )
 
-// launchTemplate gets a new version with every change. Its default version stays the first, as with CloudFormation.
+// launchTemplate creates a new version for every change. The first version remains the default, as in CloudFormation.
 func launchTemplate() direct.Kind[*ec2.Client] {
 	versioned := []string{"LaunchTemplateData", "VersionDescription"}
 	return direct.Kind[*ec2.Client]{
@@ -47,8 +47,8 @@ func launchTemplate() direct.Kind[*ec2.Client] {
 				if err != nil {
 					return err
 				}
-				// A read may not know of the new version yet. In a rollback it serves only the users of $Latest: the others return to the
-				// version from before the failed update, which has the same data.
+				// Save the version number, because a read may not show the new version yet. In a rollback, the new version matters only to resources that
+				// use $Latest. Other resources return to the version from before the failed update, which has the same data.
 				c.Note("version", cmp.Or(direct.Text(c.Former["LatestVersionNumber"]), fmt.Sprint(aws.ToInt64(out.LaunchTemplateVersion.VersionNumber))))
 				return nil
 			}},

@@ -12,8 +12,8 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/provider/direct"
 )
 
-// natGateway waits by default until the gateway is available, which takes minutes and can fail. Routes can refer to it earlier,
-// but no traffic flows until then.
+// natGateway waits by default until the gateway is available. Provisioning takes minutes and can fail. Routes can refer to a pending
+// gateway, but no traffic flows through it.
 func natGateway() direct.Kind[*ec2.Client] {
 	atCreation := []string{"AllocationId", "ConnectivityType", "PrivateIpAddress", "SubnetId"}
 	return direct.Kind[*ec2.Client]{
@@ -75,7 +75,7 @@ func natGateway() direct.Kind[*ec2.Client] {
 			}
 			properties := direct.From(c.Type, g, nil)
 			properties["Tags"] = model(g.Tags)
-			delete(properties, "VpcId") // It only repeats the subnet's VPC.
+			delete(properties, "VpcId") // The subnet already implies the VPC.
 			attributes := map[string]any{"NatGatewayId": c.PhysicalID}
 			for _, a := range g.NatGatewayAddresses {
 				if a.IsPrimary != nil && !*a.IsPrimary {
@@ -102,7 +102,7 @@ func natGateway() direct.Kind[*ec2.Client] {
 			return direct.Live{Properties: properties, Attributes: attributes}, nil
 		},
 		Delete: direct.CallByID((*ec2.Client).DeleteNatGateway, "NatGatewayId"),
-		// Its address and subnet can't be deleted until it is gone.
+		// The gateway's address and subnet can't be deleted until the gateway is gone.
 		Gone: func(ctx context.Context, c *call) (bool, error) {
 			_, err := getNatGateway(ctx, c)
 			return false, err

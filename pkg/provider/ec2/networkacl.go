@@ -44,7 +44,8 @@ func networkACL() direct.Kind[*ec2.Client] {
 	}
 }
 
-// networkACLEntry has the physical ID "acl|rule|egress". It checks for an entry first, because EC2 accepts the create of an identical one.
+// networkACLEntry has the physical ID "acl|rule|egress". Before a create, it checks whether the entry exists, because EC2 returns no error
+// for an identical duplicate.
 func networkACLEntry() direct.Kind[*ec2.Client] {
 	id := func(c *call) string {
 		return c.Text("NetworkAclId") + "|" + c.Text("RuleNumber") + "|" + strings.ToLower(cmp.Or(c.Text("Egress"), "false"))
@@ -58,7 +59,7 @@ func networkACLEntry() direct.Kind[*ec2.Client] {
 			found, err := direct.LikeAt(ctx, c, id(c), readEntry)
 			for _, name := range []string{"CidrBlock", "Ipv6CidrBlock", "RuleAction"} {
 				if strings.EqualFold(direct.Text(found.Properties[name]), canonical(c.Text(name))) {
-					delete(found.Properties, name) // EC2 has only normalized the value.
+					delete(found.Properties, name) // The live value is just EC2's normalized form of the template's value.
 				}
 			}
 			return found, err
@@ -81,7 +82,7 @@ func networkACLEntry() direct.Kind[*ec2.Client] {
 
 var entryNames = direct.Renames{"Icmp": "IcmpTypeCode"}
 
-// entryKey returns the fields that identify the entry. For an entry imported from CloudFormation, whose ID is opaque, they come
+// entryKey returns the fields that identify the entry. An entry imported from CloudFormation has an opaque ID, so its fields are taken
 // from the properties.
 func entryKey(c *call) map[string]any {
 	if parts := strings.Split(c.PhysicalID, "|"); len(parts) == 3 {

@@ -12,9 +12,9 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/provider/direct/directtest"
 )
 
-// group is a new security group whose rules are listed late.
+// group fakes a new security group whose rules appear in listings only after a delay.
 type group struct {
-	// unlisted is the number of listings that are still empty.
+	// unlisted is how many more list calls return an empty result.
 	unlisted int
 	// out has the destinations of the group's egress rules.
 	out map[string]bool

@@ -12,7 +12,7 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/provider/direct"
 )
 
-// destinations are the properties that name a route within its table.
+// destinations are the properties that identify a route within its table.
 var destinations = []string{"DestinationCidrBlock", "DestinationIpv6CidrBlock", "DestinationPrefixListId"}
 
 // routeTargets are the properties that specify a route's target.
@@ -128,7 +128,7 @@ func findRoute(ctx context.Context, c *call, table, destination string) (map[str
 		properties["RouteTableId"] = table
 		for _, name := range destinations {
 			if c.Known(name) != nil {
-				properties[name] = c.Known(name) // as it is written in the template
+				properties[name] = c.Known(name) // keep the template's spelling
 			}
 		}
 		if gateway := aws.ToString(r.GatewayId); strings.HasPrefix(gateway, "vpce-") {
@@ -136,7 +136,7 @@ func findRoute(ctx context.Context, c *call, table, destination string) (map[str
 			properties["VpcEndpointId"] = gateway
 		}
 		if properties["InstanceId"] != nil && c.Known("NetworkInterfaceId") == nil {
-			delete(properties, "NetworkInterfaceId") // It only repeats the instance's interface.
+			delete(properties, "NetworkInterfaceId") // The instance already implies the interface.
 		}
 		return properties, nil
 	}

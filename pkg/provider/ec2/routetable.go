@@ -112,7 +112,7 @@ func getAssociation(ctx context.Context, c *call) (*types.RouteTableAssociation,
 	return a, err
 }
 
-// findAssociation is the association that a filter finds, nil when there is none.
+// findAssociation returns the association that matches a filter, or nil if there is none.
 func findAssociation(ctx context.Context, c *call, name, value string, is func(types.RouteTableAssociation) bool) (*types.RouteTableAssociation, error) {
 	out, err := c.Client.DescribeRouteTables(ctx, &ec2.DescribeRouteTablesInput{Filters: []types.Filter{filter(name, value)}})
 	if err != nil {

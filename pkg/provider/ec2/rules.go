@@ -20,7 +20,7 @@ type rule struct {
 	from, to *int32
 	// The peer is exactly one of these.
 	ipv4, ipv6, prefixList, group string
-	// account is the owner of group.
+	// account is the AWS account that owns the peer group.
 	account     string
 	description string
 
@@ -35,7 +35,7 @@ type rule struct {
 // https://docs.aws.amazon.com/AWSEC2/latest/APIReference/API_IpPermission.html
 var protocols = map[string]string{"1": "icmp", "6": "tcp", "17": "udp", "58": "icmpv6", "all": "-1"}
 
-// side returns the prefix of the properties that name a rule's peer, "Source" or "Destination".
+// side returns "Source" or "Destination", the prefix of the properties that specify a rule's peer.
 func side(egress bool) string {
 	if egress {
 		return "Destination"
@@ -91,7 +91,7 @@ func parseRules(ctx context.Context, c *call, v any, egress bool) ([]rule, error
 	return out, nil
 }
 
-// groupNamed is the ID of a group that a rule names.
+// groupNamed returns the ID of a security group that a rule refers to by name.
 func groupNamed(ctx context.Context, c *call, name string) (string, error) {
 	in := ec2.DescribeSecurityGroupsInput{Filters: []types.Filter{filter("group-name", name)}}
 	if vpc := direct.Text(c.Known("VpcId")); vpc != "" {
@@ -193,7 +193,8 @@ func liveRule(live types.SecurityGroupRule) rule {
 	return r
 }
 
-// written converts a live rule to CloudFormation properties. If one of the recorded rules matches, it keeps that rule's spelling.
+// written converts a live rule to CloudFormation properties. If an equivalent rule is in the recorded list, the result uses that rule's
+// spelling.
 func (r rule) written(recorded []rule, egress bool) map[string]any {
 	model := map[string]any{"IpProtocol": r.protocol}
 	if i := slices.IndexFunc(recorded, func(e rule) bool { return e.key() == r.key() }); i >= 0 {

@@ -41,8 +41,8 @@ func securityGroup() direct.Kind[*ec2.Client] {
 	}
 }
 
-// findSecurityGroup looks a group up by its name, which is unique in a VPC. Without VpcId, the group is in the default VPC, and the mark
-// distinguishes it from groups of that name in other VPCs.
+// findSecurityGroup looks a group up by its name, which is unique in a VPC. Without VpcId, the group is in the default VPC, and the
+// ownership mark distinguishes it from groups of that name in other VPCs.
 func findSecurityGroup(ctx context.Context, c *call) (direct.Found, error) {
 	in := ec2.DescribeSecurityGroupsInput{Filters: []types.Filter{filter("group-name", c.Text("GroupName"))}}
 	if c.Has("VpcId") {
@@ -62,8 +62,8 @@ func findSecurityGroup(ctx context.Context, c *call) (direct.Found, error) {
 	return found, nil
 }
 
-// putRules adds new rules, updates descriptions, and then revokes removed rules. In this order, traffic that both templates allow is never
-// interrupted. It leaves rules that the template never had, except a new group's default egress rules.
+// putRules adds new rules, updates descriptions, and then revokes removed rules. This order never interrupts traffic that both the old and
+// the new template allow. Rules that were never in the template are kept, except for a new group's default egress rules.
 func putRules(ctx context.Context, c *call) error {
 	ingress, egress, err := liveRules(ctx, c, c.PhysicalID)
 	if err != nil {
@@ -140,7 +140,7 @@ func putDirection(ctx context.Context, c *call, property string, live []rule, eg
 		if _, stays := r.among(want); stays {
 			continue
 		}
-		// An allow-all rule that is a resource of its own is not the default rule.
+		// Don't mistake a standalone allow-all rule for the default rule.
 		if there, ok := r.among(live); ok && (c.Previous[property] != nil || !there.marked()) {
 			gone = append(gone, there.id)
 		}
@@ -166,8 +166,8 @@ func sendRules(ctx context.Context, c *call, egress bool, add []types.IpPermissi
 	return stale(err)
 }
 
-// stale converts an error from an outdated list of rules to KindConflict, so that the facet reads the rules again and retries. That happens
-// when an earlier call with an unknown outcome takes effect after the read.
+// stale converts an error caused by an outdated list of rules to KindConflict, so that the facet reads the rules again and retries. The
+// list becomes outdated when an earlier call with an unknown outcome takes effect after the read.
 func stale(err error) error {
 	if isStale(err) {
 		return &provider.Error{Kind: provider.KindConflict, Code: awscall.Code(err), Message: "the rules of the group have changed since they were read", Err: err}
@@ -180,8 +180,9 @@ func isStale(err error) bool {
 	return slices.Contains([]string{"InvalidPermission.Duplicate", "InvalidPermission.NotFound", "InvalidSecurityGroupRuleId.NotFound"}, awscall.Code(err))
 }
 
-// readSecurityGroup omits the rules that are separate resources (AWS::EC2::SecurityGroupIngress and …Egress), which have the mark. It also
-// omits the default rule of a group without other egress rules. If the group has an egress rule resource, the default rule is drift.
+// readSecurityGroup omits standalone rules (AWS::EC2::SecurityGroupIngress and …Egress), which it recognizes by their ownership mark. It
+// also omits the default egress rule if the group has no other egress rules. If the group has a standalone egress rule, a remaining
+// default rule is reported as drift.
 func readSecurityGroup(ctx context.Context, c *call) (direct.Live, error) {
 	out, err := c.Client.DescribeSecurityGroups(ctx, &ec2.DescribeSecurityGroupsInput{GroupIds: []string{c.PhysicalID}})
 	if err != nil {

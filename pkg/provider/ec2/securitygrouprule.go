@@ -13,8 +13,8 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/provider/direct"
 )
 
-// ruleKind builds the Kind of a rule that is a separate resource. Its content identifies it within its group, and the mark distinguishes it
-// from somebody else's rule.
+// ruleKind builds the Kind for a standalone security group rule. Within a group, a rule is identified by its content. The ownership mark
+// distinguishes this operation's rule from somebody else's.
 func ruleKind(typeName string, egress bool, createOnly []string, unhandled map[string]string) direct.Kind[*ec2.Client] {
 	return direct.Kind[*ec2.Client]{
 		Type: typeName, Identity: direct.ByName, LookFirst: true, NeedsMark: true, CreateOnly: createOnly, Unhandled: unhandled,
@@ -141,7 +141,7 @@ func securityGroupEgress() direct.Kind[*ec2.Client] {
 	return k
 }
 
-// ruleID is the physical ID of a rule as the template has it.
+// ruleID builds the physical ID of a rule from the template's values.
 func ruleID(c *call, r rule, egress bool) string {
 	if egress {
 		return r.id

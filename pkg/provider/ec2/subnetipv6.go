@@ -17,7 +17,7 @@ var ipv6InTransition = []types.SubnetCidrBlockStateCode{
 	types.SubnetCidrBlockStateCodeAssociating, types.SubnetCidrBlockStateCodeDisassociating, types.SubnetCidrBlockStateCodeFailing,
 }
 
-// checkIPv6Block leaves the change from one block to another to Cloud Control. A subnet can have only one.
+// checkIPv6Block delegates the update to Cloud Control if one IPv6 block is replaced with another. A subnet can have only one such block.
 func checkIPv6Block(c *call) error {
 	if c.Has(ipv6Block) && c.Previous[ipv6Block] != nil && c.Changed(ipv6Block) {
 		return direct.HandOver("Ipv6CidrBlock of a subnet can be added or removed in place, but not changed")
@@ -25,7 +25,8 @@ func checkIPv6Block(c *call) error {
 	return nil
 }
 
-// ipv6Associations returns the blocks that a subnet has, or is getting or losing. EC2 goes on listing the others for a while.
+// ipv6Associations returns a subnet's IPv6 blocks that are associated, associating or disassociating. It omits former blocks, which EC2
+// keeps listing for a while.
 func ipv6Associations(s *types.Subnet) []types.SubnetIpv6CidrBlockAssociation {
 	return slices.DeleteFunc(slices.Clone(s.Ipv6CidrBlockAssociationSet), func(a types.SubnetIpv6CidrBlockAssociation) bool {
 		return ipv6State(a) == types.SubnetCidrBlockStateCodeDisassociated || ipv6State(a) == types.SubnetCidrBlockStateCodeFailed

@@ -69,8 +69,8 @@ func volumes() listing[types.Volume] {
 		func(v types.Volume) (string, []types.Tag) { return *v.VolumeId, v.Tags })
 }
 
-// putVolume compares with the live volume first, because EC2 allows only a few modifications a day. It finishes when the volume has the new
-// values, without waiting for the optimization.
+// putVolume compares the changes with the live volume first, because EC2 allows only a few modifications a day. It finishes when the
+// volume has the new values, without waiting for the "optimizing" state to end.
 func putVolume(ctx context.Context, c *call) error {
 	_, live, err := volumes().read(ctx, c, c.PhysicalID)
 	if err != nil {
@@ -86,7 +86,7 @@ func putVolume(ctx context.Context, c *call) error {
 	}
 	if c.Noted("modified") == "" {
 		if values["VolumeType"] != nil {
-			maps.Copy(values, c.Given("Iops", "Throughput")) // Another type would get its own defaults.
+			maps.Copy(values, c.Given("Iops", "Throughput")) // Otherwise EC2 would reset these to the defaults of the new volume type.
 		}
 		if _, err := direct.Submit(ctx, c.Client.ModifyVolume, &ec2.ModifyVolumeInput{VolumeId: &c.PhysicalID}, values, nil); err != nil {
 			return err
@@ -112,7 +112,7 @@ func putVolume(ctx context.Context, c *call) error {
 	return nil
 }
 
-// snapshotVolume takes the final snapshot, which has its name as a tag, and waits until it is complete.
+// snapshotVolume takes the final snapshot and waits until it is complete. The snapshot's name is stored in a tag.
 func snapshotVolume(ctx context.Context, c *call) error {
 	if c.FinalSnapshot == "" {
 		return nil

@@ -13,7 +13,8 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/provider/direct"
 )
 
-// vpcEndpoint waits until the endpoint is available, because it can fail, and code that runs in the VPC during the deploy needs it.
+// vpcEndpoint waits until the endpoint is available. Provisioning can fail, and code that runs in the VPC during the deploy needs the
+// endpoint.
 func vpcEndpoint() direct.Kind[*ec2.Client] {
 	fixed := strings.Fields("ResourceConfigurationArn ServiceName ServiceNetworkArn ServiceRegion VpcEndpointType VpcId")
 	mutable := slices.Concat(endpointSettings, endpointLists)
@@ -67,7 +68,7 @@ var (
 // inboundOnly is a boolean in the API and an enum in templates.
 const inboundOnly = "DnsOptions/PrivateDnsOnlyForInboundResolverEndpoint"
 
-// stated converts the enum values of templates for the API, and drops those that mean "not specified".
+// stated converts a template's enum values to the API's form, and drops the values that mean "not specified".
 func stated(values map[string]any) map[string]any {
 	words := map[string]any{"not-specified": nil, "NotSpecified": nil, "OnlyInboundResolver": true, "AllResolvers": false}
 	for _, at := range []string{"IpAddressType", "DnsOptions/DnsRecordIpType", inboundOnly} {
@@ -135,7 +136,7 @@ func putEndpoint(ctx context.Context, c *call) error {
 	for _, name := range endpointLists {
 		add, drop := c.Members(name, direct.Texts(live[name]))
 		if name == "SecurityGroupIds" && direct.Dig(c.Properties[name], "0") != nil && direct.Dig(c.Previous[name], "0") == nil {
-			drop = direct.Without(direct.Texts(live[name]), direct.Texts(c.Properties[name])) // the VPC's default group
+			drop = direct.Without(direct.Texts(live[name]), direct.Texts(c.Properties[name])) // removes the VPC's default security group
 		}
 		values["Add"+name] = direct.Models(add)
 		values["Remove"+name] = direct.Models(drop)

@@ -42,7 +42,7 @@ func repository() mapped.Kind {
 		r.Update("PutImageScanningConfiguration", "ImageScanningConfiguration", mapped.Doc{"ImageScanningConfiguration": mapped.Doc{"ScanOnPush": false}}),
 		mapped.Facet{Properties: mutability.Properties, Created: true, Put: func(ctx context.Context, c *mapped.Call) error {
 			if !c.Has("ImageTagMutability") {
-				return nil // The repository keeps its mutability, and the filters belong to that.
+				return nil // The repository keeps its ImageTagMutability, and the exclusion filters are part of that setting.
 			}
 			return mutability.Put(ctx, c)
 		}},
@@ -53,7 +53,7 @@ func repository() mapped.Kind {
 			return lifecycle.Put(ctx, c)
 		}),
 		r.Setting("RepositoryPolicyText", "SetRepositoryPolicy", "policyText", "DeleteRepositoryPolicy"),
-		// EmptyOnDelete is only stored in the state, where the delete reads it.
+		// EmptyOnDelete needs no API call. It is stored in the state and used when the repository is deleted.
 		mapped.After("EmptyOnDelete", func(context.Context, *mapped.Call) error { return nil }),
 	)
 	k.Delete = func(ctx context.Context, c *mapped.Call) error {

@@ -20,7 +20,7 @@ func cluster() mapped.Kind {
 	}
 	providers := []string{"CapacityProviders", "DefaultCapacityProviderStrategy"}
 	r.Reading = func(ctx context.Context, c *mapped.Call, described mapped.Doc) error {
-		if !mapped.Wanted(c, strings.Join(providers, " ")) { // They may belong to a ClusterCapacityProviderAssociations resource.
+		if !mapped.Wanted(c, strings.Join(providers, " ")) { // A ClusterCapacityProviderAssociations resource may manage the capacity providers.
 			described["capacityProviders"] = nil
 			described["defaultCapacityProviderStrategy"] = nil
 		}

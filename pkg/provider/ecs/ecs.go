@@ -28,13 +28,13 @@ func Service() direct.Set {
 		{Code: client, Saying: "was not idempotent", Is: provider.KindAlreadyExists},
 		{Code: invalid, Saying: "is still registered", Is: provider.KindRecentlyDeleted},
 		{Code: invalid, Saying: "still Draining", Is: provider.KindRecentlyDeleted},
-		{Code: invalid, Saying: "Unable to assume the service linked role", Is: provider.KindConflict}, // The account's first call creates that role.
+		{Code: invalid, Saying: "Unable to assume the service linked role", Is: provider.KindConflict}, // An account's first call to ECS creates the service-linked role.
 	}, cluster(), taskDefinition(), service())
 }
 
 var tagging = mapped.Tagging{At: "tags", Add: "TagResource", Remove: "UntagResource"}
 
-// alive is a Reading that returns NotFound for a deleted resource.
+// alive is a mapped.Resource.Reading hook that returns NotFound for a deleted resource.
 func alive(_ context.Context, c *mapped.Call, described mapped.Doc) error {
 	if status := mapped.Text(described, "status"); status == "INACTIVE" || status == "DELETE_IN_PROGRESS" {
 		return direct.NotFound(c.Type, c.PhysicalID)

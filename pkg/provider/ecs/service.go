@@ -28,8 +28,9 @@ var serviceDefaults = mapped.Doc{
 
 type serviceCalls struct{ *mapped.Resource }
 
-// service finishes as soon as ECS accepts the request, because an image that crashes would block the stack for hours. It waits for the
-// deployment only with provider.WaitFull, which the planner chooses where the deploy depends on the result.
+// service returns the provider for ECS services. By default an operation finishes as soon as ECS accepts the request, because waiting on a
+// crashing container would block the stack for hours. Only provider.WaitFull makes it wait for the ECS deployment. The planner selects
+// that mode when the rest of the deploy depends on the result.
 func service() mapped.Kind {
 	r := serviceCalls{&mapped.Resource{
 		Type: "AWS::ECS::Service", Fixed: "Cluster Role SchedulingStrategy ServiceName", Create: "CreateService", Get: "DescribeServices", At: "services/0",
@@ -112,8 +113,9 @@ func (r serviceCalls) put(ctx context.Context, c *mapped.Call) error {
 	return err
 }
 
-// deploymentConfiguration returns the configuration to send. ECS keeps every field that it is not sent, and so does CloudFormation
-// (see resourcetype.Facts). Only removed hooks are cleared, and in a rollback the fields that the failed update has added.
+// deploymentConfiguration returns the configuration to send. ECS keeps the current value of any omitted field, and so does CloudFormation
+// (see resourcetype.Facts). This function clears only hooks that were removed from the template. In a rollback, it also clears the fields
+// that the failed update added.
 func deploymentConfiguration(c *mapped.Call) mapped.Doc {
 	off := mapped.Doc{
 		"Alarms": mapped.Doc{"AlarmNames": []any{}, "Enable": false, "Rollback": false}, "DeploymentCircuitBreaker": mapped.Doc{"Enable": false, "Rollback": false},
@@ -140,13 +142,14 @@ func deploymentWith(service any, field, value string) mapped.Doc {
 
 func primary(service any) mapped.Doc { return deploymentWith(service, "status", "PRIMARY") }
 
-// level checks this operation's own deployment, because the service also becomes steady after a rollback by the circuit breaker.
+// level checks the ECS deployment that this operation started. Checking the service is not enough, because the service also reaches a
+// steady state after the circuit breaker rolls a deployment back.
 func (r serviceCalls) level(ctx context.Context, c *mapped.Call) (direct.Level, error) {
 	if c.Wait != provider.WaitFull {
 		return direct.Ready, nil
 	}
 	described, err := r.Describe(ctx, c)
-	if err = cmp.Or(err, alive(ctx, c, described)); err != nil || primary(described) == nil { // another controller deploys it
+	if err = cmp.Or(err, alive(ctx, c, described)); err != nil || primary(described) == nil { // a deployment controller other than ECS deploys the service
 		return direct.Settled, err
 	}
 	c.Note("deployment", cmp.Or(c.Noted("deployment"), mapped.Text(primary(described), "id")))

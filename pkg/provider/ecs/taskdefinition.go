@@ -10,7 +10,7 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/provider/internal/mapped"
 )
 
-// taskDefinition is one revision. Any change other than tags registers a new revision.
+// taskDefinition manages one revision of a task definition. Changing anything but the tags registers a new revision.
 func taskDefinition() mapped.Kind {
 	r := &mapped.Resource{
 		Type: "AWS::ECS::TaskDefinition", Identity: direct.ByMark, Name: "Family", Create: "RegisterTaskDefinition", Get: "DescribeTaskDefinition",

@@ -27,7 +27,8 @@ func Service() direct.Set {
 	}, fileSystem(), mountTarget(), accessPoint())
 }
 
-// withLifecycle builds a Kind that waits on LifeCycleState, which all three types have. before is the level until the resource is available.
+// withLifecycle builds a Kind that polls LifeCycleState, a field of all three EFS types. Until the resource is available, the Kind reports
+// the given level.
 func withLifecycle(r *mapped.Resource, before direct.Level, facets ...mapped.Facet) mapped.Kind {
 	k := r.Kind(facets...)
 	k.Stable = func(ctx context.Context, c *mapped.Call) (direct.Level, error) {
@@ -55,8 +56,8 @@ func item(list []any, field, value string) any {
 	return nil
 }
 
-// unlessDeleting returns Find's result for the resource that has a token. If that is being deleted, it waits, because the
-// delete frees the token.
+// unlessDeleting returns the result of Find for a resource that matches the idempotency token. If the resource is being deleted, the step
+// waits instead, because the token can be reused after the delete.
 func unlessDeleting(described any, found direct.Found) (direct.Found, error) {
 	switch mapped.Text(described, "LifeCycleState") {
 	case "deleting":
@@ -71,7 +72,8 @@ func tagging(property string) mapped.Tagging {
 	return mapped.Tagging{Property: property, At: "Tags", Add: "TagResource", Remove: "UntagResource"}
 }
 
-// mountTarget is found by its subnet. It waits until the target is available, because the file system can't be mounted earlier.
+// mountTarget looks up a mount target by its subnet. It waits until the target is available, because the file system can't be mounted
+// earlier.
 func mountTarget() mapped.Kind {
 	r := &mapped.Resource{
 		Type: "AWS::EFS::MountTarget", Fixed: "FileSystemId IpAddress IpAddressType Ipv6Address SubnetId",
@@ -115,7 +117,7 @@ func accessPoint() mapped.Kind {
 	k.Find = func(ctx context.Context, c *mapped.Call) (direct.Found, error) {
 		all, err := listing.Listed(ctx, c)
 		for _, point := range all {
-			// A ClientToken in the template acts like a custom name, which another access point may already have.
+			// A ClientToken in the template acts like a custom name: it can conflict with an existing access point.
 			if tags := direct.TagsOf(point["Tags"]); tags[direct.MarkKey] == c.Mark() || c.Has("ClientToken") && point["ClientToken"] == c.Text("ClientToken") {
 				return unlessDeleting(point, direct.Found{ID: mapped.Text(point, "AccessPointId"), Tags: tags})
 			}

@@ -10,7 +10,7 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/provider/internal/mapped"
 )
 
-// fileSystem uses the mark as its creation token. The token can be reused once the file system is deleted.
+// fileSystem uses the ownership mark as its creation token. The token can be reused once the file system is deleted.
 func fileSystem() mapped.Kind {
 	r := &mapped.Resource{
 		Type: "AWS::EFS::FileSystem", Identity: direct.ByToken, Fixed: "AvailabilityZoneName Encrypted KmsKeyId PerformanceMode",
@@ -68,7 +68,7 @@ func fileSystem() mapped.Kind {
 	return k
 }
 
-// provisioned is the throughput of a file system in MiB/s, 0 in the modes that have none.
+// provisioned returns a file system's provisioned throughput in MiB/s, or 0 in the other throughput modes.
 func provisioned(of mapped.Doc) float64 {
 	n, _ := strconv.ParseFloat(mapped.Text(of, "ProvisionedThroughputInMibps"), 64)
 	return n

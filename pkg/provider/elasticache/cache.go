@@ -11,21 +11,21 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/provider/direct"
 )
 
-// cache describes a cache cluster or a replication group for their shared provider. Until they are available, both reject all calls, even
-// tagging, and have no endpoint.
+// cache configures the provider that cache clusters and replication groups share. Until a resource of either type is available, it has no
+// endpoint and rejects all calls, even tagging.
 type cache struct {
 	typeName, resource string
-	// name and groups are the properties with its name and its security groups.
+	// name and groups identify the properties that hold the cache's name and its security groups.
 	name, groups string
 	fixed        []string
-	// changes groups the properties by modification call, because ElastiCache accepts only one of these groups at a time.
+	// changes lists sets of properties. Each set is sent in its own modification call, because ElastiCache accepts only one set at a time.
 	changes   [][]string
 	unhandled map[string]string
 
 	create, modify func(ctx context.Context, c *call, values map[string]any) error
 	describe       func(ctx context.Context, c *call) (status string, live direct.Live, err error)
 	remove         func(ctx context.Context, c *call, snapshot *string) error
-	// read is describe with the properties that need further calls. If it is nil, describe returns them all.
+	// read is like the describe field, but also returns the properties that need extra API calls. It is nil if there are no such properties.
 	read func(ctx context.Context, c *call) (status string, live direct.Live, err error)
 }
 
@@ -115,8 +115,8 @@ func (k cache) kind() kind {
 	}
 }
 
-// keepUpgrade takes the engine's version out of a rollback, because ElastiCache can't downgrade it. After a major upgrade, the former
-// parameter group does not fit either.
+// keepUpgrade excludes the cache engine version from a rollback, because ElastiCache can't downgrade. After a major upgrade it also
+// excludes the parameter group, because the former group is incompatible with the new version.
 func keepUpgrade(c *call, values map[string]any) {
 	if !c.Undoing || !c.Changed("EngineVersion") {
 		return
@@ -128,7 +128,8 @@ func keepUpgrade(c *call, values map[string]any) {
 	}
 }
 
-// declineRemoved hands the removal of the parameter group or the security groups to Cloud Control, which finds the default ones.
+// declineRemoved delegates the update to Cloud Control if the parameter group or the security groups were removed from the template. Cloud
+// Control looks up the default groups.
 func (k cache) declineRemoved(_ context.Context, c *call) error {
 	if c.Removed("CacheParameterGroupName") || c.Emptied(k.groups) {
 		return direct.HandOver("the groups of a cache can't be taken away: name the default ones")
@@ -136,8 +137,8 @@ func (k cache) declineRemoved(_ context.Context, c *call) error {
 	return nil
 }
 
-// whenIdle wraps a step so that it waits until the cache is idle. It also checks the step's error, because a replication group is reported as
-// available during a snapshot of one of its clusters.
+// whenIdle wraps a step so that it waits until the cache is idle. The wrapper also checks whether the step failed because the cache was
+// busy. The status alone is not enough, because a replication group is reported as available during a snapshot of one of its clusters.
 func (k cache) whenIdle(step func(context.Context, *call) error) func(context.Context, *call) error {
 	return func(ctx context.Context, c *call) error {
 		status, _, err := k.describe(ctx, c)

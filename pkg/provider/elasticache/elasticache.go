@@ -59,7 +59,7 @@ func withTags(ctx context.Context, c *call, resource string, live direct.Live) (
 	return live, err
 }
 
-// done returns the error of a change, unless it only says that the change was already made.
+// done returns the error of a modification call, or nil if the error only says that the change was already made.
 func done[Out any](_ Out, err error) error {
 	if awscall.Code(err) == "TagNotFound" || direct.Says(err, "No modifications were requested") {
 		return nil

@@ -37,7 +37,7 @@ func replicationGroup() kind {
 				if err != nil {
 					return err
 				}
-				// With cluster mode disabled, enabling snapshots requires naming the cluster to take them from.
+				// With cluster mode disabled, a request that enables snapshots must specify which cluster to snapshot.
 				if !aws.ToBool(g.ClusterEnabled) && g.SnapshottingClusterId == nil && len(g.MemberClusters) > 0 {
 					in.SnapshottingClusterId = &g.MemberClusters[len(g.MemberClusters)-1]
 				}
@@ -77,7 +77,8 @@ func describeGroup(ctx context.Context, c *call) (string, direct.Live, error) {
 	return aws.ToString(g.Status), groupModel(c, g), nil
 }
 
-// ofMembers are the properties of a group that only its clusters describe, with their paths there.
+// ofMembers lists the properties of a replication group that can be read only from its member clusters. Each value is the property's path
+// in a cluster's Describe response.
 var ofMembers = map[string]string{
 	"CacheParameterGroupName": "CacheParameterGroup/CacheParameterGroupName", "EngineVersion": "EngineVersion",
 	"SecurityGroupIds": "SecurityGroups/*/SecurityGroupId",
@@ -92,7 +93,7 @@ func readGroup(ctx context.Context, c *call) (string, direct.Live, error) {
 	status := aws.ToString(g.Status)
 	live := groupModel(c, g)
 	names := slices.Collect(maps.Keys(ofMembers))
-	c.Skips(names...) // Only those that remain without a value count as unread.
+	c.Skips(names...) // A property that gets a value below no longer counts as unread.
 	if len(g.MemberClusters) == 0 || !c.AsksAny(names...) {
 		return status, live, nil
 	}
@@ -105,7 +106,7 @@ func readGroup(ctx context.Context, c *call) (string, direct.Live, error) {
 			live.Properties[name] = value
 		}
 	}
-	// A template names a version as 7.1 or 6.x, and ElastiCache describes it as 7.1.0 or 6.2.6.
+	// A template specifies a version such as 7.1 or 6.x, whereas ElastiCache reports 7.1.0 or 6.2.6.
 	stated := direct.Text(c.Known("EngineVersion"))
 	if stated != "" && strings.HasPrefix(direct.Text(live.Properties["EngineVersion"]), strings.TrimSuffix(stated, ".x")+".") {
 		live.Properties["EngineVersion"] = stated

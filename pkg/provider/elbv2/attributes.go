@@ -8,8 +8,8 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/provider/direct"
 )
 
-// attributes builds the facet for a list of load balancing attributes. put gets them in values["Attributes"]. A removed attribute keeps its
-// value, as in CloudFormation.
+// attributes builds the facet for a list of load balancing attributes. The callback receives the list in values["Attributes"]. An
+// attribute that is removed from the template keeps its value, as in CloudFormation.
 func attributes(property string, put func(ctx context.Context, c *call, values map[string]any) error) facet {
 	return facet{Properties: []string{property}, Put: func(ctx context.Context, c *call) error {
 		want := direct.TagsOf(c.Properties[property])
@@ -23,19 +23,20 @@ func attributes(property string, put func(ctx context.Context, c *call, values m
 	}}
 }
 
-// revertAttributes completes the attributes of a rollback: those that the failed deploy has added get their defaults.
+// revertAttributes is used in a rollback. It resets each attribute that the failed deploy added to its default.
 func revertAttributes(c *call, property string, want map[string]string) {
 	for key := range direct.TagsOf(c.Previous[property]) {
-		// A target group rejects an empty value, so an attribute without a default keeps its value there.
+		// A target group rejects an empty value, so a target group attribute without a default is left unchanged.
 		defaultValue := resourcetype.AttributeDefault(c.Type, c.Properties, key)
 		if _, stays := want[key]; !stays && (defaultValue != "" || property != "TargetGroupAttributes") {
 			want[key] = defaultValue
 		}
 	}
-	delete(want, "secondary_ips.auto_assigned.per_subnet") // It can't be decreased.
+	delete(want, "secondary_ips.auto_assigned.per_subnet") // This attribute can't be decreased.
 }
 
-// readAttributes copies the attributes from a response that the template sets or that differ from their defaults.
+// readAttributes copies attributes from a response into the live properties. It includes an attribute only if the template sets it or its
+// value is not the default.
 func readAttributes(c *call, live direct.Live, property string, response any) {
 	all := direct.TagsOf(direct.Tree(response)["Attributes"])
 	given := direct.TagsOf(c.Known(property))

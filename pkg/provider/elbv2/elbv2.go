@@ -1,5 +1,6 @@
-// Package elbv2 provisions load balancers, their target groups, listeners and rules through the API of Elastic Load Balancing. Its
-// create calls return the existing resource if the name is taken and the settings match, so every provider checks for one first.
+// Package elbv2 provisions load balancers, their target groups, listeners and rules through the API of Elastic Load Balancing. The API's
+// create calls return the existing resource if the name is taken and the settings match. Every provider therefore checks for an existing
+// resource first.
 package elbv2
 
 import (

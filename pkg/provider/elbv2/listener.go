@@ -16,7 +16,7 @@ import (
 
 var listening = strings.Fields("AlpnPolicy Certificates DefaultActions MutualAuthentication Port Protocol SslPolicy")
 
-// listener is found by its port, which is unique in a load balancer.
+// listener returns the provider for listeners. It looks a listener up by port, which is unique in a load balancer.
 func listener() kind {
 	return kind{
 		Type: "AWS::ElasticLoadBalancingV2::Listener", Identity: direct.ByName, LookFirst: true, CreateOnly: []string{"LoadBalancerArn"},
@@ -49,8 +49,8 @@ func listener() kind {
 	}
 }
 
-// putListener sends only the changes, so that it keeps the actions that a blue/green deployment has switched. A change of protocol either
-// requires the TLS settings again or removes them. A rollback resets a TLS setting that the update added.
+// putListener sends only the changes, to avoid overwriting actions that a blue/green deployment has switched. When the protocol changes,
+// the TLS settings are either resent or removed, depending on the new protocol. A rollback resets any TLS setting that the update added.
 func putListener(ctx context.Context, c *call) error {
 	values := c.Changes(listening...)
 	if c.Changed("Protocol") {
@@ -72,7 +72,7 @@ func readListener(ctx context.Context, c *call) (direct.Live, error) {
 		return direct.Live{}, cmp.Or(err, direct.NotFound("listener", c.PhysicalID))
 	}
 	live := direct.View{Attributes: map[string]string{"ListenerArn": "ListenerArn"}}.Of(c.Type, out.Listeners[0])
-	if c.Known("ListenerAttributes") != nil { // not every protocol has them
+	if c.Known("ListenerAttributes") != nil { // not every protocol supports listener attributes
 		settings, err := c.Client.DescribeListenerAttributes(ctx, &elb.DescribeListenerAttributesInput{ListenerArn: &c.PhysicalID})
 		if err != nil {
 			return direct.Live{}, err

@@ -25,7 +25,7 @@ func listenerCertificate() kind {
 			_, err := c.Client.AddListenerCertificates(ctx, &elb.AddListenerCertificatesInput{
 				ListenerArn: &listener, Certificates: []types.Certificate{{CertificateArn: &certificate}},
 			})
-			// A new certificate is not known to Elastic Load Balancing at once.
+			// A new certificate takes a while to become visible to Elastic Load Balancing.
 			if unknown, ok := errors.AsType[*types.CertificateNotFoundException](err); ok {
 				return &provider.Error{Kind: provider.KindPropagation, Code: unknown.ErrorCode(), Message: unknown.ErrorMessage(), Err: err}
 			}

@@ -14,7 +14,7 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/provider/direct"
 )
 
-// listenerRule is found by its priority, which is unique in a listener.
+// listenerRule returns the provider for listener rules. It looks a rule up by priority, which is unique in a listener.
 func listenerRule() kind {
 	return kind{
 		Type: "AWS::ElasticLoadBalancingV2::ListenerRule", Identity: direct.ByName, LookFirst: true, CreateOnly: []string{"ListenerArn"},
@@ -44,7 +44,7 @@ func listenerRule() kind {
 			}},
 			{Properties: []string{"Actions", "Conditions", "Transforms"}, Created: true, Put: func(ctx context.Context, c *call) error {
 				values := c.Changes("Actions", "Conditions", "Transforms")
-				if !c.Changed("Actions") { // No source says that ModifyRule takes transforms alone.
+				if !c.Changed("Actions") { // Send Conditions too, because ModifyRule is not known to accept Transforms alone.
 					values["Conditions"] = c.Properties["Conditions"]
 				}
 				if c.Changed("Transforms") && direct.Dig(values, "Transforms/0") == nil {

@@ -64,7 +64,7 @@ func loadBalancer() kind {
 	}
 }
 
-// declineNoGroups hands the removal of all security groups to Cloud Control, because the API rejects an empty list for an
+// declineNoGroups delegates the update to Cloud Control if it removes all security groups, because the API rejects an empty list for an
 // Application Load Balancer.
 func declineNoGroups(_ context.Context, c *call) error {
 	if c.Emptied("SecurityGroups") && cmp.Or(c.Text("Type"), "application") == "application" {

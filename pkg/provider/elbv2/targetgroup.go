@@ -53,8 +53,8 @@ func targetGroup() kind {
 	}
 }
 
-// defaultHealthCheckPort is the one setting of a health check that CloudFormation resets when it is removed.
-// https://docs.aws.amazon.com/elasticloadbalancing/latest/APIReference/API_CreateTargetGroup.html
+// defaultHealthCheckPort returns the default of HealthCheckPort. The port is the only health check setting that CloudFormation resets when
+// it is removed from the template. https://docs.aws.amazon.com/elasticloadbalancing/latest/APIReference/API_CreateTargetGroup.html
 func defaultHealthCheckPort(c *call) string {
 	if c.Text("Protocol") == "GENEVE" {
 		return "80"
@@ -78,7 +78,7 @@ func putTargets(ctx context.Context, c *call) error {
 			continue
 		}
 		in := elb.DeregisterTargetsInput{TargetGroupArn: &c.PhysicalID}
-		// Each target has its own call, because one that no longer exists would fail the whole call.
+		// Deregister each target separately, because a target that no longer exists would fail a whole batch.
 		if _, err := direct.Submit(ctx, c.Client.DeregisterTargets, &in, map[string]any{"Targets": []any{target}}, nil); err != nil && awscall.Code(err) != "InvalidTarget" {
 			return err
 		}
@@ -100,7 +100,7 @@ func readTargetGroup(ctx context.Context, c *call) (direct.Live, error) {
 		return direct.Live{}, cmp.Or(err, direct.NotFound("target group", c.PhysicalID))
 	}
 	var targets []*types.TargetDescription
-	// If the template names no targets, the live ones belong to an ECS service or an Auto Scaling group.
+	// If the template lists no targets, any live targets belong to an ECS service or an Auto Scaling group.
 	if c.Known("Targets") != nil {
 		health, err := c.Client.DescribeTargetHealth(ctx, &elb.DescribeTargetHealthInput{TargetGroupArn: &c.PhysicalID})
 		if err != nil {

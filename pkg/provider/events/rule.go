@@ -18,7 +18,7 @@ import (
 // https://docs.aws.amazon.com/eventbridge/latest/APIReference/API_PutRule.html
 var ruleProperties = []string{"Description", "EventPattern", "RoleArn", "ScheduleExpression", "State"}
 
-// targetNames lists the fields of a target that the API names differently.
+// targetNames lists the fields of a target that have a different name in the API.
 var targetNames = direct.Renames{
 	"Targets/*/EcsParameters/PlacementStrategies": "PlacementStrategy",
 	"Targets/*/EcsParameters/TagList":             "Tags",
@@ -72,7 +72,7 @@ func ruleName(c *call) (bus, name *string) {
 		}
 		return bus, &id
 	}
-	if head, tail, ok := strings.Cut(id, "|"); ok { // CloudFormation's own ID
+	if head, tail, ok := strings.Cut(id, "|"); ok { // the ID format that CloudFormation uses
 		return &head, &tail
 	}
 	if text := direct.Text(c.Known("EventBusName")); text != "" {
@@ -163,8 +163,8 @@ func listTargets(ctx context.Context, c *call) ([]types.Target, error) {
 	return targets, nil
 }
 
-// deleteRule removes the rule's own targets first, because the service does not delete a rule that has any. A target that somebody else has
-// added stays and fails the delete, as it does with CloudFormation's DeleteHandler.
+// deleteRule first removes the targets that the template declared, because EventBridge can't delete a rule that has targets. A target that
+// somebody else has added stays and makes the delete fail, as with CloudFormation's DeleteHandler.
 func deleteRule(ctx context.Context, c *call) error {
 	ids := targetIDs(c.Previous["Targets"])
 	if err := removeTargets(ctx, c, ids); err != nil {
@@ -197,7 +197,7 @@ func readRule(ctx context.Context, c *call) (direct.Live, error) {
 	}
 	properties := direct.From(c.Type, out, nil)
 	if given := c.Known("EventBusName"); given != nil {
-		properties["EventBusName"] = given // by name or by ARN
+		properties["EventBusName"] = given // keep the template's form, which may be a name or an ARN
 	}
 	targets, err := listTargets(ctx, c)
 	if err != nil {

@@ -21,7 +21,7 @@ func Service() direct.Set {
 	return mapped.Service("firehose", []mapped.Refusal{
 		{Code: "ResourceInUseException", Of: "Create", Is: provider.KindAlreadyExists},
 		{Code: "ResourceInUseException", Is: provider.KindConflict},
-		{Code: "InvalidArgumentException", Saying: "is not authorized to", Is: provider.KindPropagation}, // the stream's role
+		{Code: "InvalidArgumentException", Saying: "is not authorized to", Is: provider.KindPropagation}, // refers to the stream's role
 		{Code: "InvalidArgumentException", Is: provider.KindInvalid},
 	}, deliveryStream())
 }
@@ -55,7 +55,8 @@ func deliveryStream() mapped.Kind {
 	return k
 }
 
-// stable waits for the stream except with --no-wait, because creating or encrypting it can fail, and a subscription sends it a test message.
+// stable waits until the stream is ready, unless --no-wait is set. Creating or encrypting a stream can fail, and creating a subscription
+// sends the stream a test message.
 func (r stream) stable(ctx context.Context, c *call) (direct.Level, error) {
 	s, err := r.Describe(ctx, c)
 	switch state, keyed := mapped.Text(s, "DeliveryStreamStatus"), mapped.Text(s, encrypted+"/Status"); {
@@ -108,9 +109,9 @@ func (r stream) putDestination(ctx context.Context, c *call) error {
 	return r.Do(ctx, c, "UpdateDestination", in)
 }
 
-// update converts a destination for UpdateDestination. The service merges it with the current configuration, so a removed setting keeps its
-// value, as in CloudFormation. In a rollback, before is what the failed update has set, and the settings that it added get their defaults.
-// https://docs.aws.amazon.com/firehose/latest/APIReference/API_UpdateDestination.html
+// update converts a destination for UpdateDestination. The service merges the request into the current configuration, so a removed setting
+// keeps its value, as in CloudFormation. In a rollback, the first argument is the configuration of the failed update, and any setting that
+// this update added is reset to its default. https://docs.aws.amazon.com/firehose/latest/APIReference/API_UpdateDestination.html
 func update(before, now doc) doc {
 	off := doc{"Enabled": false}
 	defaults := doc{
@@ -144,7 +145,7 @@ func reading(_ context.Context, c *call, s doc) error {
 			s[strings.TrimSuffix(name, "Description")+"Configuration"] = part
 		}
 	}
-	// Firehose describes an S3 destination in both forms.
+	// Firehose returns an S3 destination twice, as a plain and as an extended S3 destination.
 	if c.Known("S3DestinationConfiguration") != nil && !c.Has("ExtendedS3DestinationConfiguration") {
 		delete(s, "ExtendedS3DestinationConfiguration")
 	} else {

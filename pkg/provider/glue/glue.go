@@ -75,8 +75,8 @@ func tableName(id string) string {
 	return name
 }
 
-// nameInside moves the name into the definition, where the API expects it. It rejects an update that changes the current name, because that
-// would overwrite the resource with the new name.
+// nameInside moves the name into the nested input object, such as TableInput, where the API expects it. It rejects an update that changes
+// the name, because the request would overwrite any existing resource that has the new name.
 func nameInside(in doc, definition, property, current string) error {
 	inner := mapped.Object(in, definition)
 	mapped.Default(inner, "Name", cmp.Or(current, mapped.Text(in, property)))
@@ -88,8 +88,8 @@ func nameInside(in doc, definition, property, current string) error {
 	return nil
 }
 
-// respell restores the template's spelling of the names in a description. The catalog converts names to lowercase, which would keep a create
-// with a lost response from recognizing its resource by its properties.
+// respell restores the template's capitalization of the names in a response. The Data Catalog converts names to lowercase. After a lost
+// create response, the provider recognizes its resource by comparing properties, and the lowercase names would not match.
 // https://docs.aws.amazon.com/glue/latest/webapi/API_TableInput.html
 func respell(live, given any) {
 	switch live := live.(type) {

@@ -13,8 +13,9 @@ const jobSettings = `AllocatedCapacity Command Connections DefaultArguments Desc
 	JobRunQueuingEnabled LogUri MaintenanceWindow MaxCapacity MaxRetries NonOverridableArguments NotificationProperty NumberOfWorkers Role
 	SecurityConfiguration Timeout WorkerType`
 
-// job sends the template's settings in every update, and none that it has read. UpdateJob overwrites the whole definition, and rejects the
-// MaxCapacity that Glue itself has computed for a job with a WorkerType.
+// job returns the provider for Glue jobs. Every update sends all the template's settings, because UpdateJob overwrites the whole
+// definition. It never sends values read from the live job, because UpdateJob rejects the MaxCapacity that Glue itself computed for a job
+// with a WorkerType.
 func job() mapped.Kind {
 	r := &mapped.Resource{
 		Type: "AWS::Glue::Job", Fixed: "Name",
@@ -38,6 +39,6 @@ func job() mapped.Kind {
 			return r.Do(ctx, c, "UntagResource", doc{"TagsToRemove": keys})
 		})
 	k := r.Kind(r.Update("UpdateJob", jobSettings, nil), tags)
-	k.LookFirst = true // CreateJob is idempotent, so it succeeds if somebody else has an equal job of that name.
+	k.LookFirst = true // CreateJob is idempotent, so it would succeed if somebody else had an identical job with the same name.
 	return k
 }

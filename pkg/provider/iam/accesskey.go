@@ -16,7 +16,8 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/secret"
 )
 
-// accessKey keeps the secret in memory until the create ends. IAM returns it only in the create's response, and a handle must not contain it.
+// accessKey keeps the secret access key in memory until the create ends. IAM returns the secret only in the create's response, and secrets
+// must not be stored in a handle.
 func accessKey() direct.Kind[*iam.Client] {
 	var secrets sync.Map
 	return direct.Kind[*iam.Client]{
@@ -65,8 +66,9 @@ func secretLost(message string) error {
 	return &provider.Error{Kind: provider.KindFailed, Code: "SecretLost", Message: message}
 }
 
-// suspectKeys allows a create to be retried only if the user has no keys, because nothing shows who created a key. Creating a second key would
-// leave the first one unnoticed, and deleting the first might lock somebody out.
+// suspectKeys allows a create to be retried only if the user has no access keys. An existing key may come from the lost request, but IAM
+// does not show who created it. Creating another key would leave the existing key unnoticed, and deleting the existing key might lock
+// somebody out.
 func suspectKeys(ctx context.Context, c *call) (direct.Found, error) {
 	out, err := c.Client.ListAccessKeys(ctx, &iam.ListAccessKeysInput{UserName: keyOwner(c)})
 	if err != nil || len(out.AccessKeyMetadata) == 0 {

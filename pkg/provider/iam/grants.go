@@ -9,11 +9,11 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/provider/direct"
 )
 
-// exchange replaces policies or principals so that the access that both templates allow never lapses: it grants first and revokes
-// afterwards. Each function is called with one name at a time and is idempotent.
+// exchange replaces policies or principals. It grants first and revokes afterwards, so access that both the old and the new template allow
+// is never interrupted. The callbacks receive one name at a time and must be idempotent.
 //
-// It revokes first in two cases. A principal at one of its quotas has no room for both, and IAM takes names that differ only in case for
-// the same name, so the revocation would undo the grant.
+// In two cases it revokes first. One is a principal that has reached a quota, and has no room for the old and the new item together. The
+// other is a pair of names that differ only in case. IAM treats them as the same name, so revoking last would undo the grant.
 // https://docs.aws.amazon.com/IAM/latest/UserGuide/reference_iam-quotas.html
 func exchange(granted, revoked []string, grant, revoke func(name string) error) error {
 	revokeAll := func() error { return each(revoked, func(name string) error { return gone(revoke(name)) }) }
@@ -44,8 +44,8 @@ func each(names []string, do func(name string) error) error {
 	return nil
 }
 
-// move puts a policy on the principals that the template names and removes it from those that it no longer names. Unless again is set,
-// it skips the principals that had the policy before.
+// move adds a policy to the principals listed in the template, and removes it from the principals that are no longer listed. Principals
+// that already had the policy are skipped, unless the "again" argument is true.
 func move(ctx context.Context, c *call, kinds []principals, again bool) error {
 	for _, k := range kinds {
 		before := direct.Texts(c.Previous[k.property])

@@ -66,8 +66,8 @@ func (h policyCalls) putInline(ctx context.Context, c *call) error {
 		func(name string) error { return direct.Err(h.remove(ctx, c, map[string]any{"PolicyName": name})) })
 }
 
-// read adds the policies to a model. It lists the inline policies only for drift detection, which names them in AlsoRead. Otherwise
-// it reads those that the template or the state names, so that a deploy or an import needs no permission to list them.
+// read adds the policies to a model. It lists all inline policies only when drift detection requests them through AlsoRead. Otherwise it
+// reads only the policies in the template or the state, so that a deploy or an import needs no permission to list policies.
 func (h policyCalls) read(ctx context.Context, c *call, model map[string]any) (err error) {
 	names := direct.Texts(direct.Dig(c.Known("Policies"), "*/PolicyName"))
 	if slices.Contains(c.AlsoRead, "Policies") {
@@ -103,7 +103,8 @@ func (a apiCall) into(ctx context.Context, c *call, model map[string]any, proper
 	return err
 }
 
-// stripped builds a Kind.Prepare that removes what the facets have added. Anything that others have added remains and blocks the delete.
+// stripped builds a Kind.Prepare that removes the items that the given facets added. Items that were added outside the template remain,
+// and block the delete.
 func stripped(facets []direct.Facet[*iam.Client]) func(context.Context, *call) error {
 	return func(ctx context.Context, c *call) error {
 		c.Properties = nil

@@ -32,13 +32,14 @@ func tag(k, v *string) types.Tag                { return types.Tag{Key: k, Value
 func pair(t types.Tag) (k, v *string)           { return t.Key, t.Value }
 func tagMap(tags []types.Tag) map[string]string { return direct.TagMap(tags, pair) }
 
-// principals describes one kind of principal. It has the property that lists them, and the calls that add and remove the policy.
+// principals describes one kind of principal: roles, users or groups. It holds the property that lists the principals, and the API calls
+// that add and remove the policy.
 type principals struct {
 	property    string
 	put, remove func(ctx context.Context, c *call, principal string) error
 }
 
-// on builds a call that sends a principal's name in the named field. policy returns the other input fields.
+// on builds an API call that sends a principal's name in the given field. The policy callback supplies the other input fields.
 func on[In, Out any](operation direct.Operation[*iam.Client, In, Out, iam.Options], field string, policy func(*call) map[string]any) func(context.Context, *call, string) error {
 	return func(ctx context.Context, c *call, principal string) error {
 		in := new(In)

@@ -61,7 +61,7 @@ var attachedTo = []principals{
 
 func policyARN(c *call) map[string]any { return map[string]any{"PolicyArn": c.PhysicalID} }
 
-// putVersion creates a new default version. If the policy is at its version limit, it deletes the oldest one first.
+// putVersion creates a new default version. If the policy is at its version limit, it first deletes the oldest non-default version.
 func putVersion(ctx context.Context, c *call) error {
 	document, err := direct.Document(c.Properties["PolicyDocument"])
 	if err != nil {
@@ -123,8 +123,8 @@ func entities(ctx context.Context, c *call) (map[string][]string, error) {
 	return out, nil
 }
 
-// readManagedPolicy reads the attachments only if the template or the state names some, or the request has no properties. Other resources
-// attach the policy too.
+// readManagedPolicy reads the policy's attachments only if the template or the state lists attachments, or if the request has no
+// properties. It skips them otherwise, because other resources can attach the policy too.
 func readManagedPolicy(ctx context.Context, c *call) (direct.Live, error) {
 	out, err := c.Client.GetPolicy(ctx, &iam.GetPolicyInput{PolicyArn: &c.PhysicalID})
 	if err != nil {
@@ -158,8 +158,9 @@ func readManagedPolicy(ctx context.Context, c *call) (direct.Live, error) {
 	}}, nil
 }
 
-// deleteManagedPolicy detaches the policy from the principals that its own properties name, and deletes it with its versions. If somebody
-// else has attached it, the delete fails as it does in CloudFormation: detaching it would change what they are allowed or denied.
+// deleteManagedPolicy detaches the policy from the principals listed in its properties, and then deletes the policy and its versions. If
+// somebody else has attached the policy to another principal, the delete fails, as in CloudFormation. Detaching the policy there would
+// change that principal's permissions.
 func deleteManagedPolicy(ctx context.Context, c *call) error {
 	for _, k := range attachedTo {
 		for _, name := range direct.Texts(c.Previous[k.property]) {

@@ -41,7 +41,7 @@ func policy() direct.Kind[*iam.Client] {
 	}
 }
 
-// putOnOthers puts a new policy on all principals but the first, which has it from Create.
+// putOnOthers adds a new policy to all principals except the first. Create has already added it to the first.
 func putOnOthers(ctx context.Context, c *call) error {
 	first := c.Creating()
 	for _, k := range inlineOn {
@@ -83,7 +83,8 @@ func formerName(c *call) *string {
 	return policyName(c)
 }
 
-// removePolicy removes the policy from every principal that had it. If it is not found on one of them, it returns that error at the end.
+// removePolicy removes the policy from every principal that had it. After a NotFound error, it continues with the other principals and
+// then returns that error.
 func removePolicy(ctx context.Context, c *call) (notFound error) {
 	for _, k := range inlineOn {
 		for _, name := range direct.Texts(c.Previous[k.property]) {
@@ -97,7 +98,7 @@ func removePolicy(ctx context.Context, c *call) (notFound error) {
 	return notFound
 }
 
-// readPolicy reads the policy from each principal that the template or the state names.
+// readPolicy reads the policy from each principal listed in the template or the state.
 func readPolicy(ctx context.Context, c *call) (direct.Live, error) {
 	name := policyName(c)
 	properties := map[string]any{"PolicyName": *name}

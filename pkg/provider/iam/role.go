@@ -75,7 +75,7 @@ func attachPolicies(ctx context.Context, c *call) error {
 		})
 }
 
-// inline are the inline policies of a property, by name.
+// inline returns the inline policies in a property value, by name.
 func inline(v any) map[string]any {
 	out := map[string]any{}
 	list, _ := v.([]any)
@@ -87,7 +87,7 @@ func inline(v any) map[string]any {
 	return out
 }
 
-// exchangeInline puts the inline policies of the template and removes those that it no longer has.
+// exchangeInline writes the template's inline policies, and deletes the policies that were removed from the template.
 func exchangeInline(c *call, put func(name string, document any) error, remove func(name string) error) error {
 	now := inline(c.Properties["Policies"])
 	names := slices.Sorted(maps.Keys(now))
@@ -191,7 +191,7 @@ func deleteRole(ctx context.Context, c *call) error {
 			return err
 		}
 	}
-	// The lists only improve the message.
+	// Errors are ignored, because these lists only add detail to the error message.
 	arns, _ := attached(ctx, c)
 	names, _ := inlineNames(ctx, c)
 	if len(arns)+len(names) == 0 {

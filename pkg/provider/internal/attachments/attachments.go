@@ -1,8 +1,9 @@
 // Package attachments provisions the types that only attach existing things to a parent: certificates to a listener, users to a group,
 // route tables to a gateway.
 //
-// An attachment has no tags, and its service accepts one that exists already. So every operation lists the attachments first, and
-// refuses to add one that exists: a later delete would remove what somebody else relies on. CloudFormation accepts the duplicate.
+// An attachment has no tags, and the services return no error for a duplicate. Every operation therefore lists the attachments first, and
+// fails if an attachment that it would add already exists. Otherwise a later delete would remove an attachment that somebody else relies
+// on. CloudFormation, in contrast, accepts the duplicate.
 package attachments
 
 import (
@@ -17,20 +18,20 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/provider/direct"
 )
 
-// ErrStays is what Detach returns for an attachment that the service keeps for a reason of its own. It counts as detached.
+// ErrStays is returned by Detach if the service will not remove the attachment. The provider then treats the item as detached.
 var ErrStays = errors.New("the service keeps the attachment")
 
-// checked is the note that an update has found none of its new attachments in place.
+// checked is a Call.Note key. It records that an update has verified that none of its new attachments exists yet.
 const checked = "checked"
 
 // Set describes a type whose resources are sets of attachments. C is the client of its service.
 type Set[C any] struct {
 	Type string
-	// Parent is the property that names what the items are attached to.
+	// Parent is the property that identifies the resource to which the items are attached.
 	Parent string
 	// FixedParent is true if changing the parent replaces the resource.
 	FixedParent bool
-	// Items is the property that lists the items. Field is the field that names an item, where items are objects.
+	// Items is the property that lists the items. If the items are objects, Field is the field that identifies each item.
 	Items, Field string
 	// IgnoreCase is true if names that differ only in case are the same name.
 	IgnoreCase bool
@@ -38,7 +39,7 @@ type Set[C any] struct {
 	Errors direct.Errors
 	// ID returns the physical ID of a new resource.
 	ID func(c *direct.Call[C]) string
-	// List returns the items that are attached to a parent. It may leave out those that are not among items.
+	// List returns the items that are attached to a parent. It may limit the result to those in the items argument.
 	List func(ctx context.Context, c *direct.Call[C], parent string, items []string) ([]string, error)
 	// Attach and Detach are idempotent.
 	Attach, Detach func(ctx context.Context, c *direct.Call[C], parent, item string) error
@@ -47,7 +48,7 @@ type Set[C any] struct {
 // link is one attachment.
 type link struct{ parent, item string }
 
-// GeneratedID is the physical ID of a resource that its service has no ID for. It is the same for all attempts of one create, and
+// GeneratedID returns a physical ID for a resource that has no ID in its service. The ID is the same for all attempts of one create, and
 // different for a replacement.
 func GeneratedID[C any](c *direct.Call[C]) string {
 	return c.Stack + "-" + c.LogicalID + "-" + c.Mark()[:12]
@@ -79,7 +80,8 @@ func (s Set[C]) Kind() direct.Kind[C] {
 	return k
 }
 
-// create attaches the first item. The facet attaches the others, so that a failure among them is cleaned up by a delete.
+// create attaches only the first item. A facet attaches the rest, so that if one of them fails, the resource already exists and a delete
+// can clean it up.
 func (s Set[C]) create(ctx context.Context, c *direct.Call[C]) (string, error) {
 	if links := s.links(c.Properties); len(links) > 0 {
 		return s.ID(c), s.Attach(ctx, c, links[0].parent, links[0].item)
@@ -95,7 +97,7 @@ func (s Set[C]) find(ctx context.Context, c *direct.Call[C]) (direct.Found, erro
 	case !c.Doubt:
 		return direct.Found{}, exists(live[0])
 	}
-	// An interrupted create has attached some of the items, so there are no properties to compare.
+	// Return no properties to compare, because an interrupted create may have attached only some of the items.
 	return direct.Found{ID: s.ID(c), Properties: map[string]any{}}, nil
 }
 
@@ -113,7 +115,8 @@ func (s Set[C]) put(ctx context.Context, c *direct.Call[C]) error {
 		if err != nil {
 			return err
 		}
-		// Detaching comes last, so an update whose old attachments are all gone and whose new ones all exist has been made before.
+		// An update detaches last. If all old attachments are gone and all new attachments exist, an earlier attempt has therefore completed this
+		// update.
 		taken := s.without(live, drop)
 		if made := len(drop) > 0 && len(taken) == len(live) && len(taken) == len(add); len(taken) > 0 && !made {
 			return exists(taken[0])
@@ -123,7 +126,7 @@ func (s Set[C]) put(ctx context.Context, c *direct.Call[C]) error {
 	return s.converge(ctx, c, add, drop)
 }
 
-// converge attaches, then detaches, and waits until the service lists the result.
+// converge adds the new attachments, removes the old ones, and waits until the service's listing shows both changes.
 func (s Set[C]) converge(ctx context.Context, c *direct.Call[C], add, drop []link) error {
 	for written := false; ; written = true {
 		live, err := s.attached(ctx, c, slices.Concat(add, drop))
@@ -154,7 +157,8 @@ func (s Set[C]) converge(ctx context.Context, c *direct.Call[C], add, drop []lin
 	}
 }
 
-// read returns those of the resource's items that are attached. The other items of the parent belong to somebody else.
+// read returns the items that the resource declares and that are currently attached. Any other item on the parent belongs to somebody
+// else.
 func (s Set[C]) read(ctx context.Context, c *direct.Call[C]) (direct.Live, error) {
 	known := map[string]any{s.Parent: c.Known(s.Parent), s.Items: c.Known(s.Items)}
 	if known[s.Parent] == nil {
@@ -202,7 +206,7 @@ func (s Set[C]) attached(ctx context.Context, c *direct.Call[C], links []link) (
 	return s.without(links, s.without(links, live)), nil
 }
 
-// links returns the attachments that properties describe, in their order.
+// links returns the attachments that the properties declare, in the order listed.
 func (s Set[C]) links(properties map[string]any) (links []link) {
 	items := properties[s.Items]
 	if s.Field != "" {

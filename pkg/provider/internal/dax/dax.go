@@ -1,4 +1,4 @@
-// Package dax provisions clusters of DynamoDB Accelerator. Cloud Control has their subnet groups and parameter groups.
+// Package dax provisions clusters of DynamoDB Accelerator. Subnet groups and parameter groups are provisioned through Cloud Control.
 package dax
 
 import (
@@ -55,14 +55,14 @@ func cluster() direct.Kind[*dax.Client] {
 			}
 			return direct.FoundAt(ctx, c, name(c), read)
 		},
-		// The endpoint and the tags can be read only when the cluster is available, so every mode waits for that.
+		// The endpoint and the tags can be read only when the cluster is available, so the provider waits until then in every wait mode.
 		Stable: func(ctx context.Context, c *call) (direct.Level, error) {
 			_, err := idle(ctx, c)
 			return direct.Settled, err
 		},
 		Facets: []facet{
 			{Properties: nodes, Created: true, Settle: true, Put: scale},
-			// The default is for a rollback to a cluster without a description: see provider.KeptWhenRemoved.
+			// The default applies only in a rollback, if the cluster had no Description before. See provider.KeptWhenRemoved.
 			{Properties: settings, Created: true, Settle: true, Put: put, Defaults: map[string]any{"Description": ""}},
 			direct.TagsBy((*dax.Client).TagResource, (*dax.Client).UntagResource, "ResourceName", func(c *call) *string {
 				return new(strings.Join([]string{"arn", direct.Partition(c.Region), "dax", c.Region, c.Account, "cache/" + c.PhysicalID}, ":"))
@@ -122,8 +122,8 @@ func put(ctx context.Context, c *call) error {
 	return direct.Err(direct.Submit(ctx, c.Client.UpdateCluster, &dax.UpdateClusterInput{ClusterName: &c.PhysicalID}, values, nil))
 }
 
-// scale adds or removes nodes. The zones that the template adds or removes choose which, if there is one for each node.
-// It is the first facet, so an update that it rejects has changed nothing.
+// scale adds or removes nodes. If the template adds or removes exactly one Availability Zone entry per affected node, those entries
+// determine where nodes are added or removed. This facet runs first, so nothing has changed yet if it rejects the update.
 func scale(ctx context.Context, c *call) error {
 	want, err := strconv.ParseInt(c.Text("ReplicationFactor"), 10, 32)
 	if err != nil {
@@ -159,7 +159,8 @@ func scale(ctx context.Context, c *call) error {
 	return err
 }
 
-// extraZones returns the entries that a list has beyond another, if there are n of them. A zone is listed once for each of its nodes.
+// extraZones subtracts the second list from the first, and returns the remaining entries only if there are exactly n. A zone appears once
+// for each node in it.
 func extraZones(list, other []string, n int32) []string {
 	extra := slices.Clone(list)
 	for _, zone := range other {

@@ -1,4 +1,5 @@
-// Package dms provisions replication instances of AWS Database Migration Service. Cloud Control has the service's other types.
+// Package dms provisions replication instances of AWS Database Migration Service. The service's other types are provisioned through Cloud
+// Control.
 package dms
 
 import (
@@ -22,7 +23,7 @@ type call = direct.Call[*dms.Client]
 
 const (
 	identifier = "ReplicationInstanceIdentifier"
-	// modified is the note that this operation has requested a change.
+	// modified is the Call.Note key that records that this operation has requested a change.
 	modified = "modified"
 )
 
@@ -41,7 +42,7 @@ var errorKinds = direct.Codes(map[provider.Kind]string{
 var settings = strings.Fields(`AllocatedStorage AutoMinorVersionUpgrade EngineVersion MultiAZ NetworkType PreferredMaintenanceWindow
 	ReplicationInstanceClass ReplicationInstanceIdentifier VpcSecurityGroupIds`)
 
-// replicationInstance has its ARN as its physical ID, because an update can rename it.
+// replicationInstance uses the ARN as the physical ID, because an update can rename the instance.
 func replicationInstance() direct.Kind[*dms.Client] {
 	fixed := strings.Fields("AvailabilityZone DnsNameServers KmsKeyId PubliclyAccessible ReplicationSubnetGroupIdentifier ResourceIdentifier")
 	return direct.Kind[*dms.Client]{
@@ -124,7 +125,7 @@ func put(ctx context.Context, c *call) error {
 	if err != nil || busy(live) {
 		return cmp.Or(err, direct.ErrWait)
 	}
-	// Storage never shrinks and an engine is never downgraded, so a rollback leaves both.
+	// Storage can't shrink and the engine version can't be downgraded, so a rollback leaves both unchanged.
 	if size, _ := strconv.Atoi(c.Text("AllocatedStorage")); c.Undoing && size < int(live.AllocatedStorage) {
 		delete(values, "AllocatedStorage")
 	}
@@ -153,7 +154,7 @@ func read(ctx context.Context, c *call) (direct.Live, error) {
 	if strings.EqualFold(direct.Text(c.Known(identifier)), aws.ToString(live.ReplicationInstanceIdentifier)) {
 		model.Properties[identifier] = c.Known(identifier)
 	}
-	// The schema has the two lists of addresses as strings.
+	// The schema declares the two IP address attributes as strings, not as lists.
 	model.Attributes = map[string]any{
 		"Id":                                    c.PhysicalID,
 		"ReplicationInstanceArn":                c.PhysicalID,
