@@ -9,8 +9,8 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/objectstore"
 )
 
-// Move is a resource that `cdkd refactor` has begun to move to another stack and not finished. While there is one, nobody
-// may deploy or destroy either of the two stacks.
+// Move is an unfinished move of a resource to another stack, started by `cdkd refactor`. Until the move finishes, neither stack may be
+// deployed or destroyed.
 type Move struct {
 	From     string `json:"from"`
 	ToStack  string `json:"toStack"`
@@ -28,14 +28,14 @@ func (r *Record) Moves() []Move {
 	}
 	var moves []Move
 	if unmarshal(raw, &moves) != nil {
-		// Decode has checked that this is a list of objects. One with a field of the wrong type still counts as a move.
+		// Decode has checked that this is a list of objects. An object with a field of the wrong type still counts as a move.
 		return []Move{{}}
 	}
 	return moves
 }
 
-// PendingMoves returns the stacks with an unfinished `cdkd refactor`, from cdkd's shared file. If access is denied or the file is
-// invalid, it returns none, because each stack's state records its moves too.
+// PendingMoves reads cdkd's shared file, and returns the stacks with an unfinished `cdkd refactor`. If access is denied or the file is
+// invalid, the result is empty. That is safe, because each stack's state also records its moves.
 func (s *Store) PendingMoves(ctx context.Context) (map[Ref]bool, error) {
 	obj, err := s.Objects.Get(ctx, s.pendingMovesKey())
 	if errors.Is(err, objectstore.ErrNotFound) || denied(err) {

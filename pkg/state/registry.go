@@ -10,8 +10,9 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/objectstore"
 )
 
-// cdkd prevents one stack name from being deployed under two prefixes of a bucket. A marker at the bucket's root names the stack's prefix.
-// A marker's key has no account, so stacks below an account's prefix neither read nor remove one.
+// cdkd prevents one stack name from being deployed under two prefixes of a bucket. To do so, it records each stack's prefix in a marker
+// object at the bucket's root. The key of a marker contains no account ID. Slipway therefore neither reads nor removes markers for stacks
+// that are stored under an account prefix.
 
 func (s *Store) usesRegistry() bool { return !strings.Contains(s.prefix(), "/"+AccountsFolder+"/") }
 
@@ -43,7 +44,7 @@ func (s *Store) PrefixOf(ctx context.Context, stack, region string) (string, err
 // OwnPrefix returns this store's prefix, in the form that a marker uses.
 func (s *Store) OwnPrefix() string { return s.prefix() }
 
-// Unregister removes a deleted stack's marker if it names this store's prefix.
+// Unregister removes the marker of a deleted stack, provided that the marker contains this store's prefix.
 func (s *Store) Unregister(ctx context.Context, stack, region string) error {
 	prefix, err := s.PrefixOf(ctx, stack, region)
 	if err != nil || prefix != s.prefix() {

@@ -11,11 +11,12 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/format"
 )
 
-// Resolved is a string in properties or outputs that references plain SSM parameters, with its resolved value at the time of writing.
+// Resolved describes a property or output string that contains dynamic references to non-secret SSM parameters. It includes the value that
+// the string resolved to when it was written.
 //
-// cdkd compares the resolved value, whereas Slipway compares the reference, as CloudFormation does. The file therefore has the value in
-// the properties, and the reference in a separate field. In memory, Resource.Properties has the reference wherever the stored value is
-// unchanged.
+// To detect changes, cdkd compares the resolved value, whereas Slipway compares the reference, as CloudFormation does. The state file
+// therefore stores the resolved value in the properties, and the reference in a separate field. In memory, Resource.Properties holds the
+// reference instead, unless the stored value has been changed since.
 type Resolved struct {
 	Path  []string `json:"path"`
 	Text  string   `json:"text"`
@@ -47,7 +48,7 @@ func resolvedIn(extra map[string]json.RawMessage) []Resolved {
 	return slices.DeleteFunc(list, func(at Resolved) bool { return len(at.Path) == 0 })
 }
 
-// ResolvedProperties are Properties with the values that references to plain SSM parameters had when they were sent.
+// ResolvedProperties returns Properties with each reference to a non-secret SSM parameter replaced by the value that was sent to AWS.
 func (r *Resource) ResolvedProperties() map[string]any {
 	return resolvedAs(r.Properties, r.Extra, true)
 }
@@ -55,7 +56,8 @@ func (r *Resource) ResolvedProperties() map[string]any {
 // ResolvedExports is like Exports, but with plain SSM references resolved, as in the state file. cdkd expects this form in the index.
 func (r *Record) ResolvedExports() map[string]any { return resolvedAs(r.Exports(), r.Extra, true) }
 
-// withMember returns the fields with one set, or removed if present is false. It does not modify its argument.
+// withMember returns the map with the named field set to v. If the last argument is false, the field is removed instead. The original map
+// is not modified.
 func withMember(fields map[string]json.RawMessage, name string, v any, present bool) map[string]json.RawMessage {
 	if !present {
 		if fields[name] == nil {
@@ -68,7 +70,8 @@ func withMember(fields map[string]json.RawMessage, name string, v any, present b
 	return with
 }
 
-// resolvedAs returns properties or outputs with resolved values, as in the file, or with references if values is false.
+// resolvedAs converts properties or outputs between their two forms. If the last argument is true, the result has resolved values, as in
+// the state file. Otherwise it has the references.
 func resolvedAs(fields map[string]any, extra map[string]json.RawMessage, values bool) map[string]any {
 	var all any = fields
 	for _, at := range resolvedIn(extra) {
@@ -82,7 +85,7 @@ func resolvedAs(fields map[string]any, extra map[string]json.RawMessage, values 
 	return all.(map[string]any)
 }
 
-// swapped returns v with the string at path replaced by to, if it equals from.
+// swapped returns v with the string at path replaced. The string is replaced only if it has the expected old value.
 func swapped(v any, path []string, from, to string) any {
 	if len(path) == 0 {
 		if v == from {

@@ -18,14 +18,15 @@ type Retained struct {
 	PhysicalID   string `json:"physicalId"`
 	// KeptAt is Unix milliseconds.
 	KeptAt int64 `json:"keptAt"`
-	// AssetsRecorded says that the destroy has saved the resource's assets with SaveRetainedAssets, if it has any.
+	// AssetsRecorded is true if the destroy has saved the resource's assets, if any, with SaveRetainedAssets.
 	AssetsRecorded bool `json:"slipwayAssetsRecorded,omitempty"`
 }
 
 const retainedVersion = 1
 
-// KeepRetained adds the resources that a destroy retained to retained.json. The file outlives the state, and tells cdkd that such a
-// resource belonged to the stack when its name is needed again. It is written even if nothing was retained.
+// KeepRetained adds the resources that a destroy retained to retained.json. The file remains after the state is deleted. When a later
+// deploy needs the name of such a resource, cdkd uses the file to learn that the resource belonged to the stack. The file is written even
+// if nothing was retained.
 func (s *Store) KeepRetained(ctx context.Context, stack, region string, kept []Retained) error {
 	key := s.stackKey(stack, region, layout.Retained)
 	file := struct {

@@ -4,9 +4,10 @@ import "context"
 
 // Scope limits a search to some of a store's stacks. The zero Scope includes all.
 type Scope struct {
-	// Read is called before a stack's state is read.
+	// Read is called before a stack's state is read. If it returns false, the stack is skipped.
 	Read func(context.Context, Ref) (bool, error)
-	// Match is called before a stack that was read is returned. It suits a check that is expensive and seldom fails.
+	// Match is a second filter, which is called just before a stack is added to the result. Use it for a check that is expensive and rarely
+	// excludes a stack.
 	Match func(context.Context, Ref) (bool, error)
 }
 

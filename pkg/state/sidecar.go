@@ -12,28 +12,31 @@ import (
 // SidecarVersion is the version of sidecar.json that Slipway writes and the highest that it reads.
 const SidecarVersion = 1
 
-// Sidecar has the data about a stack that state.json has no field for. cdkd rebuilds the state from the fields that it knows, so
-// Slipway's own would be lost there.
+// Sidecar holds the data about a stack that has no field in state.json. cdkd rewrites state.json from only the fields that it knows, so
+// additional fields of Slipway would be lost from that file.
 //
 // # Binding
 //
-// Part of a sidecar describes one version of the state: a Generation has the parameters and the template that produced it. Two objects
-// can't be written atomically, so the sidecar is written first and holds two generations: Next for the state that is about to be saved,
-// and Previous for the current state. Each identifies its state by Digest, and a reader uses the one that matches the stored state.
-// SaveWithSidecar is therefore safe at every crash point:
+// Part of a sidecar describes a specific version of the state: a Generation holds the parameters and the template that produced that
+// version. The sidecar and the state can't be written together atomically. The sidecar is therefore written first, and holds two
+// generations. Next describes the state that is about to be saved, and Previous describes the current state. Each generation contains the
+// Digest of its state, and a reader uses the generation that matches the stored state. This makes SaveWithSidecar safe at every crash
+// point:
 //
 //   - Before the sidecar is written, the old sidecar's Next matches the old state.
 //   - Between the two writes, the new sidecar's Previous matches the old state. Readers ignore Next, whose state was never saved.
 //   - After the state is written, even if the response is lost, the new sidecar's Next matches the new state.
 //
-// If neither digest matches, another tool has written the state. For then returns nil, and the sidecar's claims about AWS must be
-// verified before use. Each save starts from the result of For, so repeated crashes between the two writes don't lose the current
-// generation.
+// If neither digest matches, another tool has written the state. [Sidecar.For] then returns nil, and the sidecar's information about AWS
+// must be verified before use. Each save starts from the generation that [Sidecar.For] returns, so repeated crashes between the two writes
+// don't lose the current generation.
 //
-// The other part does not depend on the state's version. Cleanup lists only superseded resources, and Pending omits those that the
-// current state still has. After a crash between the writes, the state does not show the replacement yet.
+// The rest of the sidecar does not depend on the state's version. The Cleanup field lists only superseded resources. After a crash between
+// the two writes, the state does not show the replacement yet and still contains the old resource. [Sidecar.Pending] therefore omits
+// resources that are still in the state.
 //
-// Both writes are conditional. Of two concurrent writers, one fails on the sidecar with ErrModified before it touches the state.
+// Both writes are conditional. If two processes save concurrently, one of them gets ErrModified when it writes the sidecar, and never
+// writes the state.
 type Sidecar struct {
 	Version   int        `json:"version"`
 	StackName string     `json:"stackName"`
@@ -43,10 +46,11 @@ type Sidecar struct {
 	Previous *Generation `json:"previous,omitempty"`
 	// Cleanup lists the replaced and removed resources that still exist in AWS.
 	Cleanup []OldHalf `json:"cleanup,omitempty"`
-	// Retained are the logical IDs of resources that left the state but still exist in AWS, so that their names are taken. It is used in
-	// stacks without an instance ID.
+	// Retained lists the logical IDs of resources that were removed from the state but still exist in AWS. The names of these resources can't
+	// be reused. The field is used for stacks without an instance ID.
 	Retained []string `json:"retained,omitempty"`
-	// InUse lists the resources whose deletion a deploy has postponed, by logical ID, with the ECS services and distributions that used them.
+	// InUse lists the resources whose deletion a deploy has postponed. It maps each logical ID to the ECS services and CloudFront
+	// distributions that were using the resource.
 	InUse map[string][]string `json:"inUse,omitempty"`
 	// Assets lists the assets that the stack uses. It is nil in the sidecar of an earlier release.
 	Assets *AssetUse `json:"assets,omitempty"`
@@ -66,16 +70,15 @@ func (v *Sidecar) UnmarshalJSON(data []byte) error {
 type Generation struct {
 	// StateDigest is the Digest of that state.
 	StateDigest string `json:"stateDigest"`
-	// RunID is the run that has saved it.
+	// RunID is the run that saved that state.
 	RunID string `json:"runId,omitempty"`
-	// Account is where the stack was deployed to; "" in what an earlier release has written.
+	// Account is the account that the stack was deployed to. It is "" if an earlier release wrote the sidecar.
 	Account string `json:"account,omitempty"`
 	// Parameters are the values that were used, except those of NoEcho parameters.
 	Parameters map[string]string `json:"parameters,omitempty"`
-	// NoEcho are keyed digests (HMAC) of NoEcho values, by parameter name: they show that one has changed
-	// and nothing else.
+	// NoEcho holds keyed digests (HMAC) of NoEcho values, by parameter name. A digest reveals only whether the value has changed.
 	NoEcho map[string]string `json:"noEcho,omitempty"`
-	// Masked are keyed digests of other secrets that the record holds as "***", by "logicalId.path".
+	// Masked holds keyed digests of the other secrets that the state stores as "***". The map keys have the form "logicalId.path".
 	Masked map[string]string `json:"masked,omitempty"`
 	// TemplateDigest is the SHA-256, in hex, of the template that was deployed.
 	TemplateDigest string `json:"templateDigest,omitempty"`
@@ -94,11 +97,11 @@ func (v *Generation) UnmarshalJSON(data []byte) error {
 // OldHalf is a superseded resource, such as the old resource of a replacement, that has not been deleted yet.
 type OldHalf struct {
 	LogicalID string `json:"logicalId"`
-	// Resource is its last state entry.
+	// Resource is the old resource's last entry in the state.
 	Resource *Resource `json:"resource"`
 	// Remnant is true if a failed create left the resource behind. It was never used, and may block the next attempt.
 	Remnant bool `json:"remnant,omitempty"`
-	// RunID is the run that has superseded it.
+	// RunID is the run that superseded the resource.
 	RunID string `json:"runId,omitempty"`
 	// Since is Unix milliseconds.
 	Since int64                      `json:"since,omitempty"`
@@ -174,8 +177,8 @@ func DecodeSidecar(data []byte, stack string) (*Sidecar, error) {
 	return c, nil
 }
 
-// SaveSidecar writes only the sidecar, for a change that leaves the state as it is, such as the deletion of a replaced resource. etag and
-// the errors are as for Save.
+// SaveSidecar writes only the sidecar. It is for changes that don't affect the state, such as the deletion of a replaced resource. The
+// etag argument and the errors have the same meaning as in Store.Save.
 func (s *Store) SaveSidecar(ctx context.Context, c *Sidecar, etag string) (string, error) {
 	c.Version = SidecarVersion
 	c.LastModified = s.now().UnixMilli()
@@ -221,7 +224,7 @@ type Save struct {
 	// Sidecar is the loaded sidecar with its new Cleanup, or nil. SidecarETag is the ETag that it was loaded with.
 	Sidecar     *Sidecar
 	SidecarETag string
-	// Next describes Record. Its StateDigest is filled in.
+	// Next is the generation that describes the new state. SaveWithSidecar sets its StateDigest.
 	Next Generation
 }
 
@@ -230,7 +233,7 @@ type Saved struct {
 	StateETag   string
 	SidecarETag string
 	Sidecar     *Sidecar
-	// Digest is the digest of the stored state. Pass it as Was to the next save.
+	// Digest is the digest of the stored state. Use it for the field Save.Was in the next save.
 	Digest string
 	// Stood is true if the same state was already stored, by an attempt whose response was lost or by another process.
 	Stood bool

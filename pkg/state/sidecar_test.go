@@ -35,7 +35,7 @@ func load(t *testing.T, s *Store) pair {
 	return p
 }
 
-// saving returns what run n saves over p: a state, parameters and a replaced resource, all marked with n.
+// saving returns the input with which run n overwrites p. The state, the parameters and a replaced resource are all tagged with n.
 func (p pair) saving(n string) Save {
 	sc := &Sidecar{}
 	if p.sidecar != nil {
@@ -165,7 +165,7 @@ func TestAnIdenticalSaveIsIdempotent(t *testing.T) {
 			t.Fatalf("SaveWithSidecar = %v", err)
 		}
 		clk.Advance(time.Minute)
-		// Retry as the same process would, with the returned ETags, and as a new process would, with the original input.
+		// Retry in two ways. The same process would use the returned ETags, and a new process would use the original input.
 		again := save
 		again.Sidecar = saved.Sidecar
 		again.SidecarETag = saved.SidecarETag
@@ -218,7 +218,7 @@ func TestStateFromAnotherToolIsNotBound(t *testing.T) {
 	if p.sidecar.Previous != nil {
 		t.Fatalf("a generation for a record that it never knew: %+v", p.sidecar.Previous)
 	}
-	// A state that any tool rewrites without changes still matches.
+	// If a tool rewrites the state without changing its content, the state still matches the sidecar.
 	p.rec.LastModified = 0
 	save(t, s, p.rec, p.etag)
 	load(t, s).check(t)
@@ -246,7 +246,8 @@ func TestOneOfTwoWritersStopsBeforeWritingTheState(t *testing.T) {
 	if p.rec.Outputs["N"] != "2" {
 		t.Fatalf("the record says %v", p.rec.Outputs["N"])
 	}
-	// A state that changes between the two writes is not overwritten, and the sidecar does not claim it.
+	// If another tool changes the state between the two writes, the save does not overwrite that state, and no generation of the sidecar
+	// matches it.
 	p = load(t, s)
 	f.then = map[int]func(){f.writes + 2: func() {
 		put(t, &Store{Objects: f.Store}, s.StateKey("App", "eu-west-1"), stateWith("outputs", `{"N":"foreign"}`))

@@ -18,16 +18,16 @@ import (
 // DefaultPrefix is the key prefix of everything that cdkd and Slipway share.
 const DefaultPrefix = layout.DefaultPrefix
 
-// Store reads and writes the files of the stacks under one prefix. Its methods take no account: they mean the bucket's own, or the
-// one that was passed to OfAccount. It is safe for concurrent use.
+// Store reads and writes the files of the stacks under one prefix. All its methods work on a single account: either the bucket's own
+// account, or the account that was passed to OfAccount. A Store is safe for concurrent use.
 type Store struct {
 	Objects objectstore.Store
 	// Prefix is DefaultPrefix when empty.
 	Prefix string
 	// Clock is real time when nil.
 	Clock clock.Clock
-	// Account is the bucket's own account. When it is empty, the engine keeps stacks of other accounts under the same keys, and refuses
-	// a stack whose key another account uses.
+	// Account is the account that owns the bucket. If it is empty, the engine stores the stacks of all accounts without an account prefix. The
+	// engine then rejects a stack if a stack of another account already uses the same key.
 	Account string
 }
 
@@ -66,7 +66,7 @@ func (s *Store) ETag(ctx context.Context, stack, region string) (string, error) 
 	return info.ETag, nil
 }
 
-// LoadLenient is Load for a preview: see DecodeLenient.
+// LoadLenient is like Load, but tolerates damaged state. It is for read-only commands; see DecodeLenient.
 func (s *Store) LoadLenient(ctx context.Context, stack, region string) (*Record, string, diag.Diagnostics, error) {
 	data, etag, legacy, err := s.read(ctx, stack, region)
 	if err != nil {
@@ -103,7 +103,7 @@ func own(rec *Record, stack, region string) {
 	rec.StackName, rec.Region = stack, Region(region)
 }
 
-// inStack attributes an error to the stack name in the key, whatever name the file has.
+// inStack attaches a stack name to an error. It uses the name from the object key, even if the file contains a different name.
 func inStack(err error, stack string) error {
 	if d, ok := errors.AsType[*DamagedError](err); ok {
 		return &DamagedError{Diagnostics: named(d.Diagnostics, stack)}
@@ -147,7 +147,7 @@ func (s *Store) read(ctx context.Context, stack, region string) (data []byte, et
 	return obj.Body, obj.ETag, true, nil
 }
 
-// legacyRegion is the region that a version 1 body names, or "".
+// legacyRegion returns the region that is stored in a version 1 state file, or "".
 func legacyRegion(body []byte) string {
 	var head struct {
 		Region any `json:"region"`
@@ -183,15 +183,15 @@ func (s *Store) save(ctx context.Context, rec *Record, etag string) (newETag str
 		return "", false, fmt.Errorf("saving the state of stack %s in %s: %w", rec.StackName, rec.Region, err)
 	}
 	if rec.LegacyETag != "" {
-		// The new key hides the old one from now on; a failure here leaves a file that nobody reads.
+		// From now on, readers use the new key and ignore the old key. If this delete fails, it only leaves an unused file.
 		_ = s.Objects.Delete(ctx, s.legacyStateKey(rec.StackName), objectstore.Condition{IfMatch: rec.LegacyETag})
 		rec.LegacyETag = ""
 	}
 	return newETag, stood, nil
 }
 
-// put writes conditionally. An empty etag means that the object must not exist. If the condition fails, put compares the stored object,
-// because an earlier attempt of the same request may have succeeded.
+// put writes an object conditionally. An empty etag means that the object must not exist. If the condition fails, put checks whether the
+// stored object already has the new content, because an earlier attempt of the same request may have succeeded.
 func (s *Store) put(ctx context.Context, key string, body []byte, etag string, same func([]byte) bool) (string, error) {
 	newETag, _, err := s.putOrFind(ctx, key, body, etag, same)
 	return newETag, err
@@ -238,8 +238,9 @@ func sameRecord(stands []byte, rec *Record) bool {
 	return errA == nil && errB == nil && a == b
 }
 
-// Delete removes a stack's state, and succeeds if there is none. It returns ErrModified if the ETag does not match. It also removes
-// version 1 state of the same stack and region, which would otherwise become visible again. With an empty etag, it removes only that.
+// Delete removes a stack's state, and succeeds if there is none. It returns ErrModified if the ETag does not match. It also removes any
+// version 1 state of the same stack and region, because Load would otherwise fall back to that state. With an empty etag, Delete removes
+// only the version 1 state.
 func (s *Store) Delete(ctx context.Context, stack, region, etag string) error {
 	if etag != "" {
 		if err := s.remove(ctx, s.StateKey(stack, region), etag); err != nil {
@@ -271,8 +272,8 @@ func (s *Store) remove(ctx context.Context, key, etag string) error {
 	return err
 }
 
-// List returns every stack that has state, ordered by name and then region. For version 1 state, it reads the region from the body, which
-// may have none.
+// List returns every stack that has state, ordered by name and then region. For version 1 state, the region comes from the file's content
+// and may be empty.
 func (s *Store) List(ctx context.Context) ([]Ref, error) {
 	infos, err := s.listFiles(ctx)
 	if err != nil {

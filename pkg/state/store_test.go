@@ -200,7 +200,7 @@ func TestADeleteDoesNotExposeVersion1State(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	f.before = f.writes + 2 // the removal of the old key
+	f.before = f.writes + 2 // fail the write that deletes the old key
 	etag := save(t, s, r, "")
 	if body(t, s, "cdkd/Old/state.json") == "" {
 		t.Fatal("the fault did not happen")

@@ -11,7 +11,8 @@ import (
 // ownVersion is the version of the sidecar, the journal and the two indexes.
 const ownVersion = 1
 
-// versioned decodes a file whose field versionName must be present and at most ownVersion.
+// versioned decodes a file that has a version field. versionName is the name of that field. The version must be present, and must not
+// exceed ownVersion.
 func versioned(data []byte, into json.Unmarshaler, file, stack, versionName string) error {
 	head, err := asObject(data)
 	if err != nil {

@@ -23,7 +23,7 @@ import (
 // DefaultName returns the default name of an account's state bucket, which serves all regions.
 func DefaultName(account string) string { return "cdkd-state-" + account }
 
-// LegacyName returns the former default name, from when each region had its own bucket.
+// LegacyName returns the default bucket name that was used when each region had its own bucket.
 func LegacyName(account, region string) string { return DefaultName(account) + "-" + region }
 
 // DefaultPrefix is the default key prefix of state files.
@@ -99,7 +99,7 @@ type resolver struct {
 	account, prefix string
 }
 
-// defaults looks for both default names at once.
+// defaults looks for the current and the legacy default bucket concurrently.
 func (r resolver) defaults(ctx context.Context, region string) (Found, error) {
 	name := DefaultName(r.account)
 	legacy := LegacyName(r.account, region)

@@ -35,7 +35,7 @@ type section struct {
 	CloudFormation []string `json:"cloudFormation,omitempty"`
 	// StackNameTag is the key of a tag that every resource gets, with the name of its stack as the value.
 	StackNameTag string `json:"stackNameTag,omitempty"`
-	// AlwaysUseNpx has the real npx start every program of the app, also one that is installed locally.
+	// AlwaysUseNpx makes the app use the real npx for every program, even if the program is installed locally.
 	AlwaysUseNpx bool `json:"alwaysUseNpx,omitempty"`
 	// Group is the default of --group for deploy and diff.
 	Group string `json:"group,omitempty"`
@@ -63,21 +63,22 @@ func readSection(projectContext map[string]any) (s section, err error) {
 	return s, nil
 }
 
-// CloudControl returns the resource types that the key "slipway" of a project's context sends through Cloud Control. The error is diag.Diagnostics.
+// CloudControl returns the resource types that the project is configured to deploy through Cloud Control. The setting is under the context
+// key "slipway". The error is a diag.Diagnostics.
 func CloudControl(projectContext map[string]any) ([]string, error) {
 	s, err := readSection(projectContext)
 	return s.CloudControl, err
 }
 
-// CloudFormation returns the resource types that the key "slipway" of a project's context sends through CloudFormation. The error is
-// diag.Diagnostics.
+// CloudFormation returns the resource types that the project is configured to deploy through CloudFormation. The setting is under the
+// context key "slipway". The error is a diag.Diagnostics.
 func CloudFormation(projectContext map[string]any) ([]string, error) {
 	s, err := readSection(projectContext)
 	return s.CloudFormation, err
 }
 
-// Accounts returns the credentials that the key "slipway" of a project's context has for each account. It refuses keys that it does not
-// know, because a misspelled one would send a deploy through other credentials. The error is diag.Diagnostics.
+// Accounts returns the credentials that are configured for each account under the context key "slipway". It rejects unknown keys, because
+// a misspelled key would make a deploy use the wrong credentials. The error is a diag.Diagnostics.
 func Accounts(projectContext map[string]any) (map[string]AccountCredentials, error) {
 	s, err := readSection(projectContext)
 	if err != nil {

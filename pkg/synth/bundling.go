@@ -2,8 +2,9 @@ package synth
 
 import "github.com/slipway-cdk/slipway/pkg/assembly"
 
-// limitBundling guesses which stacks the app has to bundle. The app expects construct paths, and only an assembly has the paths and
-// dependencies of the selected stacks. So the guess uses the previous assembly, and hasNeeded checks it afterwards.
+// limitBundling guesses the stacks whose assets the app has to bundle. The app expects these stacks as construct paths, but the paths and
+// dependencies of the selected stacks are known only after synthesis. The guess therefore uses the previous assembly, and hasNeeded
+// verifies it afterwards.
 func (s *session) limitBundling() {
 	if s.opts.Needed == nil {
 		return
@@ -22,7 +23,7 @@ func (s *session) limitBundling() {
 	}
 }
 
-// hasNeeded reports whether the app has bundled all that the caller needs.
+// hasNeeded reports whether the app has bundled the assets of all stacks that the caller needs.
 func (s *session) hasNeeded(asm *assembly.Assembly) bool {
 	if s.context.bundled == nil {
 		return true
@@ -31,7 +32,7 @@ func (s *session) hasNeeded(asm *assembly.Assembly) bool {
 	return err == nil && asm.Bundled(stacks)
 }
 
-// needed returns the stacks that the caller needs, and those that they depend on.
+// needed returns the stacks that the caller needs, together with their dependencies.
 func (s *session) needed(asm *assembly.Assembly) ([]*assembly.Stack, error) {
 	open, err := s.opts.Needed(asm)
 	var all []*assembly.Stack

@@ -37,7 +37,7 @@ func (p *patterns) UnmarshalJSON(b []byte) error {
 
 // command has the settings for running an app.
 type command struct {
-	// App is the app's command. Build is a command that runs before it. Output is the directory that the app writes to.
+	// App is the command that runs the app. Build is a command that runs before the app. Output is the directory that the app writes to.
 	App    words  `json:"app"`
 	Build  words  `json:"build"`
 	Output string `json:"output"`

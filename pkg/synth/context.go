@@ -30,12 +30,12 @@ type contextFiles struct {
 	watch   *watched
 	home    map[string]any
 	project map[string]any
-	// saved is the content of cdk.context.json. session has the results of lookups that are not saved there.
+	// saved is the content of cdk.context.json. The field "session" holds the lookup results that are not saved in that file.
 	saved       map[string]any
 	session     map[string]any
 	commandLine map[string]any
 	path        string
-	// bundled has the construct paths of the stacks that the app bundles. If it is nil, the app bundles all.
+	// bundled lists the construct paths of the stacks whose assets the app bundles. If it is nil, the app bundles the assets of all stacks.
 	bundled []string
 }
 

@@ -19,8 +19,8 @@ import (
 )
 
 const (
-	// maxContextEnv is how large the context may be in an environment variable; a larger one goes through a
-	// file. Linux allows 128 KiB for one, Windows 32 KiB for all of them.
+	// maxContextEnv is the maximum size of a context that is passed in an environment variable. A larger context is passed in a file. Linux
+	// allows 128 KiB per variable, and Windows allows 32 KiB for the whole environment.
 	maxContextEnv = 32 * 1024
 	// defaultGrace is the default of Options.Grace.
 	defaultGrace = 3 * time.Second
@@ -28,7 +28,7 @@ const (
 	cliVersion = "2.1148.2"
 )
 
-// exec runs the app's command or its build command in a shell. what names the command in messages.
+// exec runs the app's command or its build command in a shell. The argument "what" describes the command in messages.
 func (s *session) exec(ctx context.Context, what, line string) error {
 	env, cleanup, err := s.appEnv()
 	if err != nil {
@@ -59,7 +59,7 @@ func (s *session) exec(ctx context.Context, what, line string) error {
 	}
 	switch {
 	case err == nil, errors.Is(err, exec.ErrWaitDelay):
-		// ErrWaitDelay means that the app has succeeded, but one of its child processes keeps its output open.
+		// ErrWaitDelay means that the app succeeded, but a child process is still holding the app's output pipe open.
 		return nil
 	default:
 		if s.opts.Shown {

@@ -17,8 +17,9 @@ import (
 	"github.com/slipway-cdk/slipway/internal/util/texts"
 )
 
-// saveContext adds values to cdk.context.json. It reads the file again, because it may have changed while the app ran, and replaces it
-// atomically. The file is formatted as the CDK CLI formats it, but a file with comments keeps its comments and its layout.
+// saveContext adds values to cdk.context.json, and replaces the file atomically. The file may have changed while the app ran, so it is
+// read again first. The result is formatted like the output of the CDK CLI, except that a file with comments keeps its comments and
+// layout.
 func saveContext(path string, found map[string]any) error {
 	var values map[string]any
 	written, err := readOptional(path, &values)

@@ -14,7 +14,7 @@ import (
 
 // Setting is a setting of the cdk command that corresponds to one of its flags.
 type Setting struct {
-	// Values has the flag's value, or one for each time that the flag would be given.
+	// Values holds the flag's value. A repeatable flag can have several values.
 	Values []string
 	// File is "cdk.json" or "~/.cdk.json".
 	File string
@@ -22,8 +22,8 @@ type Setting struct {
 
 // Settings are the settings of cdk.json and ~/.cdk.json that are not about running the app.
 type Settings struct {
-	// Flags has "profile", "region", "tags", "outputsFile", "requireApproval" and "progress", as far as they are set. It also has
-	// "mode", which is context.slipway.mode.
+	// Flags holds whichever of "profile", "region", "tags", "outputsFile", "requireApproval" and "progress" are set. The key "mode" holds the
+	// value of context.slipway.mode.
 	Flags map[string]Setting
 	// Ignored describes each setting that has no effect in Slipway, such as `"roleArn" in cdk.json`.
 	Ignored []string
@@ -31,12 +31,12 @@ type Settings struct {
 
 var (
 	flagSettings = []string{"profile", "region", "tags", "outputsFile", "requireApproval", "progress"}
-	// appSettings are those that Run and Sources read from the project's file.
+	// appSettings lists the settings that Run and Sources read from the project's cdk.json.
 	appSettings = []string{"app", "build", "output", "context", "watch", "pathMetadata", "versionReporting"}
 )
 
-// ReadSettings reads cdk.json in workDir and .cdk.json in homeDir. The project's file wins. An empty workDir is the current directory, and
-// an empty homeDir has no file. The error is diag.Diagnostics.
+// ReadSettings reads cdk.json in workDir and .cdk.json in homeDir. Settings in cdk.json take precedence. An empty workDir means the
+// current directory. If homeDir is empty, .cdk.json is not read. The error is a diag.Diagnostics.
 func ReadSettings(workDir, homeDir string) (Settings, error) {
 	s := Settings{Flags: map[string]Setting{}}
 	if homeDir != "" {
@@ -56,7 +56,7 @@ func (s *Settings) read(path, name string, readElsewhere []string) error {
 		switch {
 		case key == "context":
 			var context struct{ Slipway struct{ Mode string } }
-			if json.Unmarshal(file[key], &context) == nil && context.Slipway.Mode != "" { // The readers of the context report its errors.
+			if json.Unmarshal(file[key], &context) == nil && context.Slipway.Mode != "" { // An invalid context is reported by the code that loads the context.
 				s.Flags["mode"] = Setting{Values: []string{context.Slipway.Mode}, File: name}
 			}
 		case slices.Contains(readElsewhere, key), key == "$schema", strings.HasPrefix(key, "//"):
@@ -105,8 +105,8 @@ func tagValues(raw json.RawMessage) (values []string, err error) {
 	return values, nil
 }
 
-// FindApp returns the command or directory that Run would use, or "" if nothing names an app. ready is true for the directory of an
-// assembly, for which Run starts no command.
+// FindApp returns the command or directory that Run would use, or "" if no app is configured. The second result is true for the directory
+// of an existing assembly. In that case Run starts no command.
 func FindApp(opts Options) (app string, ready bool, err error) {
 	c, err := readContext(opts.WorkDir, opts.HomeDir, nil)
 	if err != nil {

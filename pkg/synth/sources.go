@@ -8,9 +8,9 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/filewatch"
 )
 
-// Sources returns the files whose changes start another deploy: those that "watch" in cdk.json selects, or else the app's whole directory.
-// Like cdk watch, it excludes the app's output, hidden files and installed packages. For an existing assembly, it returns all of the
-// assembly's files.
+// Sources returns the files to watch, so that a change to any of them triggers another deploy. The "watch" key of cdk.json selects the
+// files, and the default is the app's whole directory. Like cdk watch, Sources excludes the app's output, hidden files and installed
+// packages. For an existing assembly, it returns all of the assembly's files.
 func Sources(opts Options) (filewatch.Files, error) {
 	s, err := newSession(opts)
 	if err != nil {

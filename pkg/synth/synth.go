@@ -30,23 +30,24 @@ const DefaultOutput = "cdk.out"
 
 // Options say which app to synthesize and how.
 type Options struct {
-	// App is the command that runs the app, or the directory of a ready assembly. When it is empty, the
-	// environment variables SLIPWAY_APP and CDKD_APP and then "app" of cdk.json decide.
+	// App is the command that runs the app, or the directory of an existing assembly. If it is empty, Run falls back to the environment
+	// variables SLIPWAY_APP and CDKD_APP, and then to "app" in cdk.json.
 	App string
 	// WorkDir is where cdk.json and cdk.context.json are and where the app runs; "" is the current directory.
 	WorkDir string
-	// Output is the directory the app writes to, relative to WorkDir; "" is "output" of cdk.json, or DefaultOutput.
+	// Output is the directory that the app writes to, relative to WorkDir. It defaults to "output" in cdk.json, and then to DefaultOutput.
 	Output string
 	// Account and Region become CDK_DEFAULT_ACCOUNT and CDK_DEFAULT_REGION. Where Region is empty, AWS_REGION
 	// and AWS_DEFAULT_REGION are read.
 	Account string
 	Region  string
-	// Identify supplies the account and region if either is unknown; a known value is kept. It is called once, and not for an existing
-	// assembly. If it is nil or returns "", the app runs without the value.
+	// Identify is called once to look up the account and region, if either is unknown. Its result does not override a known value. It is not
+	// called for an existing assembly. If it is nil or returns "", the app runs without the missing value.
 	Identify func(context.Context) (account, region string)
 	// Context has the values of the -c flags. See ParseContext.
 	Context map[string]any
-	// Env is the environment that Run reads and passes to the app, as "KEY=value". Nil means that of this process.
+	// Env is the environment that Run reads and passes to the app, as "KEY=value". If it is nil, Run uses the environment of the current
+	// process.
 	Env []string
 	// HomeDir is the directory of the user's .cdk.json. If it is empty, that file is not read.
 	HomeDir string
@@ -57,12 +58,13 @@ type Options struct {
 	Shown bool
 	// Notice receives messages for the user, one sentence each. Nil discards them.
 	Notice func(string)
-	// Grace is how long to wait for an app that was told to stop, or for a child process that it left behind. 0 means three seconds.
+	// Grace is how long to wait for the app to exit after it is told to stop. It also limits the wait for a child process that outlives the
+	// app. 0 means three seconds.
 	Grace time.Duration
 	// Lookup performs the app's context lookups, several at a time. If it is nil, no lookups are available.
 	Lookup Lookup
-	// Needed selects the stacks whose assets the caller needs. The app may then skip the bundling of other stacks, and leave an assembly
-	// that assembly.Read refuses. If it is nil, all stacks are bundled.
+	// Needed selects the stacks whose assets the caller needs. The app may then skip bundling for other stacks. assembly.Read rejects such a
+	// partial assembly. If Needed is nil, all stacks are bundled.
 	Needed func(*assembly.Assembly) ([]*assembly.Stack, error)
 }
 
@@ -178,8 +180,8 @@ func (s *session) readyAssembly() (string, bool) {
 	return dir, err == nil && info.IsDir()
 }
 
-// readReady reads an existing assembly. It rejects one with missing context, because its templates have placeholder values and there is no
-// app to run again.
+// readReady reads an existing assembly. It rejects an assembly with missing context, because the templates then contain placeholder values
+// and there is no app to run again.
 func readReady(ctx context.Context, dir string) (*assembly.Assembly, error) {
 	asm, err := readAssembly(ctx, dir, assembly.Read)
 	if err != nil {
@@ -214,7 +216,8 @@ func (s *session) runOnce(ctx context.Context) (*assembly.Assembly, error) {
 			Next:     "Check that the app calls synth() at its end and that it does not set its own outdir.",
 		}}
 	}
-	// Without its built-in validator the app may write no report, and an earlier report would be mistaken for a new one.
+	// If the CDK's built-in validator is disabled, the app may write no validation report. A report from an earlier synthesis would then be
+	// mistaken for a new report.
 	if s.env.get("CDK_VALIDATION") == "false" && oldReport != nil && !rewritten(report, oldReport) {
 		if err := os.Remove(report); err != nil && !isMissing(err) {
 			return nil, fmt.Errorf("removing the validation report of an earlier synthesis: %w", err)
@@ -226,7 +229,7 @@ func (s *session) runOnce(ctx context.Context) (*assembly.Assembly, error) {
 	return readAssembly(ctx, s.outDir, assembly.Read)
 }
 
-// readAssembly calls read, and returns early if ctx ends.
+// readAssembly reads an assembly with the given function, and returns early if ctx is done.
 func readAssembly(ctx context.Context, dir string, read func(string) (*assembly.Assembly, error)) (*assembly.Assembly, error) {
 	asm, err := input.Until(ctx, func() (*assembly.Assembly, error) { return read(dir) })
 	if err != nil && ctx.Err() != nil {
@@ -253,7 +256,7 @@ func fingerprint(path string) fs.FileInfo {
 	return info
 }
 
-// concurrentLookups limits concurrent lookups. AWS throttles accounts that send them much faster.
+// concurrentLookups limits the number of concurrent lookups. AWS would throttle the account at a much higher request rate.
 const concurrentLookups = 8
 
 // failure is a lookup that has failed.
@@ -262,7 +265,7 @@ type failure struct {
 	err error
 }
 
-// reason returns the error's message without the lookup's kind, which the registry prepends.
+// reason returns the error message without the prefix that lookup.Registry adds (the kind of lookup).
 func (f failure) reason() string {
 	if inner := errors.Unwrap(f.err); inner != nil {
 		return inner.Error()
@@ -300,7 +303,7 @@ func (s *session) lookUp(ctx context.Context, missing []assembly.MissingContext)
 	return failures, s.context.add(found)
 }
 
-// distinct removes duplicate lookups. Each nested assembly of an app lists its own.
+// distinct removes duplicate lookups. Duplicates occur because each nested assembly of an app lists its lookups separately.
 func distinct(missing []assembly.MissingContext) []assembly.MissingContext {
 	seen := map[string]bool{}
 	return slices.DeleteFunc(slices.Clone(missing), func(m assembly.MissingContext) bool {
@@ -388,5 +391,5 @@ func (e environ) get(name string) string {
 	return ""
 }
 
-// isMissing reports whether err is that of a file that does not exist.
+// isMissing reports whether err means that a file does not exist.
 func isMissing(err error) bool { return errors.Is(err, fs.ErrNotExist) }

@@ -256,7 +256,7 @@ case "$CDK_CONTEXT_JSON" in *ap-south-1c*) ;; *) MISSING='[{"key": "zones:1", "p
 }
 
 func TestASimulatedLookupReachesTheAppAndIsNotSaved(t *testing.T) {
-	// The same file would otherwise give a real account an image that does not exist.
+	// If the simulated result were saved in cdk.context.json, a deploy to a real account would use an AMI that does not exist.
 	dir, opts := project(t, `
 case "$CDK_CONTEXT_JSON" in *'"ami:1":"ami-0'*) ;; *) MISSING='[{"key": "ami:1", "provider": "ssm", "props": {"region": "eu-west-1",
  "parameterName": "/aws/service/ami-amazon-linux-latest/al2023-ami-kernel-default-arm64"}}]' ;; esac
@@ -271,7 +271,7 @@ case "$CDK_CONTEXT_JSON" in *'"ami:1":"ami-0'*) ;; *) MISSING='[{"key": "ami:1",
 }
 
 func TestAFailedLookupReachesTheAppAndIsNotSaved(t *testing.T) {
-	// The app gets by without the value once it knows that the lookup failed.
+	// The app continues without the value once it sees that the lookup failed.
 	dir, opts := project(t, `
 case "$CDK_CONTEXT_JSON" in *providerError*) ;; *) MISSING='[{"key": "vpc:1", "provider": "vpc-provider", "props": {}}]' ;; esac
 `+assemblyScript, nil)
@@ -361,7 +361,7 @@ func TestLookupsAreConcurrentUpToALimit(t *testing.T) {
 	dir, opts := project(t, `
 case "$CDK_CONTEXT_JSON" in *k0*) ;; *) MISSING='[`+strings.Join(missing, ", ")+`]' ;; esac
 `+assemblyScript, nil)
-	// The first lookups wait for each other, so their number must reach the limit. It must never exceed it.
+	// The first lookups wait for each other, so the number of concurrent lookups must reach the limit. It must never exceed the limit.
 	var now, most atomic.Int32
 	full := make(chan struct{})
 	var r lookup.Registry
@@ -429,7 +429,7 @@ func TestTheIdentityIsAskedForOnlyWhereItIsNotKnownAndAnAppIsRun(t *testing.T) {
 }
 
 func TestTheEndOfTheContextKillsTheAppAndItsChildren(t *testing.T) {
-	// The app starts a child, writes its process ID, and waits for it. Both ignore SIGTERM.
+	// The app starts a child process, writes the child's PID, and waits for the child. Both processes ignore SIGTERM.
 	dir, opts := project(t, `trap '' TERM; (trap '' TERM; while :; do sleep 60; done) & echo $! > child.tmp; mv child.tmp child; echo started; wait`, nil)
 	ctx, cancel := context.WithCancel(context.Background())
 	opts.Grace = time.Millisecond
@@ -453,7 +453,7 @@ func TestTheEndOfTheContextKillsTheAppAndItsChildren(t *testing.T) {
 	}
 }
 
-// alive reports whether a process is running. A zombie is not.
+// alive reports whether a process is running. A zombie process does not count as running.
 func alive(pid int) bool {
 	if syscall.Kill(pid, 0) != nil {
 		return false

@@ -11,7 +11,7 @@ import (
 )
 
 // awsValue is the format of an AWS-specific parameter type. CloudFormation checks that the value exists in the account. A value in the
-// wrong format can't exist in any account.
+// wrong format can be rejected without a lookup, because it can't exist in any account.
 type awsValue struct {
 	pattern     func() *regexp.Regexp
 	description string
@@ -65,7 +65,7 @@ func (p *Parameter) impossibleValue(why string) diag.Diagnostic {
 	return d
 }
 
-// ZonesElsewhere reports the parameters that name an Availability Zone outside the stack's region. values is the result of
+// ZonesElsewhere reports the parameters whose value is an Availability Zone outside the stack's region. The values must come from
 // BindParameters.
 func (t *Template) ZonesElsewhere(region string, values map[string]any) diag.Diagnostics {
 	var ds diag.Diagnostics

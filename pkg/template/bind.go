@@ -19,8 +19,8 @@ import (
 // SSMFact is the key under which BindParameters finds the value of an SSM parameter.
 func SSMFact(name string) string { return "ssm:" + name }
 
-// BindParameters gives every parameter its value: the supplied text, else its Default, else an error that
-// names the parameter. Supplied values and defaults are coerced alike by the parameter's type
+// BindParameters assigns a value to every parameter. It uses the supplied text, or else the parameter's Default. If there is neither, it
+// reports an error for that parameter. Both supplied values and defaults are converted according to the parameter's type
 // (https://docs.aws.amazon.com/AWSCloudFormation/latest/UserGuide/parameters-section-structure.html):
 //
 //   - String and the AWS-specific types give the text.
@@ -31,8 +31,8 @@ func SSMFact(name string) string { return "ssm:" + name }
 //   - AWS::SSM::Parameter::Value<…> gives facts[SSMFact(name)], a string or a list; list types split it.
 //     One that nothing refers to is not bound at all, and neither is the version of the CDK's bootstrap (SSMParameters).
 //
-// Constraints are checked on each item of a list, and on the name for SSM types. The diagnostics name
-// parameters and constraints, never values.
+// For a list, the constraints apply to each item. For an SSM type, they apply to the name of the SSM parameter. Diagnostics mention
+// parameter names and constraints, but never values.
 func (t *Template) BindParameters(supplied map[string]string, facts map[string]any) (map[string]any, diag.Diagnostics) {
 	var ds diag.Diagnostics
 	names := slices.Sorted(maps.Keys(t.Parameters))
@@ -71,9 +71,9 @@ func (t *Template) BindParameters(supplied map[string]string, facts map[string]a
 	return bound, ds
 }
 
-// SSMParameters lists, sorted, the names of the SSM parameters whose values BindParameters will need: those of the
-// AWS::SSM::Parameter::Value<…> parameters that the template refers to. It omits the version of the CDK's bootstrap stack if only Rules
-// refer to it, because a deploy without CloudFormation does not need that stack.
+// SSMParameters returns the sorted names of the SSM parameters whose values BindParameters will need. The names come from the
+// AWS::SSM::Parameter::Value<…> parameters that the template uses. The CDK's bootstrap version parameter is omitted if only the Rules
+// section uses it, because a deploy without CloudFormation does not need the bootstrap stack.
 func SSMParameters(t *Template, supplied map[string]string) []string {
 	used := t.usedParameters("Resources", "Outputs", "Conditions")
 	usedInRules := t.usedParameters("Rules")

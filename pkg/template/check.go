@@ -42,7 +42,7 @@ func (c *checker) object(m map[string]any, path string) {
 	}
 	for _, k := range slices.Sorted(maps.Keys(m)) {
 		if k == "Fn::Transform" {
-			continue // Validate has reported it by the macro's name
+			continue // Validate has already reported this macro
 		}
 		if strings.HasPrefix(k, "Fn::") {
 			c.add(child(path, k), "a function with other keys beside it", "an intrinsic function is the only key of its object", "")
@@ -62,7 +62,7 @@ func (c *checker) condition(name, path string) {
 func (c *checker) function(name string, arg any, path string) {
 	switch {
 	case name == "Fn::Transform":
-		return // Validate has reported it by the macro's name
+		return // Validate has already reported this macro
 	case strings.HasPrefix(name, "Fn::ForEach::"):
 		c.add(path, "the loop is not expanded", "values are read after Fn::ForEach is expanded, under the transform "+LanguageExtensions, "")
 		return
@@ -121,8 +121,8 @@ func (c *checker) function(name string, arg any, path string) {
 	c.value(arg, path)
 }
 
-// computed reports a name that is not a literal, because the dependency graph would lack its edge. With AWS::LanguageExtensions,
-// expansion replaces such names before validation.
+// computed reports an error for a reference whose target is not a literal name, because the dependency graph would have no edge for that
+// reference. With AWS::LanguageExtensions, expansion replaces such names before validation.
 func (c *checker) computed(arg any, path, summary string) {
 	if c.v.t.Unexpanded {
 		c.add(path, "the name is not computed", "names are computed when the template is expanded, before it is checked", "")
@@ -131,7 +131,7 @@ func (c *checker) computed(arg any, path, summary string) {
 	c.add(path, summary, "found "+jsonvalue.Kind(arg), "A computed name needs the transform "+LanguageExtensions+".")
 }
 
-// noResources reports every reference to a resource in a value that must be known before the run
+// noResources checks a value that must be known before the run starts. It reports an error for every resource reference in the value
 // (https://docs.aws.amazon.com/AWSCloudFormation/latest/TemplateReference/intrinsic-function-reference-importvalue.html,
 // https://docs.aws.amazon.com/AWSCloudFormation/latest/UserGuide/outputs-section-structure.html).
 func (v *validator) noResources(id string, value any, path, summary string) {

@@ -161,7 +161,7 @@ func (d *decoder) explain(err error) error {
 	return diag.Errorf("the template is not valid JSON", fmt.Sprintf("line %d, column %d: %s", line, column, err))
 }
 
-// position is the line and column, from 1, of the character before an offset.
+// position returns the 1-based line and column of the character before an offset.
 func position(data []byte, offset int) (line, column int) {
 	before := data[:offset]
 	return bytes.Count(before, []byte("\n")) + 1, utf8.RuneCount(before[bytes.LastIndexByte(before, '\n')+1:])

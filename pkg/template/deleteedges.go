@@ -18,12 +18,13 @@ type Deployed struct {
 	Dependencies []string
 }
 
-// DeleteEdge says that First has to be gone before Then is deleted. Both are logical IDs.
+// DeleteEdge orders two deletions. The resource in the field First must be deleted before the resource in the field Then. Both fields are
+// logical IDs.
 type DeleteEdge struct{ First, Then string }
 
 // DeleteEdges returns the deletion order that AWS requires in addition to the dependencies in the state. For example, a VPC is deleted
-// after its contents, an internet gateway after the NAT gateways of its VPC, a security group after the functions that use it, and an
-// alarm after the composite alarms that name it.
+// after its contents, and an internet gateway is deleted after the NAT gateways of its VPC. A security group is deleted after the
+// functions that use it, and an alarm is deleted after the composite alarms that refer to it.
 //
 // Unlike cdkd, it adds an edge only between related resources. Two resources are related if one depends on the other or has its
 // physical ID in a property. For gateways it is enough that both belong to the same VPC. The edges are sorted, and no template is
@@ -51,7 +52,7 @@ type deletion struct {
 	vpcs, metricAlarms, composites []string
 	// refers[a][b] is true if a refers to b.
 	refers map[string]map[string]bool
-	// networks are the VPCs that a resource belongs to, by logical ID of the VPC.
+	// networks maps each resource to the logical IDs of the VPCs that it belongs to.
 	networks map[string]map[string]bool
 }
 
@@ -146,8 +147,8 @@ func (d *deletion) related(first, then string) bool {
 	return false
 }
 
-// compositeAlarms puts every composite alarm before the alarms that its rule names, by name or ARN
-// (https://docs.aws.amazon.com/AmazonCloudWatch/latest/monitoring/Create_Composite_Alarm.html).
+// compositeAlarms returns edges that delete each composite alarm before the alarms in its rule. A rule can refer to an alarm by name or by
+// ARN (https://docs.aws.amazon.com/AmazonCloudWatch/latest/monitoring/Create_Composite_Alarm.html).
 func (d *deletion) compositeAlarms() []DeleteEdge {
 	names := map[string]string{}
 	for _, id := range slices.Concat(d.metricAlarms, d.composites) {
@@ -220,7 +221,7 @@ func physicalNames(r Deployed) []string {
 		}
 	}
 	add(r.PhysicalID)
-	for _, key := range []string{"Arn", "Id", "GroupId"} { // Cloud Control's names for them
+	for _, key := range []string{"Arn", "Id", "GroupId"} { // the attribute names that Cloud Control uses for ARNs and IDs
 		if s, ok := r.Attributes[key].(string); ok {
 			add(s)
 		}

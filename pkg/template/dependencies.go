@@ -47,9 +47,10 @@ type DependencyOption func(*dependencyOptions)
 
 type dependencyOptions struct{ relaxVPCRoutes bool }
 
-// RelaxVPCRoutes drops the DependsOn entries of roles, policies and Lambda functions on routes and route table associations. The CDK
-// adds them to everything in a VPC, so that nothing runs before it can reach the network. But these types don't use the network during
-// creation, and waiting for a NAT gateway takes minutes. Unlike cdkd, it keeps a dependency that is also a reference.
+// RelaxVPCRoutes makes roles, policies and Lambda functions ignore DependsOn entries that point to routes or route table associations. The
+// CDK adds such entries to every resource in a VPC, so that nothing runs before the network is reachable. But roles, policies and
+// functions don't use the network during creation, and waiting for a NAT gateway takes minutes. Unlike cdkd, this option keeps a
+// dependency that is also a reference.
 func RelaxVPCRoutes() DependencyOption {
 	return func(o *dependencyOptions) { o.relaxVPCRoutes = true }
 }

@@ -41,7 +41,7 @@ func EncodeValue(v any) (string, error) {
 	return w.out.String(), nil
 }
 
-// complete returns all keys of m: first those that order lists, then the rest.
+// complete returns all keys of m. The keys in the given order come first, followed by the remaining keys.
 func complete(order []string, m map[string]any) []string {
 	seen := make(map[string]bool, len(m))
 	keys := make([]string, 0, len(m))
@@ -81,7 +81,7 @@ func (w writer) value(v any) error {
 	if err := w.json.Encode(v); err != nil {
 		return err
 	}
-	w.out.Truncate(w.out.Len() - 1) // the newline
+	w.out.Truncate(w.out.Len() - 1) // remove the trailing newline
 	return nil
 }
 

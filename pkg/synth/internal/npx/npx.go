@@ -1,8 +1,9 @@
 // Package npx lets a CDK app start its locally installed programs without npm. The CDK runs `npx --no-install esbuild` once for each
 // function, and npm takes far longer to start than esbuild takes to bundle.
 //
-// A script named npx handles a bare program name in the app's directory, and in the packages above it. It sets the PATH and the
-// npm_package_ variables as npm does, because apps put them into templates. Everything else goes to the real npx.
+// The package provides a shell script that stands in for npx. The script handles calls with a bare program name that are made in the app's
+// directory or in an enclosing npm package. It sets PATH and the npm_package_* variables as npm does, because apps put those values into
+// templates. It forwards all other calls to the real npx.
 package npx
 
 import (
@@ -26,8 +27,8 @@ import (
 //go:embed npx.sh
 var script []byte
 
-// Forward returns an environment whose PATH begins with the script, for an app in workDir. Call remove when the app has ended. If the
-// script is of no use or can't be written, the environment is unchanged.
+// Forward returns the environment for an app in workDir, with the npx script first on PATH. Call the returned cleanup function after the
+// app has exited. If the script would not help or can't be written, the environment is unchanged.
 func Forward(workDir string, env []string) (_ []string, remove func()) {
 	vars := map[string]string{}
 	for _, entry := range env {
@@ -55,7 +56,8 @@ func Forward(workDir string, env []string) (_ []string, remove func()) {
 	return append(slices.Clip(env), "PATH="+dir+":"+vars["PATH"]), remove
 }
 
-// packageCases returns a branch of a shell's case statement for each package at or above dir that needs no npm.
+// packageCases returns the branches of a shell case statement. There is one branch for each package, in dir or a parent directory, whose
+// programs can run without npm.
 func packageCases(dir string) (cases string) {
 	dir, err := filepath.EvalSymlinks(dir)
 	if err != nil {
@@ -72,7 +74,8 @@ func packageCases(dir string) (cases string) {
 		case err != nil:
 			return ""
 		case manifest["workspaces"] != nil:
-			// In a workspace, npm mixes its settings with those of the root. The CDK bundles in the root, where the lock file is.
+			// Keep only the workspace root, because npm merges the settings of a workspace package with the root's settings. The CDK bundles in the
+			// root, where the lock file is.
 			cases = packageCase(dir, manifest)
 		default:
 			cases += packageCase(dir, manifest)
@@ -86,7 +89,7 @@ func packageCases(dir string) (cases string) {
 
 var variableName = lazy.Regexp(`^\w+$`)
 
-// packageCase returns the branch that exports the variables of a package, or "" if only npm can run its programs.
+// packageCase returns the shell case branch that exports a package's variables. It returns "" if the package's programs need npm.
 func packageCase(dir string, manifest map[string]any) string {
 	if !onlyForInstalls(filepath.Join(dir, ".npmrc")) {
 		return ""
@@ -133,7 +136,8 @@ var installSetting = lazy.Regexp(`^([#;@_]|//|$|(save|init|fetch|prefer|omit|aud
 	`proxy|https-proxy|noproxy|cache|prefix|fund|yes|loglevel|progress|nodedir|update-notifier|engine-strict|ignore-scripts|package-lock|` +
 	`legacy-peer-deps|min-release-age)\s*=)`)
 
-// onlyForInstalls reports whether an .npmrc is missing or has only such lines. Other settings, such as node-options, reach the program.
+// onlyForInstalls reports whether an .npmrc is missing or contains only lines that match installSetting. Other settings, such as
+// node-options, affect the program that npx runs.
 func onlyForInstalls(file string) bool {
 	text, err := input.File(file, limits.Settings)
 	if err != nil {
