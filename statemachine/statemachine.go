@@ -1,19 +1,21 @@
 // Package statemachine embeds Slipway's state machines. Step Functions and the local executor (pkg/asl) run the same definitions, which
 // refer to functions and state machines with ${Name} placeholders.
 //
-// A task whose IAM role has not propagated yet fails with States.TaskFailed. In a retrier, that name matches every error except a
-// timeout. An earlier retrier with zero attempts therefore lists the errors that a retry can't fix: the engine's own rejections, and a
-// function that died or panicked. The Lambda runtime for Go names a panic after the type of its value.
+// A task whose IAM role has not propagated yet fails with States.TaskFailed. A retrier for States.TaskFailed, however, matches every error
+// except a timeout. It is therefore preceded by a retrier with zero attempts, which lists the errors that a retry can't fix. These are the
+// engine's own rejections, and the errors of a function that died or panicked. For a panic, the Lambda runtime for Go uses the type of the
+// panic value as the error name.
 //
-// The first retrier of a task is for throttling. Its 240 attempts last two hours on average. Step Functions reports a throttled
-// StartExecution as StepFunctions.AWSStepFunctionsException, like every error that the API does not list. The items of a wave give up
-// after three tries, because 200 of them would fill the history and keep the planner from renewing the lock. They report the
-// throttling to the planner, which repeats them in a later wave.
+// The first retrier of a task handles throttling. Its 240 attempts last two hours on average. Step Functions reports a throttled
+// StartExecution as StepFunctions.AWSStepFunctionsException, the name that it uses for every error that the API does not list. Each item
+// of a wave makes only three attempts. With more, the retries of 200 items would fill the execution history and prevent the planner from
+// renewing the lock. A throttled item instead reports the throttling to the planner, and the planner schedules the item again in a later
+// wave.
 package statemachine
 
 import _ "embed"
 
-// Run is the state machine that opens a run, executes its waves of operations and closes it.
+// Run is the state machine that opens a run, executes the run's operations in waves, and closes the run.
 //
 //go:embed run.asl.json
 var Run []byte

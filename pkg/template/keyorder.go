@@ -6,8 +6,9 @@ import (
 	"strings"
 )
 
-// keyOrder lists the keys of an object inside Fn::ToJsonString in template order, which affects the resulting string. It is stored as
-// an extra entry of the map, so copies keep it. It is not a JSON type, so code that walks a value ignores it.
+// keyOrder lists the keys of an object inside Fn::ToJsonString in template order. The order matters because it affects the resulting
+// string. The list is stored as an extra entry in the object's map, so it survives when the map is copied. Code that walks JSON values
+// ignores the entry, because keyOrder is not a JSON type.
 type keyOrder []string
 
 // orderKey is the map key of the keyOrder entry. decode rejects a template that uses this key.
@@ -21,7 +22,8 @@ func Keys(m map[string]any) []string {
 	return slices.Sorted(maps.Keys(m))
 }
 
-// KeepOrder sets the key order of made, an object derived from the object from, if from has a key order. It takes ownership of keys.
+// KeepOrder records the key order of a derived object (the first argument). It does nothing unless the original object (the second
+// argument) has a key order. It takes ownership of the keys slice.
 func KeepOrder(made, from map[string]any, keys []string) {
 	if _, ordered := from[orderKey]; ordered && !isFunction(keys) {
 		made[orderKey] = keyOrder(keys)

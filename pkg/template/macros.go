@@ -11,7 +11,7 @@ import (
 // MacroUse is one place where a template uses a macro
 // (https://docs.aws.amazon.com/AWSCloudFormation/latest/UserGuide/template-macros.html).
 type MacroUse struct {
-	// Name is the macro's name, "AWS::Serverless-2016-10-31"; "" when the template does not say it.
+	// Name is the macro's name, such as "AWS::Serverless-2016-10-31". It is "" if the template gives no name.
 	Name string
 	// Path is the position of the use: "Transform", "Resources.Bucket.Properties.Fn::Transform".
 	Path string
@@ -20,8 +20,8 @@ type MacroUse struct {
 // macroSections are the sections in which Fn::Transform runs. It does not run in Metadata.
 var macroSections = []string{"Conditions", "Mappings", "Outputs", "Parameters", "Resources", "Rules"}
 
-// MacroUses lists every use of a macro that only CloudFormation can run: the names in Transform other than AWS::LanguageExtensions,
-// then every Fn::Transform, by section and path.
+// MacroUses lists every use of a macro that only CloudFormation can run. The entries of the Transform section come first, except
+// AWS::LanguageExtensions. Every Fn::Transform follows, ordered by section and path.
 func (t *Template) MacroUses() []MacroUse {
 	return macroUses(t.Document)
 }
@@ -73,7 +73,7 @@ func walkMacros(v any, path string, found func(MacroUse)) {
 	}
 }
 
-// transformCalls names the macros that the argument of Fn::Transform calls: one, or a list of them
+// transformCalls returns the macro names in the argument of Fn::Transform. The argument is a single call or a list of calls
 // (https://docs.aws.amazon.com/AWSCloudFormation/latest/TemplateReference/intrinsic-function-reference-transform.html).
 func transformCalls(arg any) []string {
 	list, ok := arg.([]any)

@@ -47,7 +47,7 @@ func isListType(typ string) bool {
 func knownType(typ string) bool {
 	if inner, ok := strings.CutPrefix(typ, ssmValuePrefix); ok {
 		inner, closed := strings.CutSuffix(inner, ">")
-		// An SSM parameter holds text or a list of texts; numbers are not among the supported types.
+		// An SSM parameter holds a string or a list of strings. Numeric types are not supported.
 		return closed && !strings.Contains(inner, "SSM") && inner != typeNumber && inner != typeNumbers && knownType(inner)
 	}
 	if inner, ok := strings.CutPrefix(typ, "List<"); ok {

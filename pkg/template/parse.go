@@ -30,8 +30,9 @@ var logicalName = lazy.Regexp(`^[A-Za-z0-9]+$`)
 // Parse parses a JSON template. The error is a diag.Diagnostics with the path of every malformed value. Parse does not check
 // references; Validate does.
 //
-// With AWS::LanguageExtensions, loops and computed conditions and dependencies appear only in Document until intrinsic.Expand expands
-// them. If a malformed template uses macros, the error is about the macros, because they may define their own syntax.
+// With AWS::LanguageExtensions, a template can have loops, computed conditions and computed dependencies. Until intrinsic.Expand runs,
+// these appear only in the Document field. If a malformed template uses macros, Parse reports the macros instead of the syntax errors,
+// because macros may define their own syntax.
 func Parse(data []byte) (*Template, error) {
 	doc, err := decode(data)
 	if err != nil {
@@ -40,7 +41,7 @@ func Parse(data []byte) (*Template, error) {
 	return parse(doc, true)
 }
 
-// FromDocument builds a Template from a decoded, fully expanded document. Order starts with the resources that order lists, and the
+// FromDocument builds a Template from a decoded, fully expanded document. Template.Order starts with the given logical IDs, and the
 // remaining resources follow in sorted order.
 func FromDocument(root map[string]any, order []string) (*Template, error) {
 	return FromSections(root, map[string][]string{"Resources": order})
@@ -90,7 +91,7 @@ func parse(doc *document, source bool) (*Template, error) {
 	return t, nil
 }
 
-// LoopPrefix begins the key of a loop: "Fn::ForEach::Name".
+// LoopPrefix is the prefix of a loop's key, as in "Fn::ForEach::Name".
 const LoopPrefix = "Fn::ForEach::"
 
 // Macros lists the transforms that only CloudFormation can run: all but AWS::LanguageExtensions.
@@ -175,7 +176,7 @@ func (p *parser) template() *Template {
 	resources := p.section("Resources")
 	for _, id := range p.doc.order["Resources"] {
 		if p.skips(id) {
-			continue // Validate rejects any that remain after expansion.
+			continue // Validate rejects loops and macros that remain after expansion.
 		}
 		if r := p.resource(id, resources[id]); r != nil {
 			t.Resources[id] = r
@@ -400,7 +401,7 @@ func (p *parser) computed(v any) bool {
 // (https://docs.aws.amazon.com/AWSCloudFormation/latest/UserGuide/aws-attribute-deletionpolicy.html).
 var policies = []string{"Delete", "Retain", "Snapshot", "RetainExceptOnCreate"}
 
-// IsPolicy reports whether value is valid for the attribute name, which is DeletionPolicy or UpdateReplacePolicy.
+// IsPolicy reports whether a value is valid for the named attribute. The attribute is DeletionPolicy or UpdateReplacePolicy.
 func IsPolicy(name, value string) bool {
 	return slices.Contains(policies, value) && (value != "RetainExceptOnCreate" || name != "UpdateReplacePolicy")
 }

@@ -186,7 +186,7 @@ func FuzzParseSub(f *testing.F) {
 		if err != nil {
 			return
 		}
-		// Writing the parts out again gives the body, with each ${!x} as ${x}.
+		// Joining the parts must reproduce the body, except that each ${!x} becomes ${x}.
 		var out strings.Builder
 		for _, p := range parts {
 			if p.Name != "" {

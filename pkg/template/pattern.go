@@ -27,8 +27,8 @@ func (p backtrackingPattern) match(text string) (bool, error) { return p.MatchSt
 
 // compilePattern compiles an AllowedPattern, which is a Java regular expression that must match the whole value
 // (https://docs.aws.amazon.com/AWSCloudFormation/latest/UserGuide/cloudformation-template-regexes.html). It prefers Go's engine, which
-// runs in linear time. Lookaround and backreferences, which are common in password rules, need a backtracking engine, which gets a time
-// limit.
+// runs in linear time. That engine lacks lookaround and backreferences, which are common in password rules. Such patterns use a
+// backtracking engine with a time limit.
 func compilePattern(source string) (pattern, error) {
 	if re, err := regexp.Compile(`\A(?:` + source + `)\z`); err == nil {
 		return linearPattern{re}, nil

@@ -14,8 +14,8 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/template"
 )
 
-// drawTemplate generates a template of up to 12 resources that refer to each other in every way there is. Every
-// reference goes to an earlier resource, so that there is an order.
+// drawTemplate generates a template with up to 12 resources, using every kind of reference. Resources refer only to earlier resources, so
+// there are no cycles.
 func drawTemplate(t *rapid.T) map[string]any {
 	resources := map[string]any{}
 	var ids []string
@@ -117,7 +117,7 @@ func TestNoEdgeIsLostWhenLogicalIDsAreRenamed(t *testing.T) {
 			names[id] = fmt.Sprintf("Zz%03dNew", 999-i)
 			pairs = append(pairs, id, names[id])
 		}
-		// Every name is written out in strings: "x${A1}", "A1.Arn", "A1".
+		// Logical IDs appear literally inside strings, as in "x${A1}", "A1.Arn" and "A1".
 		replacer := strings.NewReplacer(pairs...)
 		after := parseDrawn(t, rename(doc, replacer.Replace).(map[string]any))
 
@@ -135,7 +135,8 @@ func TestNoEdgeIsLostWhenLogicalIDsAreRenamed(t *testing.T) {
 		want := edges(before, func(id string) string { return names[id] })
 		got := edges(after, func(id string) string { return id })
 		for e := range want {
-			// An implicit edge is skipped if it would close a cycle, which depends on the order in which edges are added.
+			// Don't compare implicit edges. An implicit edge is skipped if it would create a cycle, so the result depends on the order in which edges
+			// are added.
 			if e.Kind != string(template.RefImplicit) && got[e] != want[e] {
 				t.Fatalf("the edge %v was there %d times, and is there %d times", e, want[e], got[e])
 			}

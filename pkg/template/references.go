@@ -21,9 +21,9 @@ func Intrinsic(v any) (name string, arg any, ok bool) {
 // IsPseudo reports whether name is a pseudo parameter, such as AWS::Region.
 func IsPseudo(name string) bool { return strings.HasPrefix(name, "AWS::") }
 
-// References lists the references of a resource: DependsOn first, as cdkd records them, then Properties, Metadata, UpdatePolicy,
-// CreationPolicy and the policies, keys sorted. A target is a resource, a parameter (see IsParameter) or an undefined name (see
-// Validate). Both branches of every Fn::If are walked.
+// References lists the references of a resource. DependsOn entries come first, as in cdkd's state. References in Properties, Metadata,
+// UpdatePolicy, CreationPolicy and the deletion and replacement policies follow, in sorted key order. A target is a resource, a parameter
+// (see IsParameter) or an undefined name (see Validate). Both branches of every Fn::If are included.
 func (t *Template) References(id string) []Reference {
 	r := t.Resources[id]
 	if r == nil {
@@ -47,7 +47,7 @@ func (r *Resource) references(conditions map[string]bool) []Reference {
 	return out
 }
 
-// OutputReferences lists every place where Outputs refer to something; paths start with "Outputs.Name".
+// OutputReferences lists every reference in the Outputs section. Paths start with "Outputs.Name".
 func (t *Template) OutputReferences() []Reference {
 	var out []Reference
 	for _, name := range slices.Sorted(maps.Keys(t.Outputs)) {
@@ -71,7 +71,7 @@ func WalkReferences(v any, path string, visit func(Reference)) {
 
 // walker finds the references in values.
 type walker struct {
-	// conditions, when not nil, makes Fn::If give the references of its chosen branch only.
+	// conditions holds the evaluated conditions. If it is not nil, the walker visits only the selected branch of each Fn::If.
 	conditions map[string]bool
 	visit      func(Reference)
 }
@@ -163,8 +163,8 @@ func (w *walker) found(target, attribute string, kind RefKind, path string) {
 	}
 }
 
-// GetAttTarget reads the argument of Fn::GetAtt, a list of two or "Resource.Attribute" split at its first
-// dot. The attribute is a string or a function that gives one
+// GetAttTarget parses the argument of Fn::GetAtt. The argument is either a two-item list or a string "Resource.Attribute", which is split
+// at the first dot. The attribute is a string, or a function that returns a string
 // (https://docs.aws.amazon.com/AWSCloudFormation/latest/TemplateReference/intrinsic-function-reference-getatt.html).
 func GetAttTarget(arg any) (target string, attribute any, ok bool) {
 	switch arg := arg.(type) {

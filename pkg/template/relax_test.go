@@ -42,8 +42,8 @@ func TestDependsOnRoutesIsDroppedOnlyOnRequest(t *testing.T) {
 		t.Errorf("by default (-want +got):\n%s", diff)
 	}
 	relaxed := map[string][]string{
-		"Role": {"Queue"}, "Function": {"Route"}, // a reference as well: it stays
-		"Instance": {"Route", "Association"}, "Custom": {"Route"}, // other types wait
+		"Role": {"Queue"}, "Function": {"Route"}, // the function also refers to the route, so that dependency is kept
+		"Instance": {"Route", "Association"}, "Custom": {"Route"}, // other types keep their dependencies on routes
 	}
 	if diff := cmp.Diff(relaxed, targets(template.Dependencies(tmpl, nil, template.RelaxVPCRoutes()))); diff != "" {
 		t.Errorf("relaxed (-want +got):\n%s", diff)

@@ -10,7 +10,7 @@ import (
 // SubPart is a piece of the body of Fn::Sub: literal text, or a placeholder.
 type SubPart struct {
 	Text string // literal text, with ${!x} already turned into ${x}
-	// Name is the placeholder's whole name: "Bucket", "DB.Endpoint.Address", "AWS::Region". "" for text.
+	// Name is the placeholder's whole name, such as "Bucket", "DB.Endpoint.Address" or "AWS::Region". It is "" for literal text.
 	Name string
 	// Target and Attribute are Name split at its first dot.
 	Target, Attribute string
@@ -21,9 +21,8 @@ type SubPart struct {
 var placeholder = lazy.Regexp(`^[A-Za-z0-9_.:]+$`)
 
 // ParseSub splits the body of Fn::Sub
-// (https://docs.aws.amazon.com/AWSCloudFormation/latest/TemplateReference/intrinsic-function-reference-sub.html).
-// A "${" that is never closed is text. The error says which placeholder, by number, is malformed: the body
-// itself may hold secrets and is not quoted.
+// (https://docs.aws.amazon.com/AWSCloudFormation/latest/TemplateReference/intrinsic-function-reference-sub.html). An unclosed "${" is
+// literal text. An error identifies the malformed placeholder by its number. It does not quote the body, which may contain secrets.
 func ParseSub(body string) ([]SubPart, error) {
 	var parts []SubPart
 	var text strings.Builder

@@ -14,8 +14,8 @@ func didYouMean(name string, candidates []string) string {
 	return ""
 }
 
-// longestName is the longest logical ID or mapping key that CloudFormation accepts. Nothing is suggested for a longer name, because
-// comparing two names takes the product of their lengths.
+// longestName is the maximum length of a logical ID or mapping key in CloudFormation. Longer names get no suggestion, because the time to
+// compare two names is proportional to the product of their lengths.
 const longestName = 255
 
 // Closest returns the candidate most similar to name, or "" if none is similar enough.

@@ -76,8 +76,8 @@ func (v *validator) resource(r *Resource) {
 	}
 	c := checker{v: v, id: id, section: inResources}
 	for _, name := range slices.Sorted(maps.Keys(r.Properties)) {
-		// CloudFormation rejects a null property. A nested null may be valid in a JSON document, such as a state machine definition, and
-		// deciding that needs the type's schema.
+		// CloudFormation rejects a null property. Nested nulls are not checked here. They may be valid inside a JSON document, such as a state
+		// machine definition, and only the type's schema shows where such documents are.
 		if r.Properties[name] == nil {
 			v.add(id, "Properties."+name, "null is not allowed here", "a property without a value is left out", "Remove the property, or use AWS::NoValue.")
 		}
@@ -131,7 +131,7 @@ func (v *validator) conditionExists(id, path, name string) {
 	}
 }
 
-// conditions checks the condition expressions, and reports each cycle once with the names in it.
+// conditions checks the condition expressions. It reports each cycle once, with the names of the conditions in the cycle.
 func (v *validator) conditions() {
 	uses := map[string][]string{}
 	for _, name := range slices.Sorted(maps.Keys(v.t.Conditions)) {

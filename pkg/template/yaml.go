@@ -18,8 +18,8 @@ import (
 // (https://docs.aws.amazon.com/AWSCloudFormation/latest/UserGuide/template-formats.html). It expands short-form functions and aliases,
 // and keeps the key order.
 //
-// The error is a diag.Diagnostics with line and column. FromYAML rejects a number that YAML 1.1 reads differently from how it looks,
-// such as an account ID that begins with 0.
+// The error is a diag.Diagnostics with line and column. FromYAML rejects a number that YAML 1.1 would not read as plain decimal, such as
+// an account ID that begins with 0.
 func FromYAML(text []byte) ([]byte, error) {
 	var doc yaml.Node
 	if err := yaml.Load(text, &doc); err != nil {
@@ -58,8 +58,8 @@ type yamlWriter struct {
 	aliases, aliased int
 }
 
-// maxAliased is how many values the aliases of a template may stand for. Short values fill the memory long before their text
-// reaches limits.Template.
+// maxAliased is the maximum number of values that the YAML aliases of a template may expand to. The size limit limits.Template is not
+// enough, because many short values would exhaust memory long before their text reached that size.
 const maxAliased = limits.Value / budget.PerValue
 
 func refuseNode(n *yaml.Node, why, next string) error {
@@ -74,7 +74,7 @@ func (w *yamlWriter) value(n *yaml.Node, depth int) error {
 	case depth > limits.Depth:
 		return refuseNode(n, fmt.Sprintf("it nests deeper than %d levels", limits.Depth), "")
 	case w.out.Len() > limits.Template:
-		// A few aliases of aliases can stand for any amount of text.
+		// A few nested aliases can expand to an arbitrary amount of text.
 		return refuseNode(n, fmt.Sprintf("with its aliases written out it has more than %d bytes", limits.Template), "")
 	case w.aliased > maxAliased:
 		return refuseNode(n, fmt.Sprintf("its aliases stand for more than %d values", maxAliased), "Look for aliases that repeat other aliases.")
@@ -231,7 +231,7 @@ func (w *yamlWriter) scalar(n *yaml.Node) error {
 			}
 		}
 	case "!!timestamp", "!!merge":
-		// A date is text to CloudFormation.
+		// CloudFormation treats a date as a string.
 	default:
 		return refuseNode(n, "CloudFormation does not know the tag "+n.ShortTag(), "")
 	}

@@ -19,7 +19,7 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/clock"
 )
 
-// The function's environment variables, which are a subset of the other functions'.
+// The environment variables of the trigger function. They are a subset of the variables of the other Lambda functions.
 const (
 	UploadsBucketVariable     = "UPLOADS_BUCKET"
 	stateBucketVariable       = "STATE_BUCKET"
@@ -27,8 +27,8 @@ const (
 	RunStateMachineVariable   = "RUN_STATE_MACHINE_ARN"
 )
 
-// Serve returns the handler of the function. get is os.Getenv. The first invocation creates the clients. If that fails, the next invocation
-// tries again.
+// Serve returns the Lambda handler of the trigger function. Pass os.Getenv as the second argument. The first invocation creates the AWS
+// clients. If that fails, the next invocation tries again.
 func Serve(logger *slog.Logger, get func(string) string) func(context.Context, json.RawMessage) (Started, error) {
 	var mu sync.Mutex
 	var t *Trigger

@@ -1,6 +1,6 @@
 // Package trigger starts a deployment when an archive is uploaded to an inbox of the uploads bucket. EventBridge delivers events at least
-// once and in any order. The execution's name is derived from the object's key and version, so duplicate events start only one run. The
-// package does not read the archive. The run validates it and reports any problem.
+// once and in any order. The name of the Step Functions execution is derived from the object's key and version, so duplicate events start
+// only one run. This package does not read the archive. The run validates the archive and reports any problem.
 package trigger
 
 import (
@@ -30,8 +30,8 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/state"
 )
 
-// Event is EventBridge's event for a created object (https://docs.aws.amazon.com/AmazonS3/latest/userguide/ev-events.html). Its keys are
-// not URL-encoded.
+// Event is EventBridge's event for a created object (https://docs.aws.amazon.com/AmazonS3/latest/userguide/ev-events.html). The object key
+// in the event is not URL-encoded.
 type Event struct {
 	ID         string    `json:"id"`
 	Source     string    `json:"source"`
@@ -77,7 +77,8 @@ type Executions interface {
 type Trigger struct {
 	Objects    Objects
 	Executions Executions
-	// Notices is the state bucket. The planner admits an upload to an inbox only if the trigger has announced it there.
+	// Notices is the state bucket, where the trigger stores a notice for each inbox upload. The planner admits an inbox upload only if its
+	// notice exists.
 	Notices objectstore.Store
 	// Bucket is the uploads bucket, Account is its owner, and Machine is the ARN of the run state machine.
 	Bucket, Account, Machine string
@@ -171,9 +172,9 @@ func unversioned(e Event) string {
 	return e.Detail.Object.ETag + e.Detail.Object.Sequencer
 }
 
-// created returns when the object was uploaded. It uses the object's own time, because duplicate events can have different times, which
-// would start different runs. If S3 is unavailable, it returns an error so that the event is redelivered. It falls back to the event's time
-// only if the object is gone or access is denied.
+// created returns when the object was uploaded. It uses the object's timestamp instead of the event's. Duplicate events can have different
+// timestamps, and would then start separate runs. If S3 is unavailable, it returns an error so that the event is redelivered. It falls
+// back to the event's timestamp only if the object is gone or access is denied.
 func (t *Trigger) created(ctx context.Context, e Event) (time.Time, error) {
 	in := &s3.HeadObjectInput{Bucket: &t.Bucket, Key: &e.Detail.Object.Key, ExpectedBucketOwner: &t.Account}
 	if e.Detail.Object.VersionID != "" {

@@ -24,13 +24,13 @@ import (
 
 const bucket = "slipway-uploads-123456789012-eu-west-1"
 
-// fakes are what the function calls.
+// fakes implements the AWS clients that the trigger function calls.
 type fakes struct {
 	modified time.Time // zero: the object is gone
 	heads    []s3.HeadObjectInput
 	err      error
 	unseen   error             // the error that HeadObject returns
-	started  map[string]string // input by name
+	started  map[string]string // the input of each started execution, by execution name
 	calls    int
 }
 
@@ -102,7 +102,7 @@ func TestDuplicateEventsStartOneRun(t *testing.T) {
 	if h := f.heads[0]; aws.ToString(h.ExpectedBucketOwner) != "123456789012" || aws.ToString(h.VersionId) != "IYV3p45BT0ac8hjHg1houSdS1a.Mro8e" {
 		t.Errorf("it looked at %+v", h)
 	}
-	// Another version of the same object is another run.
+	// A different version of the same object starts a separate run.
 	if _, err := tr.Handle(context.Background(), []byte(strings.ReplaceAll(string(body), "IYV3p45", "ABCDEFG"))); err != nil || len(f.started) != 2 {
 		t.Errorf("%d executions, %v", len(f.started), err)
 	}

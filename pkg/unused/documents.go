@@ -23,33 +23,35 @@ const readsAtOnce = 16
 
 var runID = lazy.Regexp(`[0-9]{8}T[0-9]{9}Z-[0-9a-f]{8}`)
 
-// document is what the search keeps of an object of the state bucket. Which fields are set depends on the kind of object.
+// document holds the data that the search extracts from one object in the state bucket. The kind of object determines which fields are
+// set.
 type document struct {
 	etag string
-	// names are the candidates that its text contains, and runs are the IDs of the runs that it mentions.
+	// names lists the possibly unused assets that the document mentions. The field "runs" lists the run IDs that it mentions.
 	names, runs []string
 
 	// digest is the digest of a state, or "" if the state can't be read.
 	digest string
-	// live says that a state has resources. leftovers says that a state or sidecar has orphans or resources that await deletion.
+	// live is true if the state has resources. The field "leftovers" is true if the state or sidecar has orphans, or resources that await
+	// deletion.
 	live, leftovers bool
 
 	assets   *state.AssetUse
 	retained state.RetainedAssets
-	// planned are the stacks of the request of a saved plan.
+	// planned lists the stacks of a saved plan. It is set if the document is the plan's request.
 	planned []request.Stack
 	// written is when a state or a request was written, by the clock of its writer.
 	written time.Time
 }
 
-// bucket reads the documents of a state bucket, each version once.
+// bucket reads the documents of a state bucket. It reads each version of a document only once.
 type bucket struct {
 	objects    objectstore.Store
 	candidates assetname.Set
 	documents  map[string]*document
 }
 
-// read makes sure that documents has the listed objects. It omits those that were deleted since they were listed.
+// read loads the listed objects into b.documents, unless they are already there. It skips objects that were deleted after the listing.
 func (b bucket) read(ctx context.Context, infos []objectstore.Info) error {
 	var mu sync.Mutex
 	group, ctx := errgroup.WithContext(ctx)
@@ -82,7 +84,7 @@ func (b bucket) read(ctx context.Context, infos []objectstore.Info) error {
 	return group.Wait()
 }
 
-// parse returns no error for a state or sidecar that can't be read, because its stack then counts as unrecorded.
+// parse extracts a document from an object. An unreadable state or sidecar is not an error. The stack's assets then count as unrecorded.
 func (b bucket) parse(key string, object objectstore.Object) (d *document, err error) {
 	d = &document{etag: object.ETag}
 	switch layout.Lookup(key) {

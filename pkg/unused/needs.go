@@ -16,19 +16,19 @@ import (
 )
 
 const (
-	// recent is the age up to which a run may still be going on.
+	// recent is the maximum age of a run that may still be in progress.
 	recent = 24 * time.Hour
 	// clockSkew is how far the clock of a client may differ from that of S3 before S3 rejects its requests.
 	clockSkew = 15 * time.Minute
 )
 
-// needs is what the documents of a state bucket say about assets.
+// needs describes which assets are still needed, according to the documents in a state bucket.
 type needs struct {
 	// keys has the assetname.Key of every asset that is needed.
 	keys map[string]bool
-	// publishedBefore has the documents that may need any asset which was published before a time.
+	// publishedBefore maps the key of a document to a cutoff time. The document may need any asset that was published before that time.
 	publishedBefore map[string]time.Time
-	// unrecorded and locked are keys of states and locks.
+	// unrecorded lists the keys of the state files whose assets are not recorded. The field "locked" lists the keys of the locks.
 	unrecorded, locked []string
 	documents          int
 }
@@ -54,7 +54,7 @@ func (l listing) has(key string) bool {
 	return ok
 }
 
-// needs lists the bucket and reads the documents that can need assets.
+// needs determines which assets are needed. It lists the bucket, and reads the documents that can refer to assets.
 func (b bucket) needs(ctx context.Context, now time.Time) (*needs, error) {
 	infos, err := b.objects.List(ctx, "")
 	if err != nil {
@@ -107,12 +107,12 @@ func (l listing) describesUse(key string) bool {
 	return file.Keeps.Has(layout.KeepsAssets)
 }
 
-// ofPlan reports whether a file belongs to the run of a plan. No other run has a view.
+// ofPlan reports whether a file belongs to a run that created a plan. Only such runs have a view file (layout.View).
 func (l listing) ofPlan(key string) bool {
 	return l.has(layout.View.Key(layout.RunFolder.Value(key, "run")))
 }
 
-// addStack checks that the assets of a state are recorded, and adds those that a rollback would return to.
+// addStack checks that the assets of a stack's state are recorded. It also marks the assets that a rollback would restore as needed.
 func (b bucket) addStack(n *needs, all listing, key string) {
 	folder := path.Dir(key)
 	stack := path.Base(path.Dir(folder))
@@ -135,7 +135,8 @@ func (b bucket) addStack(n *needs, all listing, key string) {
 	case outermost == stack || !all.has(store.StateKey(outermost, region)) || d.digest == "":
 		n.unrecorded = append(n.unrecorded, key)
 	case d.leftovers || sidecar.leftovers:
-		// The outermost stack lists the assets of a nested stack's template, but not those of its orphans and old resources.
+		// The root stack records the assets in a nested stack's template. It does not record the assets of the nested stack's orphans and old
+		// resources.
 		n.publishedBefore[key] = all[key].LastModified.Add(clockSkew)
 	}
 }
@@ -171,7 +172,7 @@ func (b bucket) addRuns(ctx context.Context, n *needs, all listing, runs map[str
 	return nil
 }
 
-// changedAfter reports whether a stack was deployed or destroyed after the request of a plan. The plan is then refused.
+// changedAfter reports whether a stack was deployed or destroyed after a plan was requested. Such a plan can no longer be deployed.
 func (b bucket) changedAfter(states []objectstore.Info, s request.Stack, plan objectstore.Info) bool {
 	folder := "/" + s.Name + "/" + state.Region(s.Region)
 	if s.AccountPrefix {
@@ -179,7 +180,7 @@ func (b bucket) changedAfter(states []objectstore.Info, s request.Stack, plan ob
 	}
 	return slices.ContainsFunc(states, func(info objectstore.Info) bool {
 		later := info.LastModified.After(plan.LastModified)
-		if d := b.documents[info.Key]; d != nil && info.LastModified.Equal(plan.LastModified) { // S3 counts whole seconds
+		if d := b.documents[info.Key]; d != nil && info.LastModified.Equal(plan.LastModified) { // S3 timestamps have a resolution of one second
 			later = d.written.After(b.documents[plan.Key].written)
 		}
 		return later && strings.HasSuffix(path.Dir(info.Key), folder) &&

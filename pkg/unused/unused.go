@@ -1,11 +1,12 @@
 // Package unused finds the published assets that nothing needs.
 //
-// Each deploy records the assets of its stack in the sidecar (state.AssetUse). An asset is needed if a sidecar lists it, if a retained
-// resource uses it, or if a run uses it that is recent, can be rolled back, belongs to an open rollout or has made a saved plan. While
-// a stack's assets are not recorded, every asset is needed. As a second check, an asset is also kept if any state or rollback journal
-// contains its name.
+// Each deploy records the assets of its stack in the sidecar (state.AssetUse). An asset is needed if a sidecar lists it, or if a retained
+// resource uses it. The assets of a run are also needed if the run is recent, can be rolled back, belongs to an open rollout or has saved
+// a plan. If any stack's assets are not recorded, every asset counts as needed. As a second check, an asset is also kept if any state or
+// rollback journal contains its name.
 //
-// This works only for storage whose users all have their state in this bucket. The storage of cdk bootstrap also serves CloudFormation.
+// The search is valid only if every stack that uses the asset storage keeps its state in this bucket. That does not hold for the storage
+// that cdk bootstrap creates, because CloudFormation stacks use it too.
 package unused
 
 import (
@@ -20,7 +21,7 @@ import (
 
 // Asset is a published asset.
 type Asset struct {
-	// Store is the bucket or the repository, Name the key or the tag in it.
+	// Store is the bucket or the repository. Name is the asset's object key or image tag.
 	Store string `json:"store"`
 	Name  string `json:"name"`
 	// Image is true for a container image, and false for a file.
@@ -46,9 +47,10 @@ type Found struct {
 	// Locked lists the states that are currently locked.
 	Locked []string
 
-	// Unrecorded are the keys of the states whose assets are not recorded. If there is one, Unused is empty.
+	// Unrecorded lists the keys of the state files whose assets are not recorded. If this list has any entries, Unused is empty.
 	Unrecorded []string
-	// Uncertain are the keys of files that describe a retained resource without its assets, and that keep an asset for that reason.
+	// Uncertain lists the keys of files that describe a retained resource with unknown assets. A file is listed only if an asset is kept
+	// because that resource might use it.
 	Uncertain []string
 	// Withheld is the number of assets that are kept only because of Unrecorded or Uncertain.
 	Withheld int
@@ -66,7 +68,8 @@ func (f *Found) Delete(ctx context.Context) error {
 	return failed
 }
 
-// Find looks for assets in storage that were published before a time and that no document of the state bucket refers to.
+// Find searches the storage for unused assets. An asset is unused if it was published before the cutoff time and no document in the state
+// bucket refers to it.
 func Find(ctx context.Context, objects objectstore.Store, storage []Storage, before, now time.Time) (Found, error) {
 	found := Found{read: map[string]*document{}, from: map[Asset]Storage{}}
 	for _, s := range storage {
@@ -85,8 +88,8 @@ func Find(ctx context.Context, objects objectstore.Store, storage []Storage, bef
 	return found, found.referred(ctx, objects, now)
 }
 
-// Again reads the documents that have changed since the search, and drops the assets that are now in use. Call it immediately before
-// Delete.
+// Again updates the search result. It rereads the documents that have changed, and removes the assets that are now in use from Unused.
+// Call it immediately before Delete.
 func (f *Found) Again(ctx context.Context, objects objectstore.Store, now time.Time) error {
 	return f.referred(ctx, objects, now)
 }

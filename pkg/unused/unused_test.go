@@ -40,7 +40,7 @@ const (
 	code = "0123456789abcdef0123456789abcdef0123456789abcdef0123456789abcdef"
 )
 
-// hash is a name that differs from others in its first letter.
+// hash returns an asset hash that starts with c. The remaining characters are always the same.
 func hash(c string) string { return c + code[1:] }
 
 func TestOnlyUnreferencedAssetsAreUnused(t *testing.T) {

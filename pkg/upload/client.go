@@ -51,20 +51,20 @@ type Client struct {
 	Clock clock.Clock
 }
 
-// lasting is how much longer an object must exist to be used again: a day for the submission to be admitted, and a week for the longest
-// approval. An object that the bucket's lifecycle expires earlier is sent again.
+// lasting is the minimum remaining lifetime of an object that is reused. It allows a day for the submission to be admitted, and a week for
+// the longest approval. If the bucket's lifecycle rule would expire the object sooner, the client uploads it again.
 const lasting = 8 * 24 * time.Hour
 
-// Outcome is what Upload has done.
+// Outcome is the result of Upload.
 type Outcome struct {
 	// Present is true if the archive already existed, so nothing was packed or sent.
 	Present bool
-	// Bytes is the size of the archive, and Sent is the number of bytes that were sent. Both are 0 if it already existed.
+	// Bytes is the size of the archive, and Sent is the number of bytes that were sent. Both are 0 if the archive already existed.
 	Bytes, Sent int64
 }
 
-// Upload uploads a package to a key that contains its digest. It is idempotent across processes, and does not resend existing data. If sent
-// is not nil, it receives the progress, first before anything is sent. It may be called concurrently.
+// Upload uploads a package to a key that contains the package's digest. It is idempotent across processes, and does not resend existing
+// data. The optional callback reports progress. The callback is first called before any data is sent, and may be called concurrently.
 func (c *Client) Upload(ctx context.Context, key string, p *Package, sent func(done, total int64)) (Outcome, error) {
 	there, overwrite, err := c.present(ctx, key)
 	if err != nil || there {
@@ -125,8 +125,9 @@ func (c *Client) Replace(ctx context.Context, key string, body io.ReadSeeker, si
 	return c.put(ctx, key, body, size, true)
 }
 
-// present reports whether a reusable object exists, or one that expires too soon. It need not check the content: only the caller can write
-// to its own prefix, and the control plane verifies the archive when it reads it.
+// present reports whether an object exists and can be reused. The second result is true if the object exists but expires too soon. The
+// content need not be checked, because only the caller can write to the caller's prefix, and the control plane verifies every archive that
+// it reads.
 func (c *Client) present(ctx context.Context, key string) (there, expires bool, err error) {
 	out, err := c.API.HeadObject(ctx, &sdk.HeadObjectInput{Bucket: &c.Bucket, Key: &key, ExpectedBucketOwner: &c.Owner})
 	switch {
@@ -134,8 +135,9 @@ func (c *Client) present(ctx context.Context, key string) (there, expires bool, 
 		expires = c.expires(out.Expiration, aws.ToTime(out.LastModified))
 		return !expires, expires, nil
 	case awscall.Status(err) == http.StatusNotFound, awscall.Status(err) == http.StatusForbidden:
-		// S3 returns 403 for a missing object unless the caller may list the bucket, which callers may not
-		// (https://docs.aws.amazon.com/AmazonS3/latest/API/API_HeadObject.html). A caller without any access gets an error from the upload.
+		// Callers lack s3:ListBucket, so S3 returns 403 for a missing object
+		// (https://docs.aws.amazon.com/AmazonS3/latest/API/API_HeadObject.html). A caller that has no access at all gets an error later, from the
+		// upload.
 		return false, false, nil
 	}
 	return false, false, fmt.Errorf("looking for %s in bucket %s: %w", key, c.Bucket, err)
@@ -145,7 +147,8 @@ func (c *Client) present(ctx context.Context, key string) (there, expires bool, 
 // (https://docs.aws.amazon.com/AmazonS3/latest/API/API_HeadObject.html, x-amz-expiration).
 var expiryDate = lazy.Regexp(`expiry-date="([^"]+)"`)
 
-// expires reports whether an object will be gone soon, and a new copy would last longer. S3 counts whole days in UTC.
+// expires reports whether an object should be uploaded again, because it expires soon and a new copy would expire later. S3 calculates
+// expiration in whole days, in UTC.
 func (c *Client) expires(expiration *string, stored time.Time) bool {
 	m := expiryDate().FindStringSubmatch(aws.ToString(expiration))
 	if m == nil {
@@ -183,8 +186,8 @@ func ifNoneMatch(overwrite bool) *string {
 	return aws.String("*")
 }
 
-// alreadyExists reports whether a write failed because the object exists. It may come from another process, or from an earlier attempt
-// whose response was lost.
+// alreadyExists reports whether a write failed because the object exists. The object may have been written by another process, or by an
+// earlier attempt whose response was lost.
 func alreadyExists(err error) bool { return awscall.Status(err) == http.StatusPreconditionFailed }
 
 func (c *Client) partSize() int64 {

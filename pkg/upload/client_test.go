@@ -29,7 +29,7 @@ func client(t *testing.T, b *uploadtest.Bucket) *Client {
 	return &Client{API: b, Bucket: "uploads", Owner: owner, Notes: filepath.Join(t.TempDir(), "notes"), TempDir: t.TempDir(), PartSize: 1 << 10, Parallel: 1}
 }
 
-// large is a package of several parts that do not compress.
+// large returns an incompressible package that needs a multipart upload.
 func large(t *testing.T) *Package {
 	t.Helper()
 	asm := app(t)
@@ -187,7 +187,7 @@ func TestUploadSucceedsAfterALostResponse(t *testing.T) {
 	b := &uploadtest.Bucket{}
 	c := client(t, b)
 	p := large(t)
-	// The archive appears between the existence check and the completion, from another process or an earlier attempt of this request.
+	// Another process, or an earlier attempt of this request, stores the archive after the existence check but before the upload completes.
 	b.Fail = func(call, key string) error {
 		if call == "CompleteMultipartUpload" {
 			b.Store(key, []byte("the same"))
@@ -258,7 +258,7 @@ func TestASmallObjectIsReadWhenItIsOpened(t *testing.T) {
 	}
 }
 
-// cut truncates the bodies of the first responses.
+// cut is a fake bucket that truncates the bodies of its first responses.
 type cut struct {
 	*uploadtest.Bucket
 	times int
@@ -273,7 +273,7 @@ func (c *cut) GetObject(ctx context.Context, in *sdk.GetObjectInput, o ...func(*
 	return out, err
 }
 
-// whole ignores the Range header.
+// whole is a fake bucket that ignores the Range header.
 type whole struct{ *uploadtest.Bucket }
 
 func (w whole) GetObject(ctx context.Context, in *sdk.GetObjectInput, o ...func(*sdk.Options)) (*sdk.GetObjectOutput, error) {

@@ -87,7 +87,7 @@ func findDirectory(r io.ReaderAt, size int64) (offset, length, count uint64, err
 	}
 	at := len(tail) - endSize
 	for ; at >= 0; at-- {
-		// The last record whose comment fits is the one that archive/zip takes.
+		// Like archive/zip, use the last end record whose comment fits within the file.
 		if binary.LittleEndian.Uint32(tail[at:]) == endSignature && int(binary.LittleEndian.Uint16(tail[at+20:]))+at+endSize <= len(tail) {
 			break
 		}
@@ -143,7 +143,7 @@ func zip64End(r io.ReaderAt, ends, length, count, offset uint64) (newEnds, newLe
 	return at, binary.LittleEndian.Uint64(record[40:]), binary.LittleEndian.Uint64(record[32:]), binary.LittleEndian.Uint64(record[48:]), nil
 }
 
-// readHeader reads the directory's header of one entry.
+// readHeader reads one entry's header from the central directory.
 func readHeader(in *bufio.Reader) (span, error) {
 	var h [headerSize]byte
 	if _, err := io.ReadFull(in, h[:]); err != nil {

@@ -54,7 +54,7 @@ func TestUploadingAndReadingOnAnEmulator(t *testing.T) {
 		t.Run(name, func(t *testing.T) {
 			key := "uploads/AIDAX:me/" + p.Digest + ".zip"
 			if name == "large" {
-				// The first part is there from an earlier try.
+				// Simulate an earlier attempt that uploaded only the first part.
 				n, err := c.resumeOrCreate(t.Context(), key, sumOf(t, p))
 				if err != nil {
 					t.Fatal(err)

@@ -21,8 +21,8 @@ import (
 	"github.com/slipway-cdk/slipway/internal/aws/awscall"
 )
 
-// note records an incomplete multipart upload. It is resumed only for identical bytes, because another release may pack the same files
-// differently.
+// note records an incomplete multipart upload. The upload is resumed only if the archive's bytes are identical, because another release
+// may pack the same files differently.
 type note struct {
 	Key      string `json:"key"`
 	UploadID string `json:"uploadId"`
@@ -81,7 +81,7 @@ func (c *Client) resumeOrCreate(ctx context.Context, key, sum string) (note, err
 	return n, c.remember(n)
 }
 
-// listParts returns the parts that are there, by number.
+// listParts returns the parts that were already uploaded, by part number.
 func (c *Client) listParts(ctx context.Context, n note) (map[int32]types.CompletedPart, error) {
 	have := map[int32]types.CompletedPart{}
 	in := &sdk.ListPartsInput{Bucket: &c.Bucket, Key: &n.Key, UploadId: &n.UploadID, ExpectedBucketOwner: &c.Owner}
@@ -103,7 +103,7 @@ func (c *Client) listParts(ctx context.Context, n note) (map[int32]types.Complet
 	}
 }
 
-// sendParts sends the parts that are missing and adds them to have.
+// sendParts uploads the missing parts, and adds them to the map of completed parts.
 func (c *Client) sendParts(ctx context.Context, n note, file io.ReaderAt, size int64, have map[int32]types.CompletedPart, sent func(done, total int64)) (bytes int64, err error) {
 	var mu sync.Mutex
 	done := int64(0)
@@ -172,7 +172,7 @@ func (c *Client) complete(ctx context.Context, n note, have map[int32]types.Comp
 	return fmt.Errorf("completing the upload of %s to bucket %s: %w", n.Key, c.Bucket, err)
 }
 
-// noteFile is where the note of a key is.
+// noteFile returns the path of the file that records an incomplete upload to key.
 func (c *Client) noteFile(key string) string {
 	sum := sha256.Sum256([]byte(c.Bucket + "/" + key))
 	return filepath.Join(c.Notes, hex.EncodeToString(sum[:16])+".json")

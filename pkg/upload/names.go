@@ -60,7 +60,7 @@ func (n *names) add(name string) string {
 			if other != dir {
 				return "is in a directory that differs from " + quoted(other) + " in case only"
 			}
-			break // the directories above it are known
+			break // the parent directories have already been added
 		}
 		if _, ok := n.files[key]; ok {
 			return "is in what is a file, too"

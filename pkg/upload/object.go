@@ -24,10 +24,10 @@ type ObjectAPI interface {
 	GetObject(context.Context, *sdk.GetObjectInput, ...func(*sdk.Options)) (*sdk.GetObjectOutput, error)
 }
 
-// Ref names one version of an object of the uploads bucket.
+// Ref identifies one version of an object in the uploads bucket.
 type Ref struct {
 	Key string `json:"key"`
-	// Version is the version of the object; "" is the current one.
+	// Version is the object's version ID. "" means the current version.
 	Version string `json:"version,omitempty"`
 }
 
@@ -86,7 +86,8 @@ func OpenObject(ctx context.Context, api ObjectAPI, bucket, owner string, ref Re
 	return o, nil
 }
 
-// readBeginning finds the object's size and version with a request for its beginning, and keeps the content if that is all of it.
+// readBeginning requests the first bytes of the object, and takes the size and version from the response. If the response contains the
+// whole object, the content is cached.
 func (o *Object) readBeginning() error {
 	out, err := o.api.GetObject(o.ctx, o.request(0, smallObject-1))
 	if err != nil {
@@ -100,7 +101,7 @@ func (o *Object) readBeginning() error {
 		}
 	}
 	o.found(size, out.ETag, out.VersionId, out.LastModified)
-	// A body that breaks off is requested again when it is read.
+	// Ignore a truncated body. A later read requests the data again.
 	if body, err := io.ReadAll(io.LimitReader(out.Body, smallObject)); err == nil && int64(len(body)) == size {
 		o.blocks = []block{{0, body}}
 	}
@@ -133,7 +134,7 @@ func (o *Object) version() *string {
 	return aws.String(o.Ref.Version)
 }
 
-// request returns the request for a range of bytes, which includes both ends.
+// request returns the request for an inclusive byte range.
 func (o *Object) request(first, last int64) *sdk.GetObjectInput {
 	return &sdk.GetObjectInput{
 		Bucket: &o.bucket, Key: &o.Ref.Key, ExpectedBucketOwner: &o.owner, IfMatch: o.etag, VersionId: o.version(),

@@ -21,12 +21,13 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/diag"
 )
 
-// entryTime is the time of every entry, so that equal files give equal bytes: the earliest that a zip archive can hold.
+// entryTime is the timestamp of every entry, so that identical files produce identical archives. It is the earliest time that the zip
+// format supports.
 var entryTime = time.Date(1980, 1, 1, 0, 0, 0, 0, time.UTC)
 
-// Package is a cloud assembly that is ready to be packed. Its files and the digest that names the archive are known.
+// Package is a cloud assembly that is ready to be packed. Its file list and its digest have already been computed.
 type Package struct {
-	// Digest names the archive.
+	// Digest is the digest of the archive's index. It is used as the archive's name.
 	Digest string
 	// Files is the number of files, and Size is their total uncompressed size.
 	Files int
@@ -34,12 +35,12 @@ type Package struct {
 
 	index   []byte
 	entries []Entry
-	paths   map[string]string // on the disk, by path in the archive
+	paths   map[string]string // maps each path in the archive to the path on disk
 }
 
-// Gather finds and hashes the files that a deploy of the given stacks needs. These are all documents of the assembly, which refer to each
-// other, and the stacks' file assets. Container images are uploaded separately, by layer. Other files are skipped, because the CDK leaves
-// old assets in cdk.out.
+// Gather finds and hashes the files that are needed to deploy the given stacks. It includes the stacks' file assets. It also includes all
+// documents of the assembly, because they refer to each other. Container images are uploaded separately, by layer. Other files are
+// skipped, because the CDK leaves old assets in cdk.out.
 //
 // It returns diag.Diagnostics if an asset's command fails, a file is missing, or the control plane would reject a path.
 func Gather(ctx context.Context, asm *assembly.Assembly, stacks []*assembly.Stack) (*Package, error) {
@@ -112,7 +113,7 @@ func (g *gathering) asset(ctx context.Context, a assembly.Asset) error {
 		return fmt.Errorf("packing the asset %s: %w", a.ID, err)
 	}
 	if asset.Made(a) {
-		if g.paths[base] == "" { // stacks may share it
+		if g.paths[base] == "" { // several stacks may share the asset, so build it only once
 			g.paths[base], err = asset.Make(ctx, a)
 		}
 		return err
@@ -204,7 +205,7 @@ func entryOf(name, path string) (Entry, error) {
 	return Entry{Path: name, Size: n, SHA256: hex.EncodeToString(sum.Sum(nil)), Mode: asset.PortableMode(info.Mode())}, nil
 }
 
-// WriteTo writes the archive. A file that has changed since it was digested is an error.
+// WriteTo writes the archive. It returns an error if a file has changed since it was hashed.
 func (p *Package) WriteTo(w io.Writer) (int64, error) {
 	count := &counter{w: w}
 	z := zip.NewWriter(count)

@@ -13,7 +13,7 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/assembly"
 )
 
-// app writes a cloud assembly with one of everything, and reads it.
+// app writes a cloud assembly that has every kind of content, and reads it back.
 func app(t testing.TB) *assembly.Assembly {
 	t.Helper()
 	dir := t.TempDir()

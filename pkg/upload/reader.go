@@ -18,7 +18,8 @@ import (
 	"sync/atomic"
 )
 
-// ratioCheckSize is the size in bytes above which an entry's compression ratio is limited. Smaller entries are harmless as zip bombs.
+// ratioCheckSize is the size in bytes above which an entry's compression ratio is limited. Smaller entries can't do harm even if they are
+// zip bombs.
 const ratioCheckSize = 16 << 20
 
 // Reader reads an archive. It returns an error if a file's content does not match the index.
@@ -27,7 +28,7 @@ type Reader struct {
 	files  map[string]*zip.File
 	dirs   map[string]bool
 	order  []string // paths, sorted
-	// index is by path; nil until the index is read or computed.
+	// index holds the index entries by path. It is nil until the index is read or computed.
 	index map[string]Entry
 	// digest is the digest of the index, or "" while there is no index.
 	digest string
@@ -35,8 +36,8 @@ type Reader struct {
 	documents atomic.Int64
 }
 
-// Open validates the structure of an archive of size bytes and its index, if it has one. Nothing but the index is unpacked. Errors are
-// *Refusal, or errors from r.
+// Open validates the structure of an archive, and its index if it has one. The size is in bytes. Only the index is unpacked. An error is
+// either a *Refusal or an error from r.
 func Open(r io.ReaderAt, size int64, limits Limits) (*Reader, error) {
 	records, err := checkStructure(r, size, limits)
 	if err != nil {
@@ -168,7 +169,7 @@ func (r *Reader) Adopt(body []byte) error {
 	return nil
 }
 
-// Digest returns the digest that names the archive, or "" if it has no index.
+// Digest returns the digest that identifies the archive, or "" if the archive has no index.
 func (r *Reader) Digest() string { return r.digest }
 
 // Index is the encoded index of the archive.
@@ -187,7 +188,7 @@ func (r *Reader) Verify(digest string) error {
 	return refuse("", "its digest is %s and its name says %s", r.digest, digest)
 }
 
-// Compute builds the index of an archive that has none, reading all of it once.
+// Compute builds the index for an archive without an index. It reads the whole archive once.
 func (r *Reader) Compute(ctx context.Context) error {
 	if r.index != nil {
 		return nil

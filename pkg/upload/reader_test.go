@@ -52,7 +52,7 @@ func archive(t testing.TB, files ...file) []byte {
 	return b.Bytes()
 }
 
-// indexed adds the index of the files, after change has seen it.
+// indexed returns an archive with the files and their index. The callback can modify the index before it is written.
 func indexed(t testing.TB, change func(*Index), files ...file) []byte {
 	t.Helper()
 	r, err := Open(bytes.NewReader(archive(t, files...)), int64(len(archive(t, files...))), DefaultLimits())

@@ -5,7 +5,7 @@
 // and the zip structure against limits before it unpacks anything, and every error names the entry. If another tool zipped a cdk.out, the
 // archive has no index, and the reader computes one.
 //
-// Who may upload and deploy what is decided in package admission.
+// Package admission decides what each caller may upload and deploy.
 package upload
 
 import (
@@ -30,7 +30,7 @@ type Entry struct {
 	Path   string `json:"path"`
 	Size   int64  `json:"size"` // bytes, unpacked
 	SHA256 string `json:"sha256"`
-	// Mode is its permission bits: assets keep them.
+	// Mode holds the file's permission bits, which are preserved in assets.
 	Mode fs.FileMode `json:"mode"`
 }
 
@@ -40,7 +40,7 @@ type Index struct {
 	Files   []Entry `json:"files"`
 }
 
-// encode renders the index: the same bytes for the same files.
+// encode serializes the index. The same files always produce the same bytes.
 func (x Index) encode() ([]byte, error) {
 	b, err := json.Marshal(x)
 	if err != nil {
@@ -49,7 +49,7 @@ func (x Index) encode() ([]byte, error) {
 	return b, nil
 }
 
-// digestOf returns the digest of an encoded index, which names the archive.
+// digestOf returns the digest of an encoded index. This digest is used as the archive's name.
 func digestOf(index []byte) string {
 	sum := sha256.Sum256(index)
 	return hex.EncodeToString(sum[:])
@@ -68,12 +68,12 @@ type Limits struct {
 	Documents int64
 	// Ratio is the maximum compression ratio of an entry larger than 16 MiB.
 	Ratio int64
-	// Name is the length of the longest path, in bytes.
+	// Name is the maximum length of a path, in bytes.
 	Name int
 }
 
-// DefaultLimits are what a control plane accepts. They leave room for the largest apps: Lambda takes 250 MB of code,
-// CloudFormation 2,500 resources in nested stacks.
+// DefaultLimits returns the limits that a control plane enforces. They leave room for the largest apps: Lambda allows 250 MB of code, and
+// CloudFormation allows 2,500 resources in nested stacks.
 func DefaultLimits() Limits {
 	return Limits{
 		Entries: 100_000, Directory: 32 << 20, File: 2 << 30, Total: 8 << 30, Document: 64 << 20, Documents: 256 << 20, Ratio: 200, Name: 1024,
@@ -82,12 +82,12 @@ func DefaultLimits() Limits {
 
 // Refusal is the error for an archive that is not accepted.
 type Refusal struct {
-	// Entry is the entry that is refused; "" when it is the archive itself.
+	// Entry is the name of the rejected entry. It is "" if the problem concerns the whole archive.
 	Entry  string
 	Reason string
 }
 
-// Error implements error. The entry's name is quoted: it may hold anything.
+// Error implements error. It quotes the entry's name, because the name may contain any characters.
 func (r *Refusal) Error() string {
 	if r.Entry == "" {
 		return "the upload is refused: " + r.Reason

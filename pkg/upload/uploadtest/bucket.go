@@ -25,7 +25,7 @@ import (
 
 // Bucket is a versioned bucket. The zero value is empty and accepts any expected owner.
 type Bucket struct {
-	// Owner is the account that owns it; a call that expects another one is refused.
+	// Owner is the account that owns the bucket. A call with a different expected bucket owner is rejected.
 	Owner string
 	// Fail, if set, runs before every call and can make it fail.
 	Fail func(call, key string) error
