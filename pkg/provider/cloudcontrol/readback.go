@@ -38,8 +38,8 @@ func (p *Provider) readBack(ctx context.Context, req provider.Request, id string
 	return provider.Progress{Done: true, PhysicalID: id, Attributes: found.Attributes, Observed: found.Properties}, nil
 }
 
-// transient reports whether a failed read is worth retrying, given that the retry delays the request. A crash of the read handler is not,
-// because a handler that crashes once tends to crash every time.
+// transient reports whether a failed read is worth retrying, given that the retry delays the request. It returns false if the read handler
+// crashed, because a handler that crashes once tends to crash every time.
 func transient(err error) bool {
 	return provider.IsUndecided(err) && codeOf(err) != "HandlerInternalFailureException"
 }

@@ -8,8 +8,8 @@ import (
 // exemption says why some types can't obey one of the provider rules in laws.go. docs/resource-types.md lists all exemptions.
 type exemption struct {
 	law law
-	// Both fields are space-separated lists. The first has type names without the "AWS::" prefix. The second has the exempted properties or
-	// API operations (see violation.subject).
+	// types and subjects are space-separated lists. The first has type names without the "AWS::" prefix. The second has the exempted
+	// properties or API operations (see violation.subject).
 	types, subjects string
 	reason          string
 }

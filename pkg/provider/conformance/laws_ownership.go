@@ -87,8 +87,8 @@ func (a *audit) checkForeignAttachments(declared made) {
 	}
 }
 
-// checkFalseNotFound checks the law "Gone means gone". During a delete, the first request to each API operation gets a spurious NotFound.
-// The delete may fail, but it must not succeed while the resource exists.
+// checkFalseNotFound checks the law "Gone means gone". During a delete, the first call of each mutating API operation gets a spurious
+// NotFound. The delete may fail, but it must not succeed while the resource exists.
 func (a *audit) checkFalseNotFound() error {
 	if a.c.Stays {
 		return nil

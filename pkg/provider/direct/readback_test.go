@@ -18,7 +18,7 @@ func TestAnUpdateIsReadBack(t *testing.T) {
 	const never = 24 * time.Hour
 	for _, c := range []struct {
 		name string
-		// The service stays busy for c.busy. Reads start to return the change after c.shown.
+		// busy is how long the service stays busy. The shown field is the delay until reads return the change.
 		busy, shown time.Duration
 		change      func(*provider.Request)
 		fails       bool
