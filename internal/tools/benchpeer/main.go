@@ -257,7 +257,7 @@ func show(ours, theirs []row) error {
 	w := benchrun.Table(os.Stdout)
 	fmt.Fprintln(w, "away\tcommand\twall time\t\tof that, start\tCPU\t\tmemory\t\tcalls to S3\t\tother calls\t\t")
 	for i, o := range ours {
-		// the baseline may not have this row
+		// The baseline may lack the start time.
 		t := theirs[i]
 		start := "?"
 		if t.StartS > 0 {
