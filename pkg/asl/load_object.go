@@ -11,8 +11,8 @@ import (
 // object reads the fields of one JSON object in a definition. It reports invalid fields as they are read, and unread fields at the end.
 type object struct {
 	l      *loader
-	state  string // the state that problems are reported for
-	what   string // what the object is, "" for the state itself
+	state  string // the name of the state, for error messages
+	what   string // describes the object in error messages; "" if the object is the state itself
 	fields map[string]any
 	read   map[string]bool
 }
@@ -119,7 +119,7 @@ func (o *object) texts(name string) []string {
 	return all
 }
 
-// integer reads a whole number between least and most.
+// integer reads an integer field and checks that it is within the given range.
 func (o *object) integer(name string, least, most int64) (int64, bool) {
 	v, ok := o.get(name)
 	if !ok {
@@ -159,7 +159,7 @@ func (o *object) readPath(name string, contextAllowed bool) *path {
 	return &p
 }
 
-// resultPath reads ResultPath: a reference path into the state's data without array indexes.
+// resultPath reads ResultPath, which must be a reference path into the state's data. The path must not contain array indexes.
 func (o *object) resultPath() *path {
 	const name = "ResultPath"
 	p := o.readPath(name, false)

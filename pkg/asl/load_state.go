@@ -11,9 +11,9 @@ import (
 
 const (
 	maxNameLength = 80
-	// maxSeconds bounds timeouts and waits.
+	// maxSeconds is the maximum duration of a timeout or a wait.
 	maxSeconds = 99999999
-	// maxRetryDelay is the bound of MaxDelaySeconds.
+	// maxRetryDelay is the maximum value of MaxDelaySeconds.
 	maxRetryDelay = 31622399
 )
 
@@ -63,7 +63,8 @@ func (l *loader) textOrPath(s *state, o *object, field string) (string, *path) {
 	return "", new(l.path(s.name, field+"Path", o.text(field+"Path"), false))
 }
 
-// transition reads Next or End, exactly one of which must be there, and the paths that such states share.
+// transition reads a state's Next or End field. Exactly one of the two must be present. It also reads the path fields that are common to
+// all states with a transition.
 func (l *loader) transition(s *state, o *object) {
 	s.inputPath, s.outputPath = o.path("InputPath"), o.path("OutputPath")
 	s.next = o.text("Next")
@@ -86,7 +87,8 @@ var resources = map[string]resource{
 	":states:::states:startExecution.sync:2": {"states", "startExecution.sync:2", map[string]bool{"StateMachineArn": true, "Name": false, "Input": false}},
 }
 
-// partitions match the start of an ARN (https://docs.aws.amazon.com/IAM/latest/UserGuide/reference-arns.html).
+// partitions matches the start of an ARN, up to and including the partition
+// (https://docs.aws.amazon.com/IAM/latest/UserGuide/reference-arns.html).
 var partitions = regexp.MustCompile(`^arn:aws(-cn|-us-gov)?`)
 
 func (l *loader) task(s *state, o *object) {
@@ -213,7 +215,8 @@ func (l *loader) choiceState(s *state, o *object) {
 	}
 }
 
-// condition reads the test of a choice rule: one operator and its variable, or And, Or, Not.
+// condition reads the condition of a Choice rule. The condition is either a single operator with its Variable, or an And, Or or Not
+// expression.
 func (l *loader) condition(rule *object) condition {
 	inner := func(name string) []condition {
 		var all []condition
@@ -276,8 +279,8 @@ func (l *loader) onlyCondition(rule *object, before, found condition) condition 
 	return found
 }
 
-// errorNames are the predefined names that Retry and Catch may use here. States.Runtime is allowed, as in Step Functions,
-// and matches nothing. The others belong to constructs that are not supported.
+// errorNames are the predefined error names that this package accepts in Retry and Catch. As in Step Functions, States.Runtime is accepted
+// but never matches. The predefined names that are not listed belong to unsupported features.
 var errorNames = map[string]bool{
 	errAll: true, errTaskFailed: true, errTimeout: true, errRuntime: true, errDataLimit: true, errResultPath: true, errConflict: true,
 }

@@ -53,8 +53,8 @@ func TestTasksOfEveryPartitionAreKnown(t *testing.T) {
 	}
 }
 
-// refusals are definitions that must not load. A definition that starts with "Type" is the body of state S, which
-// ends the machine.
+// refusals are definitions that Load must reject. An entry that starts with "Type" is only the body of a state, and is loaded as a
+// terminal state named S.
 var refusals = []struct{ name, definition string }{
 	{"not JSON", `{"StartAt":`},
 	{"two values", `{} {}`},

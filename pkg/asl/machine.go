@@ -7,10 +7,11 @@ type Machine struct {
 	// Comment is the Comment field of the definition.
 	Comment string
 	states  scope
-	timeout time.Duration // 0: none
+	timeout time.Duration // 0 means no timeout
 }
 
-// scope is a set of states that refer to one another: the machine's, or those of a Map's item processor.
+// scope is a set of states that can transition to one another: either the machine's top-level states, or the states of a Map's item
+// processor.
 type scope struct {
 	startAt string
 	states  map[string]*state
@@ -42,40 +43,40 @@ type state struct {
 	retriers              []retrier
 	catchers              []catcher
 
-	// Task
+	// Fields of a Task state.
 	resource    resource
-	timeout     time.Duration // 0: none
+	timeout     time.Duration // 0 means no timeout
 	timeoutPath *path
 
-	// Map
+	// Fields of a Map state.
 	itemsPath    path
 	itemSelector *template
 	concurrency  int
 	processor    *scope
 
-	// Choice
+	// Fields of a Choice state.
 	choices []choice
-	// fallback is the Default; "" for none.
+	// fallback is the state given in the Default field, or "" if there is none.
 	fallback string
 
-	// Wait
+	// Fields of a Wait state.
 	seconds     time.Duration
 	secondsPath *path
 
-	// Pass: result is used where hasResult is set.
+	// Fields of a Pass state. The result field is used only if hasResult is true.
 	result    any
 	hasResult bool
 
-	// Fail: a path, if set, overrides the corresponding text.
+	// Fields of a Fail state. If a path is set, it overrides the corresponding literal text.
 	failError, failCause string
 	errorPath, causePath *path
 }
 
-// resource is what a task calls.
+// resource describes the service integration that a Task state calls.
 type resource struct {
 	// service and action are the resourceType and resource of the task's events.
 	service, action string
-	// fields are the keys that its Parameters may have. The value is true for a required key.
+	// fields are the keys allowed in the task's Parameters. The value is true for a required key.
 	fields map[string]bool
 }
 
@@ -85,7 +86,7 @@ type retrier struct {
 	interval    time.Duration
 	maxAttempts int
 	backoff     float64
-	maxDelay    time.Duration // 0: none
+	maxDelay    time.Duration // 0 means no maximum
 	fullJitter  bool
 }
 

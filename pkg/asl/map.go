@@ -42,7 +42,7 @@ func (v *visit) mapItems() (doc, error) {
 	return v.result(its.results)
 }
 
-// mapFailed records that the Map has failed because an iteration has, with the iteration's error.
+// mapFailed records the failure of a Map state, using the error of the iteration that failed.
 func (v *visit) mapFailed(err error) error {
 	var f *failure
 	if !errors.As(err, &f) {
@@ -67,13 +67,14 @@ type iterations struct {
 
 	mu      sync.Mutex
 	results []any
-	last    int64 // the last iteration's end
+	last    int64 // the ID of the event that ended the last iteration
 	failed  error // the first failure
 }
 
 // run starts the iterations and waits for all of them. It returns the first failure.
 func (its *iterations) run(items []any) error {
-	// Each unit of capacity carries the ID of the event that freed it, which becomes the previous event of the next iteration.
+	// This channel is a semaphore. Each token carries the ID of the event that released it. The next iteration uses that ID as its previous
+	// event.
 	capacity := make(chan int64, its.visit.state.concurrency)
 	for range cap(capacity) {
 		capacity <- its.visit.last
@@ -128,7 +129,7 @@ func (its *iterations) isFirst(err error) bool {
 	return true
 }
 
-// iterate runs one iteration and returns the event of its success.
+// iterate runs one iteration and returns the ID of the event that records its success.
 func (its *iterations) iterate(it item, last int64, details *MapIterationDetails) (int64, error) {
 	v := its.visit
 	out, last, err := its.walk(&it, last)

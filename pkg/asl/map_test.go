@@ -17,7 +17,7 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/asl"
 )
 
-// items is an input with the numbers from 0.
+// items returns an input that contains n consecutive numbers, starting at 0.
 func items(n int) string {
 	all := make([]string, n)
 	for i := range all {
@@ -163,7 +163,7 @@ func TestMapFailsWithItsFirstIteration(t *testing.T) {
 		if cancelled.Load() {
 			t.Error("the function of another iteration was cancelled")
 		}
-		// An iteration that is aborted between two states has no state to abort.
+		// An iteration that is aborted between two states records no event for an aborted state.
 		if failed, aborted, states := count(events, asl.MapIterationFailed), count(events, asl.MapIterationAborted), count(events, asl.TaskStateAborted); failed != 1 || count(events, asl.MapStateFailed) != 1 || states == 0 || states > aborted {
 			t.Errorf("history: %s", render(t, events))
 		}
@@ -215,7 +215,7 @@ func TestAMapIsRetriedAsAWhole(t *testing.T) {
 func TestTransitionsAreFast(t *testing.T) {
 	began := time.Now()
 	_, events := execute(t, mapping(invokeItem, `"MaxConcurrency":40`), items(200), functions{"f": echo})
-	// Loose enough for a loaded machine; a lost wake-up or a poll would take longer.
+	// This limit is generous enough for a busy machine. A lost wake-up or polling would still exceed it.
 	if took := time.Since(began); took > 5*time.Second {
 		t.Errorf("200 items took %v", took)
 	}
@@ -237,7 +237,7 @@ func BenchmarkTransition(b *testing.B) {
 	const loop = `{"StartAt":"A","States":{"A":{"Type":"Pass","Next":"B"},"B":{"Type":"Choice","Choices":[{"Variable":"$.a","IsPresent":true,"Next":"A"}],"Default":"C"},"C":{"Type":"Succeed"}}}`
 	e := newExecutor(b, nil, map[string]*asl.Machine{machineARN: mustLoad(b, loop)})
 	for i := 0; b.Loop(); i++ {
-		outcome(b, e, machineARN, strconv.Itoa(i), `{"a":1}`) // runs into the history's limit: 12,499 transitions
+		outcome(b, e, machineARN, strconv.Itoa(i), `{"a":1}`) // reaches the history size limit after 12,499 transitions
 	}
 	b.ReportMetric(float64(b.Elapsed().Nanoseconds())/float64(b.N)/12499, "ns/transition")
 }

@@ -12,7 +12,7 @@ import (
 type MemoryStore struct {
 	mu         sync.Mutex
 	executions map[string]*memoryExecution // by ARN
-	names      map[[2]string]string        // machine and name to ARN
+	names      map[[2]string]string        // maps a machine and an execution name to the execution's ARN
 }
 
 type memoryExecution struct {
@@ -78,8 +78,9 @@ func (s *MemoryStore) Finish(_ context.Context, arn string, o Outcome, last []Ev
 	return x.record, nil
 }
 
-// Numbered returns a copy of events in which each event with ID 0 gets the next ID, and the preceding ID as its PreviousEventID. last is
-// the ID before the first event. Every implementation of Store.Finish must number events this way.
+// Numbered returns a copy of events with missing IDs filled in. An event with ID 0 gets the next ID in sequence, and its PreviousEventID
+// is set to the preceding ID. The "last" parameter is the ID that precedes the first event. Every implementation of Store.Finish must
+// number events this way.
 func Numbered(events []Event, last int64) []Event {
 	events = slices.Clone(events)
 	for i := range events {

@@ -30,12 +30,13 @@ func TestEveryTaskOutsideAWaveOutlastsAnHourOfThrottling(t *testing.T) {
 			t.Fatal(err)
 		}
 		for name, s := range machine.States {
-			// If that task is throttled, a Wait state takes its place. After a failed poll, the planner uses a wave.
+			// Two tasks are exempt, because they have fallbacks. If "Wait for the end of a stack" is throttled, a Wait state runs instead. If "Poll
+			// resources" fails, the planner polls in a regular wave.
 			if s.Type != "Task" || name == "Wait for the end of a stack" || name == "Poll resources" {
 				continue
 			}
 			want := []string{"Lambda.TooManyRequestsException", "Slipway.Throttled"}
-			if !strings.HasSuffix(s.Resource, "waitForTaskToken") { // such a task catches server errors, and waits
+			if !strings.HasSuffix(s.Resource, "waitForTaskToken") { // a waitForTaskToken task catches server errors and then waits
 				want = append(want, "Lambda.ServiceException", "Lambda.SdkClientException", "Slipway.Unavailable")
 			}
 			if strings.Contains(s.Resource, "startExecution") {

@@ -14,7 +14,7 @@ import (
 
 const inS = "FAILED States.Runtime An error occurred while executing the state 'S' (entered at the event id #2). "
 
-// thenLast is a machine of the state S and a last one that it leads to.
+// thenLast returns a machine with two states: the given state, named S, followed by a final state.
 func thenLast(state string) string {
 	return `{"StartAt":"S","States":{"S":{` + state + `,"Next":"Last"},"Last":{"Type":"Succeed"}}}`
 }

@@ -15,7 +15,7 @@ import (
 // and functions, so a path matches at most one value.
 type path struct {
 	text string
-	// context says that the path starts from the context object ($$) and not from the state's data.
+	// context is true if the path starts at the context object ($$) instead of the state's data.
 	context bool
 	steps   []step
 }
@@ -96,7 +96,7 @@ func (p path) missing(v any) string {
 	return "No results for path: " + normalized(p.steps)
 }
 
-// normalized writes steps in brackets: $['a'][0].
+// normalized formats the steps of a path in bracket notation, such as $['a'][0].
 func normalized(steps []step) string {
 	var b strings.Builder
 	b.WriteByte('$')

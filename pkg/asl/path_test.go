@@ -71,7 +71,7 @@ func TestAPathThatFindsNothingSaysWhereItEnds(t *testing.T) {
 }
 
 func TestAValueIsPutAtAPath(t *testing.T) {
-	for _, test := range []struct{ data, path, want string }{ // "!" is a conflict
+	for _, test := range []struct{ data, path, want string }{ // a want of "!" expects a conflict error
 		{`{"a":1}`, "$", `"v"`},
 		{`{"a":1}`, "$.b", `{"a":1,"b":"v"}`},
 		{`{"a":1}`, "$.a", `{"a":"v"}`},
@@ -105,8 +105,8 @@ func TestAValueIsPutAtAPath(t *testing.T) {
 	}
 }
 
-// FuzzPath checks that a path that is accepted finds what the JSONPath library finds with it, and that what is put
-// at a path is found there.
+// FuzzPath checks two properties of every accepted path. Reading the path gives the same result as the JSONPath library. A value that is
+// written to the path can be read back.
 func FuzzPath(f *testing.F) {
 	for _, path := range []string{"$", "$.a", "$.a.b[1].c", "$['a'][\"b\"][0]", "$$.Execution.Id", "$.a[-1]", "$..a", "$.a[*]", "$[?@.a]", "$.a[0:1]", "$.a[0,1]", "$.é", "$['\\u00e9 ']", "$.a[99999999999]"} {
 		f.Add(path, sample)

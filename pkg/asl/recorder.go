@@ -6,8 +6,8 @@ import (
 	"sync"
 )
 
-// historyLimit is the maximum number of events in an execution's history. One is reserved for the final event
-// (https://docs.aws.amazon.com/step-functions/latest/dg/service-quotas.html).
+// historyLimit is the maximum number of events in an execution's history. The last position is reserved for the event that ends the
+// execution (https://docs.aws.amazon.com/step-functions/latest/dg/service-quotas.html).
 const historyLimit = 25000
 
 var errHistoryFull = errors.New("history is full")
@@ -32,7 +32,7 @@ type recorder struct {
 	idle    chan struct{} // closed when the writer has returned
 }
 
-// newRecorder continues a history whose last event is last.
+// newRecorder returns a recorder that continues a history after the given event ID.
 func newRecorder(store Store, arn string, last int64, lost func()) *recorder {
 	r := &recorder{
 		store: store, arn: arn, last: last, lost: lost,
@@ -42,7 +42,8 @@ func newRecorder(store Store, arn string, last int64, lost func()) *recorder {
 	return r
 }
 
-// add numbers an event, whose Type, PreviousEventID, Timestamp and details are set, and returns its id.
+// add assigns the next ID to an event, queues the event and returns the ID. The caller must have set Type, PreviousEventID, Timestamp and
+// the details.
 func (r *recorder) add(e Event) (int64, error) {
 	r.mu.Lock()
 	defer r.mu.Unlock()
@@ -97,7 +98,7 @@ func (r *recorder) flush() {
 	}
 }
 
-// unrecorded drops the events that a write with an unknown outcome did store.
+// unrecorded filters out the events that are already stored. It is needed after a write that returned an error but may have succeeded.
 func (r *recorder) unrecorded(events []Event) []Event {
 	if !r.outcomeUnknown || len(events) == 0 {
 		return events
@@ -110,7 +111,7 @@ func (r *recorder) unrecorded(events []Event) []Event {
 	return events[min(len(recorded), len(events)):]
 }
 
-// seal stops the background writer. Afterwards, last does not change and rest returns the events that are not written.
+// seal stops the background writer. Afterwards, r.last no longer changes, and r.rest returns the unwritten events.
 func (r *recorder) seal() {
 	close(r.stopped)
 	<-r.idle

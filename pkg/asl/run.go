@@ -13,22 +13,22 @@ import (
 type run struct {
 	e       *Executor
 	machine *Machine
-	arn     arn // of the machine
+	arn     arn // the state machine's ARN
 	record  Execution
 	input   doc
 	history *recorder
-	// ctx ends when the execution is stopped, lost to another process, or the executor is closed. Its cause
-	// says which.
+	// ctx is cancelled when the execution is stopped, when another process ends the execution, or when the executor is closed. The context's
+	// cause distinguishes these cases.
 	ctx    context.Context
 	cancel context.CancelCauseFunc
 
 	// woken signals that the current or the next Wait state should end immediately.
 	woken chan struct{}
 
-	// ended is set once the end is recorded, and done is closed when it has been reported too.
+	// ended is set once the execution's outcome is stored. The done channel is closed after the outcome has also been reported.
 	ended atomic.Bool
 	done  chan struct{}
-	final Execution // valid once done is closed, and err is nil
+	final Execution // valid after the done channel is closed, provided that err is nil
 	err   error
 }
 
@@ -52,7 +52,7 @@ func newRun(e *Executor, m *Machine, a arn, record Execution, input doc) *run {
 
 func (r *run) stop(s *stopped) { r.cancel(s) }
 
-// drive runs the execution to its end and records it.
+// drive runs the execution to completion and stores the outcome.
 func (r *run) drive() {
 	defer r.cancel(context.Canceled)
 	if r.machine.timeout > 0 {
@@ -73,12 +73,12 @@ func (r *run) drive() {
 	default:
 		// The executor is closed. Store the remaining events, which help to recover the execution.
 		if rest := r.history.rest(); len(rest) > 0 {
-			_ = r.e.Store.AppendHistory(context.Background(), r.record.ARN, rest) // the execution is given up either way
+			_ = r.e.Store.AppendHistory(context.Background(), r.record.ARN, rest) // the execution is abandoned whether or not this write succeeds
 		}
 		r.err = ErrClosed
 	}
 	if r.err == nil {
-		r.ended.Store(true) // a caller that the report wakes must not see the execution as running and wait again
+		r.ended.Store(true) // set before the outcome is reported, so that a woken caller does not see a running execution and wait again
 		r.e.report(r.final)
 		r.e.mu.Lock()
 		delete(r.e.runs, r.record.ARN)

@@ -100,7 +100,7 @@ func (v *visit) fail() error {
 	return &failure{name, cause, v.last}
 }
 
-// textAt reads an ErrorPath or a CausePath. Without a path it returns fixed.
+// textAt returns the string at an ErrorPath or a CausePath. If p is nil, it returns the given literal text.
 func (v *visit) textAt(p *path, fixed string) (string, error) {
 	if p == nil {
 		return fixed, nil

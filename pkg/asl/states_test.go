@@ -163,7 +163,7 @@ func TestEveryEventFollowsAnEarlierOne(t *testing.T) {
 	for i, e := range events {
 		before := int64(max(i, 0))
 		if i == 1 {
-			before = 0 // the first state follows no event, as in Step Functions
+			before = 0 // as in Step Functions, the first state has no previous event
 		}
 		if e.ID != int64(i)+1 || e.PreviousEventID != before {
 			t.Errorf("event %d has id %d and follows %d", i, e.ID, e.PreviousEventID)

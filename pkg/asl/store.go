@@ -7,7 +7,7 @@ import (
 	"time"
 )
 
-// Status is the state of an execution, in Step Functions' words
+// Status is the status of an execution. The values are the same as in Step Functions
 // (https://docs.aws.amazon.com/step-functions/latest/apireference/API_DescribeExecution.html).
 type Status string
 
@@ -24,7 +24,7 @@ const (
 type Execution struct {
 	// ARN is arn:PARTITION:states:REGION:ACCOUNT:execution:MACHINE:NAME. It is unique in a store.
 	ARN string `json:"executionArn"`
-	// Machine is the ARN of the state machine; Name is unique within it and can never be reused.
+	// Machine is the ARN of the state machine. Name is the execution's name, which is unique within the state machine and can never be reused.
 	Machine string `json:"stateMachineArn"`
 	Name    string `json:"name"`
 
@@ -66,28 +66,27 @@ var (
 	ErrNotFound = errors.New("execution does not exist")
 	// ErrNotRunning says that the execution has already ended, possibly because another process stopped it.
 	ErrNotRunning = errors.New("execution is not running")
-	// ErrHistoryGap says that events do not follow the last one that is recorded.
+	// ErrHistoryGap reports that the IDs of new events do not directly follow the ID of the last stored event.
 	ErrHistoryGap = errors.New("events do not continue the history")
 )
 
-// Store stores executions and their histories. A persistent store may omit histories, because no execution is resumed from one. It then
-// ignores all events, and History returns none.
+// Store stores executions and their histories. A persistent store may omit histories, because they are never used to resume an execution.
+// Such a store ignores all events, and its History method returns no events.
 //
-// Every method is atomic, and its effect is durable when it returns nil. Methods are safe for concurrent use, in a persistent store also
-// by several processes. A call can be retried after any error other than ErrNotFound, ErrNotRunning and ErrHistoryGap. Inputs and outputs
-// are stored byte for byte, and times with at least microsecond precision.
+// Every method is atomic, and its effect is durable once it returns a nil error. Methods are safe for concurrent use. A persistent store
+// is also safe for use by several processes. A call can be retried after any error other than ErrNotFound, ErrNotRunning and
+// ErrHistoryGap. Inputs and outputs are stored byte for byte. Times are stored with at least microsecond precision.
 //
-// The conformance suite is asltest.RunStore. Wrap a store without histories in asltest.Remember to run it.
+// The conformance suite is asltest.RunStore. To run the suite on a store that omits histories, wrap the store with asltest.Remember.
 type Store interface {
-	// Create records a new execution, which is StatusRunning, together with the first events of its history.
-	// Where the machine has an execution of that name already, running or not, nothing is written and the
-	// existing one is returned with created = false.
+	// Create stores a new execution with StatusRunning, together with the first events of its history. If the machine already has an execution
+	// with that name, running or not, Create writes nothing. It then returns the existing execution with created = false.
 	Create(ctx context.Context, e Execution, first []Event) (existing Execution, created bool, err error)
 
-	// Finish atomically sets an execution's outcome and appends its last events, and returns the updated execution. An event with ID 0 gets
-	// the next ID, and the preceding ID as its PreviousEventID, because the caller may not be the process that writes the history. Other
-	// IDs must continue the history, as in AppendHistory. If the execution has already ended, Finish returns it unchanged with
-	// ErrNotRunning.
+	// Finish atomically sets an execution's outcome and appends its last events. It returns the updated execution. The caller may leave event
+	// IDs at 0, because another process may be writing the history. Such an event gets the next ID in sequence, and its PreviousEventID is set
+	// to the preceding ID. Nonzero IDs must continue the history, as in AppendHistory. If the execution has already ended, Finish returns it
+	// unchanged with ErrNotRunning.
 	Finish(ctx context.Context, arn string, o Outcome, last []Event) (Execution, error)
 
 	// Get returns an execution, or ErrNotFound.
@@ -97,7 +96,7 @@ type Store interface {
 	// ErrNotRunning once the execution has ended, so that nothing follows the final event of a stopped execution.
 	AppendHistory(ctx context.Context, arn string, events []Event) error
 
-	// History returns the events of an execution with ids greater than after, in the order of their ids.
+	// History returns the events of an execution that follow the given event ID, sorted by ID.
 	History(ctx context.Context, arn string, after int64) ([]Event, error)
 
 	// List returns the matching executions, newest first. Executions with the same start time are sorted by ARN.

@@ -87,7 +87,7 @@ func (v *visit) taskFailed(of TaskDetails, err error) error {
 	return &failure{f.name, cause, v.last}
 }
 
-// text is a string argument of a task.
+// text returns the task's string argument with the given name.
 func (v *visit) text(arguments map[string]any, name string) (string, error) {
 	s, ok := arguments[name].(string)
 	if !ok {
@@ -117,7 +117,7 @@ func (v *visit) startExecution(arguments map[string]any) (Execution, error) {
 			return Execution{}, err
 		}
 	}
-	// Ignore the visit's cancellation, so that a start is never interrupted halfway.
+	// Ignore cancellation, so that starting the execution is never interrupted halfway.
 	x, err := v.run.e.Start(context.WithoutCancel(v.ctx), machine, name, []byte(input))
 	if err != nil {
 		return Execution{}, v.serviceFailure(err)
@@ -144,8 +144,8 @@ func (v *visit) started(x Execution) map[string]any {
 	return v.enveloped(response, len(x.ARN)+len(`{"executionArn":"","startDate":1.772366400000E9}`), map[string]string{"Content-Type": "application/x-amz-json-1.0"})
 }
 
-// startExecutionSync starts a child execution and waits for it to end. If the task times out or its own execution ends first, the child is
-// stopped, because nothing would use its result.
+// startExecutionSync starts a child execution and waits for it to end. If the task times out or the parent execution ends first, the child
+// is stopped, because its result is no longer needed.
 func (v *visit) startExecutionSync(of TaskDetails, arguments map[string]any) (any, error) {
 	child, err := v.startExecution(arguments)
 	if err != nil {

@@ -20,7 +20,7 @@ func invoking(fields ...string) string {
 		more(fields) + `}` + catchState(fields) + `}}`
 }
 
-// catchState returns the state Caught if one of the fields refers to it.
+// catchState returns the definition of a state named "Caught", if one of the fields refers to that state.
 func catchState(fields []string) string {
 	if !strings.Contains(more(fields), `"Caught"`) {
 		return ""
@@ -95,14 +95,14 @@ func TestCatchMatchesErrorNames(t *testing.T) {
 			t.Errorf("%s: got %.200s, want caught to be %v", test.name, summary(x), test.isCaught)
 		}
 	}
-	// A path to nothing is States.Runtime: nothing catches or retries it.
+	// A path that matches nothing raises States.Runtime, which can't be caught or retried.
 	calls := 0
 	x, events := execute(t, invoking(`"ResultSelector":{"x.$":"$.none"}`, `"Retry":[{"ErrorEquals":["States.ALL"]}]`, `"Catch":[{"ErrorEquals":["States.ALL"],"Next":"Caught"}]`), `{}`,
 		functions{"f": func(context.Context, []byte) ([]byte, error) { calls++; return nil, nil }})
 	if x.Error != "States.Runtime" || calls != 1 || count(events, asl.TaskSucceeded) != 1 {
 		t.Errorf("a path to nothing: %s after %d calls", summary(x), calls)
 	}
-	// A ResultPath into a non-object is caught like any other error.
+	// A ResultPath that leads into a non-object raises an error that can be caught like any other.
 	x, _ = execute(t, invoking(`"ResultPath":"$.a.b"`, `"Catch":[{"ErrorEquals":["States.ReferencePathConflict"],"ResultPath":"$.e","Next":"Caught"}]`), `{"a":1}`, functions{"f": echo})
 	if want := `SUCCEEDED {"caught":{"a":1,"e":{"Cause":"Unable to apply ReferencePath $.a.b to input 1","Error":"States.ReferencePathConflict"}}}`; summary(x) != want {
 		t.Errorf("a result that does not fit: %s", summary(x))
@@ -209,7 +209,7 @@ func TestTheFunctionSeesPayloadAndDeadline(t *testing.T) {
 		e := newExecutor(t, functions{"f": func(ctx context.Context, p []byte) ([]byte, error) {
 			payload = string(p)
 			deadline, _ = ctx.Deadline()
-			inner, cancel := context.WithTimeout(ctx, time.Minute) // what an AWS client does with it
+			inner, cancel := context.WithTimeout(ctx, time.Minute) // derive a context with a timeout, as an AWS client does
 			defer cancel()
 			return nil, inner.Err()
 		}}, map[string]*asl.Machine{machineARN: mustLoad(t, invoking(`"TimeoutSeconds":890`))})

@@ -10,13 +10,13 @@ import (
 // template is a payload template (https://states-language.net/spec.html#payload-template): a JSON value in which a field whose name ends in
 // ".$" is replaced by the value at its path.
 type template struct {
-	// fill builds the value. data is the state's data, context gives the context object.
+	// fill evaluates the template. Its arguments are the state's data and a function that returns the context object.
 	fill func(data any, context func() any) (any, error)
 	// paths are all paths in the template.
 	paths []path
 }
 
-// missingError says that a path of a template found nothing in a value, which may be the context object.
+// missingError reports that a path in a template matched nothing in the state's data or in the context object.
 type missingError struct {
 	path, field string
 	in          any

@@ -18,7 +18,7 @@ func TestATaskWaitsForItsToken(t *testing.T) {
 		"Parameters":{"FunctionName":"f","Payload.$":"$$.Task.Token"},"TimeoutSecondsPath":"$.seconds","End":true}`))
 	for name, test := range map[string]struct {
 		input string
-		after time.Duration // negative: before the function returns
+		after time.Duration // if negative, the callback is sent before the function returns
 		want  string
 	}{
 		"answered by the function itself": {`{"seconds":60}`, -1, `SUCCEEDED {"yes":1}`},

@@ -16,21 +16,21 @@ const dataLimit = 262144
 // visit is one pass of an execution through a state, from entry to exit.
 type visit struct {
 	run     *run
-	ctx     context.Context // ends with the run, or with the iteration that the state is in
+	ctx     context.Context // cancelled when the execution or the enclosing Map iteration ends
 	state   *state
 	raw     doc // the state's input, before InputPath
 	item    *item
 	entered int64 // the ID of the StateEntered event
 	since   time.Time
 	last    int64 // the last event
-	// timeout and token belong to a task's current attempt. They are zero if it has none.
+	// timeout and token are the timeout and the task token of a task's current attempt. Each is zero if the task does not use it.
 	timeout time.Duration
 	token   string
 	// retries counts the state's retries so far.
 	retries int64
 }
 
-// enter runs the state and returns its output and the name of the next one, or "" after a terminal state.
+// enter runs the state. It returns the state's output and the name of the next state. The name is "" after a terminal state.
 func (v *visit) enter() (doc, string, error) {
 	if entering := v.run.e.Entering; entering != nil {
 		entering(v.ctx, v.run.record.Name, v.state.name, string(v.state.kind))
@@ -75,7 +75,7 @@ func (v *visit) enter() (doc, string, error) {
 	return out, next, err
 }
 
-// aborted records that the state was cut off because another iteration of its Map has failed.
+// aborted records that the state was aborted because another iteration of the enclosing Map failed.
 func (v *visit) aborted(err error) error {
 	if errors.Is(err, errSibling) && v.run.ctx.Err() == nil {
 		if e := v.add(Event{Type: EventType(v.state.kind + "StateAborted")}); e != nil {
@@ -85,7 +85,7 @@ func (v *visit) aborted(err error) error {
 	return err
 }
 
-// add records an event that follows the visit's last one.
+// add records an event and links it to the previous event of this visit.
 func (v *visit) add(e Event) error {
 	id, err := v.run.add(v.last, e)
 	if err == nil {
@@ -94,7 +94,7 @@ func (v *visit) add(e Event) error {
 	return err
 }
 
-// runtime is the failure of an execution that Step Functions could not process. Nothing catches it.
+// runtime returns a States.Runtime failure, which Step Functions raises when it can't process an execution. This failure can't be caught.
 func (v *visit) runtime(format string, args ...any) *failure {
 	return &failure{name: errRuntime, cause: fmt.Sprintf("An error occurred while executing the state '%s' (entered at the event id #%d). ", v.state.name, v.entered) + fmt.Sprintf(format, args...)}
 }
@@ -120,7 +120,7 @@ func timestamp(t time.Time) string { return t.UTC().Format("2006-01-02T15:04:05.
 
 func integer(n int64) json.Number { return json.Number(fmt.Sprint(n)) }
 
-// filter applies InputPath or OutputPath to v.
+// filter applies InputPath or OutputPath to data.
 func (v *visit) filter(p *path, data any) (any, error) {
 	if p == nil {
 		return map[string]any{}, nil
@@ -144,14 +144,14 @@ func (v *visit) effective() (any, error) {
 	return v.fill(v.state.parameters, data)
 }
 
-// fill applies a payload template; a nil template is data itself.
+// fill applies a payload template to data. If the template is nil, it returns data unchanged.
 func (v *visit) fill(t *template, data any) (any, error) {
 	if t == nil {
 		return data, nil
 	}
 	filled, err := t.fill(data, v.context)
 	if missing, ok := errors.AsType[*missingError](err); ok {
-		// Step Functions names this States.Runtime, although its guide lists States.ParameterPathFailure.
+		// Step Functions reports this error as States.Runtime, although its guide lists States.ParameterPathFailure.
 		return nil, v.runtime("%s", missing.Error())
 	}
 	return filled, err
@@ -196,7 +196,8 @@ func (v *visit) limited(result any, of string) (doc, error) {
 	return v.within(result, "The state/task '"+of+"' returned a result")
 }
 
-// within encodes data. If it is too large, within returns States.DataLimitExceeded, with a cause that starts with origin.
+// within encodes data and checks the size limit. If the data is too large, the error is States.DataLimitExceeded, and its cause starts
+// with the origin string.
 func (v *visit) within(data any, origin string) (doc, error) {
 	d, err := newDoc(data)
 	if err != nil {
@@ -208,7 +209,7 @@ func (v *visit) within(data any, origin string) (doc, error) {
 	return d, nil
 }
 
-// handled runs work under the state's Retry and Catch.
+// handled calls the given function and applies the state's Retry and Catch rules to any failure.
 func (v *visit) handled(work func() (doc, error)) (doc, string, error) {
 	tried := make([]int, len(v.state.retriers))
 	for {
@@ -231,7 +232,8 @@ func (v *visit) handled(work func() (doc, error)) (doc, string, error) {
 	}
 }
 
-// retry says whether the failure is retried, and after which delay. tried counts per retrier.
+// retry reports whether to retry after a failure, and returns the delay. The "tried" slice holds the number of retries so far for each
+// Retry entry.
 func (v *visit) retry(f *failure, tried []int) (time.Duration, bool) {
 	for i, r := range v.state.retriers {
 		if !f.matches(r.errors) {

@@ -9,7 +9,7 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/diag"
 )
 
-// AssignAccount puts the stacks that name no account into the given one.
+// AssignAccount assigns the given account to every stack that does not specify an account.
 func (a *Assembly) AssignAccount(account string) {
 	for _, s := range a.Stacks {
 		if s.Account == "" && account != "" {
@@ -19,8 +19,8 @@ func (a *Assembly) AssignAccount(account string) {
 	}
 }
 
-// DependsOnAmong returns DependsOn for a run on the selected stacks. It leaves out a name if the dependency is not selected and a stack
-// of another account or region with that name is, because the run would wait for the wrong stack.
+// DependsOnAmong returns DependsOn, adjusted for a run of the selected stacks. An unselected dependency can have the same name as a
+// selected stack in another account or region. Such a name is omitted, because the run would otherwise wait for the wrong stack.
 func (s *Stack) DependsOnAmong(selected []*Stack) []string {
 	return slices.DeleteFunc(slices.Clone(s.DependsOn), func(name string) bool {
 		named := slices.DeleteFunc(slices.Clone(selected), func(other *Stack) bool { return other.Name != name })
@@ -31,9 +31,9 @@ func (s *Stack) DependsOnAmong(selected []*Stack) []string {
 	})
 }
 
-// InOneAccount decides which stacks a literal name means, given the stacks that have it as their name, path or artifact ID. It returns all
-// of them if they are in one account. Otherwise it returns the stack that has the name as its path or ID, or an error that lists the
-// candidates. home is the account of stacks that name none.
+// InOneAccount resolves a literal name that may match several stacks. The candidates are the stacks whose name, path or artifact ID equals
+// that name. If they are all in one account, they are all returned. Otherwise InOneAccount returns the stack that matches by path or ID,
+// or an error that lists the candidates. The home parameter is the default account for stacks that don't specify one.
 func InOneAccount(name string, matches []*Stack, home string) ([]*Stack, error) {
 	account := func(s *Stack) string { return cmp.Or(s.Account, home) }
 	if !slices.ContainsFunc(matches, func(s *Stack) bool { return account(s) != account(matches[0]) }) {
@@ -58,12 +58,12 @@ func withAccounts(stacks []*Stack, home string) string {
 	return strings.Join(list, ", ")
 }
 
-// inAccount returns the stacks that are in the account of the options, or all of them if the options name none.
+// inAccount returns the stacks that are in o.Account. If o.Account is empty, it returns all stacks.
 func (o SelectOptions) inAccount(stacks []*Stack) []*Stack {
 	return slices.DeleteFunc(slices.Clone(stacks), func(s *Stack) bool { return o.Account != "" && cmp.Or(s.Account, o.Account) != o.Account })
 }
 
-// narrow applies the options about accounts to the stacks that a pattern matches.
+// narrow filters the stacks that match a pattern, according to the account-related options.
 func (o SelectOptions) narrow(pattern string, matches []*Stack) ([]*Stack, error) {
 	if len(matches) == 0 {
 		return nil, nil

@@ -8,14 +8,14 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/construct"
 )
 
-// MissingContext is a value that the app asked for and the manifest lists as missing.
+// MissingContext is a context value that the app requested, and that the manifest lists as missing.
 type MissingContext struct {
 	Key      string         `json:"key"`
 	Provider string         `json:"provider"`
 	Props    map[string]any `json:"props"`
 }
 
-// Assembly is a cloud assembly, nested ones included.
+// Assembly is a cloud assembly, including its nested assemblies.
 type Assembly struct {
 	// Dir is the directory that contains manifest.json. See ReadFS for an assembly that is not on the disk.
 	Dir     string
@@ -29,8 +29,8 @@ type Assembly struct {
 
 // Stack is one deployable stack.
 type Stack struct {
-	// ID is the artifact ID, unique in its assembly; DisplayName the construct path as CDK shows it;
-	// Name the physical stack name.
+	// ID is the artifact ID, which is unique within the assembly. DisplayName is the construct path as the CDK shows it. Name is the physical
+	// stack name.
 	ID          string
 	DisplayName string
 	Name        string
@@ -49,18 +49,19 @@ type Stack struct {
 	DependsOn []string
 	Assets    []Asset
 	Messages  []Message
-	// NestedTemplates maps the logical ID of each AWS::CloudFormation::Stack resource to the absolute path
-	// of its template, if the assembly has it: Metadata "aws:asset:path" names it, or its TemplateURL is that of a file asset.
+	// NestedTemplates maps the logical ID of each AWS::CloudFormation::Stack resource to the absolute path of its template. It includes only
+	// templates that are in the assembly. A template is found through the resource's "aws:asset:path" metadata, or through a TemplateURL that
+	// points to a file asset.
 	NestedTemplates map[string]string
-	// Constructs maps resources to the constructs that created them. It is nil if the metadata does not say.
+	// Constructs maps resources to the constructs that created them. It is nil if the stack's metadata lacks this information.
 	Constructs *construct.Tree `json:",omitempty"`
 
-	// AccountAssigned is true if Account was set by Assembly.AssignAccount. The manifest then names none.
+	// AccountAssigned is true if the manifest specifies no account and Assembly.AssignAccount has set Account.
 	AccountAssigned bool `json:",omitempty"`
 
-	// deps are the stacks behind DependsOn.
+	// deps are the stacks that the names in DependsOn refer to.
 	deps []*Stack
-	// files are the sources of its file assets, templates included, by object key.
+	// files maps object keys to the sources of the stack's file assets, including templates.
 	files map[string]fileSource
 	// stage is the construct path of the innermost Stage around the stack.
 	stage string
@@ -85,8 +86,8 @@ const (
 	AssetImage AssetKind = "image"
 )
 
-// Asset is one entry of an asset manifest. Template assets (a source ending in .template.json or .template.yaml
-// that the engine reads itself) are left out.
+// Asset is one entry of an asset manifest. Stack templates (sources that end in .template.json or .template.yaml) are not treated as
+// assets, because the engine reads them directly.
 type Asset struct {
 	// ID is the asset's hash in the manifest.
 	ID          string
@@ -106,8 +107,8 @@ type Asset struct {
 	Manifest string `json:",omitempty"`
 }
 
-// Destination is where an asset goes. Placeholders (${AWS::AccountId}, ${AWS::Region}, ${AWS::Partition})
-// are still in place.
+// Destination is a location to which an asset is published. Its placeholders (${AWS::AccountId}, ${AWS::Region}, ${AWS::Partition}) are
+// not resolved yet.
 type Destination struct {
 	ID            string
 	Bucket        string

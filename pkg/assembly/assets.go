@@ -13,7 +13,7 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/diag"
 )
 
-// assetManifest is {stack}.assets.json. It has the same version as the manifest.
+// assetManifest is the content of {stack}.assets.json. It has the same schema version as manifest.json.
 type assetManifest struct {
 	Version      string              `json:"version"`
 	Files        ordered[fileAsset]  `json:"files"`
@@ -211,8 +211,8 @@ func label(a Asset) string {
 	return cmp.Or(a.DisplayName, a.ID)
 }
 
-// annotations reads a stack's metadata: construct annotations, such as those of Annotations.of(…).addWarning, and tags that only the
-// metadata has. It adds an error if the stack uses legacy asset parameters.
+// annotations reads two things from a stack's metadata: construct annotations, such as those from Annotations.of(…).addWarning, and tags
+// that appear only in the metadata. It adds an error if the stack uses legacy asset parameters.
 func (r *reader) annotations(dir string, s *Stack, a *artifact) error {
 	metadata := a.Metadata
 	if a.AdditionalMetadata != "" {
@@ -258,7 +258,7 @@ func (r *reader) annotations(dir string, s *Stack, a *artifact) error {
 	return nil
 }
 
-// text is the message of an annotation: a string, or the JSON of what the app put there instead.
+// text returns the message of an annotation. If the app supplied a value other than a string, it returns the value as JSON.
 func text(data json.RawMessage) string {
 	var s string
 	if json.Unmarshal(data, &s) == nil {
@@ -267,8 +267,8 @@ func text(data json.RawMessage) string {
 	return string(data)
 }
 
-// addTags adds tags from metadata, where older versions of CDK put them (with capitalized keys in the oldest). The stack's own
-// properties win.
+// addTags adds the stack tags that older CDK versions store in metadata. The oldest versions capitalize the JSON field names. Tags in the
+// stack's own properties take precedence.
 func (s *Stack) addTags(data json.RawMessage) {
 	var tags []struct {
 		Key, Value string // encoding/json matches "key" and "Key" alike

@@ -6,8 +6,8 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/construct"
 )
 
-// constructsOf builds the construct tree from a stack's metadata. Older CDK versions put the stack trace in the logical ID's entry, and
-// only with CDK_DEBUG.
+// constructsOf builds the construct tree from a stack's metadata. Older CDK versions record a stack trace only if CDK_DEBUG is set, and
+// store the trace in the metadata entry for the logical ID.
 func constructsOf(metadata ordered[[]metadataEntry]) *construct.Tree {
 	notes := make([]construct.Note, len(metadata))
 	for i, at := range metadata {

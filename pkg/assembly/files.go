@@ -11,7 +11,7 @@ import (
 
 // files reads the files of an assembly by their absolute paths. The zero value reads the disk.
 type files struct {
-	// fsys, if set, is read instead of the disk. The path root maps to its top directory.
+	// fsys, if set, is read instead of the disk. The root field holds the path that corresponds to the top directory of fsys.
 	fsys fs.FS
 	root string
 }
@@ -31,7 +31,7 @@ func (a *Assembly) Rel(path string) (string, error) {
 	return filepath.ToSlash(rel), err
 }
 
-// ReadFile reads a file of the assembly by its absolute path, from wherever the assembly was read.
+// ReadFile reads a file of the assembly by its absolute path. It reads from the disk, or from the fs.FS that the assembly came from.
 func (a *Assembly) ReadFile(path string) ([]byte, error) { return a.files.read(path, limits.Document) }
 
 // read reads a file of at most limit bytes.
@@ -73,6 +73,6 @@ func (f files) name(path string) (string, error) {
 	return filepath.ToSlash(rel), nil
 }
 
-// Documents are the absolute paths of the manifests, templates and metadata that were read, without the templates of
-// nested stacks and the sources of assets. They are in the order in which they were read.
+// Documents returns the absolute paths of the assembly's manifests, templates and metadata files, in the order in which they were read. It
+// excludes the templates of nested stacks and the sources of assets.
 func (a *Assembly) Documents() []string { return append([]string(nil), a.documents...) }

@@ -9,8 +9,8 @@ import (
 	"github.com/slipway-cdk/slipway/internal/util/lazy"
 )
 
-// ImageBuild says how a container image is built. JSON objects of the asset manifest are lists here, so that the builder gets the
-// settings in the app's order.
+// ImageBuild holds the settings for building a container image. Settings that are JSON objects in the asset manifest are stored as lists,
+// so that the builder receives them in the order that the app specified.
 type ImageBuild struct {
 	Args, Contexts, Secrets              []Setting
 	SSH, Target, File, Network, Platform string
@@ -79,8 +79,8 @@ func (c cacheOption) option() CacheOption {
 	return CacheOption{Type: c.Type, Params: settings(c.Params)}
 }
 
-// ReadImageBuild reads an image asset's build settings from its manifest on disk. They are separate from Asset because they may contain
-// secrets, and assets are included in requests.
+// ReadImageBuild reads an image asset's build settings from its manifest on disk. The settings may contain secrets, so they are kept
+// separate from Asset values, which are included in requests.
 func ReadImageBuild(a Asset) (ImageBuild, error) {
 	var m struct {
 		DockerImages ordered[struct {
@@ -112,8 +112,8 @@ func ReadImageBuild(a Asset) (ImageBuild, error) {
 	return ImageBuild{}, badAsset(label(a), fmt.Sprintf("%s does not describe it", a.Manifest))
 }
 
-// loads matches the command with which the CDK's TarballImageAsset loads an archive. Current versions pass the archive as an argument,
-// and earlier versions put it in the command.
+// loads matches the command that the CDK's TarballImageAsset uses to load an image archive. Current CDK versions pass the archive's path
+// as an argument. Earlier versions embed the path in the command string.
 var loads = lazy.Regexp(`^\S+ load -i (?:"\$1"|(\S+)) \| tail -n 1 \| sed "s/Loaded image(?:\[\^:\]\*)?: //g"$`)
 
 // archived returns the archive that an image asset's command loads, or "" for any other command.
@@ -133,8 +133,8 @@ func archived(executable []string) string {
 	return ""
 }
 
-// archive finds the archive of an image asset. The CDK's path is relative to the shared asset directory, which is above a Stage's
-// directory.
+// archive finds the archive of an image asset. The CDK writes the archive's path relative to the shared asset directory. For a stack in a
+// Stage, that directory is an ancestor of the Stage's directory.
 func (r *reader) archive(dir, name, what string) (string, error) {
 	path, err := resolve(r.root, dir, name, what)
 	if err == nil && r.files.stat(path) != nil && dir != r.root {

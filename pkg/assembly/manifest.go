@@ -16,9 +16,9 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/limits"
 )
 
-// SchemaVersion is the newest major version of the cloud assembly schema that this package understands. aws-cdk-lib 2.277 writes it,
-// with @aws-cdk/cloud-assembly-schema 55. The major version is the schema's revision, and every older revision can be read
-// (https://github.com/aws/aws-cdk-cli/tree/main/packages/%40aws-cdk/cloud-assembly-schema).
+// SchemaVersion is the newest major version of the cloud assembly schema that this package understands. This version is written by
+// aws-cdk-lib 2.277, which uses @aws-cdk/cloud-assembly-schema 55. Each revision of the schema has a new major version, and all older
+// revisions can be read (https://github.com/aws/aws-cdk-cli/tree/main/packages/%40aws-cdk/cloud-assembly-schema).
 const SchemaVersion = 55
 
 // ManifestFile is the name of the manifest inside a cloud assembly.
@@ -52,16 +52,16 @@ type artifact struct {
 
 // artifactProperties combines the properties of the artifact types that are read.
 type artifactProperties struct {
-	// Stack.
+	// Properties of a stack artifact.
 	TemplateFile          string            `json:"templateFile"`
 	StackName             string            `json:"stackName"`
 	Parameters            map[string]string `json:"parameters"`
 	Tags                  map[string]string `json:"tags"`
 	TerminationProtection bool              `json:"terminationProtection"`
 	NotificationARNs      []string          `json:"notificationArns"`
-	// Asset manifest.
+	// Properties of an asset manifest artifact.
 	File string `json:"file"`
-	// Nested assembly.
+	// Properties of a nested assembly artifact.
 	DirectoryName string `json:"directoryName"`
 	DisplayName   string `json:"displayName"`
 }
@@ -162,8 +162,8 @@ func checkVersion(path, version, minimumCLI string) error {
 	}}
 }
 
-// readJSON decodes a file. A missing file is reported as fs.ErrNotExist; anything else that goes wrong as
-// diagnostics that name the file and, for bad JSON, the line.
+// readJSON decodes a JSON file. It returns fs.ErrNotExist if the file is missing. It returns all other errors as diagnostics that include
+// the file name. For invalid JSON, they also include the line number.
 func (r *reader) readJSON(path string, into any) error {
 	b, err := r.files.read(path, limits.Document)
 	if errors.Is(err, fs.ErrNotExist) {
@@ -202,9 +202,9 @@ func unreadable(path, why string) error {
 	}}
 }
 
-// resolve joins a path that a manifest gave to the directory of that manifest. The result must stay inside
-// root: a manifest is input, and must not make Slipway read or upload a file from elsewhere. (A nested
-// assembly refers to assets in its parent's directory, hence root and not dir.)
+// resolve resolves a path from a manifest against dir, the manifest's directory. The result must be inside root, so that a manifest can't
+// make Slipway read or upload a file outside the assembly. The boundary is root instead of dir because a nested assembly refers to assets
+// in its parent's directory.
 func resolve(root, dir, path, what string) (string, error) {
 	refuse := func(why string) error {
 		return diag.Diagnostics{{

@@ -19,7 +19,8 @@ func (a *Assembly) Nested(s *Stack, path string, body []byte) (map[string]string
 // fileSource is the source of a file asset: a path that is relative to the directory of its manifest.
 type fileSource struct{ dir, path string }
 
-// sourceAt returns the file asset whose object key ends a TemplateURL. The URL is an expression, in which the key is literal text.
+// sourceAt returns the file asset whose object key appears at the end of a TemplateURL. The URL is an expression that contains the key as
+// literal text.
 func (s *Stack) sourceAt(url json.RawMessage) (found fileSource) {
 	for _, key := range slices.Sorted(maps.Keys(s.files)) {
 		if strings.Contains(string(url), "/"+key+`"`) {

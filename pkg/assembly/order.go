@@ -7,8 +7,8 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/diag"
 )
 
-// order sorts stacks so that each comes after those it depends on. Independent stacks keep their order. O(stacks × (stacks + edges));
-// apps have tens of stacks.
+// order sorts stacks so that each comes after its dependencies. Independent stacks keep their order. It takes O(stacks × (stacks + edges))
+// time, which is acceptable because apps have only tens of stacks.
 func order(stacks []*Stack) ([]*Stack, error) {
 	placed := make(map[*Stack]bool, len(stacks))
 	out := make([]*Stack, 0, len(stacks))
@@ -33,8 +33,8 @@ func allPlaced(stacks []*Stack, placed map[*Stack]bool) bool {
 	return !slices.ContainsFunc(stacks, func(s *Stack) bool { return !placed[s] })
 }
 
-// cycleError reports one cycle among the stacks that could not be placed. Following unplaced dependencies from any of them must lead to
-// a cycle.
+// cycleError reports a dependency cycle among the stacks that could not be sorted. Each of those stacks depends on another unsorted stack,
+// so following the dependencies always leads to a cycle.
 func cycleError(stacks []*Stack, placed map[*Stack]bool) error {
 	var at *Stack
 	for _, s := range stacks {

@@ -17,7 +17,8 @@ func ReadPartial(dir string) (*Assembly, error) {
 	return read(root, files{}, true)
 }
 
-// skipsUnbundled reports whether an asset is left out. The CDK gives an unbundled asset a placeholder hash, and the path of its sources.
+// skipsUnbundled reports whether an asset is skipped because the app did not bundle it. For such an asset, the CDK records a placeholder
+// hash and the path of the original source files.
 func (r *reader) skipsUnbundled(manifest string, f fileAsset) bool {
 	if !r.partial || f.Source.Path == "" {
 		return false
@@ -26,8 +27,8 @@ func (r *reader) skipsUnbundled(manifest string, f fileAsset) bool {
 	return outside != nil
 }
 
-// Bundled reports whether the stacks have all of their assets, and none of their templates has the placeholder hash of an unbundled one.
-// Include the stacks that they depend on, because the name of an export can be derived from a hash.
+// Bundled reports whether all assets of the given stacks are bundled, and whether their templates are free of the placeholder hashes of
+// unbundled assets. The caller should pass the stacks' dependencies too, because an export name can be derived from an asset hash.
 func (a *Assembly) Bundled(stacks []*Stack) bool {
 	var placeholders []string
 	for _, s := range a.Stacks {

@@ -11,8 +11,8 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/diag"
 )
 
-// Read reads the cloud assembly in dir, with the assemblies nested in it (those of CDK stages). Nothing of
-// it is executed. Templates in JSON are kept as they are, apart from their encoding; those in YAML become JSON.
+// Read reads the cloud assembly in dir, including the nested assemblies of CDK stages. It does not execute anything in the assembly. JSON
+// templates are kept unchanged, apart from their character encoding. YAML templates are converted to JSON.
 //
 // Errors are diag.Diagnostics: a directory that is not an assembly, a manifest that is unreadable or newer than SchemaVersion, a
 // template or manifest that is missing, a path that leads out of dir, a circular dependency between stacks, or two stacks with one name
@@ -52,7 +52,7 @@ type reader struct {
 	partial bool
 	// visited has the directories that were read. It detects an assembly that is nested twice, or in itself.
 	visited map[string]bool
-	// edges are the dependencies between stacks, which link later stores in Stack.deps.
+	// edges are the dependencies between stacks. The link method later stores them in Stack.deps.
 	edges []edge
 }
 
@@ -61,7 +61,7 @@ type edge struct {
 	to   []*Stack
 }
 
-// directory reads one manifest and what is nested in it, and returns the stacks below it.
+// directory reads the manifest in dir and the manifests of its nested assemblies, and returns all of their stacks.
 func (r *reader) directory(dir, idPrefix string) ([]*Stack, error) {
 	if r.visited[dir] {
 		return nil, unreadable(filepath.Join(dir, ManifestFile), "the assembly is nested more than once")
@@ -175,8 +175,8 @@ func (r *reader) stack(dir, id string, a *artifact, byID map[string]*artifact) (
 	return s, nil
 }
 
-// parseEnvironment parses "aws://account/region". The words that CDK writes for an environment-agnostic stack, unknown-account and
-// unknown-region, give empty strings. Regions are lower case (docs/state-format.md#keys).
+// parseEnvironment parses "aws://account/region". For an environment-agnostic stack, the CDK writes unknown-account and unknown-region.
+// These are returned as empty strings. Regions are lower case (docs/state-format.md#keys).
 func parseEnvironment(env string) (account, region string, err error) {
 	if env == "" {
 		return "", "", nil
@@ -200,8 +200,8 @@ func parseEnvironment(env string) (account, region string, err error) {
 	return account, strings.ToLower(region), nil
 }
 
-// nestedTemplates finds the templates of nested stacks. CDK names each in the metadata of the nested stack's
-// resource, relative to the assembly. Without that metadata, the TemplateURL may name a file asset.
+// nestedTemplates finds the templates of nested stacks. The CDK records each template's path, relative to the assembly, in the metadata of
+// the nested stack's resource. If that metadata is missing, the TemplateURL may still point to a file asset.
 func (r *reader) nestedTemplates(dir string, s *Stack) (map[string]string, error) {
 	var t struct {
 		Resources map[string]json.RawMessage
@@ -218,7 +218,7 @@ func (r *reader) nestedTemplates(dir string, s *Stack) (map[string]string, error
 				Path string `json:"aws:asset:path"`
 			}
 		}
-		// Skip a malformed resource. Package template reports it with its position.
+		// Skip a malformed resource. The template package later reports the error with its position.
 		if json.Unmarshal(raw, &res) != nil || !resourcetype.IsStack(res.Type) {
 			continue
 		}

@@ -15,35 +15,36 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/runlog"
 )
 
-// SelectOptions say how Select chooses.
+// SelectOptions controls which stacks Select returns.
 type SelectOptions struct {
-	// All takes every stack; patterns can then only exclude.
+	// All selects every stack. Patterns can then only exclude stacks.
 	All bool
-	// Exclusively takes what the patterns name and nothing else.
+	// Exclusively selects only the stacks that match the patterns, without their dependencies.
 	Exclusively bool
 	// Dependents adds the dependents of the selected stacks instead of their dependencies. A destroy needs this, because an export that is
 	// in use can't be deleted.
 	Dependents bool
-	// Account limits the selection to the stacks of one account, and to those that name none. It is an error if a pattern then matches
-	// nothing. With OtherAccounts, Account only chooses among the stacks that share a name.
+	// Account limits the selection to stacks that are in this account or don't specify an account. A pattern that matches none of those stacks
+	// is an error. If OtherAccounts is set, Account is used only to choose between stacks that have the same name.
 	Account       string
 	OtherAccounts bool
-	// Unambiguous makes it an error if a literal name matches stacks of several accounts. Home is the account of stacks that name none.
+	// Unambiguous makes it an error for a literal name to match stacks in several accounts. Home is the default account for stacks that don't
+	// specify one.
 	Unambiguous bool
 	Home        string
-	// HomeRegion is the region of stacks that name none.
+	// HomeRegion is the default region for stacks that don't specify one.
 	HomeRegion string
 }
 
-// Select chooses stacks by physical name, construct path ("Prod/Web") or artifact ID, or by a glob over any of these ("Prod/*",
-// "**/Web"). A literal name may follow "ACCOUNT/" or "ACCOUNT/REGION/". Without a pattern, the app must have exactly one stack. The
-// result is in the order of asm.Stacks. added lists the stacks that were selected only because of a dependency.
+// Select chooses stacks by physical name, construct path ("Prod/Web") or artifact ID, or by a glob over any of these ("Prod/*", "**/Web").
+// A literal name may be prefixed with "ACCOUNT/" or "ACCOUNT/REGION/". If no pattern is given, the app must have exactly one stack. The
+// stacks are returned in the order of asm.Stacks. The second result lists the stacks that were selected only because of a dependency.
 //
-// A pattern that begins with "!" excludes the stacks that it matches, also as dependencies. If all patterns exclude, the other stacks are
-// selected.
+// A pattern that begins with "!" excludes the matching stacks, even if a selected stack depends on them. If every pattern is an exclusion,
+// all remaining stacks are selected.
 //
-// Errors are diag.Diagnostics: no stack at all, several stacks and no pattern, a pattern that matches
-// nothing (with the nearest name).
+// Select returns diag.Diagnostics if the app has no stacks, if it has several stacks and no pattern is given, or if a pattern matches
+// nothing. In the last case, the error suggests the closest name.
 func Select(asm *Assembly, patterns []string, opts SelectOptions) (selected, added []*Stack, err error) {
 	if len(asm.Stacks) == 0 {
 		return nil, nil, diag.Diagnostics{{
@@ -104,7 +105,7 @@ func Select(asm *Assembly, patterns []string, opts SelectOptions) (selected, add
 	chosen := map[*Stack]bool{}
 	for _, s := range excluded {
 		delete(named, s)
-		chosen[s] = true // so that the search for dependencies stops at it
+		chosen[s] = true // mark the stack, so that the search for dependencies stops there
 	}
 	if len(named) == 0 {
 		return nil, nil, diag.Diagnostics{{
@@ -134,8 +135,8 @@ func Select(asm *Assembly, patterns []string, opts SelectOptions) (selected, add
 	return selected, added, nil
 }
 
-// exclusions returns the patterns that select, and the stacks that the other patterns exclude. An exclusion that matches nothing is an
-// error, because a typo would otherwise select the stack that it was meant to protect.
+// exclusions separates the "!" patterns from the ordinary patterns. It returns the ordinary patterns and the excluded stacks. An exclusion
+// that matches nothing is an error. Otherwise a typo would select a stack that the user meant to protect.
 func (o SelectOptions) exclusions(asm *Assembly, patterns []string) (selecting []string, excluded []*Stack, err error) {
 	for _, p := range patterns {
 		rest, excludes := strings.CutPrefix(p, "!")
@@ -155,8 +156,8 @@ func (o SelectOptions) exclusions(asm *Assembly, patterns []string) (selecting [
 	return selecting, excluded, nil
 }
 
-// match returns the stacks that one pattern means. A literal name is tried before a glob, so that a stack
-// whose name holds a glob character can be named.
+// match returns the stacks that match one pattern. It tries the pattern as a literal name first and then as a glob, so that users can
+// select a stack whose name contains a glob character.
 func (o SelectOptions) match(asm *Assembly, pattern string) ([]*Stack, error) {
 	var found []*Stack
 	for _, s := range asm.Stacks {
@@ -209,7 +210,7 @@ func (o SelectOptions) match(asm *Assembly, pattern string) ([]*Stack, error) {
 	return nil, diag.Diagnostics{d}
 }
 
-// nearest returns the name or path that is closest to what was typed, "" when none is close.
+// nearest returns the stack name or path that is closest to the user's input, or "" if none is close.
 func nearest(asm *Assembly, typed string) string {
 	type candidate struct {
 		name  string
@@ -228,7 +229,8 @@ func nearest(asm *Assembly, typed string) string {
 	return list[0].name
 }
 
-// listing names the stacks as a user would type them: by name, with the path where it differs.
+// listing formats the stacks as a user would type them. It shows each stack's name, and also the construct path if that differs from the
+// name.
 func listing(asm *Assembly) string {
 	names := make([]string, 0, len(asm.Stacks))
 	for _, s := range asm.Stacks {
@@ -271,7 +273,7 @@ func reversed(asm *Assembly, deps map[*Stack][]*Stack) map[*Stack][]*Stack {
 	return out
 }
 
-// addReachable adds to chosen everything that can be reached from s.
+// addReachable marks every stack that is reachable from s as chosen.
 func addReachable(s *Stack, next map[*Stack][]*Stack, chosen map[*Stack]bool) {
 	for _, n := range next[s] {
 		if !chosen[n] {

@@ -12,8 +12,8 @@ import (
 // Stage returns the construct path of the innermost Stage that contains the stack, or "" for a top-level stack.
 func (s *Stack) Stage() string { return s.stage }
 
-// PipelineStages returns the paths of the Stages that belong to a pipeline: those that lie inside a stack, and those with a template that
-// a CodePipeline of the app deploys. A Stage inside such a Stage is included.
+// PipelineStages returns the paths of the Stages that belong to a pipeline. A Stage belongs to a pipeline if it is defined inside a stack,
+// or if a CodePipeline in the app deploys one of its templates. Stages nested in such a Stage are included.
 func (a *Assembly) PipelineStages() []string {
 	staged := slices.DeleteFunc(slices.Clone(a.Stacks), func(s *Stack) bool { return s.stage == "" })
 	if len(staged) == 0 {
@@ -25,7 +25,8 @@ func (a *Assembly) PipelineStages() []string {
 		owners = append(owners, s.DisplayName)
 	}
 	for _, s := range staged {
-		// An action names the template relative to its input artifact, which may begin above the assembly or inside it.
+		// A pipeline action specifies the template's path relative to the action's input artifact. The artifact's root may be a parent directory
+		// or a subdirectory of the assembly.
 		own := filepath.ToSlash(strings.TrimPrefix(s.TemplatePath, a.Dir))
 		if slices.ContainsFunc(templates, func(t string) bool { return strings.HasSuffix(own, t) || strings.HasSuffix(t, own) }) {
 			owners = append(owners, s.stage)
@@ -42,7 +43,8 @@ func (a *Assembly) PipelineStages() []string {
 
 func isPipeline(f *resourcetype.Facts) bool { return f.StackUse == resourcetype.DeploysInActions }
 
-// deployedTemplates returns the files that the CloudFormation actions of a template's pipelines deploy, each with a leading slash.
+// deployedTemplates finds the CloudFormation actions of the pipelines in a template, and returns the paths of the files that those actions
+// deploy. Each path has a leading slash.
 func deployedTemplates(template []byte) (paths []string) {
 	if !resourcetype.Mentions(template, isPipeline) {
 		return nil

@@ -11,7 +11,7 @@ import (
 const (
 	// validationFile has the findings of cdk-nag, of other validation plugins and of the CDK's own checks, for the whole app.
 	validationFile = "validation-report.json"
-	// annotationPlugin is the name under which the report repeats the warnings and errors of constructs.
+	// annotationPlugin is the plugin name under which the validation report lists copies of the constructs' warnings and errors.
 	annotationPlugin = "Construct Annotations"
 )
 
@@ -35,7 +35,8 @@ type violation struct {
 	} `json:"violatingConstructs"`
 }
 
-// readValidationReport reads the report, if the assembly has one. A report that can't be read is an error, because it may have failed.
+// readValidationReport reads the validation report, if the assembly has one. An unreadable report is an error, because it might contain a
+// failed validation.
 func (r *reader) readValidationReport() error {
 	path := filepath.Join(r.root, validationFile)
 	if errors.Is(r.files.stat(path), fs.ErrNotExist) {
@@ -44,7 +45,8 @@ func (r *reader) readValidationReport() error {
 	return r.readJSON(path, &r.report)
 }
 
-// replaces reports whether the report takes the place of a type of metadata. The metadata also has the acknowledged annotations.
+// replaces reports whether annotations of the given metadata type should be taken from the validation report instead of the metadata.
+// Unlike the report, the metadata still includes annotations that the app has acknowledged.
 func (v validationReport) replaces(metadataType string) bool {
 	if metadataType != "aws:cdk:warning" && metadataType != "aws:cdk:error" {
 		return false
@@ -52,8 +54,8 @@ func (v validationReport) replaces(metadataType string) bool {
 	return slices.ContainsFunc(v.Plugins, func(p pluginReport) bool { return p.Name == annotationPlugin })
 }
 
-// addTo adds each finding to the messages of the stacks that it is about. As in the CDK CLI, a stack has an error exactly if a plugin
-// that has failed has a finding for it, whatever that finding's severity is.
+// addTo adds each finding to the messages of the affected stacks. As in the CDK CLI, a stack gets an error if and only if it has a finding
+// from a plugin whose validation failed. The severity of the finding does not matter.
 func (v validationReport) addTo(stacks []*Stack) {
 	for _, plugin := range v.Plugins {
 		for s, messages := range plugin.messages(stacks) {
@@ -67,7 +69,7 @@ func (v validationReport) addTo(stacks []*Stack) {
 	}
 }
 
-// failed reports whether the conclusion is "failure". An unknown conclusion counts as one.
+// failed reports whether the plugin's validation failed. An unrecognized conclusion counts as a failure.
 func (p pluginReport) failed() bool { return p.Conclusion != "success" }
 
 func (p pluginReport) messages(stacks []*Stack) map[*Stack][]Message {
@@ -106,7 +108,8 @@ func (p pluginReport) text(v violation) string {
 	return text
 }
 
-// paths returns the construct paths of a violation in the form of Message.Path. A violation without constructs is about the app, "/".
+// paths returns the construct paths of a violation, in the format of Message.Path. A violation that lists no constructs applies to the
+// whole app, and gets the path "/".
 func (v violation) paths() []string {
 	if len(v.Constructs) == 0 {
 		return []string{"/"}
@@ -118,8 +121,8 @@ func (v violation) paths() []string {
 	return paths
 }
 
-// stacksAt returns the stacks that contain a construct, or else those inside it. If there are none it returns all, so that no finding
-// is lost.
+// stacksAt returns the stacks that contain the construct at path. If there are none, it returns the stacks that the construct contains.
+// Failing that, it returns all stacks, so that no finding is lost.
 func stacksAt(stacks []*Stack, path string) []*Stack {
 	var around, inside []*Stack
 	for _, s := range stacks {

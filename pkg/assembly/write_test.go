@@ -6,7 +6,7 @@ import (
 	"testing"
 )
 
-// write lays out files (slash-separated names) below a new directory.
+// write creates the given files in a new directory. The file names use forward slashes.
 func write(t *testing.T, files map[string]string) string {
 	t.Helper()
 	dir := t.TempDir()

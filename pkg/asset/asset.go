@@ -21,20 +21,19 @@ import (
 
 // Bucket stores objects. Implementations must be safe for concurrent use.
 type Bucket interface {
-	// Exists reports whether the object is there. A bucket that does not exist is an error for a store that
-	// does not create buckets itself.
+	// Exists reports whether the object exists. A missing bucket is an error, unless the implementation creates buckets on demand.
 	Exists(ctx context.Context, bucket, key string) (bool, error)
 	// Put stores size bytes of body atomically, so that a crash leaves no partial object. It may read body more than once.
 	Put(ctx context.Context, bucket, key string, body io.ReadSeeker, size int64) error
 }
 
-// Env is where an asset goes.
+// Env is the AWS environment to which an asset is published.
 type Env struct {
 	Account string
 	Region  string
 	// Partition is "aws", "aws-cn" and so on. If it is empty, it is derived from the region.
 	Partition string
-	// Build requires every image to be built, even where an image that can't be built would otherwise be skipped.
+	// Build requires every image to be built, even if the publisher would normally skip an image that it can't build.
 	Build bool
 }
 
@@ -53,7 +52,7 @@ const (
 	Published Status = "published"
 	// Present means that every destination already had the object. Keys contain the content hash, so the content is the same.
 	Present Status = "present"
-	// Skipped means that the source is missing and the policy allows that. Reason has the details.
+	// Skipped means that the source is missing and the MissingSource setting allows skipping the asset. Outcome.Reason has the details.
 	Skipped Status = "skipped"
 )
 
@@ -88,8 +87,8 @@ type Publisher struct {
 	Commands bool
 	// Images publishes container images. If it is nil, an image asset is an error.
 	Images Images
-	// Create, when set, stores an object unless it exists. A small asset then takes one request and not two.
-	// It is a pointer, because the released Publisher is comparable.
+	// Create, if set, stores an object only if it does not exist yet. Publishing a small asset then takes one request instead of two. The
+	// field is a pointer so that Publisher stays comparable, as it is in released versions.
 	Create *func(ctx context.Context, at Location, body io.ReadSeeker, size int64) (created bool, err error)
 }
 

@@ -12,11 +12,11 @@ import (
 type Names struct {
 	Planner, Provisioner, Publisher, Janitor string
 	Run, Settle                              string
-	// Rollout is "" where there are no rollouts.
+	// Rollout is "" if the environment does not support rollouts.
 	RolloutFunction, Rollout string
 }
 
-// Machines loads the machines, by their ARNs. They never change and may be shared.
+// Machines loads the state machines and returns them by ARN. The machines are immutable and may be shared.
 func Machines(of Names) (map[string]*asl.Machine, error) {
 	substitutions := map[string]string{
 		statemachine.PlannerFunction: of.Planner, statemachine.ProvisionerFunction: of.Provisioner,
