@@ -41,7 +41,7 @@ func link(t *testing.T, target, path string) {
 	}
 }
 
-// code is a directory asset with one of everything that matters for a zip.
+// code returns a directory asset that contains every kind of entry that affects a zip archive.
 func code(t *testing.T) assembly.Asset {
 	t.Helper()
 	dir := t.TempDir()
@@ -115,7 +115,7 @@ func TestPublishZipsADirectory(t *testing.T) {
 		t.Errorf("temporary files are left: %v", left)
 	}
 
-	// The same content at another time and place gives the same bytes.
+	// The same content produces the same bytes, regardless of its modification time and directory.
 	other := LocalBucket{Dir: t.TempDir()}
 	if _, err := (&Publisher{Bucket: other}).Publish(context.Background(), code(t), env); err != nil {
 		t.Fatal(err)
@@ -130,7 +130,7 @@ func TestPublishKeepsAnExistingObject(t *testing.T) {
 	store := LocalBucket{Dir: t.TempDir()}
 	put(t, filepath.Join(store.Dir, codeBucket, "code", "h1.zip"), "already", 0o644)
 	a := code(t)
-	a.Path = "/nowhere" // must not be looked at
+	a.Path = "/nowhere" // the source must not be read
 	out, err := (&Publisher{Bucket: store}).Publish(context.Background(), a, env)
 	if err != nil || out.Status != Present || out.Bytes != 0 {
 		t.Errorf("outcome %+v, error %v", out, err)
@@ -246,7 +246,7 @@ func TestPublishTwiceAtOnce(t *testing.T) {
 	}
 }
 
-// brokenBody fails in the middle, as a disk or a crash would.
+// brokenBody fails partway through, to simulate a disk error or a crash.
 type brokenBody struct{ io.ReadSeeker }
 
 func (b brokenBody) Read(p []byte) (int, error) {

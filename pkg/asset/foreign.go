@@ -11,7 +11,8 @@ import (
 // Foreign is the destination account of an asset, if that differs from the stack's account.
 type Foreign struct {
 	Account string
-	// Role is the ARN of the publishing role in that account. cdk bootstrap creates it, and the app names it.
+	// Role is the ARN of the publishing role in the destination account. The role is created by `cdk bootstrap`, and the app specifies its
+	// ARN.
 	Role string
 }
 
@@ -23,8 +24,8 @@ func ForeignOf(ctx context.Context) Foreign {
 	return f
 }
 
-// To returns the context and the environment for requests to a destination. The destination's publishing role determines its account. The
-// role is not needed in the stack's own account.
+// To returns the context and the environment for requests to a destination. The destination's account is taken from the publishing role.
+// The role does not need to be assumed if that account is the stack's own.
 func To(ctx context.Context, d assembly.Destination, env Env) (context.Context, Env, error) {
 	if d.AssumeRoleARN == "" {
 		return ctx, env, nil

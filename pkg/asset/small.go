@@ -9,11 +9,13 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/assembly"
 )
 
-// smallSource is the size in bytes up to which a needless upload costs about as much as the request that would avoid it.
+// smallSource is the maximum size of a small asset, in bytes. Up to this size, uploading an asset costs about as much as checking whether
+// it already exists.
 const smallSource = 1 << 20
 
-// createSmall publishes a small asset with one conditional request. If ok is false, the caller publishes it in the usual way, which also
-// reports any error. That way a role that may only read an existing asset keeps working.
+// createSmall publishes a small asset with one conditional request. If ok is false, the caller falls back to checking for the asset before
+// uploading it, and reports any error from that attempt. The fallback lets a role with read-only access succeed if the asset already
+// exists.
 func (p *Publisher) createSmall(ctx context.Context, a assembly.Asset, env Env) (_ Outcome, ok bool) {
 	if p.Create == nil || p.Source != nil || Made(a) || len(a.Destinations) != 1 || !isSmall(a.Path) {
 		return Outcome{}, false

@@ -11,7 +11,7 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/assembly"
 )
 
-// fullBucket has every object, and records that it was asked.
+// fullBucket reports that every object exists, and records that Exists was called.
 type fullBucket struct {
 	Bucket
 	requests string

@@ -16,26 +16,27 @@ import (
 // MissingSource says what happens to an asset whose source is not on the disk.
 type MissingSource string
 
-// The policies.
+// The values of MissingSource.
 const (
 	// RefuseMissing treats a missing source as an error. It is the default.
 	RefuseMissing MissingSource = ""
-	// SkipMissing skips the asset and says so in the outcome. It suits the sandbox, which reads no body.
+	// SkipMissing skips the asset and reports that in the Outcome. It is suitable for the sandbox, which never reads the content of assets.
 	SkipMissing MissingSource = "skip"
 )
 
 // Source holds the files of assets that are not on the disk. Implementations must be safe for concurrent use.
 type Source interface {
-	// Files returns the files at or below an asset's Path, sorted by name, and a function that reads them. File.Name is set as by the
-	// function Files, and File.Path is the argument for Copy. If there are no files, the error wraps fs.ErrNotExist.
+	// Files returns the files at or under an asset's Path, sorted by name, and a Copy function that reads them. File.Name has the same format
+	// as in the package-level Files function. File.Path is the path to pass to the Copy function. If there are no files, the error wraps
+	// fs.ErrNotExist.
 	Files(ctx context.Context, path string) ([]File, Copy, error)
 }
 
 // Copy writes the content of a file to w. After an error, the caller must discard what was written.
 type Copy func(ctx context.Context, w io.Writer, path string) error
 
-// fetch is like open for an asset whose files are in a Source. It builds the body in a temporary file first, so that corrupted content is
-// never published.
+// fetch is the equivalent of p.open for an asset whose files are in a Source. It builds the body in a temporary file first, so that
+// corrupted content is never published.
 func (p *Publisher) fetch(ctx context.Context, a assembly.Asset) (body io.ReadSeeker, size int64, cleanup func(), err error) {
 	files, read, err := p.Source.Files(ctx, a.Path)
 	if err != nil {

@@ -16,7 +16,7 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/assembly"
 )
 
-// memory is a source of files in memory; broken ones fail in the middle.
+// memory is an in-memory Source. Reading a file that is marked as broken fails partway through.
 type memory struct {
 	files  []File
 	broken string

@@ -7,7 +7,7 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/assembly"
 )
 
-// Target is the bucket or the image repository that a destination names. Exactly one of Bucket and Repository is set.
+// Target is the bucket or image repository of a destination. Exactly one of Bucket and Repository is set.
 type Target struct {
 	Account, Region    string
 	Bucket, Repository string
@@ -40,19 +40,19 @@ func TargetOf(ctx context.Context, d assembly.Destination, env Env) (context.Con
 
 // TargetChecker checks that buckets and repositories exist. Implementations must be safe for concurrent use.
 type TargetChecker interface {
-	// CheckTarget returns nil if the target exists, a *MissingTargetError if it does not, and a *CheckDeniedError if the
-	// credentials may not find out. Any other error also leaves the question open.
+	// CheckTarget returns nil if the target exists, a *MissingTargetError if it does not, and a *CheckDeniedError if the credentials lack
+	// permission to check. After any other error, it is also unknown whether the target exists.
 	CheckTarget(ctx context.Context, t Target) error
 }
 
 // MissingTargetError reports that a bucket or repository does not exist.
 type MissingTargetError struct {
 	Target Target
-	// Next says how to create it.
+	// Next tells the user how to create the target.
 	Next string
 }
 
-// Summary names the target, its account and its region.
+// Summary returns a message that identifies the target, its account and its region.
 func (e *MissingTargetError) Summary() string {
 	return fmt.Sprintf("the asset %s does not exist in account %s, region %s", e.Target, e.Target.Account, e.Target.Region)
 }
@@ -70,11 +70,11 @@ type CheckDeniedError struct {
 
 // Error implements error.
 func (e *CheckDeniedError) Error() string {
-	if e.Target.Bucket != "" { // S3 gives the same response in both cases
+	if e.Target.Bucket != "" { // S3 returns the same error for a missing permission and for another account's bucket
 		return e.Action + " is denied, or the bucket belongs to another account"
 	}
 	return e.Action + " is denied"
 }
 
-// Unwrap returns the error of AWS.
+// Unwrap returns the underlying AWS error.
 func (e *CheckDeniedError) Unwrap() error { return e.Err }

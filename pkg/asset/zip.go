@@ -15,11 +15,11 @@ import (
 	"time"
 )
 
-// zipTime is the modification time of every entry, so that equal content gives equal bytes. The CDK CLI uses
-// the same, the earliest that the format can hold.
+// zipTime is the modification time of every entry, so that the same content always produces the same bytes. It is the earliest time that
+// the zip format supports. The CDK CLI uses the same value.
 var zipTime = time.Date(1980, 1, 1, 0, 0, 0, 0, time.UTC)
 
-// zipped archives source into a temporary file. cleanup removes it.
+// zipped writes a zip archive of source to a temporary file. The returned cleanup function removes that file.
 func zipped(ctx context.Context, source, tempDir string) (body io.ReadSeeker, size int64, cleanup func(), err error) {
 	f, err := os.CreateTemp(tempDir, "slipway-asset-*.zip")
 	if err != nil {
@@ -44,10 +44,10 @@ func zipped(ctx context.Context, source, tempDir string) (body io.ReadSeeker, si
 	return f, size, cleanup, nil
 }
 
-// writeZip writes source as a zip archive: the content of a directory at the root of the archive, or a file
-// under its own name. Entries are sorted by path; symbolic links are followed and stored as what they point
-// to. Empty directories, dangling links, sockets and pipes are left out. A test in cli/internal/everyday compares this with the CDK CLI,
-// which also keeps the permissions that a file has on its machine. Here the same content always gives the same bytes: see PortableMode.
+// writeZip writes source as a zip archive. The contents of a directory go at the root of the archive. A single file is stored under its
+// own name. Entries are sorted by path. Symbolic links are replaced by their targets. Empty directories, dangling links, sockets and pipes
+// are omitted. A test in cli/internal/everyday compares the result with the CDK CLI's archive. The CDK CLI preserves local file
+// permissions, but writeZip normalizes them so that the same content always produces the same bytes (see PortableMode).
 func writeZip(ctx context.Context, w io.Writer, source string) error {
 	files, err := Files(source)
 	if err != nil {
@@ -89,8 +89,8 @@ func Files(source string) ([]File, error) {
 	return files, nil
 }
 
-// walk collects the files of a directory tree, following symbolic links. above holds the real paths of the parent directories, to detect
-// cycles.
+// walk collects the files of a directory tree, following symbolic links. The "above" parameter holds the real paths of the parent
+// directories, and is used to detect cycles.
 func walk(dir, prefix string, above []string, files *[]File) error {
 	realPath, err := filepath.EvalSymlinks(dir)
 	if err != nil {

@@ -1,5 +1,6 @@
-// Package assetstore supports a user's own asset storage, as an alternative to that of cdk bootstrap. The storage is one bucket and one
-// repository per region. cdkd's bootstrap creates them and records their names in a marker file in the state bucket.
+// Package assetstore supports a user's own asset storage, as an alternative to the storage that `cdk bootstrap` creates. The storage
+// consists of one bucket and one repository per region. The bootstrap command of the cdkd tool creates both, and records their names in a
+// marker file in the state bucket.
 package assetstore
 
 import (
@@ -14,16 +15,16 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/objectstore"
 )
 
-// Storage is where a region's assets are.
+// Storage identifies the bucket and the repository that hold a region's assets.
 type Storage struct {
 	Bucket     string `json:"assetBucket"`
 	Repository string `json:"containerRepo"`
 }
 
-// markerVersion is the version of the marker that is read.
+// markerVersion is the supported format version of the marker file.
 const markerVersion = 1
 
-// marker is the document that names the storage.
+// marker is the content of the marker file, which records the names of the bucket and the repository.
 type marker struct {
 	Storage
 	Version   int    `json:"assetSupportVersion"`

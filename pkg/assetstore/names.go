@@ -18,11 +18,13 @@ func CDKNames(qualifier, account, region string) Storage {
 // OwnNames returns the storage that `slipway bootstrap --assets` and cdkd's bootstrap create.
 func OwnNames(account, region string) Storage { return named("cdkd", account, region) }
 
-// OnboardedQualifier is the qualifier of Slipway's own storage in accounts other than that of the state bucket. Its names match the
-// IAM policies that are written for the CDK's storage, but no bootstrap stack names it, so `cdk gc` does not find it.
+// OnboardedQualifier is the qualifier of Slipway's own asset storage in accounts that don't own the state bucket. The resulting bucket and
+// repository names match IAM policies written for the CDK's storage. However, no bootstrap stack refers to this storage, so `cdk gc` does
+// not find it.
 const OnboardedQualifier = "slipway"
 
-// OnboardedNames returns Slipway's own storage in an account other than that of the state bucket. `slipway onboard` creates it.
+// OnboardedNames returns the names of Slipway's own asset storage in an account that does not own the state bucket. `slipway onboard`
+// creates this storage.
 func OnboardedNames(account, region string) Storage {
 	return CDKNames(OnboardedQualifier, account, region)
 }
@@ -37,8 +39,8 @@ func (s Storage) Targets(account, region string) []asset.Target {
 	return []asset.Target{{Account: account, Region: region, Bucket: s.Bucket}, {Account: account, Region: region, Repository: s.Repository}}
 }
 
-// HowToCreate returns a sentence that names the command which creates a missing target. redirected says that the deploy would
-// use storage of one's own in place of the CDK's, as --direct does in the account of the state bucket.
+// HowToCreate returns a sentence that tells the user how to create a missing target. Set redirected to true if the deploy would use
+// Slipway's own asset storage instead of the CDK's. A --direct deploy does so in the account that owns the state bucket.
 func HowToCreate(t asset.Target, redirected bool) string {
 	is := func(s Storage) bool { return t.Bucket == s.Bucket || t.Repository == s.Repository }
 	qualifier, _, _ := strings.Cut(strings.TrimPrefix(cmp.Or(t.Bucket, t.Repository), "cdk-"), "-")

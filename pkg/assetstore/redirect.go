@@ -12,19 +12,20 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/diag"
 )
 
-// Redirect points a stack's assets, and the references to them in its templates, at the user's own storage instead of that of cdk
-// bootstrap. Both use one table, so they always agree. The zero value changes nothing.
+// Redirect moves a stack's assets from the storage of `cdk bootstrap` to the user's own storage. It rewrites the assets' destinations and
+// the references in the stack's templates. Both rewrites use the same table of names, so they always agree. The zero value changes
+// nothing.
 //
-// The table is built from the assets' destinations. Only the default names of cdk bootstrap for the stack's account and region are
-// redirected. Storage with a custom name or in another region is not.
+// The table is built from the assets' destinations. It contains only the default names that `cdk bootstrap` uses for the stack's account
+// and region. Storage that has a custom name or is in another region is not redirected.
 type Redirect struct {
 	account, region string
 	rules           []rule
 }
 
-// rule is one name that is redirected.
+// rule redirects one bucket or repository name.
 type rule struct {
-	prefix string // "cdk-hnb659fds-assets-", before account and region
+	prefix string // the part of the name before the account and region, such as "cdk-hnb659fds-assets-"
 	to     string
 	name   *regexp.Regexp
 }
@@ -32,7 +33,8 @@ type rule struct {
 // bootstrapped matches the bucket and repository names that cdk bootstrap creates.
 var bootstrapped = lazy.Regexp(`^(cdk-[a-z0-9]{1,10}-(?:container-)?assets-)(.+)$`)
 
-// How templates refer to the account and the region in a name: inside an Fn::Sub, or between the strings of an Fn::Join.
+// These constants match a template's references to the account and the region within a name. A reference is either inside an Fn::Sub, or
+// between the strings of an Fn::Join.
 const (
 	accountSpelled = `\$\{AWS::AccountId\}|"\s*,\s*\{\s*"Ref"\s*:\s*"AWS::AccountId"\s*\}\s*,\s*"`
 	regionSpelled  = `\$\{AWS::Region\}|"\s*,\s*\{\s*"Ref"\s*:\s*"AWS::Region"\s*\}(?:\s*,\s*")?`
@@ -67,8 +69,8 @@ func NewRedirect(assets []assembly.Asset, account, region string, to Storage) Re
 	return r
 }
 
-// Assets returns the assets with their redirected destinations. The publishing role of cdk bootstrap applies only to its own storage, so a
-// redirected destination does not use it.
+// Assets returns the assets with their destinations redirected. A redirected destination does not use the publishing role from `cdk
+// bootstrap`, because that role applies only to the CDK's storage.
 func (r Redirect) Assets(assets []assembly.Asset) []assembly.Asset {
 	if len(r.rules) == 0 {
 		return assets
@@ -97,8 +99,8 @@ func (r Redirect) Assets(assets []assembly.Asset) []assembly.Asset {
 	return out
 }
 
-// Template returns a JSON template with its references redirected. It returns diag.Diagnostics if the template builds a name in a way that
-// can't be rewritten, because it would then refer to assets that were never published.
+// Template returns a JSON template with its references redirected. It returns diag.Diagnostics if the template builds a bucket or
+// repository name in a way that can't be rewritten. Such a template would refer to assets that were never published.
 func (r Redirect) Template(body []byte) ([]byte, error) {
 	text := string(body)
 	for _, rule := range r.rules {

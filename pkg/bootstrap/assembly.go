@@ -28,11 +28,13 @@ func named(stack, plane string) string {
 	return stack + "-" + plane
 }
 
-// ErrNoAssembly is wrapped by the error of FindAssembly when no directory is named and none of the usual ones has the assembly.
+// ErrNoAssembly reports that FindAssembly was given no directory and found no assembly in the default locations. FindAssembly wraps this
+// error.
 var ErrNoAssembly = errors.New("no assembly was found")
 
-// FindAssembly reads the assembly of the control plane from the named directory. Without a name it looks in "control-plane"
-// beside the program, where a package has it, and then in infra/cdk.out of workDir, where `make synth` writes it.
+// FindAssembly reads the control plane's assembly from the given directory. If no directory is given, it first tries the "control-plane"
+// directory next to the executable, where a release package keeps the assembly. It then tries infra/cdk.out under workDir, the output
+// directory of `make synth`.
 func FindAssembly(named, program, workDir string) (*assembly.Assembly, error) {
 	if named != "" {
 		return readAssembly(named)
@@ -45,7 +47,7 @@ func FindAssembly(named, program, workDir string) (*assembly.Assembly, error) {
 	if _, err := os.Stat(filepath.Join(packaged, "manifest.json")); !errors.Is(err, os.ErrNotExist) {
 		return readAssembly(packaged)
 	}
-	// Many projects have a CDK app of their own in infra/. Its assembly is not an error.
+	// Many projects keep their own CDK app in infra/, so finding an unrelated assembly there is not an error.
 	if asm, err := readAssembly(synthesized); err == nil {
 		return asm, nil
 	}
@@ -84,8 +86,8 @@ func Redirect(s *assembly.Stack, bucket string) {
 	}
 }
 
-// MarkedBucket returns the asset bucket that cdkd's bootstrap marker names for a region, or "" if there is no marker. It never writes a
-// marker, because a marker implies that a container repository exists too.
+// MarkedBucket returns the asset bucket recorded in a region's marker file, which cdkd's bootstrap command writes. It returns "" if there
+// is no marker. It never writes a marker itself, because a marker implies that a container repository exists too.
 func MarkedBucket(ctx context.Context, objects objectstore.Store, region string) (string, error) {
 	storage, err := assetstore.Read(ctx, objects, region)
 	return storage.Bucket, err

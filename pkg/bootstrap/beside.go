@@ -23,11 +23,12 @@ func planeOf(stack string) (plane string, ok bool) {
 	return plane, ok && plane != ""
 }
 
-// Own reports whether a stack is that of a control plane or of its execution role. Bootstrap deploys these with the caller's own
-// permissions.
+// Own reports whether a stack contains a control plane or a control plane's execution role. Bootstrap deploys these stacks with the
+// caller's own permissions.
 func Own(stack string) bool { return descriptor.IsOwnStack(stack) }
 
-// ownStacks lists the stacks of the state bucket's own account. A control plane in another account shares nothing with them.
+// ownStacks lists the stacks in the account that owns the state bucket. Other accounts are ignored, because control planes in different
+// accounts share nothing.
 func ownStacks(ctx context.Context, states *state.Store) ([]runlog.StateAddress, error) {
 	bucket := stackstate.New(states, nil)
 	if bucket.Account() == "" {
@@ -54,7 +55,8 @@ func Others(ctx context.Context, states *state.Store, plane, region string) ([]s
 // RemoveAssets deletes the bucket with the control planes' function code, after a control plane has been removed. If other control planes
 // in the region still use the bucket, it keeps the bucket and returns their names. It is idempotent.
 //
-// It can't see control planes that use another state bucket. Their next bootstrap recreates the bucket.
+// RemoveAssets can't detect control planes that use a different state bucket. The next bootstrap of such a control plane recreates the
+// code bucket.
 func RemoveAssets(ctx context.Context, cfg aws.Config, states *state.Store, assets Bucket, plane string) (others []string, err error) {
 	others, err = Others(ctx, states, plane, assets.Region)
 	if err != nil || len(others) > 0 {

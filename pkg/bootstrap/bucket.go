@@ -17,7 +17,7 @@ type Bucket struct {
 	Name, Region, Account string
 	// Versioned enables versioning, which the state bucket needs.
 	Versioned bool
-	// Expires are prefixes of keys whose objects are expired after Days.
+	// Expires lists key prefixes. Objects under these prefixes expire after the number of days in Days.
 	Expires []string
 	Days    int32
 }
@@ -33,8 +33,8 @@ func AssetBucket(account, region string) Bucket {
 	return Bucket{Name: "slipway-assets-" + account + "-" + region, Region: region, Account: account}
 }
 
-// Make creates the bucket, or adds the settings that it lacks, without asking. It keeps an existing encryption, policy statements and
-// lifecycle rules. made reports whether the bucket was created.
+// Make creates the bucket, or adds missing settings to an existing bucket. It does not prompt for confirmation. It preserves existing
+// encryption settings, policy statements and lifecycle rules. The result reports whether the bucket was created.
 func (b Bucket) Make(ctx context.Context, cfg aws.Config) (made bool, err error) {
 	want := storage.Bucket{Name: b.Name, Region: b.Region, Account: b.Account, Versioned: b.Versioned, Expires: b.Expires, Days: b.Days}
 	if len(b.Expires) > 0 {

@@ -46,7 +46,8 @@ func Monthly(parts []Part) float64 {
 	return sum
 }
 
-// MonthlySweeps is what the scheduled sweeps of an idle control plane cost, in US dollars a month. It comes on top of Monthly.
+// MonthlySweeps returns the cost of an idle control plane's scheduled maintenance sweeps, in US dollars a month. This cost is not included
+// in Monthly.
 func MonthlySweeps() (sum float64) {
 	for price, amount := range prices.IdleSweeps() {
 		sum += amount * prices.Table()[price].Each

@@ -19,9 +19,9 @@ type Installation struct {
 // GuardSid is the Sid of the statement that Guard returns.
 const GuardSid = "ProtectControlPlane"
 
-// Guard returns the statement that keeps an execution role of the control plane's account from changing the control plane.
-// It denies everything but reading. It names each resource, because a pattern such as slipway-* would also match users' resources.
-// A test in infra compares these names with the template.
+// Guard returns an IAM statement that prevents an execution role in the control plane's account from changing the control plane. The
+// statement denies all actions except reads. It lists each resource explicitly, because a pattern such as slipway-* would also match
+// users' resources. A test in the infra directory compares the list with the control plane's template.
 func (in Installation) Guard() iampolicy.Statement {
 	partition := asset.PartitionOf(in.Region)
 	resources := []string{
@@ -52,14 +52,16 @@ func (in Installation) Guard() iampolicy.Statement {
 	}
 }
 
-// Guards returns Guard, and the statements that deny the role the control plane's secrets. Each Sid begins with GuardSid.
+// Guards returns the statement from Guard, plus statements that deny access to the control plane's secrets. Each Sid begins with GuardSid.
 func (in Installation) Guards() []iampolicy.Statement {
-	// The policy has the external IDs, and so have the documents of runs and rollouts. A response may have NoEcho attributes.
+	// The admission policy and the documents of runs and rollouts contain external IDs. A custom resource's response may contain NoEcho
+	// attributes.
 	secrets := iampolicy.Statement{Sid: GuardSid + "Secrets", Effect: "Deny", Action: []string{"s3:GetObject*"}}
 	for _, prefix := range []string{layout.PolicyKey, layout.RunFolder.Prefix(), layout.RolloutFolder.Prefix(), layout.ResponsesPrefix} {
 		secrets.Resource = append(secrets.Resource, "arn:"+asset.PartitionOf(in.Region)+":s3:::"+in.StateBucket+"/"+prefix+"*")
 	}
-	// The key's ID is not known before the installation. Removing its alias needs a permission on the key, which this denies too
+	// The KMS key is matched by its alias, because its ID is not known before installation. The role can't remove the alias: that requires a
+	// permission on the key, and this statement denies that permission too
 	// (https://docs.aws.amazon.com/kms/latest/developerguide/alias-access.html).
 	key := iampolicy.Statement{Sid: GuardSid + "Key", Effect: "Deny", Action: []string{"kms:*"}, Resource: []string{in.regional("kms", "key/*")}}
 	return []iampolicy.Statement{in.Guard(), secrets, key.If("ForAnyValue:StringEquals", "kms:ResourceAliases", "alias/"+in.Plane+"-vault")}
@@ -69,8 +71,8 @@ func (in Installation) regional(service, resource string) string {
 	return "arn:" + asset.PartitionOf(in.Region) + ":" + service + ":" + in.Region + ":" + in.Account + ":" + resource
 }
 
-// GeneratedPrefix returns how the generated name of one of a control plane's resources begins. The rest is a suffix that differs
-// between installations.
+// GeneratedPrefix returns the fixed prefix of the generated name of a control plane resource. The rest of the name differs between
+// installations.
 func GeneratedPrefix(typeName, plane, logicalID string) string {
 	rule, _ := provider.NameRuleOf(typeName)
 	const suffix = "000000000000"

@@ -41,7 +41,7 @@ func TestTheGuardDeniesChangesToTheControlPlaneOnly(t *testing.T) {
 			t.Errorf("%s is allowed: %t, %v", call, d.Allowed, err)
 		}
 	}
-	// IAM allows a role 10,240 characters of inline policies.
+	// IAM limits a role's inline policies to 10,240 characters in total.
 	longest := Installation{Plane: strings.Repeat("p", 31), Account: "111122223333", Region: "ap-southeast-1", StateBucket: strings.Repeat("b", 63)}
 	if text, err := json.Marshal(longest.Guards()); err != nil || len(text) > 5000 {
 		t.Errorf("the statement has %d characters: %v", len(text), err)

@@ -19,10 +19,10 @@ const (
 	ConcurrencyParameter = "AccountConcurrency"
 )
 
-// Installed is what the state says about a control plane. Its fields are empty where that is not known.
+// Installed describes a control plane as recorded in its stack's state. A field is empty if its value is unknown.
 type Installed struct {
 	Release string
-	// Boundary is the ARN of the permissions boundary of its roles.
+	// Boundary is the ARN of the permissions boundary of the control plane's roles.
 	Boundary string
 }
 
@@ -38,10 +38,11 @@ func ReadInstalled(ctx context.Context, states *state.Store, plane, region strin
 	return in, err
 }
 
-// releaseField matches the descriptor's release. In a template, the descriptor is a JSON string, so its quotes are escaped.
+// releaseField matches the "release" field of a control plane's descriptor. In a template, the descriptor is embedded in a JSON string, so
+// its quotes are escaped.
 var releaseField = lazy.Regexp(`\\?"release\\?":\s*\\?"([^"\\]+)`)
 
-// ReleaseIn returns the release that a descriptor or a control plane's template names, or "".
+// ReleaseIn extracts the release version from a control plane's descriptor or template. It returns "" if there is none.
 func ReleaseIn(text []byte) string {
 	if m := releaseField().FindSubmatch(text); m != nil {
 		return string(m[1])
@@ -49,8 +50,8 @@ func ReleaseIn(text []byte) string {
 	return ""
 }
 
-// AccountConcurrency returns the account's unreserved Lambda concurrency in the region of cfg. The control plane's functions reserve
-// none, so this is the most that they can use.
+// AccountConcurrency returns the account's unreserved Lambda concurrency in the region of cfg. The control plane's functions have no
+// reserved concurrency, so this value is their upper limit.
 func AccountConcurrency(ctx context.Context, cfg aws.Config) (int, error) {
 	out, err := lambda.NewFromConfig(cfg).GetAccountSettings(ctx, &lambda.GetAccountSettingsInput{})
 	if err != nil {

@@ -11,8 +11,8 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/state"
 )
 
-// retainedStore returns the store for the resources that a removed control plane retained. They have custom names, with which the next
-// installation would collide.
+// retainedStore returns the store that tracks the resources retained after a control plane was removed. These resources have custom names,
+// so they would otherwise cause name conflicts in the next installation.
 func retainedStore(states *state.Store) *state.Store {
 	return &state.Store{Objects: states.Objects, Clock: states.Clock, Prefix: layout.RemovedPlanePrefix}
 }
@@ -58,8 +58,8 @@ func Retained(ctx context.Context, states *state.Store, stack, region string) ([
 	return note.Orphans, nil
 }
 
-// Recall creates state for a stack that has none. The state lists the resources that Remember recorded as orphans, so the next deploy
-// adopts them.
+// Recall creates state for a stack that has no state. The new state contains the resources recorded by Remember. They are listed as
+// orphans (retained resources), so the next deploy adopts them.
 func Recall(ctx context.Context, states *state.Store, stack, region string) error {
 	if _, _, err := states.Load(ctx, stack, region); !state.IsNotFound(err) {
 		return err

@@ -12,7 +12,8 @@ import (
 	"github.com/aws/aws-sdk-go-v2/credentials"
 )
 
-// makeStateBucket sets up a state bucket, which may exist already. answer may respond to a request, and returns whether it has.
+// makeStateBucket sets up a state bucket, which may already exist. The callback can intercept any request, and returns true if it has
+// written a response.
 func makeStateBucket(t *testing.T, exists bool, answer func(http.ResponseWriter, *http.Request) bool) error {
 	world := &unconfiguredS3{buckets: map[string]bool{"state": exists}}
 	server := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {

@@ -24,14 +24,14 @@ import (
 
 const roleStackName = descriptor.RoleStack
 
-// RoleStackName is the name of the stack with the execution role of a control plane's own account.
+// RoleStackName returns the name of the stack that contains the execution role for the control plane's own account.
 func RoleStackName(plane string) string { return named(roleStackName, plane) }
 
 // RoleName returns the name of the execution role. It matches ExecutionRoleNames in the control plane's template, so the control plane's
 // functions may assume the role.
 func RoleName(plane, region string) string { return "slipway-execution-" + plane + "-" + region }
 
-// PoliciesParameter is the parameter of the role's stack with the ARNs of its policies.
+// PoliciesParameter is the name of the stack parameter that lists the ARNs of the execution role's policies.
 const PoliciesParameter = "ManagedPolicyArns"
 
 // CheckPolicies returns an error if a value is not the ARN of an IAM policy.
@@ -48,7 +48,8 @@ func CheckPolicies(policies []string) error {
 	return nil
 }
 
-// RoleStack is the stack of an ExecutionRole without a permissions boundary and without the protection of the control plane.
+// RoleStack returns the stack of an ExecutionRole. The role has no permissions boundary, and lacks the statements that protect the control
+// plane.
 //
 // Deprecated: Use [ExecutionRole.Stack].
 func RoleStack(stack, plane, region string, policies []string) (*assembly.Stack, error) {
@@ -58,13 +59,13 @@ func RoleStack(stack, plane, region string, policies []string) (*assembly.Stack,
 // ExecutionRole is the role under which a control plane deploys the stacks of its own account.
 type ExecutionRole struct {
 	Installation
-	// Policies are the ARNs of its managed policies. Without any, it keeps those of the previous deploy.
+	// Policies are the ARNs of the role's managed policies. If the list is empty, the role keeps the policies from the previous deploy.
 	Policies []string
-	// Boundary is the ARN of its permissions boundary, or "".
+	// Boundary is the ARN of the role's permissions boundary, or "".
 	Boundary string
-	// Path is its IAM path, or "".
+	// Path is the role's IAM path, or "".
 	Path string
-	// Standby is another control plane that it trusts and can't change, or nil.
+	// Standby is a second control plane, or nil. The role trusts that control plane too, and is not allowed to modify it.
 	Standby *installed.Standby
 }
 
@@ -121,8 +122,8 @@ func (r ExecutionRole) Stack(planeStack string) (*assembly.Stack, error) {
 	return s, nil
 }
 
-// WritePolicy stores the first admission policy, which lets every caller do everything under the execution role. It never changes a
-// policy that exists. isFirst reports whether the stored policy is an unchanged first policy, of this release or of 0.2.0.
+// WritePolicy stores the initial admission policy, which lets every caller do everything under the execution role. It never overwrites an
+// existing policy. isFirst reports whether the stored policy is still the initial policy, as written by this release or by release 0.2.0.
 func WritePolicy(ctx context.Context, objects objectstore.Store, roleARN string) (isFirst bool, err error) {
 	first := firstPolicy(admission.Role{ARN: roleARN, SourceIdentity: true})
 	body, err := json.MarshalIndent(first, "", "  ")
@@ -154,11 +155,11 @@ func firstPolicy(role admission.Role) admission.Policy {
 	return p
 }
 
-// UnnamedCommands returns the commands that the initial policy allows, but no rule of p does. A policy from an earlier release lacks the
-// newer commands, and Slipway never adds permissions to a stored policy by itself.
+// UnnamedCommands returns the commands that the initial policy allows but p does not. A policy from an earlier release lacks the newer
+// commands, because Slipway never adds permissions to a stored policy automatically.
 func UnnamedCommands(p admission.Policy) []string {
 	return slices.DeleteFunc(admission.Open().Rules[0].Commands, func(command string) bool {
-		if command == "plan" || command == "cancel" { // Allowing any command allows these two.
+		if command == "plan" || command == "cancel" { // A rule that allows any command implicitly allows "plan" and "cancel".
 			return true
 		}
 		return slices.ContainsFunc(p.Rules, func(r admission.Rule) bool {

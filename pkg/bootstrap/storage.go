@@ -11,9 +11,9 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/objectstore"
 )
 
-// MakeStorage creates storage for the assets of a region, as cdkd's bootstrap does: a bucket, a repository with immutable tags,
-// and last the marker in the state bucket that names both. It does not change a bucket or repository that
-// exists. It is idempotent.
+// MakeStorage creates the asset storage of a region, in the same way as cdkd's bootstrap command. It creates a bucket and a repository
+// with immutable tags. It then records both names in a marker file in the state bucket. It does not change an existing bucket or
+// repository, and is idempotent.
 func MakeStorage(ctx context.Context, cfg aws.Config, objects objectstore.Store, account, region string, now time.Time) (assetstore.Storage, error) {
 	names, marked, err := storage.Assets{Account: account, Region: region, Objects: objects}.Prepare(ctx, cfg, func(p *storage.Plan) error {
 		if !p.New {

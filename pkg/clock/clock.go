@@ -12,7 +12,7 @@ import (
 type Clock interface {
 	// Now is the wall-clock time. It is never scaled: locks and leases are compared across processes.
 	Now() time.Time
-	// Sleep waits for d, or less on a scaled clock, or until ctx ends, whose error it then returns.
+	// Sleep waits for d, or for less on a scaled clock. If ctx is done first, it returns the context's error.
 	Sleep(ctx context.Context, d time.Duration) error
 }
 
@@ -43,8 +43,8 @@ func (s Scaled) Wall(d time.Duration) time.Duration {
 	return min(d/200, 25*time.Millisecond)
 }
 
-// Span converts a duration in AWS to real time. Unlike Wall, it returns d unchanged at Speed 0, where all elapsed time is local
-// processing.
+// Span converts a simulated AWS duration to real time. Unlike Wall, it returns d unchanged if Speed is 0, because all elapsed time is then
+// spent on local processing.
 func (s Scaled) Span(d time.Duration) time.Duration {
 	if s.Speed > 0 {
 		return s.Wall(d)
@@ -72,8 +72,8 @@ type Fake struct {
 	mu      sync.Mutex
 	now     time.Time
 	waiters []waiter
-	// AutoAdvance makes every Sleep move the clock by its duration and return at once: for code that is
-	// tested without a second goroutine.
+	// AutoAdvance makes Sleep advance the clock by the requested duration and return immediately. Use it to test code without a second
+	// goroutine that calls Advance.
 	AutoAdvance bool
 }
 
@@ -92,7 +92,7 @@ func (f *Fake) Now() time.Time {
 	return f.now
 }
 
-// Sleep implements Clock. It returns when Advance has moved the clock past its end.
+// Sleep implements Clock. It returns once Advance has moved the clock forward by at least d.
 func (f *Fake) Sleep(ctx context.Context, d time.Duration) error {
 	f.mu.Lock()
 	if d <= 0 || f.AutoAdvance {
@@ -113,7 +113,7 @@ func (f *Fake) Sleep(ctx context.Context, d time.Duration) error {
 	}
 }
 
-// Advance moves the clock and wakes every sleeper whose time has come.
+// Advance moves the clock forward and wakes every Sleep call whose duration has elapsed.
 func (f *Fake) Advance(d time.Duration) {
 	f.mu.Lock()
 	defer f.mu.Unlock()

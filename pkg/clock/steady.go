@@ -6,8 +6,8 @@ import (
 	"time"
 )
 
-// Steady is a clock that never goes backward. If the underlying clock is set back, Steady continues from the last time that it
-// returned, until that clock is corrected. It is safe for concurrent use.
+// Steady is a clock that never goes backward. If the underlying clock is set back, Steady keeps advancing from its own last reading until
+// the underlying clock is corrected. It is safe for concurrent use.
 type Steady struct {
 	source Clock
 
@@ -38,7 +38,7 @@ func (s *Steady) Now() time.Time {
 	return s.shown
 }
 
-// AtLeast advances the clock to t if it is earlier. Use it with a timestamp from another process.
+// AtLeast advances the clock to t if the clock is behind t. Use it with a timestamp from another process.
 func (s *Steady) AtLeast(t time.Time) {
 	s.Now()
 	s.mu.Lock()
@@ -48,5 +48,5 @@ func (s *Steady) AtLeast(t time.Time) {
 	}
 }
 
-// Sleep implements Clock: it waits as the source does.
+// Sleep implements Clock by calling the underlying clock's Sleep.
 func (s *Steady) Sleep(ctx context.Context, d time.Duration) error { return s.source.Sleep(ctx, d) }

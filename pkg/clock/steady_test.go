@@ -12,7 +12,7 @@ func TestASteadyClockNeverGoesBack(t *testing.T) {
 	for _, step := range []struct {
 		what string
 		set  time.Duration
-		want time.Duration // after start
+		want time.Duration // the expected offset from the start time
 	}{
 		{"at first it shows its source", 0, 0},
 		{"it goes with it", time.Minute, time.Minute},

@@ -2,8 +2,8 @@ package clock
 
 import "time"
 
-// Wall returns a function that converts a pause to the time by which c.Now advances during it. A scaled clock shortens its sleeps, but
-// reports real time.
+// Wall returns a function that computes how far c.Now advances during a sleep of a given duration. The two durations differ on a scaled
+// clock, which shortens sleeps but reports real time.
 func Wall(c Clock) func(pause time.Duration) time.Duration {
 	if scaled, ok := c.(interface {
 		Wall(time.Duration) time.Duration
@@ -13,7 +13,7 @@ func Wall(c Clock) func(pause time.Duration) time.Duration {
 	return func(pause time.Duration) time.Duration { return pause }
 }
 
-// Span returns a function that converts a duration in AWS to a duration on c. See Scaled.Span.
+// Span returns a function that converts a simulated AWS duration to the time that elapses on c. See Scaled.Span.
 func Span(c Clock) func(time.Duration) time.Duration {
 	if scaled, ok := c.(interface {
 		Span(time.Duration) time.Duration
@@ -23,7 +23,7 @@ func Span(c Clock) func(time.Duration) time.Duration {
 	return func(d time.Duration) time.Duration { return d }
 }
 
-// Played converts a duration on c to the duration in AWS. It is the inverse of Span.
+// Played converts time elapsed on c to the simulated AWS duration. It is the inverse of Span.
 func Played(c Clock, d time.Duration) time.Duration {
 	return time.Duration(float64(d) * float64(time.Second) / float64(max(Span(c)(time.Second), 1))).Round(time.Millisecond)
 }

@@ -15,11 +15,13 @@ import (
 type Origin struct {
 	// ConstructPath is the path in the tree of constructs: "Shop/Jobs/Resource".
 	ConstructPath string `json:"constructPath,omitempty"`
-	// Source is the line of the app's own code that created the construct, on the machine that synthesized it: "/app/lib/shop.ts:12".
+	// Source is the file and line in the app's own code that created the construct, such as "/app/lib/shop.ts:12". The path refers to the
+	// machine that synthesized the app.
 	Source string `json:"source,omitempty"`
 }
 
-// longest is how many bytes of a path or a source are kept. They are repeated in every event.
+// longest is the maximum length of a construct path or a source location, in bytes. The limit exists because both are repeated in every
+// event.
 const longest = 512
 
 // NewOrigin returns an Origin, with a long path or source truncated.
@@ -48,8 +50,8 @@ func (o Origin) Label(logicalID string) string {
 	return cmp.Or(inner, logicalID)
 }
 
-// SourceIn returns Source relative to a checkout of the app, which may be on another machine. It uses the longest suffix of the path
-// that is a file in the checkout, or Source itself if there is none.
+// SourceIn returns Source relative to a checkout of the app. The app may have been synthesized on another machine, so SourceIn looks for
+// the longest suffix of the path that exists as a file in the checkout. If there is no such suffix, it returns Source unchanged.
 func (o Origin) SourceIn(checkout fs.FS) string {
 	colon := strings.LastIndexByte(o.Source, ':')
 	if colon < 0 {
@@ -80,7 +82,7 @@ var (
 	library = lazy.Regexp(`^node:|^internal/.*\.js$|^<|[/\\](node_modules|site-packages|pkg[/\\]mod|jsii[^/\\]*)[/\\]|[/\\]lib[/\\]program\.js$`)
 )
 
-// SourceOf finds the innermost line of the app's own code in a stack trace, "" where there is none.
+// SourceOf returns the innermost location in a stack trace that is in the app's own code, or "" if there is none.
 func SourceOf(trace []string) string {
 	for _, line := range trace {
 		if m := frame().FindStringSubmatch(line); m != nil && !library().MatchString(m[1]) {

@@ -8,7 +8,7 @@ type Tree struct {
 	Nested    map[string]*Tree  `json:"nested,omitempty"`    // by the logical id of the nested stack
 }
 
-// Of is the origin of a resource.
+// Of returns the origin of the resource with the given logical ID.
 func (t *Tree) Of(logicalID string) Origin {
 	if t == nil {
 		return Origin{}
@@ -16,7 +16,7 @@ func (t *Tree) Of(logicalID string) Origin {
 	return t.Resources[logicalID]
 }
 
-// In is the tree of a nested stack.
+// In returns the tree of the nested stack with the given logical ID.
 func (t *Tree) In(logicalID string) *Tree {
 	if t == nil {
 		return nil
@@ -29,7 +29,7 @@ type Note struct {
 	Path, LogicalID, Source string
 }
 
-// NewTree builds a tree from a stack's notes, which include those of its nested stacks. A construct without a source inherits that of
+// NewTree builds a tree from the notes of a stack and its nested stacks. A construct without a source location inherits the location of
 // its nearest ancestor.
 func NewTree(notes []Note) *Tree {
 	sources := map[string]string{}

@@ -19,7 +19,8 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/secret"
 )
 
-// service serves the requests of every client, by host and optionally by target.
+// service is a fake that handles the requests of all AWS clients. It selects a reply by the request's host, and optionally by the target
+// operation.
 type service struct {
 	mu      sync.Mutex
 	asked   []string

@@ -33,8 +33,8 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/state"
 )
 
-// trial is a plane on an emulator's S3 and DynamoDB. The shipped state machines run in this process and
-// invoke its functions; resources live in the sandbox, since no emulator has a faithful Cloud Control.
+// trial is a control plane that uses an emulator's S3 and DynamoDB. The real state machines run in this process and invoke the control
+// plane's functions. Resources are deployed to the sandbox, because no emulator implements Cloud Control accurately.
 type trial struct {
 	plane    *Plane
 	sandbox  *sandbox.Sandbox
@@ -77,7 +77,7 @@ func newTrial(t *testing.T) *trial {
 	clk := clock.Scaled{}
 	tr.plane.Engine.Clock = clk
 	registry := tr.plane.Engine.Providers.(*provider.Registry)
-	registry.Direct = nil // the sandbox has the resources
+	registry.Direct = nil // resources are deployed to the sandbox instead
 	registry.CloudControl = provider.Named{Provider: &cc.Provider{Clock: clk, Client: func(account, region string) cc.API {
 		return cloudcontrol.New(cloudcontrol.Options{
 			Region: region, BaseEndpoint: aws.String(endpoint), Credentials: credentials.NewStaticCredentialsProvider(account, "sandbox", ""),
@@ -98,7 +98,7 @@ func (tr *trial) Running(ctx context.Context, name string) (bool, error) {
 // HolderAlive implements run.Executions.
 func (tr *trial) HolderAlive(context.Context, string) bool { return true }
 
-// Invoke implements asl.Functions: each function as Lambda runs it, its own wrapping included.
+// Invoke implements asl.Functions. It calls each handler through the same wrapper that is used in Lambda.
 func (tr *trial) Invoke(ctx context.Context, name string, payload []byte) ([]byte, error) {
 	handlers := map[string]Handler{
 		"planner": (*Plane).Planner, "provisioner": (*Plane).Provisioner, "publisher": (*Plane).Publisher, "janitor": (*Plane).Janitor,
@@ -111,7 +111,7 @@ func (tr *trial) Invoke(ctx context.Context, name string, payload []byte) ([]byt
 	return out, err
 }
 
-// run runs a command on one stack to completion and returns the run of the stack.
+// run executes a command on one stack, waits for it to finish, and returns the header of that stack's run.
 func (tr *trial) run(t *testing.T, command runlog.Command, template string) runlog.Header {
 	t.Helper()
 	ctx := t.Context()

@@ -14,7 +14,7 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/state"
 )
 
-// The variables of a function's environment.
+// The names of the Lambda functions' environment variables.
 const (
 	// StateBucketVariable names the bucket that holds the stacks' state.
 	StateBucketVariable = "STATE_BUCKET"
@@ -29,7 +29,8 @@ const (
 	// JournalDaysVariable is the number of days for which the run log keeps a closed run's events and operations. It defaults to 90, and 0
 	// means forever.
 	JournalDaysVariable = "JOURNAL_DAYS"
-	// VaultKeyVariable names the KMS key of the run vault. Without it a stack with NoEcho values is refused.
+	// VaultKeyVariable identifies the KMS key of the vault that holds the secrets of runs. If it is not set, stacks with NoEcho values are
+	// rejected.
 	VaultKeyVariable = "VAULT_KEY_ID"
 	// UploadsBucketVariable names the bucket of uploads and inboxes.
 	UploadsBucketVariable = "UPLOADS_BUCKET"
@@ -37,11 +38,13 @@ const (
 	EventBusVariable = "EVENT_BUS"
 	// PlaneNameVariable is the control plane's name: a dimension of its metrics.
 	PlaneNameVariable = "PLANE_NAME"
-	// ResponsesRoleVariable is the ARN of the role whose sessions sign the URLs for the responses of custom resources.
+	// ResponsesRoleVariable is the ARN of the role that is used to presign the response URLs of custom resources.
 	ResponsesRoleVariable = "RESPONSES_ROLE_ARN"
-	// AssetStorageVariable is "slipway" if assets go to Slipway's own storage. Otherwise they go to that of the CDK's bootstrap.
+	// AssetStorageVariable is "slipway" if assets are published to Slipway's own storage. Otherwise assets are published to the storage that
+	// `cdk bootstrap` creates.
 	AssetStorageVariable = "ASSET_STORAGE"
-	// AccountConcurrencyVariable and ConcurrencyLimitVariable are the stack parameters of these names. Without both there is no limit.
+	// AccountConcurrencyVariable and ConcurrencyLimitVariable hold the values of the stack parameters AccountConcurrency and ConcurrencyLimit.
+	// If neither is set, concurrency is unlimited.
 	AccountConcurrencyVariable = "ACCOUNT_CONCURRENCY"
 	ConcurrencyLimitVariable   = "CONCURRENCY_LIMIT"
 	// StateFormatVariable is the state format version for new stacks, unless a deploy specifies one.
@@ -61,13 +64,13 @@ type Environment struct {
 	RunStateMachine   arn.ARN
 	// RolloutStateMachine is set only for the rollout function.
 	RolloutStateMachine string
-	// ResponsesRole signs the URLs for the responses of custom resources; "" is the function's own role.
+	// ResponsesRole is the role that presigns the response URLs of custom resources. "" means the function's own role.
 	ResponsesRole string
 	// JournalRetention is how long the run log keeps a closed run's events and operations. 0 means forever.
 	JournalRetention time.Duration
 	// StateFormat is the state format version for new stacks. 0 selects the newest suitable version.
 	StateFormat int
-	// OwnStorage has assets go to Slipway's own storage, in the accounts and regions that have one.
+	// OwnStorage publishes assets to Slipway's own storage, in the accounts and regions where that storage exists.
 	OwnStorage bool
 	// Limit is how many operations the control plane runs at once; 0 is no limit.
 	Limit int
@@ -76,7 +79,8 @@ type Environment struct {
 	LogStream    string
 }
 
-// ReadEnvironment reads the variables of a function; get is os.Getenv. The error lists every problem.
+// ReadEnvironment reads a function's environment variables through the given lookup function, normally os.Getenv. The error lists every
+// problem.
 func ReadEnvironment(get func(string) string) (Environment, error) {
 	e := Environment{
 		StateBucket: get(StateBucketVariable), StateBucketRegion: get(StateBucketRegionVariable), TableName: get(TableNameVariable),

@@ -10,7 +10,7 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/iampolicy"
 )
 
-// The role of examples/execution-role trusts this control plane for the stacks that it was made for, and nobody else.
+// Only this control plane may assume the role in examples/execution-role, and only to deploy the role's intended stacks.
 func TestTheExampleRoleTrustsTheControlPlaneForItsStacks(t *testing.T) {
 	b, err := os.ReadFile("../../examples/execution-role/template.json")
 	if err != nil {

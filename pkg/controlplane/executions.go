@@ -40,7 +40,7 @@ func (e executions) Running(ctx context.Context, name string) (bool, error) {
 	return out.Status == types.ExecutionStatusRunning || out.Status == types.ExecutionStatusPendingRedrive, nil
 }
 
-// Ending returns how an execution has ended. It returns nil for one that has not failed.
+// Ending returns the reason why an execution failed, or nil if the execution has not failed.
 func (e executions) Ending(ctx context.Context, name string) (*run.Refusal, error) {
 	out, err := e.client.DescribeExecution(ctx, &sfn.DescribeExecutionInput{ExecutionArn: aws.String(e.env.executionARN(name))})
 	var absent *types.ExecutionDoesNotExist
@@ -55,7 +55,7 @@ func (e executions) Ending(ctx context.Context, name string) (*run.Refusal, erro
 	return &run.Refusal{Error: cmp.Or(aws.ToString(out.Error), "the status "+string(out.Status)), Cause: aws.ToString(out.Cause)}, nil
 }
 
-// Start starts an execution of the run state machine, unless it exists.
+// Start starts an execution of the run state machine, unless an execution with that name already exists.
 func (e executions) Start(ctx context.Context, name string, input []byte) error {
 	_, err := e.client.StartExecution(ctx, &sfn.StartExecutionInput{
 		StateMachineArn: aws.String(e.env.RunStateMachine.String()), Name: &name, Input: aws.String(string(input)),

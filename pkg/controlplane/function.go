@@ -24,7 +24,7 @@ import (
 // Handler handles the payload of one invocation.
 type Handler func(p *Plane, ctx context.Context, payload []byte) ([]byte, error)
 
-// The error names for failures outside the engine. The state machines retry neither.
+// These are the error names for failures outside the engine. The state machines do not retry these errors.
 const (
 	errorMisconfigured = "Slipway.Misconfigured"
 	errorPanic         = "Slipway.Panic"
@@ -143,7 +143,7 @@ func (f *Function) logger(ctx context.Context, payload []byte) *slog.Logger {
 	return logger.With(with...)
 }
 
-// about has the fields of a payload that identify an invocation in logs.
+// about holds the payload fields that identify an invocation in logs.
 type about struct {
 	RunID   string `json:"runId"`
 	Rollout string `json:"rollout"`
@@ -152,7 +152,8 @@ type about struct {
 	Wave    int    `json:"wave"`
 }
 
-// aboutOf extracts those fields from a payload. It ignores errors, because the handler rejects an invalid payload.
+// aboutOf extracts the fields that identify an invocation from a payload. It ignores errors, because the handler rejects an invalid
+// payload.
 func aboutOf(payload []byte) about {
 	var a about
 	_ = json.Unmarshal(payload, &a)
@@ -163,7 +164,7 @@ func (a about) texts() map[string]string {
 	return map[string]string{"runId": texts.Clip(a.RunID, maxMessage), "op": texts.Clip(a.Op, maxMessage)}
 }
 
-// nameOf is the name under which the state machine sees a failure.
+// nameOf returns the error name that the state machine receives for err.
 func nameOf(err error) string {
 	if failed, ok := errors.AsType[*run.HandlerError](err); ok {
 		return failed.Name

@@ -9,7 +9,7 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/run"
 )
 
-// Planner opens a run, decides its waves and closes it.
+// Planner is the handler that starts a run, chooses each wave of operations, and finishes the run.
 func (p *Plane) Planner(ctx context.Context, payload []byte) ([]byte, error) {
 	answer, err := p.expire(ctx, p.Engine.HandlePlanner, payload)
 	if err != nil {
@@ -28,7 +28,8 @@ func (p *Plane) Publisher(ctx context.Context, payload []byte) ([]byte, error) {
 	return p.Engine.HandlePublisher(ctx, payload)
 }
 
-// Janitor recovers a run whose execution has died, sweeps for all such runs, or performs a scheduled action.
+// Janitor is the maintenance handler. Depending on the payload, it recovers one run whose execution has died, finds and recovers all such
+// runs (a sweep), or performs a scheduled action.
 func (p *Plane) Janitor(ctx context.Context, payload []byte) ([]byte, error) {
 	switch aboutOf(payload).Action {
 	case run.ActionSweep:
@@ -41,8 +42,8 @@ func (p *Plane) Janitor(ctx context.Context, payload []byte) ([]byte, error) {
 	return p.expire(ctx, p.Engine.HandleJanitor, payload)
 }
 
-// expire calls handle, and then sets the TTL on the run log entries of each run that has ended. By then the run is closed and its lock is
-// released. If setting the TTL fails, the entries remain, which only costs a little storage.
+// expire calls the given handler, and then sets the TTL on the run log entries of each run that has ended. By then the run is closed and
+// its lock is released. If setting the TTL fails, the entries never expire, and the only cost is a little storage.
 func (p *Plane) expire(ctx context.Context, handle func(context.Context, []byte) ([]byte, error), payload []byte) ([]byte, error) {
 	ctx, wait := sendInBackground(ctx)
 	defer wait()

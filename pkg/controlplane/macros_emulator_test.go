@@ -20,13 +20,13 @@ import (
 
 const snippetKey = "snippet.json"
 
-// including returns a template that includes its queue's properties from a snippet, and is too large to send inline.
+// including returns a template that loads a queue's properties from an included snippet. The template is too large to send inline.
 func (tr *trial) including() string {
 	return fmt.Sprintf(`{"Metadata":{"Long":%q},"Resources":{"Jobs":{"Type":"AWS::SQS::Queue","Properties":{
 		"Fn::Transform":{"Name":"AWS::Include","Parameters":{"Location":"s3://%s/%s"}}}}}}`, strings.Repeat("x", macro.MaxInline), tr.plane.env.StateBucket, snippetKey)
 }
 
-// includes probes whether the emulator runs the macro.
+// includes probes whether the emulator supports the macro that includes template snippets.
 func includes(client *cloudformation.Client, body string) emulators.Capability {
 	return emulators.Capability{
 		Name: "CloudFormation: a change set runs AWS::Include", Cases: []string{"a snippet"},

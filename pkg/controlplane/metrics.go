@@ -16,16 +16,16 @@ const MetricsNamespace = "Slipway"
 // The names of the metrics and their dimensions. Every metric has PlaneDimension as well.
 const (
 	PlaneDimension  = "Plane"
-	ResultDimension = "Result" // of RunsMetric: SUCCEEDED, FAILED, PARTIAL
-	StatusDimension = "Status" // of OperationsMetric: SUCCEEDED, FAILED, SKIPPED
+	ResultDimension = "Result" // a dimension of RunsMetric: SUCCEEDED, FAILED or PARTIAL
+	StatusDimension = "Status" // a dimension of OperationsMetric: SUCCEEDED, FAILED or SKIPPED
 
-	RunsMetric        = "Runs"             // finished runs, of both deployments and stacks
+	RunsMetric        = "Runs"             // finished runs, including both whole deployments and their per-stack runs
 	RunDurationMetric = "RunDuration"      // from the submission of a run to its end, in seconds
-	OperationsMetric  = "Operations"       // operations on resources and assets that have ended
+	OperationsMetric  = "Operations"       // finished operations on resources and assets
 	SettledMetric     = "Settled"          // interrupted runs that were recovered
 	DriftedMetric     = "DriftedResources" // drifted resources of one stack, at each scheduled check
 
-	ThrottledMetric = "ThrottledOperations" // attempts at operations that the API of a stack's account has throttled
+	ThrottledMetric = "ThrottledOperations" // operation attempts that AWS throttled in a stack's account
 	QueuedMetric    = "QueuedRuns"          // runs that wait in the control plane's queue, at each sweep
 )
 
@@ -41,11 +41,11 @@ type metrics struct {
 type metric struct {
 	name, unit string
 	value      float64
-	dimension  string // "" for PlaneDimension alone
+	dimension  string // "" if PlaneDimension is the only dimension
 	of         string // the dimension's value
 }
 
-// write writes one line for each metric. The IDs in about become plain properties, not dimensions.
+// write emits one log line for each metric. The IDs in the given map are written as plain properties, not as dimensions.
 func (m *metrics) write(found []metric, about map[string]string) {
 	if m == nil || m.out == nil {
 		return
@@ -71,7 +71,7 @@ func (m *metrics) write(found []metric, about map[string]string) {
 		}
 		b, err := json.Marshal(line)
 		if err != nil {
-			continue // the line has only strings and numbers
+			continue // encoding should not fail, because the line contains only strings and numbers
 		}
 		_, _ = m.out.Write(append(b, '\n')) // a lost metric must not fail the invocation
 	}
@@ -121,7 +121,7 @@ func measured(payload, response []byte, now time.Time) []metric {
 		out = append(out, metric{name: OperationsMetric, unit: "Count", value: output.Before, dimension: StatusDimension, of: string(runlog.OpSucceeded)})
 	}
 	for _, status := range output.Ended {
-		if status.Ended() { // a sweep lists run IDs under the same key
+		if status.Ended() { // in a sweep's response, this field holds run IDs instead of statuses
 			out = append(out, metric{name: OperationsMetric, unit: "Count", value: 1, dimension: StatusDimension, of: string(status)})
 		}
 	}

@@ -31,8 +31,8 @@ var noticeTypes = map[runlog.EventType]string{
 	runlog.RunStarted: "Run Started", runlog.ApprovalRequested: "Approval Requested", runlog.RunFinished: "Run Finished",
 }
 
-// notifying is a run log that sends an EventBridge event when a run starts or ends. A run's final event is appended again until the run is
-// closed, so a crash can duplicate its notice but never lose it.
+// notifying is a run log that sends a notification to EventBridge when a run starts or ends. Until a run is closed, each retry appends the
+// run's final event again. A crash can therefore duplicate the notification, but never lose it.
 type notifying struct {
 	*dynamo.Store
 	bus bus
@@ -52,8 +52,8 @@ func (n notifying) Append(ctx context.Context, events ...runlog.Event) error {
 	return nil
 }
 
-// UpdateHeader implements runlog.Store. It first waits for the notices of its invocation. A step that is repeated after a crash appends
-// its events again only if it had not updated the header.
+// UpdateHeader implements runlog.Store. It first waits until this invocation's notifications have been sent. Otherwise a crash could lose
+// them, because a retried step does not append its events again once the header is updated.
 func (n notifying) UpdateHeader(ctx context.Context, h runlog.Header) (runlog.Header, error) {
 	if sent, ok := ctx.Value(sendingKey{}).(*sending); ok {
 		sent.wait()
@@ -61,17 +61,17 @@ func (n notifying) UpdateHeader(ctx context.Context, h runlog.Header) (runlog.He
 	return n.Store.UpdateHeader(ctx, h)
 }
 
-// sending sends the notices of one invocation in the background, in their order. It is safe for concurrent use.
+// sending delivers the EventBridge notifications of one invocation in the background, in order. It is safe for concurrent use.
 type sending struct {
 	mu sync.Mutex
-	// last is closed when all notices so far have been sent. It is nil before the first one.
+	// last is closed once all notifications queued so far have been sent. It is nil until the first notification is queued.
 	last chan struct{}
 }
 
 type sendingKey struct{}
 
-// sendInBackground returns a context whose notices don't delay the work that follows them. The invocation must call wait before it returns,
-// because Lambda then freezes the process.
+// sendInBackground returns a context in which EventBridge notifications are sent asynchronously. The handler must call the returned wait
+// function before it finishes, because Lambda freezes the process after the invocation.
 func sendInBackground(ctx context.Context) (background context.Context, wait func()) {
 	s := &sending{}
 	return context.WithValue(ctx, sendingKey{}, s), s.wait
@@ -121,8 +121,8 @@ func (p *Plane) bus(cfg aws.Config) bus {
 	return bus{eventbridge.NewFromConfig(cfg).PutEvents, p.env.EventBus, p.env.RunStateMachine.String(), p.Engine.Logger}
 }
 
-// AnnounceApproval sends the event "Approval Requested" for a request that belongs to no run, such as that of a rollout. It does nothing
-// if the plane has no event bus, and only logs an error.
+// AnnounceApproval sends the "Approval Requested" event for an approval request that is not part of a run, such as a rollout's request. It
+// does nothing if the control plane has no event bus. Errors are logged instead of returned.
 func (p *Plane) AnnounceApproval(ctx context.Context, cfg aws.Config, detail any) {
 	if p.env.EventBus == "" {
 		return
@@ -133,8 +133,8 @@ func (p *Plane) AnnounceApproval(ctx context.Context, cfg aws.Config, detail any
 	}
 }
 
-// notify passes on the first and last events, and the requests for approval, of runs that may change something. It returns no error, so
-// that an unavailable bus never prevents the release of a lock.
+// notify forwards a run's first event, last event and approval requests to EventBridge. It skips read-only runs. It does not return
+// errors, so that an unavailable bus never prevents the release of a lock.
 func (b bus) notify(ctx context.Context, events []runlog.Event) {
 	for _, e := range events {
 		if noticeTypes[e.Type] == "" || e.Command == runlog.CommandPlan || e.Command == tasks.StateList || e.Command == tasks.StackView || e.Command == tasks.Audit {

@@ -35,8 +35,8 @@ type Plane struct {
 	events *bus
 }
 
-// ForAssets is a variant of New, for use with ServeOn, for functions that operate on no resources. It keeps the providers out of their
-// binaries.
+// ForAssets is a variant of New for Lambda functions that don't operate on resources. Pass it to ServeOn. It avoids linking the resource
+// providers into the function's binary.
 func ForAssets(cfg aws.Config, env Environment, logger *slog.Logger) (*Plane, error) {
 	p, _ := withoutProviders(cfg, env, logger)
 	return p, nil
@@ -57,7 +57,8 @@ func withoutProviders(cfg aws.Config, env Environment, logger *slog.Logger) (*Pl
 	return p, aws
 }
 
-// Stores is a variant of New for an engine that submits runs but executes none. It keeps the providers out of the binary.
+// Stores is a variant of New for an engine that submits runs but does not execute them. It avoids linking the resource providers into the
+// binary.
 func Stores(cfg aws.Config, env Environment, logger *slog.Logger) *Plane {
 	return newPlane(cfg, env, logger, nil)
 }
@@ -88,7 +89,8 @@ func newPlane(cfg aws.Config, env Environment, logger *slog.Logger, uploads func
 	return &Plane{Engine: engine, env: env, bucket: bucket, log: log, clock: clk, machine: machine}
 }
 
-// holder names this execution environment in leases: Lambda gives each one a log stream of its own.
+// holder returns the name that identifies this Lambda execution environment in leases. The name is based on the log stream, which is
+// unique to each environment.
 func holder(env Environment) string {
 	if env.LogStream != "" {
 		return env.FunctionName + "/" + env.LogStream
