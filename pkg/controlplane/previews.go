@@ -9,7 +9,8 @@ import (
 	"github.com/slipway-cdk/slipway/internal/util/texts"
 )
 
-// FailedCleanupsMetric counts the expired previews whose clean-up has failed. A sweep writes it only if there are any.
+// FailedCleanupsMetric counts the expired previews that could not be cleaned up. The janitor's periodic sweep emits the metric only if the
+// count is nonzero.
 const FailedCleanupsMetric = "FailedPreviewCleanups"
 
 // withPreviews starts the clean-up of expired previews after a sweep, and adds the number of failures to the sweep's response.

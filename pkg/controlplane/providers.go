@@ -17,8 +17,8 @@ func Serve(handle Handler) {
 	}, handle)
 }
 
-// New connects the engine. It sends no request: clients connect when they are first used. cfg must have the function's own region and
-// credentials.
+// New creates an engine that uses AWS. It sends no requests, because the clients connect on first use. cfg must have the function's own
+// region and credentials.
 func New(cfg aws.Config, env Environment, logger *slog.Logger) *Plane {
 	p, accounts := withoutProviders(cfg, env, logger)
 	bucket := responses(cfg, env, p.bucket)

@@ -14,8 +14,9 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/provider/custom"
 )
 
-// responseSession is how long a custom resource's response URL is valid, which is the maximum time that its handler may take. It is also
-// the session limit for role chaining (https://docs.aws.amazon.com/IAM/latest/UserGuide/id_roles.html#iam-term-role-chaining).
+// responseSession is how long a custom resource's response URL is valid. One hour is the maximum time that a custom resource's handler may
+// take. It is also the session limit for role chaining
+// (https://docs.aws.amazon.com/IAM/latest/UserGuide/id_roles.html#iam-term-role-chaining).
 const responseSession = time.Hour
 
 // responses returns the part of the state bucket to which custom resource handlers send their responses. A presigned URL has its signer's

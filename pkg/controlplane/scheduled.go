@@ -40,8 +40,8 @@ func (p *Plane) sweep(ctx context.Context, payload []byte) ([]byte, error) {
 	return out, errors.Join(sweepErr, err)
 }
 
-// withDrift adds the number of drifted resources to the planner's final response for a scheduled drift check. That number becomes a metric.
-// A check that a caller started reports to the caller instead, so nothing is added.
+// withDrift adds the number of drifted resources to the planner's final response for a scheduled drift check. That number is then emitted
+// as a metric. Nothing is added for a check that a user started, because its result goes to that user.
 func (p *Plane) withDrift(ctx context.Context, payload, answer []byte) ([]byte, error) {
 	var asked run.PlannerInput
 	var ended run.Ended
@@ -62,7 +62,7 @@ func (p *Plane) withDrift(ctx context.Context, payload, answer []byte) ([]byte, 
 	return json.Marshal(response)
 }
 
-// collect begins to delete the runs whose events have expired. The bucket of uploads has a lifecycle of its own.
+// collect starts deleting the runs whose events have expired. It leaves the uploads bucket to that bucket's lifecycle rules.
 func (p *Plane) collect(ctx context.Context) ([]byte, error) {
 	deleted, err := schedule.Collect(ctx, p.Engine, p.env.JournalRetention)
 	if err != nil {

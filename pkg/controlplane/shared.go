@@ -8,19 +8,19 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/iampolicy"
 )
 
-// The names in this file are shared with the command line. They are defined in internal packages so that the command line
-// does not import the Lambda runtime, whose RPC server makes the linker keep every method of every AWS client.
+// This file re-exports identifiers that are shared with the CLI. They are defined in internal packages so that the CLI does not import the
+// Lambda runtime. The runtime's RPC server would make the linker keep every method of every AWS client.
 
 type (
 	// Accounts creates and caches the AWS clients that work in a stack's account and region, under the stack's role.
 	Accounts = accounts.Accounts
 	// RoleError reports that a stack's role is missing or can't be assumed.
 	RoleError = accounts.RoleError
-	// Descriptor says where the parts of a control plane are. It is stored in an SSM parameter.
+	// Descriptor lists the AWS resources that make up a control plane. It is stored in an SSM parameter.
 	Descriptor = descriptor.Descriptor
 	// ParameterReader is the part of the SSM client that ReadDescriptor calls.
 	ParameterReader = descriptor.ParameterReader
-	// CallerScope names the resources that the IAM policy of callers refers to.
+	// CallerScope identifies the resources that appear in the callers' IAM policy.
 	CallerScope = descriptor.CallerScope
 )
 
@@ -31,15 +31,16 @@ const (
 	RunTag = accounts.RunTag
 	// DescriptorVersion is the version of descriptors that this release writes, and the newest that it reads.
 	DescriptorVersion = descriptor.Version
-	// DefaultName is the name of a control plane that was given none.
+	// DefaultName is the default name of a control plane.
 	DefaultName = descriptor.DefaultName
-	// UploadsPrefix is where callers upload assemblies, each below their own ID.
+	// UploadsPrefix is the key prefix for uploaded assemblies. Each caller uploads to a folder named after the caller's ID.
 	UploadsPrefix = descriptor.UploadsPrefix
-	// InboxPrefix is where an uploaded assembly triggers its own deployment, below the name of the inbox.
+	// InboxPrefix is the key prefix for inboxes, each of which has its own folder. An assembly that is uploaded to an inbox is deployed
+	// automatically.
 	InboxPrefix = descriptor.InboxPrefix
-	// UploadsKeyStatement is the Sid of the callers' statement for a customer managed key of the uploads bucket.
+	// UploadsKeyStatement is the Sid of the statement that lets callers use the uploads bucket's customer managed key.
 	UploadsKeyStatement = descriptor.UploadsKeyStatement
-	// TableKeyStatement is the Sid of the callers' statement for a customer managed key of the table.
+	// TableKeyStatement is the Sid of the statement that lets callers use the DynamoDB table's customer managed key.
 	TableKeyStatement = descriptor.TableKeyStatement
 )
 

@@ -9,8 +9,8 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/run"
 )
 
-// connectUploads lets an engine admit uploads, publish their assets and report to their callers. It returns nil if there is no uploads
-// bucket. That bucket is in the control plane's own account and region.
+// connectUploads returns a function that configures an engine to accept uploads, publish the uploaded assets and write reports for
+// callers. It returns nil if there is no uploads bucket. That bucket is in the control plane's own account and region.
 func connectUploads(cfg aws.Config, env Environment, accounts *Accounts) func(*run.Engine) wiring.Uploads {
 	if env.UploadsBucket == "" {
 		return nil

@@ -17,26 +17,27 @@ import (
 type Severity string
 
 const (
-	// Error stops the work before anything is touched.
+	// Error stops the command before anything is changed.
 	Error Severity = "error"
 	// Warning is shown and the work goes on.
 	Warning Severity = "warning"
 )
 
-// Diagnostic is one problem and its place.
+// Diagnostic describes one problem and its location.
 type Diagnostic struct {
 	Severity Severity `json:"severity"`
 	Summary  string   `json:"summary"`
 	Detail   string   `json:"detail,omitempty"`
 	Stack    string   `json:"stack,omitempty"`
-	// Account is the stack's account, where the name alone may not identify the stack.
+	// Account is the stack's account. It is set when the stack's name alone may be ambiguous.
 	Account   string `json:"account,omitempty"`
 	LogicalID string `json:"logicalId,omitempty"`
 	// Path is the position inside the resource or the document, dotted: "Properties.Tags.0.Key".
 	Path string `json:"path,omitempty"`
-	// Next is one sentence that says what to do about it.
+	// Next is one sentence that tells the user how to fix the problem.
 	Next string `json:"next,omitempty"`
-	// ShowValue is true if the problem is the value at Path. The command line adds the value, because only it has the template.
+	// ShowValue is true if the problem is the value at Path. The CLI then adds the value to the message, because only the CLI has the
+	// template.
 	ShowValue bool `json:"showValue,omitempty"`
 	// Origin is where in the app the resource comes from.
 	construct.Origin
@@ -57,7 +58,7 @@ func (d Diagnostic) Error() string {
 	return b.String()
 }
 
-// Where names the place, as far as it is known: "Stack/LogicalID Properties.X".
+// Where formats the known parts of the problem's location, as in "Stack/LogicalID Properties.X".
 func (d Diagnostic) Where() string {
 	var parts []string
 	switch {
@@ -77,7 +78,7 @@ func (d Diagnostic) Where() string {
 	return strings.Join(parts, " ")
 }
 
-// Diagnostics is a list of problems. As an error it is the list of its errors.
+// Diagnostics is a list of problems. It implements error, and its message includes only the entries with severity Error.
 type Diagnostics []Diagnostic
 
 // HasErrors reports whether any entry stops the work.
@@ -109,7 +110,7 @@ func Errorf(summary, detail string) Diagnostics {
 	return Diagnostics{{Severity: Error, Summary: summary, Detail: detail}}
 }
 
-// InStack returns a copy in which every entry without a stack names this one.
+// InStack returns a copy of the list in which every empty Stack field is set to the given stack.
 func (ds Diagnostics) InStack(stack string) Diagnostics {
 	out := make(Diagnostics, len(ds))
 	for i, d := range ds {

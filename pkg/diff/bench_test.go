@@ -79,7 +79,8 @@ func BenchmarkPlan(b *testing.B) {
 	}
 }
 
-// Allocations must grow linearly with the number of resources. Planning 10,000 must fit in 512 MB and two seconds of one core.
+// Allocations must grow linearly with the number of resources. Planning 10,000 resources must take at most 512 MB and two seconds on one
+// core.
 func TestPlanningGrowsWithTheTemplate(t *testing.T) {
 	defer debug.SetMemoryLimit(debug.SetMemoryLimit(512 << 20))
 	var first float64
@@ -134,7 +135,7 @@ func TestALargeStackThatIsRenamedPlans(t *testing.T) {
 	t.Logf("%d resources renamed: %v", n, took.Round(time.Millisecond))
 }
 
-// The template is five times CloudFormation's size limit, and has text in many scripts.
+// The template is five times CloudFormation's size limit, and contains text in many writing systems.
 func TestALargeTemplatePlans(t *testing.T) {
 	const n, text = 2000, "Grüße, 你好, \U0001F680 "
 	var source bytes.Buffer

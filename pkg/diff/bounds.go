@@ -8,11 +8,12 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/template"
 )
 
-// outOfBounds reports a value that violates an enumeration, a pattern or a range in the schema, which AWS would reject in the middle of
-// the run. It reports nothing if the same value is already deployed, because the schema is then stricter than the service.
+// outOfBounds reports a value that violates an enumeration, a pattern or a range in the schema. Without this check, AWS would reject the
+// value in the middle of the run. A value that is already deployed is not reported, because it proves that the schema is stricter than the
+// service.
 func outOfBounds(in *Input, r *template.Resource, t *schema.Type, properties map[string]any, p schema.Problem) diag.Diagnostics {
 	value, _ := jsonvalue.At(properties, p.Path)
-	if in.Closed && madeup.Is(value) { // it has arrived through a parameter or an import
+	if in.Closed && madeup.Is(value) { // a made-up placeholder value, passed in through a parameter or an import
 		return nil
 	}
 	if was := in.recorded(r.LogicalID); was != nil && was.ResourceType == r.Type {

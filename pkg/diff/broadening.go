@@ -7,30 +7,32 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/state"
 )
 
-// Broadening is an IAM or security group change that may allow more than before: a new statement, managed policy, group membership or
-// security group rule, a new attachment of one of these, or a Deny or permissions boundary that is removed.
+// Broadening is an IAM or security group change that may grant more access than before. Adding a statement, managed policy, group
+// membership or security group rule is such a change, and so is attaching one of these to a new target. Removing a Deny or a permissions
+// boundary also counts.
 type Broadening struct {
-	// LogicalID is the resource that allows it.
+	// LogicalID identifies the resource that grants the access.
 	LogicalID string `json:"logicalId"`
 	Type      string `json:"type"`
-	// Allows is the permission, such as "sqs:SendMessage", "not: s3:*" for every other action, "policy arn:…" or "ingress tcp 443".
+	// Allows describes the permission, such as "sqs:SendMessage", "policy arn:…" or "ingress tcp 443". The form "not: s3:*" means every action
+	// except s3:*.
 	Allows string `json:"allows"`
-	// To is the principal or the peer. It is empty in an identity policy.
+	// To is the principal of a statement, or the peer of a security group rule. It is empty for an identity-based policy.
 	To string `json:"to,omitempty"`
-	// On is the resource that the permission applies to, and If has its conditions.
+	// On is the resource that the permission applies to. The If field holds the permission's conditions.
 	On string `json:"on,omitempty"`
 	If string `json:"if,omitempty"`
-	// Holder names what the policy or rule is attached to, by the properties that say so: "Roles: deployer", "GroupId: sg-1". It lists only
-	// the holders for which something changes, and is empty where the resource itself is the holder.
+	// Holder lists the targets that the policy or rule is attached to, as property names and values: "Roles: deployer" or "GroupId: sg-1". It
+	// includes only the targets whose access changes. It is empty if the policy or rule applies to the resource that declares it.
 	Holder string `json:"holder,omitempty"`
 }
 
-// Broadened lists the permissions that the changes add to those in the stack's state, in the order of the changes. desired has the
-// desired properties by logical ID, with secrets masked.
+// Broadened returns the permissions that the changes add, compared with the stack's state. The result is in the order of the changes. The
+// last parameter holds the desired properties by logical ID, with secrets masked.
 //
-// It does not evaluate policies. Like the CDK, it compares whole statements and rules, so a statement that loses one of its actions is a new
-// statement. A grant that can't be compared before the deploy counts as new.
-// internal/tools/difforacle/decisions.md says how this is checked against the CDK.
+// Broadened does not evaluate policies. Like the CDK, it compares whole statements and rules, so removing an action from a statement makes
+// the statement count as new. A grant that can't be compared before the deploy also counts as new. See
+// internal/tools/difforacle/decisions.md for how the results are checked against the CDK.
 func Broadened(changes []Change, rec *state.Record, desired map[string]map[string]any) []Broadening {
 	var out []Broadening
 	reader := &accessReader{rec: rec}
@@ -43,8 +45,9 @@ func Broadened(changes []Change, rec *state.Record, desired map[string]map[strin
 			before = reader.read(rec.Resources[c.LogicalID].ResourceType, rec.Resources[c.LogicalID].Properties)
 		}
 		if c.Action == ActionDelete {
-			// The state's entry does not describe a leftover. Its limits were compared when it was replaced.
-			// A policy whose slot another resource takes over is overwritten, so its limits end although nothing is deleted.
+			// Skip retained resources, and resources left over from an earlier replacement. The state entry does not describe a leftover resource, and
+			// that resource's restrictions were already compared during the replacement. Do not skip a policy whose slot another resource takes over
+			// (HeldBy). That policy is overwritten, so its restrictions end even though nothing is deleted.
 			if c.Retain && c.HeldBy == "" || c.Leftover != "" {
 				continue
 			}
@@ -70,8 +73,8 @@ func Broadened(changes []Change, rec *state.Record, desired map[string]map[strin
 	return out
 }
 
-// unmatched returns the entries that others lacks, or has for fewer targets. Two masked values look the same, so they match only if no
-// secret of the resource changes.
+// unmatched returns the entries of the first list that are missing from the second list, or that have fewer targets there. All masked
+// values look the same, so they count as equal only if none of the resource's secrets has changed.
 func unmatched(entries, others []accessEntry, secretChanged bool) []Broadening {
 	comparable := func(text string) bool {
 		return !strings.Contains(text, dynamicReference) && !(secretChanged && strings.Contains(text, Mask))

@@ -15,11 +15,11 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/state"
 )
 
-// access is what the properties of one resource say about permissions and network access.
+// access holds the permissions and network rules found in one resource's properties.
 type access struct {
 	// Adding a grant or removing a limit broadens access.
 	grants, limits []accessEntry
-	// boundaries are limits that don't matter any more when their resource is deleted.
+	// boundaries are the permissions boundaries. Unlike other limits, they can be deleted along with their resource without broadening access.
 	boundaries []accessEntry
 }
 
@@ -90,8 +90,9 @@ func (a *access) limit(b Broadening, compared ...any) {
 	a.limits = append(a.limits, entryOf(b, compared...))
 }
 
-// walk finds policies at any depth, and recognizes a policy document by its Statement key. property is the top-level property that
-// contains v. name is the key of v, or of the list that contains v. policy is true if that name suggests a policy.
+// walk searches v recursively for policy documents, which it recognizes by their Statement key. The property parameter is the top-level
+// property that contains v. The name parameter is the key of v, or of the list that contains v. The policy parameter is true if that key
+// suggests a policy.
 func (a *access) walk(property, name string, v any, policy bool) {
 	switch name {
 	case "Statement":
@@ -135,8 +136,8 @@ func (a *access) walk(property, name string, v any, policy bool) {
 	}
 }
 
-// unreadable adds a policy or rule that is not known before the deploy, is secret, or is written in a language other than IAM's. It may
-// allow or deny anything, so every change to it counts.
+// unreadable adds a policy or rule that can't be analyzed, because it is unknown before the deploy, is secret, or is not in the IAM policy
+// language. Such a policy may allow or deny anything, so every change to it counts as broadening access.
 func (a *access) unreadable(property string, v any) {
 	what := property
 	if _, unknown := v.(intrinsic.Unknown); unknown {

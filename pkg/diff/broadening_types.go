@@ -10,7 +10,7 @@ import (
 	"github.com/slipway-cdk/slipway/internal/util/jsonvalue"
 )
 
-// ofType adds the entries that a type has outside policy documents.
+// ofType adds the access entries that are specific to a resource type and are not part of a policy document.
 func (a *access) ofType(typ string, p map[string]any) {
 	facts := resourcetype.Of(typ).Access
 	if facts.Grants != "" {
@@ -38,7 +38,7 @@ func (a *access) ofType(typ string, p map[string]any) {
 	case resourcetype.AddsToGroup:
 		a.grant(Broadening{Allows: "group membership", On: readable(p["GroupName"])}, typ, p["GroupName"])
 	case resourcetype.PermissionSet:
-		// The CDK counts every change of these four properties.
+		// The CDK treats any change to these four properties as broadening access.
 		policies := p["CustomerManagedPolicyReferences"]
 		b := Broadening{Allows: "permission set " + readable(p["Name"])}
 		if len(jsonvalue.Items(policies)) > 0 {
@@ -58,8 +58,8 @@ func (a *access) ofType(typ string, p map[string]any) {
 	}
 }
 
-// attachmentTargets lists what a resource attaches its policy or rule to. For the many types named "…Policy", every property counts as
-// a target unless it contains or describes the policy.
+// attachmentTargets returns the targets to which a resource attaches its policy or rule. For the many types named "…Policy", all
+// properties count as targets, except those that contain or describe the policy itself.
 func attachmentTargets(typ string, properties map[string]any) []string {
 	names := resourcetype.Of(typ).Access.Targets
 	if names == nil && resourcetype.IsPolicy(typ) {
@@ -76,14 +76,14 @@ func attachmentTargets(typ string, properties map[string]any) []string {
 	return targets
 }
 
-// otherPolicies are substrings of property names, such as RedrivePolicy, that identify a policy unrelated to access.
+// otherPolicies lists substrings that identify properties whose policies are unrelated to access, such as RedrivePolicy.
 var otherPolicies = []string{
 	"Alpn", "Archive", "Browser", "Deletion", "Delivery", "FieldIndex", "Filter", "Lifecycle", "Protocol", "Redrive", "Replay", "Retention", "Retry",
 	"Routing", "Scaling", "Security", "Ssl", "Termination", "Tls",
 }
 
-// namesPolicy reports whether a property may be an access policy, by its name. That matters for values in which no statements can be
-// found. typ is empty for a nested property.
+// namesPolicy reports whether a property's name suggests an access policy. The name matters when no statements can be found in the
+// property's value. typ is empty for a nested property.
 func namesPolicy(typ, name string) bool {
 	if name == "Content" {
 		return resourcetype.ContentIsPolicy(typ)

@@ -22,7 +22,7 @@ func inputOfTemplate(t *testing.T, text string) diff.Input {
 
 func TestCheckRefusesAValueThatDoublesFromResourceToResource(t *testing.T) {
 	var resources []string
-	for i := 40; i > 0; i-- { // each is declared before the one that it reads
+	for i := 40; i > 0; i-- { // each resource is declared before the resource that it refers to
 		resources = append(resources, fmt.Sprintf(`"P%d": {"Type": "AWS::SSM::Parameter", "Properties": {"Type": "String", "Value": {"Fn::Sub": "${P%d.Value}${P%[2]d.Value}"}}}`, i, i-1))
 	}
 	ds := diff.Check(inputOfTemplate(t, `{"Resources": {`+strings.Join(resources, ",")+`, "P0": {"Type": "AWS::SSM::Parameter", "Properties": {"Type": "String", "Value": "x"}}}}`))

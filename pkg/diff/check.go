@@ -67,7 +67,7 @@ func Check(in Input) diag.Diagnostics {
 			value any
 			path  string
 		}{{o.Value, ".Value"}, {o.ExportName, ".Export.Name"}} {
-			// A value that depends on a resource resolves to Unknown, so an error here would also occur in the deploy.
+			// References to resources resolve to Unknown instead of failing. Any error here would therefore also occur during the deploy.
 			if _, err := resolver.Resolve(expr.value, "Outputs."+name+expr.path); err != nil {
 				diags = append(diags, diag.From(err)...)
 				if budget.Exceeded(diag.From(err)) != nil {
@@ -91,12 +91,12 @@ type resolution struct {
 	problems   diag.Diagnostics
 }
 
-// resolveAll resolves the live resources in dependency order, so that the resolver can follow a value that grows from one resource
-// to the next. It stops at the first exceeded limit, and returns that instead.
+// resolveAll resolves the properties of the resources to deploy. It works in dependency order, so that the resolver can track the size of
+// a value that grows as each resource passes it to the next. If a limit is exceeded, resolveAll stops and returns only the diagnostics.
 func resolveAll(in Input, g *graph.Graph, resolver *intrinsic.Resolver) (resolved map[string]resolution, exceeded diag.Diagnostics) {
 	order, err := g.TopologicalOrder()
 	if err != nil {
-		order = nil // the cycle is reported, and any order will do
+		order = nil // the cycle is reported separately, so any order will do here
 		for _, r := range in.live() {
 			order = append(order, r.LogicalID)
 		}

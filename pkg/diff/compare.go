@@ -11,11 +11,11 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/schema"
 )
 
-// leaf is one difference between recorded and desired properties.
+// leaf is one difference between the properties in the state and the desired properties.
 type leaf struct {
 	path         []string
 	old, new     any
-	hadOld, gone bool // hadOld means that there was an old value, and gone that there is no new one
+	hadOld, gone bool // "hadOld" is true if there was an old value; "gone" is true if there is no new value
 }
 
 // comparer compares the properties of one resource.
@@ -96,7 +96,8 @@ func (c *comparer) sequence(path []string, old, desired []any) {
 	c.pairs(path, old, desired, was, is)
 }
 
-// set compares unordered lists. It pairs equal items first, then items with the same identity, and the rest by position.
+// set compares unordered lists. It first pairs equal items, then items with the same identifying field (see sameIdentity). It pairs the
+// remaining items by position.
 func (c *comparer) set(path []string, old, desired []any) {
 	was, is := c.unmatched(path, old, desired)
 	var restWas []int

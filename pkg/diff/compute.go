@@ -23,8 +23,8 @@ import (
 // is create-only, its resource is replaced too, and so on. An update propagates only to resources that read a changed attribute through
 // Fn::GetAtt. DependsOn propagates nothing.
 //
-// The diagnostics report unresolvable values, replacements that would fail, exceeded limits and cycles. For the last two the result is
-// empty. Apart from sorting the graph, the time is linear in the size of the properties.
+// The diagnostics report unresolvable values, replacements that would fail, exceeded limits and cycles. If a limit is exceeded or there is
+// a cycle, the result is empty. Apart from sorting the graph, the running time is linear in the size of the properties.
 func Compute(in Input) (Result, diag.Diagnostics) {
 	g := Graph(in)
 	order, err := g.TopologicalOrder()
@@ -53,7 +53,7 @@ const (
 	created
 	replaced
 	renewed // an update changes the referenced attribute
-	updated // an update may change it
+	updated // an update may change the referenced attribute
 )
 
 type differ struct {
@@ -62,7 +62,7 @@ type differ struct {
 	resolver *intrinsic.Resolver
 	fates    map[string]fate
 	renewed  map[string]bool // references to attributes whose value changes with an update: "Machine.RevisionId"
-	expected map[string]bool // updated resources whose attributes may really change
+	expected map[string]bool // resources whose update may change their attributes; see mayChangeAttributes
 	changes  map[string]Change
 	secrets  map[string][]secretPlace // by resource
 	// readersOf maps each resource to the resources that refer to it. It is built on first use.
@@ -262,7 +262,8 @@ func (d *differ) addUncertain(change *Change, r *template.Resource, was *state.R
 	}
 }
 
-// recreate replaces a resource on request. With an empty route, it keeps its provider.
+// recreate forces the replacement of a resource that is listed in Input.Recreate. If the listed value is "", the replacement uses the same
+// provider as the old resource.
 func (d *differ) recreate(change *Change, was *state.Resource) {
 	via, wanted := d.in.Recreate[change.LogicalID]
 	if !wanted {
@@ -277,8 +278,9 @@ func (d *differ) recreate(change *Change, was *state.Resource) {
 	change.Changes = append([]PropertyChange{reason}, change.Changes...)
 }
 
-// decide compares properties and chooses no action, an update or a replacement. For an unknown value, cause returns the resource whose
-// change propagates to it, and how that resource changes. cause may be nil if all values are known.
+// decide compares old and desired properties, and chooses between no action, an update and a replacement. It calls the callback for each
+// unknown value. The callback returns the resource whose change makes the value unknown, and the kind of that change. The callback may be
+// nil if all values are known.
 func (c *comparer) decide(old, desired map[string]any, cause func(refs []string) (string, fate)) (Action, []PropertyChange) {
 	action := ActionNone
 	var changes []PropertyChange
@@ -327,8 +329,8 @@ func (c *comparer) display(l leaf) PropertyChange {
 	return pc
 }
 
-// causeOf returns the resource whose change propagates to an unknown value. It returns "" if the value refers to a new resource,
-// because the template itself must then have changed.
+// causeOf returns the resource whose change makes a value unknown. It returns "" if the value refers to a new resource, because the cause
+// is then an edit of the template itself.
 func (d *differ) causeOf(reader string, refs []string) (string, fate) {
 	var from [updated + 1]string
 	for _, ref := range refs {
@@ -370,7 +372,7 @@ func (d *differ) pending(id string, f fate) {
 	d.scope.Resources[id] = r
 }
 
-// propagate marks in the scope which of a resource's values become unknown through its update or replacement.
+// propagate determines which of a resource's values are unknown after its update or replacement, and marks them as unknown in the scope.
 func (d *differ) propagate(change *Change, r *template.Resource) {
 	id := change.LogicalID
 	switch change.Action {
@@ -429,7 +431,7 @@ func (d *differ) finish() {
 }
 
 // Reassess compares the properties in the state with the fully resolved properties, just before an operation runs. It determines the
-// actual action of a speculative change.
+// actual action for a change that the plan marked as Speculative.
 func Reassess(t *schema.Type, _ string, recorded, resolved map[string]any) (Action, []PropertyChange) {
 	c := &comparer{t: t}
 	return c.decide(recorded, resolved, nil)

@@ -46,7 +46,8 @@ func generated(source []byte) map[string]string {
 	return values
 }
 
-// Every template is compared or rejected with a reason, quickly and without a panic. Once deployed, it has no changes.
+// Compute must either process each template or reject it with a reason, quickly and without panicking. After a template is deployed, its
+// diff must be empty.
 func TestCorpusTemplates(t *testing.T) {
 	files, err := filepath.Glob(filepath.Join(outsidedata.Corpus(t), "templates", "*.json"))
 	if err != nil {

@@ -6,8 +6,9 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/schema"
 )
 
-// Destructive reports whether the change deletes or replaces a deployed resource, or may do so. As in the CDK, a resource that is retained
-// counts too, because the stack loses it. So does an update that rebuilds an index or has Losses.
+// Destructive reports whether the change deletes or replaces a deployed resource, or may do so. As in the CDK, this includes a retained
+// resource, because the resource leaves the stack. An update is also destructive if it rebuilds an index or puts data at risk (see
+// Losses).
 func (c Change) Destructive() bool {
 	if c.Action == ActionUpdate {
 		return c.MayReplace || len(c.RebuiltIndexes) > 0 || len(c.Losses()) > 0 ||

@@ -24,63 +24,67 @@ const (
 type Change struct {
 	LogicalID string           `json:"logicalId"`
 	Type      string           `json:"type"`
-	OldType   string           `json:"oldType,omitempty"` // when the type itself changed
+	OldType   string           `json:"oldType,omitempty"` // set only if the resource's type has changed
 	Action    Action           `json:"action"`
 	Changes   []PropertyChange `json:"changes,omitempty"`
 	// RecordOnly is true if only the resource's policies or dependencies change. The state is updated without a call to AWS.
 	RecordOnly bool `json:"recordOnly,omitempty"`
-	// Speculative is true if the change is only propagated from another resource. If the resolved properties turn out to be the same,
-	// the deploy makes no call.
+	// Speculative is true if the only reason for the change is that a referenced resource changes. If the resolved properties turn out to be
+	// the same, the deploy does not call AWS.
 	Speculative bool `json:"speculative,omitempty"`
 	// Retain is true if the resource leaves the state and stays in AWS (DeletionPolicy, UpdateReplacePolicy).
 	Retain bool `json:"retain,omitempty"`
-	// RetainedID is the physical ID of that resource. The planner sets it.
+	// RetainedID is the physical ID of the retained resource. The planner sets it.
 	RetainedID string `json:"retainedId,omitempty"`
 	// Adopted is true if the stack adopts a resource that a rollback or an earlier replacement left in AWS.
 	Adopted bool `json:"adopted,omitempty"`
 	// Imported is the physical ID of an existing resource that the deploy imports instead of creating one.
 	Imported string `json:"imported,omitempty"`
-	// Leftover is the physical ID of a resource that the stack no longer uses and that this change deletes or retains: the old resource
-	// of an earlier replacement, what a failed create left, or an orphan. The logical ID may have another change too.
+	// Leftover is the physical ID of a resource that the stack no longer uses. This change deletes or retains that resource. It is the old
+	// resource of an earlier replacement, a resource left by a failed create, or a previously retained resource (an orphan). There may be a
+	// second Change with the same logical ID.
 	Leftover string `json:"leftover,omitempty"`
-	// MayReplace is true for an update that may end with a new resource, and then deletes the old one. That depends on a custom resource's
-	// handler, on the service for a conditionally create-only property, or on another resource that may be replaced.
+	// MayReplace is true for an update that may turn into a replacement, in which case the old resource is deleted. This can happen in three
+	// ways: a custom resource's handler returns a new resource, the service can't update a conditionally create-only property in place, or a
+	// referenced resource is replaced.
 	MayReplace bool `json:"mayReplace,omitempty"`
 	// Stateful is true if replacing or deleting the deployed resource loses data.
 	Stateful bool `json:"stateful,omitempty"`
-	// RebuiltIndexes names the global secondary indexes that the update of a DynamoDB table deletes and creates again. The planner
-	// asks for consent to that.
+	// RebuiltIndexes lists the global secondary indexes that are deleted and recreated when a DynamoDB table is updated. The planner requires
+	// the user's consent to rebuild them.
 	RebuiltIndexes []string `json:"rebuiltIndexes,omitempty"`
 	// DeleteFirst is true if the old resource and its replacement can't coexist, so the old one is deleted first.
 	DeleteFirst bool `json:"deleteFirst,omitempty"`
-	// TakesOver names the resource that occupied the same slot until now, such as the policy of a queue under its previous logical ID.
-	// SharedWith names one that goes on holding the same slot, such as an identical security group rule. Nothing is created in either case.
+	// TakesOver and SharedWith apply to a resource that occupies a slot, which is a setting of another resource. TakesOver is the slot's
+	// previous occupant, such as the same queue policy under its old logical ID. SharedWith is a resource that continues to occupy the same
+	// slot, such as an identical security group rule. In both cases, nothing is created.
 	TakesOver  string `json:"takesOver,omitempty"`
 	SharedWith string `json:"sharedWith,omitempty"`
-	// HeldBy names the resource that holds the slot of the removed or replaced one from now on. Nothing is deleted, and Retain is true.
+	// HeldBy is the resource that occupies this resource's slot (see TakesOver) after this resource is removed or replaced. If HeldBy is set,
+	// nothing is deleted and Retain is true.
 	HeldBy string `json:"heldBy,omitempty"`
-	// DeletionPolicy and UpdateReplacePolicy are those that apply: the state's for a deletion, the template's
-	// for everything else. "" when none is stated.
+	// DeletionPolicy and UpdateReplacePolicy are the policies that apply to the change. They come from the state for a deletion, and from the
+	// template otherwise. Each is "" if it is not specified.
 	DeletionPolicy      string `json:"deletionPolicy,omitempty"`
 	UpdateReplacePolicy string `json:"updateReplacePolicy,omitempty"`
 	// Origin is where in the app the resource comes from.
 	construct.Origin
 }
 
-// PropertyChange is one differing property of a resource. Old and New are for display: dynamic references are
-// shown as their text, and what derives from a NoEcho parameter as "***".
+// PropertyChange describes one changed property of a resource. Old and New are for display. They show dynamic references unresolved, and
+// show values derived from a NoEcho parameter as "***".
 type PropertyChange struct {
 	// Path is dotted and starts at the property: "Tags.0.Value". An object or list that is added or removed
 	// as a whole is one change.
 	Path string `json:"path"`
 	Old  any    `json:"old,omitempty"`
 	New  any    `json:"new,omitempty"`
-	// Unknown is true if the new value is known only after the deploy. NewRefs lists what it depends on.
+	// Unknown is true if the new value is known only after the deploy. NewRefs lists the references that the new value depends on.
 	Unknown bool     `json:"unknown,omitempty"`
 	NewRefs []string `json:"newRefs,omitempty"`
-	// Replacement is what the change does to the resource.
+	// Replacement says whether this property change requires replacing the resource.
 	Replacement schema.Replacement `json:"replacement,omitempty"`
-	// Cause names the resource whose replacement or update is propagated here; "" for a change of its own.
+	// Cause is the resource whose replacement or update causes this property to change. It is "" if the property was changed directly.
 	Cause string `json:"cause,omitempty"`
 }
 

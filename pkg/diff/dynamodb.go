@@ -8,8 +8,8 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/diag"
 )
 
-// tableUpdate records the indexes that the update of a DynamoDB table rebuilds, and rejects a change of an enabled TTL attribute. It
-// does nothing for other types.
+// tableUpdate checks the update of a DynamoDB table. It records the indexes that must be rebuilt, and rejects changing the TTL attribute
+// while TTL is enabled. It does nothing for other resource types.
 func (d *differ) tableUpdate(c *Change, old, desired map[string]any) {
 	if !resourcetype.Of(c.Type).HasIndexesAndTTL {
 		return
@@ -35,8 +35,8 @@ func ttlAttribute(properties map[string]any) string {
 	return name
 }
 
-// rebuiltIndexes lists the global secondary indexes that keep their name and get other keys or another projection. DynamoDB can change
-// neither. A key or a projection that is not known yet counts as changed.
+// rebuiltIndexes lists the global secondary indexes whose keys or projection change while the name stays the same. DynamoDB can't make
+// either change in place. A key or a projection that is not known yet counts as changed.
 func rebuiltIndexes(old, desired map[string]any) []string {
 	var rebuilt []string
 	was := indexLayouts(old)

@@ -8,9 +8,9 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/schema"
 )
 
-// Effect says what an unknown value does to a create-only property that reads it. refs are its intrinsic.Unknown.Refs. The result is
-// ReplaceAlways if the value comes from a new resource, ReplaceMaybe if an update may change it, and ReplaceNever if nothing suggests that
-// it will differ.
+// Effect predicts whether an unknown value in a create-only property causes a replacement. Pass the value's intrinsic.Unknown.Refs as
+// refs. The result is ReplaceAlways if the value comes from a new resource, ReplaceMaybe if an update may change the value, and
+// ReplaceNever if the value is not expected to change.
 func (r Result) Effect(refs []string) schema.Replacement {
 	if r.differ == nil {
 		return schema.ReplaceMaybe
@@ -40,7 +40,8 @@ func (d *differ) outside(reader, ref string) schema.Replacement {
 	return d.in.Outside(reader, ref)
 }
 
-// mayChangeAttributes reports whether an update is expected to reach the resource. Only Input.Outside knows about a nested stack's outputs.
+// mayChangeAttributes reports whether an update is expected to modify any of the resource's properties, and so possibly its attributes. It
+// returns false for a nested stack, whose outputs only Input.Outside can predict.
 func (d *differ) mayChangeAttributes(c Change) bool {
 	return !resourcetype.IsStack(c.Type) && slices.ContainsFunc(c.Changes, func(pc PropertyChange) bool { return d.mayDiffer(c.LogicalID, pc) })
 }

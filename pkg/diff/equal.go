@@ -13,7 +13,7 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/schema"
 )
 
-// identical compares two values literally. It needs no schema and decides most comparisons.
+// identical reports whether two values are exactly equal. It needs no schema, and is sufficient for most comparisons.
 func identical(a, b any) bool {
 	switch a := a.(type) {
 	case map[string]any:
@@ -203,7 +203,7 @@ func (c *comparer) unmatched(path []string, a, b []any) (restA, restB []int) {
 	return restA, restB
 }
 
-// join appends to a copy of path. Callers keep paths, so they must not share memory.
+// join appends an element to a copy of path. The copy is needed because callers keep the returned slices.
 func join(path []string, element string) []string {
 	return append(path[:len(path):len(path)], element)
 }

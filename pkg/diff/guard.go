@@ -26,7 +26,8 @@ func StatefulReplacements(changes []Change) []Change {
 	return out
 }
 
-// stateful reports whether deleting a deployed resource loses data. The embedded index counts even if the caller has its own schema.
+// stateful reports whether deleting a deployed resource loses data. It consults the embedded schema index even if the caller supplies its
+// own schema.
 func stateful(t *schema.Type, typ string) bool {
 	embedded, known := schema.Lookup(typ)
 	return known && embedded.Stateful || t != nil && t.Stateful
@@ -44,7 +45,8 @@ func (d *differ) replacement(c *Change, was *state.Resource) {
 	c.DeleteFirst = oldType != nil && oldType.DeleteBeforeCreate
 	if c.DeleteFirst {
 		if c.Retain {
-			// Only one such resource can exist at a time. CloudFormation ignores the policy too.
+			// Only one such resource can exist at a time, so the old resource can't be retained. CloudFormation also ignores UpdateReplacePolicy in
+			// this case.
 			c.Retain = false
 			d.diags = append(d.diags, diag.Diagnostic{
 				Severity: diag.Warning, LogicalID: c.LogicalID, Path: "UpdateReplacePolicy", Summary: "the old " + c.LogicalID + " is deleted, not retained",
@@ -73,7 +75,7 @@ func (d *differ) replacement(c *Change, was *state.Resource) {
 	}
 }
 
-// forcing lists the properties that make a change a replacement.
+// forcing lists the changed properties that force a replacement.
 func forcing(changes []PropertyChange) []string {
 	var out []string
 	for _, c := range changes {
@@ -84,9 +86,9 @@ func forcing(changes []PropertyChange) []string {
 	return out
 }
 
-// renames refuses a new resource that has the custom name of a removed resource of the same type, which usually means that its logical
-// ID has changed. The new one is created first, and AWS would reject the duplicate name. A resource that occupies a slot is not
-// refused, because the planner lets it take over from the old one.
+// renames reports an error if a new resource has the same type and custom name as a removed resource. This usually means that the logical
+// ID has changed. The new resource would be created first, and AWS would reject the duplicate name. Resources that occupy a slot (a
+// setting of another resource) are exempt, because the planner transfers the slot to the new resource.
 func (d *differ) renames() diag.Diagnostics {
 	leaving := map[string][]string{} // by type and custom name
 	keys := map[string][]string{}
@@ -127,8 +129,8 @@ func (d *differ) renames() diag.Diagnostics {
 	return diags
 }
 
-// collision returns the name property if AWS would consider the old and the desired resource to be the same one. It returns "" if no
-// conflict is known.
+// collision checks whether the names of the old and the desired resource conflict in AWS. It returns the property that holds the
+// conflicting name, or "" if no conflict is known.
 func collision(t *schema.Type, old, desired map[string]any) string {
 	key := identity(t)
 	if name := customName(key, desired); name == "" || name != customName(key, old) {
@@ -137,8 +139,8 @@ func collision(t *schema.Type, old, desired map[string]any) string {
 	return key[0]
 }
 
-// FixedName returns the property that has a resource's custom name, and the name in a normalized form. Two resources of one type have
-// the same form if AWS treats them as the same resource. It is "" if AWS generates the name or the name is not known yet.
+// FixedName returns the property that holds a resource's custom name, and the normalized name. Two resources of one type have the same
+// normalized name if AWS treats them as the same resource. The name is "" if AWS generates it or it is not known yet.
 func FixedName(t *schema.Type, properties map[string]any) (property, name string) {
 	key := identity(t)
 	if name = customName(key, properties); name == "" {
@@ -147,8 +149,8 @@ func FixedName(t *schema.Type, properties map[string]any) (property, name string
 	return key[0], name
 }
 
-// customName encodes the identifying properties in key as a string that is equal only for equal names. It returns "" if AWS generates
-// the name or the name is not known yet.
+// customName encodes the values of the identifying properties, which are listed in key, as a string. Two resources get the same string
+// only if their names are equal. It returns "" if AWS generates the name or the name is not known yet.
 func customName(key []string, properties map[string]any) string {
 	if len(key) == 0 || properties[key[0]] == nil {
 		return ""
@@ -171,7 +173,7 @@ func customName(key []string, properties map[string]any) string {
 //   - otherwise a create-only property that names the resource ("Name", "QueueName" of a Queue) together with the properties that scope
 //     the name: other parts of the identifier or the ARN, and the create-only names of parent resources.
 //
-// It is empty if names need not be unique, like a task definition's family or a layer's name.
+// The list is empty for types whose names need not be unique, such as a task definition's family or a layer's name.
 func identity(t *schema.Type) []string {
 	if t == nil {
 		return nil

@@ -67,11 +67,11 @@ func parse(t testing.TB, source string) Input {
 	return in
 }
 
-// resources makes a template of nothing but resources.
+// resources returns the Input for a template that has only a Resources section.
 func resources(t testing.TB, source string) Input {
 	t.Helper()
 	if source == "{}" {
-		// A template needs at least one resource. Parse it with a placeholder, and then remove that.
+		// A template needs at least one resource. Parse a template with a placeholder resource, and then remove the placeholder.
 		in := parse(t, `{"Resources":{"None":{"Type":"AWS::CloudFormation::WaitConditionHandle"}}}`)
 		in.Template.Resources = nil
 		in.Template.Order = nil
@@ -167,7 +167,7 @@ func mustDeploy(t testing.TB, in Input) *state.Record {
 	return rec
 }
 
-// change compares the template to with the state after deploying the template from.
+// change simulates deploying the first template, and compares the second template with the resulting state.
 func change(t testing.TB, from, to string) (Result, diag.Diagnostics) {
 	t.Helper()
 	in := resources(t, to)
@@ -175,7 +175,8 @@ func change(t testing.TB, from, to string) (Result, diag.Diagnostics) {
 	return Compute(in)
 }
 
-// brief renders changes on one line each: "update Fn Role?always<Role".
+// brief formats each change as one line, such as "update Fn Role?!always<Role". After a property path, "?" marks an unknown value, "!"
+// precedes the replacement behavior, and "<" precedes the resource that causes the change.
 func brief(changes []Change) string {
 	var lines []string
 	for _, c := range changes {

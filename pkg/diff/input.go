@@ -22,35 +22,36 @@ type Input struct {
 	Conditions map[string]bool
 	// Dependencies is the result of template.Dependencies.
 	Dependencies map[string][]template.Reference
-	// Scope has the values that expressions may refer to. Its Resources are built from Record. Only Outputs uses Resources that are
-	// already set.
+	// Scope holds the values that expressions may refer to. Scope.Resources is normally built from Record. If the caller sets Scope.Resources,
+	// that value is used only to evaluate outputs.
 	Scope *intrinsic.Scope
 	// Schema looks resource types up; nil means schema.Lookup.
 	Schema func(typ string) (*schema.Type, bool)
-	// ChangedParameters names the NoEcho parameters whose values have changed since the last deploy. The state stores those values as
-	// "***", so only the caller, which keeps their digests, can detect a change.
+	// ChangedParameters is the set of NoEcho parameters whose values have changed since the last deploy. The state stores those values as
+	// "***", so this package can't detect a change. The caller detects changes by keeping digests of the values.
 	ChangedParameters map[string]bool
-	// Kept detects whether the secrets of Scope.Secret have changed. It is called for each property value that derives from a secret, and
-	// returns what the state stores for it and whether it is unchanged. If Kept is set, ChangedParameters is ignored.
+	// Kept detects changes to the secrets that Scope.Secret identifies. It is called for each property value that derives from a secret. It
+	// returns the value as stored in the state, and whether the secret is unchanged. If Kept is set, ChangedParameters is ignored.
 	Kept func(logicalID string, m intrinsic.Mark) (recorded any, same bool)
 	// StackTags are added to every resource that supports tags. See WithStackTags.
 	StackTags map[string]string
-	// DeleteFirst allows a replacement that keeps a custom name to delete the old resource first. Without it, such a replacement is an
-	// error.
+	// DeleteFirst allows deleting the old resource first when its replacement has the same custom name. If DeleteFirst is false, such a
+	// replacement is an error.
 	DeleteFirst bool
-	// Recreate lists deployed resources to replace even if they are unchanged. The value is the route that creates the replacement,
-	// "sdk" or "cc-api", as in the state's provisionedBy.
+	// Recreate lists deployed resources to replace even if they are unchanged. Each value selects the provider that creates the replacement:
+	// "sdk" or "cc-api", as in the state's provisionedBy field.
 	Recreate map[string]string
-	// ServiceDecides reports whether the provider of a resource leaves it to the service if a conditionally create-only change needs a
-	// replacement. It may be nil.
+	// ServiceDecides applies to changes of conditionally create-only properties. It reports whether the resource's provider lets the AWS
+	// service decide between an update and a replacement. It may be nil.
 	ServiceDecides func(logicalID string, desired map[string]any) bool
-	// ReplaceStateful allows such an update to replace a stateful resource.
+	// ReplaceStateful allows replacing a stateful resource when an update turns out to require a replacement (see ServiceDecides).
 	ReplaceStateful bool
-	// Outside predicts whether a value from outside the template will change, such as an import or the output of a nested stack. Its result
-	// has the meaning of Result.Effect. reader is the logical ID that reads the value, if any. If Outside is nil, such a value never causes
-	// a replacement.
+	// Outside predicts whether an external value, such as an import or a nested stack's output, will change. Its result has the same meaning
+	// as the result of Result.Effect. The reader parameter is the logical ID of the resource that uses the value, if any. If Outside is nil,
+	// external values never cause a replacement.
 	Outside func(reader, ref string) schema.Replacement
-	// NestedOutputs predicts the attributes of a nested stack, or returns nil. soFar has its desired properties. NestedOutputs may be nil.
+	// NestedOutputs predicts the attributes of a nested stack, or returns nil. soFar is the partial result, which contains the nested stack's
+	// desired properties. NestedOutputs may be nil.
 	NestedOutputs func(logicalID string, soFar Result) map[string]any
 	// Again lists the resources to update even if their properties are unchanged.
 	Again map[string]bool
@@ -61,13 +62,13 @@ type Input struct {
 	Closed bool
 }
 
-// Result is what Compute has found.
+// Result is the result of Compute.
 type Result struct {
 	// Changes has every changed resource in template order, followed by the deletions, sorted.
 	Changes []Change
-	// Unchanged counts the live resources without a change.
+	// Unchanged is the number of resources to deploy that need no change.
 	Unchanged int
-	// Desired has the properties of every live resource, with intrinsic.Unknown for values that are not known yet. It includes secrets
+	// Desired holds the properties of every resource to deploy. Values that are not known yet are intrinsic.Unknown. The map includes secrets
 	// in plain text, so it must not be displayed.
 	Desired map[string]map[string]any
 	// Secrets are the places in Desired that derive from secrets.
@@ -118,8 +119,8 @@ func (in *Input) recorded(id string) *state.Resource {
 	return in.Record.Resources[id]
 }
 
-// Graph is the dependency graph of the live resources, in template order. Its labels name the properties
-// that make each edge: "Function.Properties.Role".
+// Graph returns the dependency graph of the resources to deploy, in template order. Each edge is labeled with the properties that cause
+// the dependency, such as "Function.Properties.Role".
 func Graph(in Input) *graph.Graph {
 	live := in.live()
 	g := graph.New(len(live))
@@ -136,7 +137,7 @@ func Graph(in Input) *graph.Graph {
 	return g
 }
 
-// place cuts a reference's path before its first function: "Properties.Role.Fn::GetAtt" becomes "Properties.Role".
+// place truncates a reference's path at the first intrinsic function: "Properties.Role.Fn::GetAtt" becomes "Properties.Role".
 func place(path string) string {
 	segments := strings.Split(path, ".")
 	for i, s := range segments {
@@ -193,7 +194,7 @@ func DeletionPolicy(r *state.Resource) string {
 	return ""
 }
 
-// Retained reports whether a resource under this DeletionPolicy stays in AWS when it leaves the stack.
-// RetainExceptOnCreate only differs where the creation itself is rolled back
+// Retained reports whether a resource with this DeletionPolicy stays in AWS when it leaves the stack. RetainExceptOnCreate differs from
+// Retain only when the resource's creation is rolled back
 // (https://docs.aws.amazon.com/AWSCloudFormation/latest/TemplateReference/aws-attribute-deletionpolicy.html).
 func Retained(policy string) bool { return policy == "Retain" || policy == "RetainExceptOnCreate" }

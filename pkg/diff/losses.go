@@ -11,7 +11,7 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/provider"
 )
 
-// Loss describes data that an in-place update deletes, or a safeguard of data that it weakens.
+// Loss describes how an in-place update deletes data or weakens the protection of data.
 type Loss struct {
 	// Property is the top-level property whose change causes the loss.
 	Property string
@@ -19,10 +19,11 @@ type Loss struct {
 	Summary string
 }
 
-// notKnown stands for a value that only the deploy determines. It is treated as the worse case.
+// notKnown represents a value that is unknown until the deploy. The checks assume the worst case for such a value.
 const notKnown = "\x00"
 
-// lossOf returns the summary of the loss at a safeguard, or "" if there is none. was and is have one value for each changed item of a list.
+// lossOf describes how a change weakens a data protection setting, or returns "" if it does not. The two slices hold the old and the new
+// values. If the setting is in a list, they have one value per changed item.
 func lossOf(s resourcetype.Safeguard, was, is []string) string {
 	name := strings.ReplaceAll(s.Path, ".*", "")
 	switch {
@@ -105,7 +106,7 @@ func (c Change) Losses() []Loss {
 	return losses
 }
 
-// below returns the rest of a pattern that begins with a path.
+// below returns pattern without the prefix path. ok is false if path is not a prefix of pattern.
 func below(pattern, path []string) (rest []string, ok bool) {
 	if len(path) > len(pattern) {
 		return nil, false
@@ -118,7 +119,7 @@ func below(pattern, path []string) (rest []string, ok bool) {
 	return pattern[len(path):], true
 }
 
-// valuesAt returns the scalars at a path of a value, and "" for each place that has none.
+// valuesAt returns the scalars at a path in v. The result contains "" for each matching position that has no scalar.
 func valuesAt(v any, path []string) []string {
 	if len(path) == 0 {
 		s, _ := scalar.Format(v)

@@ -17,7 +17,8 @@ const (
 	useSlipway  = "Have the pipeline run `slipway deploy`, or leave this stack to CloudFormation."
 )
 
-// needsStack warns of a resource that works only if CloudFormation has the stack. properties are its resolved properties.
+// needsStack warns about a resource that works only if its stack exists in CloudFormation. The caller passes the resource's resolved
+// properties.
 func needsStack(in *Input, r *template.Resource, properties map[string]any, stack string) diag.Diagnostics {
 	warn := func(property, what, next string) diag.Diagnostics {
 		return diag.Diagnostics{{
@@ -51,7 +52,7 @@ func needsStack(in *Input, r *template.Resource, properties map[string]any, stac
 			return warn("ResourceCollectionFilter", "selects its own stack, which DevOps Guru will not find", selectByTag)
 		}
 	}
-	// A selection by tag may be meant for other stacks, so only the deploy that introduces it warns.
+	// A tag-based selection may be intended to match other stacks. Therefore, warn only in the deploy that adds the selection.
 	was := in.recorded(r.LogicalID)
 	for _, name := range template.Keys(properties) {
 		if usesStackTag(r.Properties[name]) && (was == nil || !usesStackTag(was.Properties[name])) {
@@ -95,7 +96,8 @@ func namesStack(v any, stack string) bool {
 	return hasText(v, func(text string) bool { return text == stack || strings.Contains(text, ":stack/"+stack+"/") })
 }
 
-// groupsStack reports whether a resource group is based on the stack. That is the default for its query, and for the query's stack.
+// groupsStack reports whether a resource group selects its members by this CloudFormation stack. A group without a query does so by
+// default. A stack-based query without a StackIdentifier also defaults to this stack.
 func groupsStack(properties map[string]any, stack string) bool {
 	if properties["ResourceQuery"] == nil {
 		return properties["Configuration"] == nil
@@ -117,13 +119,14 @@ func hasActionOnStack(pipeline map[string]any, stack string) bool {
 	return false
 }
 
-// cdkDeploy matches the command in a buildspec, which is JSON or YAML. Its group has the arguments after "deploy".
+// cdkDeploy matches a `cdk deploy` command in a JSON or YAML buildspec. The capture group contains the arguments after "deploy".
 var cdkDeploy = lazy.Regexp(`\bcdk(?:@\S+)? (?:[^"\n;&|]* )?deploy\b((?:\\"|[^"\n;&|])*)`)
 
-// runsCDKDeploy reports whether a buildspec has a `cdk deploy` that selects the stack, or that names no stack.
+// runsCDKDeploy reports whether a buildspec runs `cdk deploy` either on the given stack or without any stack argument.
 func runsCDKDeploy(spec, stack string) bool {
 	for _, command := range cdkDeploy().FindAllStringSubmatch(spec, -1) {
-		// This is the self-mutation step of CDK Pipelines. It names the construct path, which may differ from the stack's name.
+		// This is the self-mutation step of CDK Pipelines. The step selects the stack by its construct path, which may differ from the stack's
+		// name.
 		if strings.HasPrefix(command[0], "cdk -a ") && strings.HasSuffix(command[0], " --require-approval=never --verbose") {
 			return true
 		}

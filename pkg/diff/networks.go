@@ -19,7 +19,7 @@ type networks struct {
 	vpcs  map[string][]netip.Prefix // by VPC
 	open  map[string]bool           // VPCs with blocks that are not known
 	nets  map[string][]netip.Prefix // subnets, by VPC
-	ids   map[string][]string       // their logical IDs
+	ids   map[string][]string       // the subnets' logical IDs, by VPC
 	diags diag.Diagnostics
 }
 

@@ -24,13 +24,13 @@ type OutputSet struct {
 	Exports map[string]bool
 	// Sources maps each export name to the name of its output.
 	Sources map[string]string
-	// Unknown names the outputs whose value or export name is known only after the deploy. Failed names those that can't be resolved;
-	// Diagnostics has the reasons as warnings.
+	// Unknown lists the outputs whose value or export name is known only after the deploy. Failed lists the outputs that can't be resolved.
+	// Diagnostics contains a warning with the reason for each failure.
 	Unknown []string
 	Failed  []string
-	// UnknownRefs has what each unknown value depends on, by the keys that it will have in Values.
+	// UnknownRefs holds the references that each unknown value depends on. It is keyed in the same way as Values.
 	UnknownRefs map[string][]string
-	// Changes compares Values and Unknown with the state, sorted by name.
+	// Changes lists the differences between the outputs in the state and those in Values and Unknown, sorted by name.
 	Changes     []OutputChange
 	Diagnostics diag.Diagnostics
 }
@@ -44,8 +44,9 @@ func Outputs(in Input) (changes []OutputChange, values map[string]any, unresolve
 	return set.Changes, set.Values, slices.Sorted(slices.Values(slices.Concat(set.Unknown, set.Failed)))
 }
 
-// EvaluateOutputs evaluates the outputs that no condition excludes (docs/state-format.md#outputs-and-exports). Expressions read
-// Input.Scope.Resources if that is set, as it is in Result.Scope, and otherwise the state.
+// EvaluateOutputs evaluates all outputs except those whose condition is false (docs/state-format.md#outputs-and-exports). References to
+// resources are resolved from Input.Scope.Resources if that field is set, and from the state otherwise. The field is set in the
+// Result.Scope that Compute returns.
 func EvaluateOutputs(in Input) OutputSet {
 	o := &outputs{in: in, set: OutputSet{Values: map[string]any{}, Exports: map[string]bool{}, Sources: map[string]string{}}, withheld: map[string]bool{}, kept: map[string]bool{}}
 	o.set.UnknownRefs = map[string][]string{}
@@ -82,7 +83,7 @@ type outputs struct {
 	resolver *intrinsic.Resolver
 	// secrets are the values of the NoEcho parameters.
 	secrets []string
-	// unknown holds keys of the stored map whose value is not known yet.
+	// unknown lists the output and export names whose values are not known yet.
 	unknown []string
 	// kept has the export names of unresolvable outputs. They keep their stored values.
 	kept map[string]bool
@@ -107,8 +108,8 @@ func (o *outputs) warn(name, summary, detail string) {
 	})
 }
 
-// unresolved warns that a part of an output can't be resolved. An exceeded limit keeps its original message, so that the planner can
-// recognize it and refuse the deploy.
+// unresolved adds a warning that part of an output can't be resolved. If the error reports an exceeded limit, its message is left
+// unchanged, so that the planner can recognize the error and reject the deploy.
 func (o *outputs) unresolved(name, what string, err error) {
 	if exceeded := budget.Exceeded(diag.From(err)); exceeded != nil {
 		exceeded[0].Severity = diag.Warning
@@ -145,8 +146,8 @@ func (o *outputs) value(out *template.Output) {
 	o.set.Values[out.Name] = v
 }
 
-// export also stores an output's value under its export name. It warns and skips the export if the name would reveal a secret or
-// belongs to another output.
+// export stores a second copy of an output's value under the export name. It warns and skips the export if the name would reveal a secret
+// or belongs to another output.
 func (o *outputs) export(out *template.Output) {
 	if out.ExportName == nil {
 		return
@@ -197,8 +198,8 @@ func (o *outputs) export(out *template.Output) {
 	}
 }
 
-// blockingSecret describes the secret that prevents an export name from being resolved, or returns "". It is another stack's secret, an
-// attribute that the state stores as "***", or a parameter without a value.
+// blockingSecret describes the secret that prevents an export name from being resolved, or returns "" if there is none. The secret can be
+// a value from another stack, an attribute that the state stores as "***", or a parameter without a value.
 func (o *outputs) blockingSecret(marks []intrinsic.Mark) string {
 	for _, m := range marks {
 		for _, name := range m.Secrets {
@@ -221,7 +222,7 @@ func (o *outputs) taken(name string) bool {
 	return other != nil && (other.Condition == "" || o.in.Conditions[other.Condition])
 }
 
-// revealsSecret reports whether name equals a NoEcho value, or contains one of at least four characters.
+// revealsSecret reports whether name equals a NoEcho value, or contains a NoEcho value that is at least four characters long.
 func (o *outputs) revealsSecret(name string) bool {
 	return slices.ContainsFunc(o.secrets, func(secret string) bool {
 		return name == secret || len(secret) >= 4 && strings.Contains(name, secret)
@@ -299,19 +300,20 @@ func logicalName(name string) bool {
 	return !strings.ContainsFunc(name, func(r rune) bool { return (r < '0' || r > '9') && (r < 'a' || r > 'z') && (r < 'A' || r > 'Z') })
 }
 
-// secretName guesses from its name whether a removed output was a secret. Its expression is no longer available.
+// secretName guesses whether a removed output held a secret. It relies on the output's name, because the output's expression is no longer
+// in the template.
 func secretName(name string) bool {
 	name = strings.ToLower(name)
 	words := []string{"secret", "password", "passwd", "token", "apikey", "credential", "privatekey"}
 	return slices.ContainsFunc(words, func(word string) bool { return strings.Contains(name, word) })
 }
 
-// Carry returns the outputs to store when a deploy changes no resource and some outputs can't be resolved (see "Outputs a no-change
-// deploy cannot resolve" in the deploy internals). A failed output keeps its stored value, and its export if that has a literal name.
-// All resolved outputs are saved.
+// Carry returns the outputs to store when a deploy changes no resource and some outputs can't be resolved (see "Outputs a no-change deploy
+// cannot resolve" in the deploy internals). Resolved outputs get their new values. A failed output keeps its stored value. It also keeps
+// its export, if the export name is a literal.
 //
-// Carry keeps all stored outputs instead if a failed output's export name is an expression, or if the result would mix a dynamic
-// reference with an old plaintext value.
+// In two cases, Carry returns the stored outputs unchanged: if a failed output's export name is an expression, and if the result would
+// contain both a dynamic reference and an old plaintext value.
 func Carry(in Input, set OutputSet) (map[string]any, diag.Diagnostics) {
 	if len(set.Failed) == 0 || in.Record == nil {
 		return set.Values, set.Diagnostics

@@ -31,8 +31,9 @@ func (d *differ) readers(id string) []string {
 	return collections.SortUnique(list)
 }
 
-// changedAttributes lists the referenced attributes that the changes may affect. Such an attribute has the name of a changed property,
-// or depends on one according to the schema. Attributes that Ref returns are included. t may be nil.
+// changedAttributes lists the referenced attributes that the changes may affect. An attribute is affected if it has the same name as a
+// changed property, or if the schema says that it depends on a changed property. Attributes that are read through Ref are included. t may
+// be nil.
 func changedAttributes(deps map[string][]template.Reference, readers []string, id string, t *schema.Type, changes []PropertyChange) []string {
 	changed := map[string]bool{}
 	for _, c := range changes {
@@ -78,8 +79,9 @@ func attributeMayChange(t *schema.Type, attribute string, changed map[string]boo
 	return slices.ContainsFunc(t.AttributeFollows(attribute), func(property string) bool { return property == "*" || changed[property] })
 }
 
-// attributeChanges reports whether the changes are certain to change an attribute, because it has the name of a changed property or the
-// schema says so. A resource that reads it in a create-only property must then be replaced.
+// attributeChanges reports whether the property changes are certain to change an attribute. That is the case if the attribute has the same
+// name as a changed property, or if the schema says that the attribute changes. A resource that uses the attribute in a create-only
+// property must then be replaced.
 func attributeChanges(t *schema.Type, attribute string, changes []PropertyChange) bool {
 	return slices.ContainsFunc(changes, func(c PropertyChange) bool {
 		top, _, _ := strings.Cut(c.Path, ".")

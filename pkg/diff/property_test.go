@@ -14,8 +14,8 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/state"
 )
 
-// drawTemplate draws a template of queues, topics, parameters, functions and custom resources that refer to
-// earlier ones in every way, with conditions.
+// drawTemplate generates a random template with queues, topics, parameters, functions, custom resources and conditions. The resources use
+// every kind of reference to refer to earlier resources.
 func drawTemplate(t *rapid.T, label string) string {
 	n := rapid.IntRange(1, 12).Draw(t, label+" resources")
 	resources := map[string]any{}
@@ -82,7 +82,7 @@ func drawTemplate(t *rapid.T, label string) string {
 		resources[id] = r
 		ids = append(ids, id)
 	}
-	// Subscriptions and permissions have no Arn: give readers something that exists.
+	// Subscriptions and permissions have no Arn attribute, so make references to them use a value that exists.
 	for _, r := range resources {
 		fixAttributes(resources, r)
 	}
