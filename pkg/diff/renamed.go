@@ -11,9 +11,9 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/state"
 )
 
-// renamed warns about resources whose logical ID has probably changed: one is deleted, and another with the same type and properties is
-// created. The plan still deletes and creates them, as CloudFormation would, but a user who only moved a construct should know before
-// data or a name is lost. Pairs that renames has already rejected are skipped.
+// renamed warns about resources whose logical ID has probably changed: one resource is deleted, and another with the same type and
+// properties is created. Like CloudFormation, the plan still performs both actions. The warning alerts a user who only moved a construct,
+// before data or a name is lost. Pairs already rejected by d.renames are skipped.
 func (d *differ) renamed(refused diag.Diagnostics) diag.Diagnostics {
 	leaving := map[string]*removedResources{}
 	for _, c := range d.result.Changes {
@@ -82,14 +82,15 @@ const maxWarnings = 10
 type removedResources struct {
 	comparer *comparer
 	record   *state.Record
-	// equal has the logical IDs by fingerprint, and rest has all of them in order. Both may include IDs that are already matched (taken).
+	// equal maps a fingerprint of the properties to logical IDs. The rest field lists all logical IDs in order. Both fields may include IDs
+	// that are already matched and marked as taken.
 	equal map[string][]string
 	rest  []string
 	taken map[string]bool
 }
 
-// candidates limits how many removed resources are compared field by field with each new resource. It is enough when a few resources
-// move together, and stays fast for a template with thousands.
+// candidates limits how many removed resources are compared field by field with each new resource. The limit is high enough to detect a
+// few resources that move together, and keeps templates with thousands of resources fast.
 const candidates = 16
 
 func (l *removedResources) add(id string) {

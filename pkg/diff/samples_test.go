@@ -19,8 +19,8 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/template"
 )
 
-// sampleDifferences returns the expected differences between a sample's state and its template, with the reason. All other samples must
-// have none.
+// sampleDifferences returns the expected differences between a sample's state and its template, and the reason for them. Samples that are
+// not listed here must have no differences.
 func sampleDifferences(step string) (want, why string) {
 	const rolledBack, halfWay = "the deploy was rolled back", "the deploy failed half way"
 	chapter, name, _ := strings.Cut(step, "/")
@@ -57,8 +57,8 @@ func sampleDifferences(step string) (want, why string) {
 	return "", ""
 }
 
-// TestSamples loads every state file that cdkd has written, saves it again without loss, and compares it with the template that was
-// deployed: nothing may differ but what sampleDifferences explains. The table is printed (-v).
+// TestSamples loads each sample state file written by cdkd, and checks that saving it loses nothing. It then compares the state with the
+// template that was deployed. Only the differences in sampleDifferences are allowed. Run the test with -v to see a table of the results.
 func TestSamples(t *testing.T) {
 	samples := outsidedata.CdkdSamples(t)
 	var paths []string
@@ -90,8 +90,8 @@ func TestSamples(t *testing.T) {
 			t.Errorf("%s: unexpected diagnostics: %v", step, diags)
 		}
 		if intr {
-			// cdkd leaves the default of a CommaDelimitedList as text, and the template splits it. CloudFormation makes it
-			// a list, and refuses to split that.
+			// This template splits the default value of a CommaDelimitedList parameter. That works in cdkd, which keeps the default as a string.
+			// CloudFormation converts the default to a list, and a list can't be split.
 			if len(diags) != 1 || diags[0].LogicalID != "After" {
 				t.Errorf("%s: got %v, want one diagnostic for After", step, diags)
 			}
@@ -155,8 +155,9 @@ func savedAgain(t *testing.T, path string, rec *state.Record) string {
 	return "same but for empty dependencies"
 }
 
-// sampleTemplate finds the template that produced a state. It is in the same step, an earlier step, or a later step if the deploy was
-// killed. For a nested stack, the parent's template names the file and the parent's state has the parameters.
+// sampleTemplate finds the template that produced a sample state. The template belongs to the same or an earlier step of the sample. If
+// the deploy was killed, the template can belong to a later step. For a nested stack, the file name comes from the parent's template, and
+// the parameters come from the parent's state.
 func sampleTemplate(t *testing.T, step string, rec *state.Record) (source []byte, parameters map[string]string) {
 	t.Helper()
 	stack := rec.StackName

@@ -12,10 +12,10 @@ import (
 // Mask stands for a value that is never shown or stored.
 const Mask = "***"
 
-// dynamicReference starts a reference to a secret or parameter that only the deploy resolves.
+// dynamicReference is the prefix of a dynamic reference to a secret or a parameter. Such references are resolved only during the deploy.
 const dynamicReference = "{{resolve:"
 
-// secretPlace is a place inside a resource's properties that derives from a secret.
+// secretPlace is the position of a property value that derives from a secret.
 type secretPlace struct {
 	path    []string
 	changed bool // the secret has changed since the state was written
@@ -85,7 +85,7 @@ func segments(path []string) []string {
 	return strings.Split(dotted(path), ".")
 }
 
-// covers reports whether the place is at, below or above the path.
+// covers reports whether the secret's path equals the given path, or is an ancestor or a descendant of it.
 func (s secretPlace) covers(path []string) bool {
 	if len(s.path) == 0 {
 		return true

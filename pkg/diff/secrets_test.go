@@ -77,7 +77,7 @@ func TestAMaskedValueDiffersOnlyWhenTheParameterDoes(t *testing.T) {
 	if got, want := brief(result.Changes), "update D MasterUserPassword Tags.0.Value"; got != want {
 		t.Errorf("another value: %s, want %s", got, want)
 	}
-	// The text around the mask still counts.
+	// The text around the mask is still compared.
 	in.ChangedParameters = nil
 	in.Record.Resources["D"].Properties["Tags"].([]any)[0].(map[string]any)["Value"] = "v:***@h"
 	result, _ = Compute(in)

@@ -9,8 +9,8 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/schema"
 )
 
-// special returns the replacement behavior of properties for which it depends on the values, which the schema can't express. ok is
-// false if the schema's behavior applies.
+// special returns the replacement behavior for special-case properties. Whether these properties require replacement depends on their old
+// and new values, and the schema can't express such rules. ok is false if the behavior from the schema applies.
 func special(t *schema.Type, path []string, old, desired map[string]any) (verdict schema.Replacement, ok bool) {
 	if t == nil {
 		return "", false

@@ -13,10 +13,10 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/schema"
 )
 
-// WithStackTags returns a resource's properties with the tags of its stack, as CloudFormation propagates them to every type that has
-// tags (https://docs.aws.amazon.com/AWSCloudFormation/latest/TemplateReference/aws-properties-resource-tags.html). The resource's own
-// tags take precedence. The result is what is compared, sent and recorded; properties is not modified, and is returned itself when
-// there is nothing to add.
+// WithStackTags returns a resource's properties with the stack's tags added. CloudFormation likewise propagates stack tags to every type
+// that supports tags (https://docs.aws.amazon.com/AWSCloudFormation/latest/TemplateReference/aws-properties-resource-tags.html). The
+// resource's own tags take precedence. The returned properties are used for the diff, sent to AWS and stored in the state. The input map
+// is never modified, and is returned as is if there is nothing to add.
 //
 //   - The tags use the type's format: a list of keys and values, a map, or the list of an Auto Scaling group, whose stack tags always
 //     propagate to its instances. Stack tags follow the resource's own, sorted by key.
@@ -40,7 +40,7 @@ func WithStackTags(t *schema.Type, properties map[string]any, tags map[string]st
 	return out
 }
 
-// mergedTags adds tags to a resource's own. changed is false when there is nothing to add.
+// mergedTags merges the stack's tags into a resource's own tags. The second result is false if there was nothing to add.
 func mergedTags(t *schema.Type, own any, tags map[string]string) (merged any, changed bool) {
 	property := t.Properties[t.TagProperty]
 	list, isList := own.([]any)

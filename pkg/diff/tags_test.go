@@ -57,7 +57,8 @@ func TestStackTagsUseTheFormatOfTheType(t *testing.T) {
 	}
 }
 
-// Every type that has tags either takes stack tags in a form that its schema accepts, or is one whose tags can't change.
+// For every type that supports tags, stack tags must be added in a form that the type's schema accepts. Types with immutable tags are
+// exempt.
 func TestStackTagsFitEveryType(t *testing.T) {
 	tagged := 0
 	for _, name := range schema.Names() {

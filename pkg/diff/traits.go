@@ -10,9 +10,9 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/state"
 )
 
-// Traits returns three keys that identify a resource after it moves to another logical ID or stack, strongest first. They are its
-// custom name; its logical ID with its properties, except tags, which stacks add to; and all its properties. A missing or unknown trait
-// is "".
+// Traits returns three keys for recognizing a resource after it moves to another logical ID or stack, most reliable first. The first key
+// is the custom name. The second is the logical ID plus all properties except tags, because each stack adds its own tags. The third
+// consists of all properties. A key is "" if it is missing or unknown.
 func Traits(logicalID, typeName string, properties map[string]any) [3]string {
 	var traits [3]string
 	t, known := schema.Lookup(typeName)
@@ -32,10 +32,10 @@ func Traits(logicalID, typeName string, properties map[string]any) [3]string {
 	return traits
 }
 
-// Conclusive reports whether a shared trait is evidence that a deployed resource and a desired one are the same. rank is the index of
-// the trait in Traits, and the policies are those of the desired resource. A custom name is always enough. The other traits also need
-// equal policies. Equal properties count only if they include more than tags, because any two buckets with the CDK's defaults look
-// alike.
+// Conclusive reports whether a matching key from Traits shows that a deployed resource and a desired resource are the same. The rank
+// parameter is the index of that key. The policy parameters come from the desired resource. A matching custom name is always conclusive.
+// For the other keys, the policies must match too. Matching properties count only if they include more than tags, because any two buckets
+// with the CDK's defaults look alike.
 func Conclusive(rank int, deployed *state.Resource, deletionPolicy, updateReplacePolicy string) bool {
 	typeName := deployed.ResourceType
 	switch {

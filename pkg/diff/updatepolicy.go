@@ -11,9 +11,9 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/template"
 )
 
-// UnderUpdatePolicy returns the type as it applies to a resource with its UpdatePolicy. With AutoScalingReplacingUpdate, a change of what a
-// group launches replaces the group. Without EnableVersionUpgrade, a new version replaces a search domain.
-// A policy that can't be resolved changes nothing here; the plan reports it.
+// UnderUpdatePolicy returns the type's schema, adjusted for a resource's UpdatePolicy. With AutoScalingReplacingUpdate, changing the
+// launch settings of an Auto Scaling group replaces the group. Without EnableVersionUpgrade, changing the version of a search domain
+// replaces the domain. A policy that can't be resolved is ignored here, and the plan reports the error.
 func UnderUpdatePolicy(t *schema.Type, r *template.Resource, resolver *intrinsic.Resolver) *schema.Type {
 	version := resourcepolicy.VersionProperty(r.Type)
 	if t == nil || !resourcetype.Of(r.Type).Policies.LaunchesInstances && version == "" {

@@ -13,7 +13,7 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/provider"
 )
 
-// updateWarnings describes the effects of an update that its property changes don't show.
+// updateWarnings warns about side effects of an update that are not apparent from the changed properties.
 func updateWarnings(c Change, route provider.Route, old, desired map[string]any) diag.Diagnostics {
 	var diags diag.Diagnostics
 	warn := func(property, summary, detail, next string) {
@@ -52,17 +52,17 @@ func updateWarnings(c Change, route provider.Route, old, desired map[string]any)
 	return diags
 }
 
-// removedSettings lists the removed settings that keep their values in AWS or are reset.
+// removedSettings lists the settings that were removed from the template. Each one either keeps its current value in AWS or is reset.
 func removedSettings(typeName string, route provider.Route, old, desired map[string]any) []provider.RemovedSetting {
 	tlsSettings := resourcetype.Of(typeName).TLSSettings
 	if protocol, _ := scalar.Format(desired["Protocol"]); tlsSettings != nil && protocol != "HTTPS" && protocol != "TLS" {
-		// A listener loses its TLS settings with the protocol.
+		// A listener loses its TLS settings when it switches to a protocol other than HTTPS or TLS.
 		old = collections.Omit(old, tlsSettings...)
 	}
 	return provider.RemovedSettings(typeName, route, old, desired)
 }
 
-// shownValue is a scalar as text, and any other value as JSON.
+// shownValue formats a scalar as plain text, and any other value as JSON.
 func shownValue(v any) string {
 	switch v.(type) {
 	case map[string]any, []any:

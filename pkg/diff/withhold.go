@@ -7,7 +7,7 @@ import (
 // withholding decides which stored outputs to hide, because an older tool may have stored a resolved secret in plaintext.
 type withholding struct {
 	record map[string]any
-	// all is true if such a tool wrote the state, so any value in it may be a secret.
+	// all is true if the state was written by a tool that stores plaintext secrets, so that any stored value may be a secret.
 	all bool
 	// declared has the keys that the template still declares. If it is not nil, all other keys are hidden.
 	declared map[string]bool

@@ -48,8 +48,9 @@ func findBucket(ctx context.Context, opts Options) (account string, bucket *stat
 	return account, bucketOf(ctx, account, opts), nil
 }
 
-// guessIsReliable reports whether the guessed account comes from AWS. The account ID of static credentials does not, because the user has
-// typed it. A remembered account is reliable only for an access key that AWS has issued, because such a key never changes accounts.
+// guessIsReliable reports whether the guessed account ID originally came from AWS. The account ID in static credentials is unreliable,
+// because the user typed it. A cached account ID is reliable only if AWS issued the access key, because such a key never moves to another
+// account.
 func guessIsReliable(ctx context.Context, cfg aws.Config) bool {
 	if cfg.Credentials == nil {
 		return false
@@ -59,7 +60,7 @@ func guessIsReliable(ctx context.Context, cfg aws.Config) bool {
 	return err == nil && issued && (credentials.AccountID == "" || credentials.CanExpire)
 }
 
-// verified returns a store that uses the bucket of a guessed account once STS has confirmed the guess.
+// verified wraps the state bucket of a guessed account. The returned store waits for STS to confirm the account before it uses the bucket.
 func verified(ctx context.Context, bucket *statebucket.Store, guess string, cfg aws.Config, remember func(string)) *statebucket.Store {
 	return statebucket.NewStore(ctx, func(ctx context.Context) (objectstore.Store, statebucket.Found, error) {
 		account, err := Account(ctx, cfg)
@@ -78,8 +79,8 @@ func verified(ctx context.Context, bucket *statebucket.Store, guess string, cfg 
 	})
 }
 
-// guessAccount returns the account ID of the credentials, if they have one. Otherwise it returns the remembered account if the last command
-// on this machine used the same access key, or "".
+// guessAccount returns the account ID contained in the credentials, if any. Otherwise, if the last command on this machine used the same
+// access key, it returns the account ID cached by that command. Failing that, it returns "".
 func guessAccount(ctx context.Context, opts Options) (guess string, remember func(account string)) {
 	var credentials aws.Credentials
 	if from := opts.Config.Credentials; from != nil {
@@ -87,7 +88,7 @@ func guessAccount(ctx context.Context, opts Options) (guess string, remember fun
 	}
 	file := filepath.Join(opts.Dir, "account")
 	key := fmt.Sprintf("v1 %x ", sha256.Sum256([]byte(credentials.AccessKeyID)))
-	last, _ := os.ReadFile(file) // without it there is no guess
+	last, _ := os.ReadFile(file) // if the file can't be read, there is no guess
 	if account, same := strings.CutPrefix(string(last), key); same {
 		guess = account
 	}

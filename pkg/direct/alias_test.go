@@ -10,7 +10,8 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/runlog"
 )
 
-// Releases up to 0.2.0 compute the name of a run's execution, and recover the run unless a live process holds that execution.
+// Releases up to 0.2.0 look up a run's execution by a computed name. Unless a live process owns an execution with that name, they treat
+// the run as interrupted and recover it.
 func TestEarlierReleasesFindAnExecutionForAnInlineRun(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		p := distant(t)

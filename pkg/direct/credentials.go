@@ -14,8 +14,9 @@ import (
 
 // useCredentials gives each account its role or profile.
 //
-// A run stores the roles of its stacks, so every process that continues or recovers it uses the same ones. It stores no profile, because
-// a profile's name means something only on one machine. A process that takes over such a run uses its own profile or role for the account.
+// A run stores the roles of its stacks, so every process that continues or recovers the run uses the same roles. A run does not store
+// profiles, because profile names are local to a machine. If a run was started with a profile, a process that takes over the run uses its
+// own profile or role for that account.
 func (p *Plane) useCredentials(opts Options) {
 	p.Roles, p.accounts.Roles, p.accounts.Profiles = map[string]string{}, map[string]string{}, map[string]*accounts.Profile{}
 	if opts.Role != "" {

@@ -14,7 +14,8 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/runlog"
 )
 
-// distantTargets takes one round trip for each target, and remembers what it has found, as accounts.AssetStorage does.
+// distantTargets simulates one round trip of latency for each target that it checks. Like accounts.AssetStorage, it caches the targets
+// that it has found.
 type distantTargets struct {
 	checks atomic.Int32
 	found  sync.Map

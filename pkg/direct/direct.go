@@ -50,12 +50,13 @@ type Options struct {
 	Bucket statebucket.Choice
 	// Dir is the directory in which the processes of this machine register, so that each can tell at once whether another is alive.
 	Dir string
-	// ControlPlane names the control plane whose KMS key encrypts secrets, if it is installed. "" means the default name.
+	// ControlPlane is the name of a control plane. If that control plane is installed, its KMS key encrypts secrets. "" means the default
+	// name.
 	ControlPlane string
 	// ControlPlaneRegion is that control plane's region; "" is the region of Config.
 	ControlPlaneRegion string
-	// Roles are the ARNs of the roles for single accounts, by account. Profiles are the names of AWS profiles, by account; LoadProfile reads
-	// one. Either takes the place of Role in its account. The caller's own account needs no profile, so one for it is ignored.
+	// Roles maps account IDs to role ARNs. Profiles maps account IDs to the names of AWS profiles, which are loaded with LoadProfile. An entry
+	// in either map overrides Role for that account. A profile for the caller's own account is unnecessary and is ignored.
 	Roles       map[string]string
 	Profiles    map[string]string
 	LoadProfile func(ctx context.Context, name string) (aws.Config, error)
@@ -63,14 +64,15 @@ type Options struct {
 	// always use the caller's credentials.
 	Role   string
 	Logger *slog.Logger
-	// CDKStorage publishes assets to the storage of the CDK's bootstrap stack, even if the state bucket names Slipway's own storage.
+	// CDKStorage publishes assets to the storage of the CDK's bootstrap stack, even if Slipway's own storage is configured in the state
+	// bucket.
 	CDKStorage bool
 	// ImageBuilder is the command that builds container images, such as docker.
 	ImageBuilder string
 	// Carrier starts the background process of a detached run. If it is nil, runs can't be detached.
 	Carrier inprocess.Carrier
-	// VerifyLater lets Open return before STS has responded, if the account of the credentials is known. Ready and every use of the state
-	// bucket then wait for that response, and fail if it does.
+	// VerifyLater lets Open return before STS has confirmed the account, provided that the account is already known. The Ready method and
+	// every access to the state bucket then wait for the STS call, and return an error if that call fails.
 	VerifyLater bool
 	// WrapProvider, when set, decorates every provider. Tests inject faults with it.
 	WrapProvider func(provider.Provider) provider.Provider
@@ -87,16 +89,17 @@ type Plane struct {
 	planeRegion string
 	bucket      *statebucket.Store
 	presence    *presence
-	// behind is the state bucket, with write-behind for the objects of this process's runs.
+	// behind wraps the state bucket with a write-behind cache for the objects of this process's runs.
 	behind *behind.Store
-	// transient has the ID of the last transient plan run. commit is set during a deploy that expects no changes.
+	// transient holds the ID of the last plan run that was kept only in memory. The commit field is set during a deploy that expects no
+	// changes.
 	transient atomic.Value
 	commit    atomic.Pointer[func(context.Context)]
 }
 
 var _ plane.Plane = (*Plane)(nil)
 
-// followEvery is the polling interval for a run of another process. Each poll is a request.
+// followEvery is the polling interval for a run that another process executes. Each poll costs one request.
 const followEvery = 500 * time.Millisecond
 
 // Open finds the account of the credentials, and starts to look for the state bucket in the background. The first use of the bucket waits
@@ -218,7 +221,7 @@ func (p *Plane) Capabilities() plane.Capabilities {
 	return c
 }
 
-// published returns the asset storage that the state bucket names for the plane's region, if any.
+// published returns the asset storage that is configured in the state bucket for the Plane's region, if any.
 func (p *Plane) published(ctx context.Context) ([]unused.Storage, error) {
 	own, err := assetstore.Read(ctx, p.bucket, p.Region)
 	if err != nil || own == (assetstore.Storage{}) {
@@ -267,7 +270,7 @@ func (p *Plane) Close() error {
 	return errors.Join(stopped, p.behind.FlushAll(ctx), p.presence.Close(ctx), p.behind.Wait(ctx))
 }
 
-// registered is an execution store that writes the process's first heartbeat before it creates an execution.
+// registered is an execution store that makes sure that this process has sent a heartbeat before an execution is created.
 type registered struct {
 	*executions
 	presence *presence
@@ -294,7 +297,8 @@ func wrapped(r *provider.Registry, wrap func(provider.Provider) provider.Provide
 	return r
 }
 
-// templates gives CloudFormation URLs in the state bucket, for templates that are too large to send in a request.
+// templates stores templates in the state bucket and provides their URLs to CloudFormation. It is used for templates that are too large to
+// send inline.
 type templates struct{ plane *Plane }
 
 var _ macro.Templates = templates{}

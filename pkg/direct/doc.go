@@ -1,8 +1,9 @@
-// Package direct implements --direct. It deploys real resources from this machine with the caller's credentials, and stores everything
-// that must outlive the process in the state bucket. It needs no control plane, and is used to install one.
+// Package direct implements the --direct mode, which deploys real resources from this machine with the caller's credentials. All
+// persistent data is stored in the state bucket. This mode does not need a control plane, and is also used to install the control plane
+// itself.
 //
 // Package inprocess executes the runs, controlplane.Accounts creates the clients, and package runlog/objects stores the run log. This
-// package adds what a mode without servers needs:
+// package adds the parts that are needed to work without a server:
 //
 //   - Liveness (presence.go): a process that executes runs writes a heartbeat to the bucket every few seconds. When the heartbeat stops,
 //     a process on any machine can recover those runs.

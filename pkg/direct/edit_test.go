@@ -30,7 +30,7 @@ func (c *countedAssets) Publish(context.Context, assembly.Asset, asset.Env) (ass
 	return asset.Outcome{Status: asset.Published}, nil
 }
 
-// editedStack has ten queues that each name an asset. Only the first asset depends on version.
+// editedStack returns a stack with ten queues, each of which refers to an asset. Only the first asset changes with the version argument.
 func editedStack(version int) []*assembly.Stack {
 	s := &assembly.Stack{ID: "App", Name: "App"}
 	var resources []string
@@ -44,7 +44,8 @@ func editedStack(version int) []*assembly.Stack {
 	return []*assembly.Stack{s}
 }
 
-// TestTheCostOfAnEdit bounds the requests to the state bucket, and those that wait for each other, when one asset of ten has changed.
+// TestTheCostOfAnEdit deploys a change to one of ten assets. It checks upper limits on the total number of requests to the state bucket,
+// and on the number of sequential round trips.
 func TestTheCostOfAnEdit(t *testing.T) {
 	const mostRequests, mostTrips = 70, 11
 	synctest.Test(t, func(t *testing.T) {

@@ -17,12 +17,13 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/objectstore"
 )
 
-// executions is an asl.Store in the state bucket, from which any process can tell which process executes a run. Each execution has one
-// object, which is written conditionally at its start and at its end, and a marker that exists while it runs. Histories are not stored.
+// executions is an asl.Store in the state bucket. It lets any process find out which process is executing a run. Each execution is stored
+// as one object, with a conditional write when the execution starts and another when it ends. A separate marker object exists while the
+// execution is running. Histories are not stored.
 type executions struct {
 	objects objectstore.Store
 	mu      sync.Mutex
-	// ours has the executions that this process has created, as it last wrote them. An execution never changes after its end.
+	// ours caches the last written version of each execution that this process created. An execution never changes after it has ended.
 	ours map[string]writtenExecution
 }
 
@@ -67,7 +68,7 @@ func (s *executions) create(ctx context.Context, e asl.Execution) (asl.Execution
 		if err != nil || by != mark {
 			return old, false, err
 		}
-		// This call has written the object, and the response was lost.
+		// An earlier attempt of this same call wrote the object, but its response was lost.
 	} else if err != nil {
 		return asl.Execution{}, false, err
 	}
@@ -75,7 +76,8 @@ func (s *executions) create(ctx context.Context, e asl.Execution) (asl.Execution
 	return e, true, nil
 }
 
-// alias stores the record of an execution that exists only by name. It is not listed as running, so nothing has to end it.
+// alias stores a placeholder execution that can be looked up by name. The placeholder is not listed as running, so it never needs to be
+// finished.
 func (s *executions) alias(ctx context.Context, e asl.Execution) error {
 	body, err := inprocess.EncodeExecution(e, "")
 	if err == nil {
@@ -104,7 +106,7 @@ func (s *executions) lastWritten(arn string) (writtenExecution, bool) {
 	return l, ok
 }
 
-// read returns an execution, the mark of the call that has written it, and its ETag.
+// read returns an execution, a token that identifies the call that wrote it, and the object's ETag.
 func (s *executions) read(ctx context.Context, arn string) (e asl.Execution, mark, etag string, err error) {
 	obj, err := s.objects.Get(ctx, executionKey(arn))
 	if errors.Is(err, objectstore.ErrNotFound) {
@@ -181,7 +183,8 @@ func (s *executions) finish(ctx context.Context, arn string, o asl.Outcome) (asl
 	if ours {
 		s.keep(e, etag)
 	}
-	// The end is stored. If the marker remains, the next listing sees that the execution has ended, and deletes the marker.
+	// The outcome is already stored, so an error can be ignored. If the marker remains, the next List call sees that the execution has ended,
+	// and deletes the marker.
 	_ = s.objects.Delete(context.WithoutCancel(ctx), runningKey(arn), objectstore.Condition{})
 	return e, nil
 }
@@ -192,7 +195,7 @@ func (*executions) AppendHistory(context.Context, string, []asl.Event) error { r
 // History implements asl.Store.
 func (*executions) History(context.Context, string, int64) ([]asl.Event, error) { return nil, nil }
 
-// List implements asl.Store. A query for running executions reads only those.
+// List implements asl.Store. A query for running executions avoids reading finished executions.
 func (s *executions) List(ctx context.Context, q asl.Query) ([]asl.Execution, error) {
 	list, err := s.list(ctx, q)
 	if err != nil {
@@ -221,7 +224,7 @@ func (s *executions) list(ctx context.Context, q asl.Query) ([]asl.Execution, er
 		}
 		e, _, _, err := s.read(ctx, arn)
 		if errors.Is(err, asl.ErrNotFound) {
-			continue // it is about to be created, or its creator has died
+			continue // the execution is about to be created, or the creating process has died
 		}
 		if err != nil {
 			return nil, fmt.Errorf("execution %s: %w", arn, err)

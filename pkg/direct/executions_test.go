@@ -80,7 +80,7 @@ func TestAnotherProcessSeesWhatRunsAndEndsIt(t *testing.T) {
 	if running, err = here.List(t.Context(), asl.Query{Status: asl.StatusRunning}); err != nil || len(running) != 0 {
 		t.Errorf("%v run, %v", running, err)
 	}
-	// As if its process had died before it deleted the marker.
+	// Simulate a process that died before deleting the execution's "running" marker.
 	if _, err := b.Put(t.Context(), runningKey(e.ARN), nil, objectstore.Condition{}); err != nil {
 		t.Fatal(err)
 	}

@@ -11,11 +11,12 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/secret"
 )
 
-// KeysParameter is the SSM parameter with the keys for a state bucket, in the bucket's region.
+// KeysParameter returns the name of the SSM parameter that holds the keys for encrypting a state bucket's secrets. The parameter is in the
+// bucket's region.
 func KeysParameter(bucket string) string { return "/slipway/direct/" + bucket }
 
-// sealer chooses the key that encrypts secrets. If a control plane uses the same state bucket, sealer takes its KMS key, so that both modes
-// agree on which NoEcho values have changed. Otherwise the keys are in an SSM parameter.
+// sealer chooses the key that encrypts secrets. If a control plane uses the same state bucket, the control plane's KMS key is chosen. That
+// way, --direct and the control plane agree on which NoEcho values have changed. Otherwise the keys come from an SSM parameter.
 func (p *Plane) sealer(ctx context.Context) (secret.Sealer, error) {
 	found, err := p.bucket.Found(ctx)
 	if err != nil {

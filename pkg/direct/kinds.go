@@ -9,8 +9,8 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/runlog/objects"
 )
 
-// Kind returns an object's place in the order of writes, and the run or stack that it belongs to. The key may also be the prefix of a
-// listing.
+// Kind classifies an object key for the write-behind store, which orders writes by kind. It also returns the run or stack that the object
+// belongs to. The key may also be the prefix of a listing.
 func Kind(key string) (k behind.Kind, of string) {
 	entry := layout.Lookup(key)
 	k = behind.Kind(entry.Order)
@@ -27,5 +27,5 @@ func Kind(key string) (k behind.Kind, of string) {
 	return k, entry.Group(key)
 }
 
-// runIDLength is the length of a run ID. The name of an execution ends with one.
+// runIDLength is the length of a run ID. Execution names end with a run ID.
 const runIDLength = len("20261129T213124236Z-9d519276")

@@ -22,10 +22,11 @@ import (
 const (
 	// beatEvery is the interval between the heartbeats of a process that executes runs.
 	beatEvery = 15 * time.Second
-	// fresh is how long after its last heartbeat a process may still send requests. A process that was suspended or offline for longer leaves
-	// its runs to other processes.
+	// fresh is how long a process may keep sending requests after its last heartbeat. If a process is suspended or offline for longer, it
+	// gives up its runs so that other processes can recover them.
 	fresh = time.Minute
-	// silent is how long after its last heartbeat a process counts as dead. It is longer than fresh, so that requests in flight can finish.
+	// silent is the time without a heartbeat after which a process is considered dead. It exceeds the "fresh" period, so that requests in
+	// flight can finish.
 	silent = 2 * time.Minute
 )
 
@@ -37,23 +38,23 @@ var ErrSilent = errors.New("this process was suspended or offline for too long, 
 
 // presence sends this process's heartbeats, and checks those of other processes. It implements inprocess.Holder.
 //
-// It compares an object's modification time with the bucket's own clock, which it measures with a write. Clock skew between machines
-// therefore does not matter.
+// The age of a heartbeat is the difference between S3's clock and the heartbeat object's modification time. The process learns S3's time
+// by writing an object. Clock skew between machines therefore does not matter.
 type presence struct {
 	process *inprocess.Process
 	objects objectstore.Store
 	clock   clock.Clock
 	logger  *slog.Logger
 
-	// beginning is held during the first heartbeat. mu is not, because every request to AWS takes it.
+	// beginning is held while the first heartbeat is sent. The mu mutex can't be used for this, because every request to AWS locks mu.
 	beginning sync.Mutex
 
 	mu sync.Mutex
-	// began is set after the first heartbeat. last is the local time of the latest successful one.
+	// began is set after the first heartbeat. The "last" field is the local time of the latest successful heartbeat.
 	began bool
 	last  time.Time
 	lost  bool
-	// ahead is the offset of the bucket's clock from this machine's. known is true once it has been measured.
+	// ahead is the offset of S3's clock from this machine's clock. The "known" field is true once the offset has been measured.
 	ahead time.Duration
 	known bool
 
@@ -100,8 +101,8 @@ func (p *presence) beat(ctx context.Context) error {
 	return err
 }
 
-// measure finds the offset of the bucket's clock, once, by writing an object. LastModified has only whole seconds, which is precise
-// enough for a limit of minutes.
+// measure determines the offset of S3's clock by writing an object. It does so only once. LastModified has a resolution of one second,
+// which is precise enough for timeouts measured in minutes.
 func (p *presence) measure(ctx context.Context) error {
 	p.mu.Lock()
 	defer p.mu.Unlock()
@@ -139,7 +140,7 @@ func (p *presence) beats(ctx context.Context) {
 	}
 }
 
-// Fresh reports whether other processes still consider this one alive. Once it has returned false, it always does.
+// Fresh reports whether other processes still consider this process alive. Once Fresh has returned false, it never returns true again.
 func (p *presence) Fresh() bool {
 	p.mu.Lock()
 	defer p.mu.Unlock()
@@ -155,7 +156,8 @@ func (p *presence) Alive(ctx context.Context, name string) bool {
 	case inprocess.Alive:
 		return true
 	case inprocess.Dead:
-		// Remember the result, because Look has removed the process's file and its last heartbeat may still look recent.
+		// Cache the result. The Look call has removed the dead process's lock file, so a later check would rely on a heartbeat that may still look
+		// recent.
 		p.mu.Lock()
 		if p.dead == nil {
 			p.dead = map[string]bool{}
@@ -180,7 +182,7 @@ func (p *presence) Alive(ctx context.Context, name string) bool {
 	if err != nil {
 		return true // An unknown status must not count as dead.
 	}
-	// To know the bucket's time this process has to write to it.
+	// This process has to write to the bucket in order to learn S3's time.
 	if err := p.Begin(ctx); err != nil {
 		return true
 	}
@@ -193,7 +195,7 @@ func (p *presence) Alive(ctx context.Context, name string) bool {
 	return now.Sub(info.LastModified) < silent
 }
 
-// Close stops the heartbeats and deletes their object, so that other processes see that this one has ended.
+// Close stops the heartbeats and deletes the heartbeat object, so that other processes can see that this process has ended.
 func (p *presence) Close(ctx context.Context) error {
 	p.beginning.Lock()
 	defer p.beginning.Unlock()
@@ -206,15 +208,15 @@ func (p *presence) Close(ctx context.Context) error {
 		stop()
 		<-done
 		if err := p.objects.Delete(ctx, processKey(p.Name()), objectstore.Condition{}); err != nil {
-			// The process keeps its file, so that the next command on this machine knows at once that it has ended.
+			// Leave the local lock file in place, so that the next command on this machine can tell immediately that this process has ended.
 			return fmt.Errorf("taking this process out of the state bucket: %w", err)
 		}
 	}
 	return p.process.Close()
 }
 
-// guarded is the HTTP client for all requests about resources. It sends nothing once this process may count as dead. That also stops a
-// call that was suspended after its intent was recorded.
+// guarded is the HTTP client for all resource requests. It stops sending requests as soon as other processes may consider this process
+// dead. This also covers a process that was suspended between recording an operation and sending its request.
 type guarded struct {
 	next     aws.HTTPClient
 	presence *presence

@@ -19,7 +19,7 @@ import (
 
 var noon = time.Date(2026, 5, 4, 12, 0, 0, 0, time.UTC)
 
-// machine registers a process on a machine of its own, whose clock is off by some time.
+// machine registers a process on a separate simulated machine, whose clock may be skewed.
 func machine(t *testing.T, b objectstore.Store, clk clock.Clock) *presence {
 	t.Helper()
 	process, err := inprocess.OpenProcess(t.TempDir(), "@host")
@@ -29,11 +29,11 @@ func machine(t *testing.T, b objectstore.Store, clk clock.Clock) *presence {
 	return &presence{process: process, objects: b, clock: clk, logger: slog.New(slog.DiscardHandler)}
 }
 
-// pass advances the clocks in steps, so that the process with the clock own sends its heartbeats.
+// pass advances the server's clock and a process's clock in steps, so that the process keeps sending heartbeats.
 func pass(d time.Duration, server, own *clock.Fake) {
 	for ; d > 0; d -= beatEvery {
 		server.Advance(beatEvery)
-		own.Advance(beatEvery) // this wakes it
+		own.Advance(beatEvery) // wakes the heartbeat goroutine
 		for own.Sleepers() == 0 {
 			runtime.Gosched()
 		}
@@ -156,7 +156,7 @@ func TestAProcessThatWasHeldUpTouchesNothingMore(t *testing.T) {
 		}
 		return err
 	}
-	// Before the process starts a run, no other process can take anything over.
+	// The process has not started a run yet, so there is nothing for other processes to take over.
 	own.Advance(time.Hour)
 	server.Advance(time.Hour)
 	if err := ask(); err != nil {
@@ -166,7 +166,7 @@ func TestAProcessThatWasHeldUpTouchesNothingMore(t *testing.T) {
 	if err := ask(); err != nil {
 		t.Error(err)
 	}
-	// The machine sleeps; when it wakes, its time has passed all at once.
+	// Simulate a sleeping machine, whose clock jumps forward when it wakes.
 	server.Advance(fresh)
 	own.Advance(fresh)
 	if err := ask(); !errors.Is(err, ErrSilent) {

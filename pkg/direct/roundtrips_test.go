@@ -23,10 +23,12 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/statebucket"
 )
 
-// chain prints each request with the round trip in which it began, which shows the requests that wait for each other.
+// chain is a flag that prints each request with the number of the round trip in which it began. The output shows which requests are
+// sequential.
 var chain = flag.Bool("chain", false, "print the calls of TestRoundTripsInARow")
 
-// trip is the virtual latency of the state bucket. The elapsed time therefore counts the round trips in a row.
+// trip is the simulated latency of a request to the state bucket. Dividing the elapsed time by it gives the number of sequential round
+// trips.
 const trip = 100 * time.Millisecond
 
 // instant is a provider without latency.
@@ -51,13 +53,13 @@ func (noFacts) SSMParameter(context.Context, string, string, string) (string, er
 	return "", errors.New("nobody should ask for parameters")
 }
 
-// distant is a plane whose state bucket is a round trip away.
+// distant returns a Plane whose state bucket has a simulated latency for each request.
 func distant(t *testing.T) *Plane {
 	t.Helper()
 	return distantCounting(t, new(atomic.Int32))
 }
 
-// distantCounting is distant, and counts the requests to the state bucket.
+// distantCounting is like the distant function, but also counts the requests to the state bucket.
 func distantCounting(t *testing.T, requests *atomic.Int32) *Plane {
 	t.Helper()
 	process, err := inprocess.OpenProcess(t.TempDir(), "@here")
@@ -91,7 +93,8 @@ func distantCounting(t *testing.T, requests *atomic.Int32) *Plane {
 	return p
 }
 
-// TestRoundTripsInARow bounds the sequential requests of each command and of its plan. Each further one slows down every deploy.
+// TestRoundTripsInARow checks an upper limit on the number of sequential requests for each command and its plan. Any additional sequential
+// request would slow down every deploy.
 func TestRoundTripsInARow(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		p := distant(t)

@@ -10,7 +10,8 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/runlog"
 )
 
-// Submit implements plane.Plane. A deploy whose plan has no changes is recorded in one batch when it has ended.
+// Submit implements plane.Plane. If a deploy's plan has no changes, the deploy's writes are buffered and stored in one batch after the
+// deploy ends.
 func (p *Plane) Submit(ctx context.Context, asm *assembly.Assembly, stacks []*assembly.Stack, sub run.Submission) (string, error) {
 	if !p.expectsNoChanges(ctx, sub) {
 		return p.Plane.Submit(ctx, asm, stacks, sub)
@@ -24,7 +25,8 @@ func (p *Plane) Submit(ctx context.Context, asm *assembly.Assembly, stacks []*as
 	return id, err
 }
 
-// expectsNoChanges reports whether a deploy follows a transient plan without changes. Its submitter then waits for it in this process.
+// expectsNoChanges reports whether a deploy is based on an in-memory (transient) plan that found no changes. In that case, the caller
+// waits for the deploy in this process.
 func (p *Plane) expectsNoChanges(ctx context.Context, sub run.Submission) bool {
 	if sub.Command != runlog.CommandDeploy || sub.Detach || p.transient.Load() != sub.PlanRun {
 		return false
@@ -39,7 +41,7 @@ func (p *Plane) holdTransient(runID string) {
 	p.behind.Hold(runID)
 }
 
-// commitBatch begins to write the batch, if there is one.
+// commitBatch starts storing the buffered writes of a deploy that expected no changes. It does nothing if there is no such batch.
 func (p *Plane) commitBatch(ctx context.Context) {
 	if commit := p.commit.Load(); commit != nil {
 		(*commit)(ctx)

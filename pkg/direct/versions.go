@@ -12,7 +12,8 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/statebucket"
 )
 
-// versionedBucket is the state bucket with the earlier versions of its objects. Its calls wait until the bucket is found.
+// versionedBucket gives access to the state bucket, including earlier versions of its objects. Its methods wait until the lookup of the
+// bucket has finished.
 type versionedBucket struct {
 	*statebucket.Store
 	cfg aws.Config

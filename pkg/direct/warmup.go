@@ -15,18 +15,20 @@ import (
 const (
 	// warmConnections is about how many requests a small deploy sends to the state bucket at once. Each needs a connection of its own.
 	warmConnections = 20
-	// S3 closes idle connections, so they are used again every warmEvery, at most warmRounds times.
+	// S3 closes idle connections, so the warm-up requests are repeated. warmEvery is the interval, and warmRounds is the maximum number of
+	// rounds.
 	warmEvery  = 5 * time.Second
 	warmRounds = 12
 )
 
-// warmUp implements plane.Capabilities.WarmUp. It opens the connections to S3, each of which would cost the deploy two round trips. It does
-// not keep the state, because confirming that takes the same round trip as reading it.
+// warmUp implements plane.Capabilities.WarmUp. It opens connections to S3 in advance, because opening a connection during the deploy would
+// cost two round trips. It does not prefetch the state, because revalidating a cached copy takes one round trip, the same as reading the
+// state.
 func (p *Plane) warmUp(ctx context.Context) error {
 	if _, err := p.bucket.Found(ctx); err != nil && ctx.Err() == nil {
 		return err
 	}
-	// The deploy reports the errors that matter to it.
+	// Errors are ignored here. If an error affects the deploy, the deploy reports it.
 	for range warmRounds {
 		var requests sync.WaitGroup
 		for range warmConnections {

@@ -21,11 +21,11 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/state"
 )
 
-// otherAccount is an account, other than the caller's, in which the admission policy names a role.
+// otherAccount is an account that contains a role from the admission policy and is not the caller's account.
 type otherAccount struct {
 	id    string
 	roles []admission.Role
-	// regions are those that its rules name without a wildcard, and those that it has stacks in.
+	// regions are the regions where the account has stacks, plus the regions that the account's rules list without a wildcard.
 	regions []string
 }
 
@@ -89,7 +89,7 @@ func (x *examination) otherAccounts(ctx context.Context, policy admission.Policy
 	}
 }
 
-// checkFromInside says how to check what can't be checked from the control plane's account.
+// checkFromInside returns instructions for the checks that can't be run from the control plane's account.
 func checkFromInside(role string) string {
 	_, name, _ := strings.Cut(role, ":role/")
 	return "If slipway onboard created the role, run `slipway onboard --dry-run --role-name " + name + "` with credentials of account " + accountOf(role) + "."
@@ -115,8 +115,8 @@ func (x *examination) assume(ctx context.Context, role admission.Role) (aws.Conf
 	return cfg, err
 }
 
-// planeMayAssume reports a role that the control plane's own permissions exclude. planner are the policies of the planner's role;
-// without them nothing is reported.
+// planeMayAssume reports a problem if the control plane's own IAM permissions don't allow it to assume a role. The last parameter holds
+// the policies of the planner's role. If those policies are unknown, nothing is reported.
 func (x *examination) planeMayAssume(name, role string, planner []iampolicy.Document) bool {
 	if len(planner) == 0 {
 		return true
@@ -150,7 +150,8 @@ func (x *examination) plannerPolicies(ctx context.Context, states *state.Store) 
 	return documents
 }
 
-// otherStorage checks the asset storage of another account in one region. inside has credentials of that account, or is nil.
+// otherStorage checks the asset storage of another account in one region. The "inside" parameter holds credentials for that account, or is
+// nil.
 func (x *examination) otherStorage(ctx context.Context, name string, inside *aws.Config, account, region string) {
 	targets := assetstore.CDKNames(x.Qualifier, account, region).Targets(account, region)
 	if inside != nil {
@@ -163,7 +164,7 @@ func (x *examination) otherStorage(ctx context.Context, name string, inside *aws
 		x.sharedStorage(ctx, name, *inside, account, region)
 		return
 	}
-	// S3 tells everybody whether a bucket name is taken. This request uses the caller's own credentials.
+	// S3 reveals to any caller whether a bucket exists, so this request can use the caller's own credentials.
 	bucket := targets[0]
 	repository := targets[1]
 	err := accounts.NewAssetStorage(&accounts.Accounts{Base: x.Config, Own: account}, false).CheckTarget(ctx, bucket)

@@ -29,8 +29,8 @@ const planeAccount, prodAccount = "111122223333", "444455556666"
 // cdkVersion is the SSM parameter that cdk bootstrap creates.
 const cdkVersion = "/cdk-bootstrap/hnb659fds/version"
 
-// fakeAccounts serves STS, IAM, S3, ECR and SSM. The caller may assume the roles that IAM has. Storage of prodAccount is open to
-// those roles only.
+// fakeAccounts is a fake of STS, IAM, S3, ECR and SSM. The caller may assume any role that exists in the fake IAM. Only those roles can
+// access the storage of prodAccount.
 type fakeAccounts struct {
 	iam     attachedtest.IAM
 	storage []string
@@ -77,7 +77,7 @@ func (f fakeAccounts) examination(t *testing.T) *examination {
 	}}}
 }
 
-// wantChecks compares checks with lines of the form "VERDICT part of the detail or of the next step".
+// wantChecks compares checks with the expected lines. Each line is a verdict, followed by a substring of the check's detail or next step.
 func wantChecks(t *testing.T, checks []Check, want ...string) {
 	t.Helper()
 	if !slices.EqualFunc(checks, want, func(c Check, line string) bool {

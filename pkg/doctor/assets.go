@@ -18,18 +18,19 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/objectstore"
 )
 
-// assetStorage is the name of the checks here.
+// assetStorage is the name under which the checks in this file are reported.
 const assetStorage = "asset storage"
 
-// ownStorage checks the asset storage of the caller's account and region. It checks the storage that the state bucket names. If there is
-// none, or the control plane does not use it, it checks the CDK's. objects is nil without a state bucket.
+// ownStorage checks the asset storage of the caller's account and region. It normally checks the storage that is configured in the state
+// bucket. It checks the CDK's storage instead if no storage is configured, or if the control plane does not use the configured storage.
+// The objects parameter is nil if there is no state bucket.
 func (x *examination) ownStorage(ctx context.Context, objects objectstore.Store) {
 	region := x.Config.Region
 	checker := accounts.NewAssetStorage(&accounts.Accounts{Base: x.Config, Own: x.account}, false)
 	var own assetstore.Storage
 	if objects != nil {
 		var err error
-		// Callers of a control plane may not read the state bucket.
+		// Callers of a control plane have no permission to read the state bucket.
 		if own, err = assetstore.Read(ctx, objects, region); err != nil && !x.cdkStorageOnly {
 			x.addCheck(assetStorage, Unknown, "the storage that the state bucket names is not known: "+err.Error(), "")
 			return
@@ -45,9 +46,9 @@ func (x *examination) ownStorage(ctx context.Context, objects objectstore.Store)
 	x.sharedStorage(ctx, assetStorage, x.Config, x.account, region)
 }
 
-// sharedStorage warns if the storage under the CDK's names belongs to a stack of cdk bootstrap. `cdk gc` finds its bucket and
-// repository through that stack, and deletes every asset that no CloudFormation stack uses. The stack is recognized by its version
-// parameter, which storage from `slipway onboard` doesn't have. cfg has credentials of the account.
+// sharedStorage warns if the asset storage with the CDK's names belongs to a CDK bootstrap stack. `cdk gc` finds the bucket and the
+// repository through that stack, and deletes every asset that no CloudFormation stack uses. The bootstrap stack is detected by its SSM
+// version parameter, which `slipway onboard` does not create. cfg must have credentials for the account.
 func (x *examination) sharedStorage(ctx context.Context, name string, cfg aws.Config, account, region string) {
 	parameter := "/cdk-bootstrap/" + cmp.Or(x.Qualifier, assetstore.DefaultQualifier) + "/version"
 	_, err := ssm.NewFromConfig(cfg, func(o *ssm.Options) { o.Region = region }).GetParameter(ctx, &ssm.GetParameterInput{Name: &parameter})
@@ -71,7 +72,8 @@ func (x *examination) sharedStorage(ctx context.Context, name string, cfg aws.Co
 	x.addCheck(name, Warning, "`cdk gc` would delete Slipway's assets from bucket "+bucket+" and its repository, because it only keeps those of CloudFormation stacks", next)
 }
 
-// storage reports which targets exist. A missing one is a warning, because stacks without assets don't need it.
+// storage reports which asset buckets and repositories exist. Missing storage is only a warning, because stacks without assets don't need
+// it.
 func (x *examination) storage(ctx context.Context, name string, checker asset.TargetChecker, targets []asset.Target, redirected bool) {
 	var exist, missing []string
 	next := ""
@@ -94,12 +96,12 @@ func (x *examination) storage(ctx context.Context, name string, checker asset.Ta
 	}
 }
 
-// publishing reports the actions that a role lacks to publish files and images to the CDK's storage.
+// publishing reports any permissions that a role is missing for publishing files and images to the CDK's storage.
 func (x *examination) publishing(name, role string, g iampolicy.Grants, region string) {
 	account := accountOf(role)
 	var lacks []string
 	for _, call := range onboarding.PublishCalls(partition(role), account, region, assetstore.CDKNames(x.Qualifier, account, region)) {
-		// The judge method reports a policy that can't be evaluated.
+		// Errors are ignored here, because x.judge reports policies that can't be evaluated.
 		if reach, _, err := g.Reaches(call); err == nil && reach == iampolicy.Denied {
 			lacks = append(lacks, call.Action)
 		}

@@ -13,15 +13,15 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/schema"
 )
 
-// compare returns the names of the properties whose live value differs from the state, and of those that can't be compared. It returns no
-// values.
+// compare returns two lists of property names: the properties whose live value differs from the state, and the properties that can't be
+// compared. It never returns property values.
 //
-// A live value must contain everything that the template set. Services may add keys to objects, but not items to lists. The order of a list
-// matters only if the schema says so. False alarms teach users to ignore the check, so a difference that could be the service's
-// normalization counts as unsure.
+// A live value must contain everything that the template set. Services may add keys to objects, but must not add items to lists. The order
+// of a list matters only if the schema says so. A difference that could result from the service normalizing a value goes in the "unsure"
+// list, because false alarms would teach users to ignore the check.
 //
-// whole means that the live properties have the template's shape, which the conformance suite verifies for SDK providers. Without it, only
-// scalars at the top level or inside objects can count as different.
+// Set "whole" to true if the live properties have the same structure as in the template. The conformance suite verifies this for SDK
+// providers. If "whole" is false, only scalars at the top level or inside objects can count as different.
 func compare(typeName string, whole bool, recorded, live map[string]any) (differ, unsure []string) {
 	t, _ := schema.Lookup(typeName)
 	for _, name := range slices.Sorted(maps.Keys(recorded)) {

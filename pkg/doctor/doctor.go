@@ -1,6 +1,7 @@
-// Package doctor checks whether an account is ready for Slipway. It checks the credentials, the state bucket, the control plane and its
-// release, the caller's permissions, the permissions that execution roles lack for their stacks, and drift in the control plane's own
-// resources. It also checks the asset storage, the concurrency limit, the admission policy and its other accounts. It changes nothing.
+// Package doctor checks whether an account is ready for Slipway, without changing anything. It checks the credentials, the state bucket,
+// the control plane and its release, and the caller's permissions. It looks for permissions that execution roles are missing, and for
+// drift in the control plane's own resources. It also checks the asset storage, the concurrency limit, the admission policy, and the other
+// accounts that the policy refers to.
 package doctor
 
 import (
@@ -31,7 +32,7 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/statebucket"
 )
 
-// The result types, which package finding defines.
+// These result types are defined in the finding package.
 type (
 	Verdict = finding.Verdict
 	Check   = finding.Check

@@ -26,11 +26,11 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/state"
 )
 
-// executionRole is the name of the checks here.
+// executionRole is the name under which the checks in this file are reported.
 const executionRole = "execution role"
 
-// executionRoles checks the roles that the admission policy names against the resources of their stacks, and then the other
-// accounts that those roles are in.
+// executionRoles checks that each role in the admission policy has the permissions needed for the resources of its stacks. For roles
+// outside the caller's account, it then checks those accounts too.
 func (x *examination) executionRoles(ctx context.Context, objects objectstore.Store) {
 	policy, err := admission.ReadPolicy(ctx, objects)
 	if err != nil {
@@ -61,8 +61,8 @@ func resourcesUnder(policy admission.Policy, stacks []deployedStack, role string
 	return all
 }
 
-// executionRole checks that a role in the caller's account has the permissions for the resources of its stacks. If none is deployed yet, it
-// checks the resource types that the role may create.
+// executionRole checks that a role in the caller's account has the permissions for the resources of its stacks. If none of those stacks is
+// deployed yet, it checks the resource types that the role is allowed to create.
 func (x *examination) executionRole(ctx context.Context, role string, deployed []grants.Resource) {
 	found, err := attached.ReadRole(ctx, iam.NewFromConfig(x.Config), path.Base(role))
 	switch {
@@ -94,14 +94,15 @@ func (x *examination) roleFromInside(ctx context.Context, name string, cfg aws.C
 type Proposal struct {
 	ARN    string
 	Inline iampolicy.Document
-	// Policies are the ARNs of its managed policies, and Boundary is the ARN of its permissions boundary, if it has one.
+	// Policies are the ARNs of the role's managed policies. Boundary is the ARN of the role's permissions boundary, if any.
 	Policies []string
 	Boundary string
-	// Region and Qualifier name the asset storage that it must be able to publish to.
+	// Region and Qualifier identify the asset storage that the role must be able to publish to.
 	Region, Qualifier string
 }
 
-// ProposedRole reports what a role would lack, before the role is created or changed. cfg has credentials of the role's account.
+// ProposedRole reports the permissions that a role would be missing, before the role is created or changed. cfg must have credentials for
+// the role's account.
 func ProposedRole(ctx context.Context, cfg aws.Config, p Proposal) []Check {
 	x := &examination{Patient: Patient{Config: cfg, Qualifier: p.Qualifier}, account: accountOf(p.ARN)}
 	g := iampolicy.Grants{Policies: append(x.managed(ctx, p.Policies...), p.Inline)}

@@ -34,7 +34,7 @@ func TestMissingPermissionsOfExecutionRolesAreReported(t *testing.T) {
 	for _, name := range []string{"all", "untagged", "hidden", "gone", "new"} {
 		policy.Rules = append(policy.Rules, admission.Rule{Principals: []string{"*"}, Stacks: []string{name}, Roles: []admission.Role{{ARN: role(name)}}})
 		if name == "new" {
-			continue // nothing is deployed under it
+			continue // no stack is deployed with this role
 		}
 		save(t, states, name)
 	}

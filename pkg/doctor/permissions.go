@@ -24,7 +24,8 @@ func (x *examination) permissions(ctx context.Context, bucket statebucket.Found,
 	switch {
 	case has:
 		needed = descriptor.CallerPolicy(plane.Scope(x.Plane)).Statement
-		// Only a policy that demands the encryption header makes this necessary, and the error of the upload then names it.
+		// Don't require s3:GetEncryptionConfiguration. It is needed only if a policy demands the encryption header, and in that case the upload's
+		// error message mentions the permission.
 		needed = slices.DeleteFunc(needed, func(s iampolicy.Statement) bool { return slices.Contains(s.Action, "s3:GetEncryptionConfiguration") })
 	case found:
 		arn := "arn:" + partition(x.arn) + ":s3:::" + bucket.Name
@@ -75,8 +76,8 @@ func (x *examination) permissionsAdvice(has bool) string {
 	return "docs/direct.md lists the bucket permissions that --direct needs."
 }
 
-// principal returns the ARN of the user or role behind a caller's ARN. A session's ARN omits the role's path, so the simulation fails for a
-// role that has one, and the check falls back to listing the bucket.
+// principal converts a caller's ARN to the ARN of the IAM user or role. A session ARN omits the role's path. The simulation therefore
+// fails for a role with a path, and the check falls back to listing the bucket.
 func principal(caller string) (string, bool) {
 	parts := strings.SplitN(caller, ":", 6)
 	if len(parts) != 6 {

@@ -52,7 +52,7 @@ func (x *examination) policyWriter(role string, g iampolicy.Grants) {
 		return
 	}
 	object := "arn:" + asset.PartitionOf(x.Config.Region) + ":s3:::" + x.planeBucket + "/" + admission.PolicyKey
-	// Without the policy every caller is admitted, so deleting it is as good as writing it.
+	// Without an admission policy, every caller is allowed. Deleting the policy is therefore as dangerous as overwriting it.
 	for _, action := range []string{"s3:PutObject", "s3:DeleteObject"} {
 		reach, _, err := g.Reaches(iampolicy.Call{Action: action, Resource: object, Context: map[string][]string{
 			"aws:ResourceAccount": {x.account}, "aws:PrincipalAccount": {x.account}, "aws:SecureTransport": {"true"},
@@ -65,8 +65,8 @@ func (x *examination) policyWriter(role string, g iampolicy.Grants) {
 	}
 }
 
-// unboundedIAM warns of an execution role in the control plane's account that can give permissions to an identity without a
-// permissions boundary. A stack could use such an identity to get around the role's denials.
+// unboundedIAM warns if an execution role in the control plane's account can grant permissions to an identity that has no permissions
+// boundary. A stack could use such an identity to bypass the role's Deny statements.
 func (x *examination) unboundedIAM(role string, g iampolicy.Grants) {
 	if x.planeBucket == "" {
 		return
@@ -87,8 +87,8 @@ func (x *examination) unboundedIAM(role string, g iampolicy.Grants) {
 	}
 }
 
-// withoutKeyGuard removes the denial of the control plane's key. No stack has that key, but the statement's condition would make the
-// permissions for every other key look uncertain.
+// withoutKeyGuard removes the statement that denies access to the control plane's KMS key. No user's stack contains that key, but the
+// statement's condition would make the evaluation inconclusive for every other key.
 func withoutKeyGuard(g iampolicy.Grants) iampolicy.Grants {
 	g.Policies = collections.Map(g.Policies, func(d iampolicy.Document) iampolicy.Document {
 		d.Statement = slices.DeleteFunc(slices.Clone(d.Statement), func(s iampolicy.Statement) bool { return s.Sid == bootstrap.GuardSid+"Key" })

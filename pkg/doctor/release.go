@@ -25,11 +25,11 @@ func (x *examination) release(d descriptor.Descriptor) {
 	}
 }
 
-// concurrency compares the control plane's concurrency limit with what the account has now.
+// concurrency compares the control plane's concurrency limit with the account's current Lambda concurrency.
 func (x *examination) concurrency(ctx context.Context, d descriptor.Descriptor) {
 	const name = "concurrency"
 	if d.AccountConcurrency == 0 {
-		return // the control plane's release has no limit
+		return // this release of the control plane has no concurrency limit
 	}
 	now, err := bootstrap.AccountConcurrency(ctx, x.Config)
 	if err != nil {

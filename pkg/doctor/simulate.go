@@ -17,13 +17,14 @@ import (
 type simulated struct {
 	// denied are the actions that are not allowed.
 	denied []string
-	// depends are the condition keys that affect the result and whose values are unknown here, such as the source IP address or the use of
+	// depends lists the condition keys that affect the result but whose values are unknown here, such as the source IP address or the use of
 	// MFA.
 	depends []string
 }
 
-// simulate simulates each statement's actions on each of its resources. It sends one request per resource, because the simulator would deny
-// an action on the resources of another statement. https://docs.aws.amazon.com/IAM/latest/APIReference/API_SimulatePrincipalPolicy.html
+// simulate runs the IAM policy simulator on each statement's actions and resources. It sends one request per resource. A combined request
+// would also test each action against the resources of other statements, and report those pairs as denied.
+// https://docs.aws.amazon.com/IAM/latest/APIReference/API_SimulatePrincipalPolicy.html
 func (x *examination) simulate(ctx context.Context, source string, needed []iampolicy.Statement) (simulated, error) {
 	client := iam.NewFromConfig(x.Config)
 	var out simulated
@@ -78,8 +79,8 @@ func (x *examination) contextFor(s iampolicy.Statement) []types.ContextEntry {
 	return entries
 }
 
-// example returns a concrete value that matches a policy's pattern, so that narrower policies, or those that name the caller, can allow it
-// too.
+// example returns a concrete value that matches a pattern in a policy. Unlike the pattern itself, a concrete value can also match a
+// narrower policy, or a policy that contains the caller's literal ID.
 func (x *examination) example(pattern string) string {
 	return strings.ReplaceAll(strings.ReplaceAll(pattern, "${aws:userid}", x.userID), "*", "doctor")
 }

@@ -19,8 +19,8 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/statebucket"
 )
 
-// simulator answers SimulatePrincipalPolicy as IAM does, in its wire format
-// (https://docs.aws.amazon.com/IAM/latest/APIReference/API_SimulatePrincipalPolicy.html), one result a page.
+// simulator is a fake of IAM's SimulatePrincipalPolicy that uses the real wire format
+// (https://docs.aws.amazon.com/IAM/latest/APIReference/API_SimulatePrincipalPolicy.html). It returns one result per page.
 type simulator struct {
 	*testing.T
 	policies map[string][]iampolicy.Document // by the principal's ARN
@@ -28,7 +28,7 @@ type simulator struct {
 	pages    int
 }
 
-// list reads the members of a list in a form.
+// list reads a list parameter from a form-encoded request.
 func list(form url.Values, name string) (out []string) {
 	for i := 1; form.Has(name + ".member." + strconv.Itoa(i)); i++ {
 		out = append(out, form.Get(name+".member."+strconv.Itoa(i)))

@@ -21,7 +21,7 @@ type Check struct {
 	Name    string  `json:"name"`
 	Verdict Verdict `json:"verdict"`
 	Detail  string  `json:"detail"`
-	// Next is what to do about it.
+	// Next tells the user how to fix the problem.
 	Next string `json:"next,omitempty"`
 	// Role is set if an execution role lacks permissions.
 	Role *Role `json:"role,omitempty"`

@@ -28,7 +28,7 @@ type Call struct {
 	Service string `json:"service"`
 	// Operation is the API operation, such as "PutItem". For REST services other than S3, it is the method and path.
 	Operation string `json:"operation"`
-	// Resource is the table, or bucket and key, that the call names.
+	// Resource is the DynamoDB table, or the S3 bucket and key, that the call accesses.
 	Resource string `json:"resource,omitempty"`
 	Status   int    `json:"status"`
 	// Sent and Received are the sizes of the bodies in bytes.
@@ -36,8 +36,8 @@ type Call struct {
 	Received int `json:"received"`
 	// Assumed is true if the function made the call with an assumed role instead of its own.
 	Assumed bool `json:"assumed,omitempty"`
-	// Needs lists the IAM permissions that a call with the function's own credentials requires. If they could not be determined, Unread
-	// says why.
+	// Needs lists the IAM permissions that the call requires, if it was made with the function's own credentials. If the permissions could not
+	// be determined, the Unread field gives the reason.
 	Needs  []iampolicy.Call `json:"needs,omitempty"`
 	Unread string           `json:"unread,omitempty"`
 }

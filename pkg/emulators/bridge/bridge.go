@@ -19,7 +19,7 @@ const (
 	initLimit = 10 * time.Second
 	// maxPayload bounds the payload and the response of an invocation, in bytes.
 	maxPayload = 6 << 20
-	// defaultConcurrency is an account's quota.
+	// defaultConcurrency is the default concurrency quota of an AWS account.
 	defaultConcurrency = 1000
 )
 
@@ -37,11 +37,11 @@ type Options struct {
 	Dir string
 	// Endpoint returns the AWS endpoint for a function. If it is nil, the function's environment determines the endpoint.
 	Endpoint func(function string) (string, error)
-	// Clock times invocations; nil is the real one.
+	// Clock is used to time invocations. nil means the real clock.
 	Clock clock.Clock
 	// Log receives the output of the processes, and may be nil. The last 4 KB of an invocation's output are also in its Result.
 	Log io.Writer
-	// Concurrency is how many invocations may run at once; 0 is an account's quota of 1,000.
+	// Concurrency is the maximum number of concurrent invocations. 0 means Lambda's default quota of 1,000.
 	Concurrency int
 }
 
@@ -81,7 +81,7 @@ func New(opts Options) *Bridge {
 	return b
 }
 
-// AddCode unpacks a function's archive, a zip with a file bootstrap, and returns its SHA-256 in hex.
+// AddCode unpacks a function's zip archive, which must contain a file named "bootstrap". It returns the archive's SHA-256 in hex.
 func (b *Bridge) AddCode(archive []byte) (string, error) { return b.codes.add(archive) }
 
 // Close kills every process and waits until they are gone. Invocations that were running fail.
@@ -178,22 +178,22 @@ func (b *Bridge) Invoke(ctx context.Context, f Function, e Event) (Result, error
 	}
 }
 
-// invoke finds a process and has it serve the event.
+// invoke finds a process for the function and delivers the event to that process.
 func (b *Bridge) invoke(f Function, dir string, e Event) (Result, error) {
 	for {
 		p := b.take(f)
 		if p == nil {
 			return b.cold(f, dir, e)
 		}
-		// If the process died while it was idle, it never received the event, so try another one.
+		// A process that died while idle never receives the event. In that case, try another process.
 		if r, delivered := b.serve(p, e); delivered {
 			return b.returnToPool(f, p, r)
 		}
 	}
 }
 
-// cold starts a process for the event. A process that does not get ready in time is started again and then has the
-// function's own timeout to do so
+// cold performs a cold start for the event. If the new process does not initialize in time, it is restarted, and the function's own
+// timeout applies to the second attempt
 // (https://docs.aws.amazon.com/lambda/latest/dg/lambda-runtime-environment.html#runtimes-lifecycle-ib).
 func (b *Bridge) cold(f Function, dir string, e Event) (Result, error) {
 	for _, limit := range []time.Duration{initLimit, f.timeout()} {

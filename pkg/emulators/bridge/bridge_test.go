@@ -23,7 +23,7 @@ type trial struct {
 	bridge   *Bridge
 	clock    *clock.Fake
 	function Function
-	// arrived receives the name of each point at which a process pauses. The process continues when opened is closed.
+	// arrived receives the name of each point at which a process pauses. The process continues when the test closes the "opened" channel.
 	arrived chan string
 	opened  chan struct{}
 }
@@ -169,7 +169,7 @@ func TestFailuresOfAFunction(t *testing.T) {
 		lives    bool
 	}{
 		{"fail", "Own.Kind", true},
-		{"panic", "string", false}, // the runtime for Go reports a panic by its type and ends
+		{"panic", "string", false}, // the Go runtime reports the type of the panic value and exits
 		{"exit", ErrorExit, false},
 		{"large", ErrorTooLarge, false}, // the Go runtime exits when its response is rejected
 	} {
@@ -216,7 +216,7 @@ func TestAProcessThatDoesNotStart(t *testing.T) {
 		running := tr.begin(`{}`)
 		<-tr.arrived
 		tr.clock.Advance(initLimit)
-		<-tr.arrived // it was started again, and has the function's own timeout now
+		<-tr.arrived // the process was restarted, and the function's own timeout now applies
 		tr.clock.Advance(30 * time.Second)
 		if r := <-running; r.ErrorType != ErrorTimeout {
 			t.Errorf("it said %s", r.Payload)
