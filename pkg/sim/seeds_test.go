@@ -12,6 +12,7 @@ var bugSeeds = []uint64{
 	29, 266, 378, 1193, 1584, 6480, 500018,
 	1798280372, 1798305922, 1798307360, 1798312943, 1798382814, 1798402584, 1798408572, 1798415622, 1798417455,
 	1798500047, 1798500291, 1798501336,
+	565,        // With --direct, a destroy deleted the state of a nested stack before its run log was stored.
 	1798600059, // A recovery wrote a rollback journal for a nested stack that had been rolled back and deleted.
 	1798603551,
 	1798700862, // After a force-unlock, a save dropped the pending deletion that a recovery had just written to the sidecar.

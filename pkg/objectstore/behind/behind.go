@@ -282,9 +282,15 @@ func (s *Store) Delete(ctx context.Context, key string, cond objectstore.Conditi
 	}
 	s.mu.Unlock()
 	if kind == Lock {
-		kind = Shared // store the run's log first, because the next lock holder relies on it
+		kind = Shared // The lock's next holder relies on the run log.
 	}
-	if err := s.before(ctx, kind, key); err != nil {
+	order := kind
+	if kind == Guarded && layout.Lookup(key) == layout.State {
+		// The run log must first show that the destroy has done its work. Otherwise a recovery would fail the run, and the parent of a
+		// nested stack would keep an entry for a stack without state.
+		order = Shared
+	}
+	if err := s.before(ctx, order, key); err != nil {
 		return err
 	}
 	defer s.outdateSnapshot(kind, key)

@@ -87,3 +87,31 @@ func TestAHeadOvertakesOnlyDecisionsAndOnlyWithAResult(t *testing.T) {
 		})
 	}
 }
+
+func TestAStateIsDeletedOnlyAfterTheRunLogIsStored(t *testing.T) {
+	stateKey := layout.State.Key("cdkd", "web~Inner", "eu-west-1")
+	synctest.Test(t, func(t *testing.T) {
+		objects := &memory.Objects{}
+		s := behind.New(objects, clock.Real{}, func(key string) (behind.Kind, string) {
+			if key == stateKey {
+				return behind.Guarded, ""
+			}
+			return kindOf(key)
+		})
+		h := &head{store: s, key: "r/head"}
+		h.make(t)
+		put(t, s, stateKey)
+		if _, err := h.add(t.Context(), "done"); err != nil {
+			t.Fatal(err)
+		}
+		if err := s.Delete(t.Context(), stateKey, objectstore.Condition{}); err != nil {
+			t.Fatal(err)
+		}
+		if got := objects.Bodies("")["r/head"]; got != "done" {
+			t.Errorf("the stored head is %q after the state was deleted, want %q", got, "done")
+		}
+		if err := s.Wait(t.Context()); err != nil {
+			t.Error(err)
+		}
+	})
+}
