@@ -265,7 +265,7 @@ func (w *world) dieInTheMidst(deployment string) string {
 
 // These parts of names differ in every recording, and no policy looks at them.
 var (
-	auditTime     = regexp.MustCompile(`/audit/\d{4}/\d\d/\d\d/[\d.]+-`)
+	auditTime     = regexp.MustCompile(`/(audit|audit-reads)/\d{4}/\d\d/\d\d/[\d.]+-`)
 	executionHash = regexp.MustCompile(`-[0-9a-f]{12}-([a-z]+-\{run\})`)
 )
 
@@ -277,7 +277,7 @@ func (w *world) compare() {
 	key := calls.General(iampolicy.Call{Resource: w.vaultKey}).Resource
 	for i := range got {
 		got[i].Resource = strings.ReplaceAll(got[i].Resource, key, "arn:aws:kms:"+region+":"+account+":key/vault")
-		got[i].Resource = executionHash.ReplaceAllString(auditTime.ReplaceAllString(got[i].Resource, "/audit/{time}-"), "-{hash}-$1")
+		got[i].Resource = executionHash.ReplaceAllString(auditTime.ReplaceAllString(got[i].Resource, "/$1/{time}-"), "-{hash}-$1")
 	}
 	seen := map[string]bool{}
 	got = slices.DeleteFunc(got, func(c calls.Recorded) bool {
