@@ -184,6 +184,7 @@ var unrecorded = []struct{ principal, action, resource, why string }{
 var refused = []struct{ principal, action, resource, why string }{
 	{"caller", "s3:ListBucket", "arn:aws:s3:::uploads-bucket", "S3 says 403 of an object that is absent in place of 404, and the caller takes the one for the other"},
 	{"planner", "cloudformation:DescribeStacks", "*", "the first deploy of a stack without an execution role warns and goes on; the permission would let every caller read the outputs of CloudFormation's stacks"},
+	{"planner", "sqs:ListQueues", "*", "without an execution role, the check for a taken name warns and goes on; the functions have no permissions for a stack's resources"},
 }
 
 func TestEveryPermissionIsNeeded(t *testing.T) {
