@@ -121,8 +121,8 @@ func For(typeName string) []Rule {
 	return matching(func(r Rule) []string { return r.Types }, typeName)
 }
 
-// ForCall returns the rules for a call to a service's API. The arguments are the alternative names under which Rule.Calls may list the
-// call.
+// ForCall returns the rules that apply to an API call. A call can have several names, such as its operation, or its method and path. A
+// rule applies if its Calls field matches any of the given names.
 func ForCall(names ...string) []Rule {
 	return matching(func(r Rule) []string { return r.Calls }, names...)
 }
@@ -159,8 +159,8 @@ func matches(pattern, name string) bool {
 	return false
 }
 
-// Grant describes a resource type (Type) that changes the permissions of other resources, or who may access them. At is the property that
-// refers to those other resources.
+// Grant describes a resource type, such as an IAM policy, that changes what other resources may do or who may access them. Type is the
+// type's name, and At is the property that refers to the affected resources.
 type Grant struct{ Type, At, Of string }
 
 // GrantsOf returns the Grant entries of a resource type, which describe how it changes other resources' permissions.

@@ -48,7 +48,7 @@ func TestAChangeIsReportedAfterAQuietPeriod(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	defer w.Close() //nolint:errcheck // the test is over
+	defer w.Close() //nolint:errcheck // an error during test cleanup does not matter
 	next := func(want string) {
 		t.Helper()
 		if got, err := w.Next(t.Context()); err != nil || got != want {

@@ -135,7 +135,7 @@ func Foreseen(g iampolicy.Grants, s Session) (Findings, error) {
 type examination struct {
 	grants  iampolicy.Grants
 	session Session
-	seen    map[string]bool // action and purpose
+	seen    map[string]bool // the pairs of action and purpose that are already recorded
 	found   Findings
 	err     error
 }

@@ -8,7 +8,7 @@ import (
 // surroundings determines the permissions that a resource needs because of other resources.
 type surroundings struct {
 	// shifting is the set of stacks that contain a CodeDeploy deployment group, keyed by region and name. Such a group is assumed to shift the
-	// traffic of a Lambda alias. This is a guess, because the state does not store the UpdatePolicy that would refer to the group.
+	// traffic of a Lambda alias. The assumption can't be verified, because the state does not store the alias's UpdatePolicy.
 	shifting map[[2]string]bool
 	// attached is the set of regions that have a Lambda function in a VPC. The key is the region and not the stack, because the VPC is often
 	// in another stack.

@@ -33,8 +33,8 @@ type Builder struct {
 	Command string
 	// Parallel is the number of concurrent builds. It defaults to Builds.
 	Parallel int
-	// Answer is the timeout for a query to the builder; 0 means one minute. Silence is how long the builder may work without output; 0
-	// means 30 minutes.
+	// Answer is the timeout for quick builder commands, such as inspect; 0 means one minute. Silence is how long a build may run without
+	// printing output; 0 means 30 minutes.
 	Answer, Silence time.Duration
 	// Output receives the builder's output. Nil discards it.
 	Output io.Writer

@@ -249,7 +249,7 @@ func TestAnImageIsBuiltOnceAndOnlyIfADestinationLacksIt(t *testing.T) {
 
 func TestWriteLayoutStoresCompleteImages(t *testing.T) {
 	dir := filepath.Join(t.TempDir(), "cdk.out")
-	for range 2 { // a second time changes nothing
+	for range 2 { // repeat the call to check that it is idempotent
 		if err := WriteLayout(t.Context(), dir, map[string]*Image{"server": fromArchive(t, saved(t, sample()))}); err != nil {
 			t.Fatal(err)
 		}

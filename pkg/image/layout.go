@@ -18,9 +18,9 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/asset"
 )
 
-// LayoutDir is the directory of a cloud assembly that contains its images, as an OCI image layout
+// LayoutDir is the subdirectory in which a cloud assembly stores its container images, as an OCI image layout
 // (https://github.com/opencontainers/image-spec/blob/main/image-layout.md). One index lists the images by asset ID, and shared blobs are
-// stored once. Layers may be omitted, and the reader must then know where to find them.
+// stored once. Layers may be omitted, in which case the code that reads the layout must fetch them from elsewhere.
 const LayoutDir = "slipway-images"
 
 const (

@@ -12,8 +12,9 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/runlog"
 )
 
-// Cancel requests the cancellation of a run. The process that executes the run sees the request when it next decides what to do. If that
-// process has died, Cancel recovers the run. It does so even if there is nothing left to cancel, in which case it returns run.ErrEnded.
+// Cancel requests the cancellation of a run. The process that executes the run sees the request when choosing the run's next step. If that
+// process has died, Cancel recovers the run, even if there is nothing left to cancel. Cancel returns run.ErrEnded if there is nothing left
+// to cancel.
 func (p *Plane) Cancel(ctx context.Context, runID, by string) error {
 	switch err := p.Engine.Cancel(ctx, runID, by); {
 	case errors.Is(err, run.ErrEnded):
@@ -51,7 +52,8 @@ func (p *Plane) attend(ctx context.Context, runID string) error {
 			return nil
 		}
 		if n%10 == 9 {
-			// Recover all runs whose process has died, not just this run. Its parent deployment may have died before starting it.
+			// Recover all runs whose process has died, not just this run. The process of the parent deployment may have died before it started this
+			// run.
 			if running, err := p.Running(ctx, h.Execution); err == nil && !running {
 				if err := p.settleDead(ctx); err != nil {
 					return err

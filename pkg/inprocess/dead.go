@@ -95,7 +95,7 @@ func (p *Plane) recoverable(ctx context.Context, runID string) error {
 	req, err := p.Engine.Request(ctx, runID)
 	changes := slices.Contains([]runlog.Command{runlog.CommandDeploy, runlog.CommandDestroy, runlog.CommandRollback}, req.Command)
 	if err != nil || !changes {
-		return nil //nolint:nilerr // the recovery reports a request that can't be read
+		return nil //nolint:nilerr // if the run's request is unreadable, the recovery itself reports the error
 	}
 	for _, s := range req.Stacks {
 		if s.Role != nil || s.Account == p.Account {

@@ -60,7 +60,7 @@ type Plane struct {
 	Role *run.Role
 	// Roles overrides Role for individual accounts. See submit.Accounts.
 	Roles map[string]string
-	// OwnStorage publishes assets to Slipway's own asset storage, if such storage is configured in the state bucket.
+	// OwnStorage is true if assets are published to Slipway's own asset storage, provided that such storage is configured in the state bucket.
 	OwnStorage bool
 	// Announce optionally registers this process before it submits a run. Other processes assume that the run of an unregistered process
 	// will never start.
@@ -255,7 +255,7 @@ func (p *Plane) Wait(ctx context.Context, runID string) (runlog.Header, error) {
 // leave abandons this process's runs because of an error.
 func (p *Plane) leave(err error) {
 	if p.left.CompareAndSwap(nil, &err) {
-		go p.executor.Close() //nolint:errcheck // Close waits for leave's caller, so it can't be awaited here
+		go p.executor.Close() //nolint:errcheck // use a goroutine to avoid a deadlock, because Close waits for the caller of this method
 	}
 }
 

@@ -58,7 +58,7 @@ func (p *Process) path(name string) string { return filepath.Join(p.dir, name+".
 // Name implements Holder.
 func (p *Process) Name() string { return p.name }
 
-// Alive implements Holder. It is only correct if all processes register in the same directory.
+// Alive implements Holder. The result is correct only if all processes register in the same directory.
 func (p *Process) Alive(_ context.Context, name string) bool { return p.Look(name) == Alive }
 
 // Look returns the liveness of the named process. If the check fails, it returns Alive.

@@ -106,7 +106,7 @@ const maxEvent = 1 << 20
 func (f *Front) invoke(w http.ResponseWriter, r *http.Request) {
 	fn, ok := f.function(r.PathValue("name"))
 	if !ok && f.empty() {
-		f.other(w, r) // the emulator manages the functions itself
+		f.other(w, r) // no function is registered here, so the emulator handles all invocations
 		return
 	}
 	if !ok {

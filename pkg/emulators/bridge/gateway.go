@@ -78,7 +78,7 @@ func (g *Gateway) Endpoint(function string) (string, error) {
 	if err != nil {
 		return "", fmt.Errorf("serving the calls of function %s: %w", function, err)
 	}
-	server := &http.Server{Handler: http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) { g.pass(w, r, function) })} //nolint:gosec // it serves this machine's tests
+	server := &http.Server{Handler: http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) { g.pass(w, r, function) })} //nolint:gosec // no timeouts are needed, because the only clients are local tests
 	go func() { _ = server.Serve(l) }()
 	g.servers[function], g.urls[function] = server, "http://"+l.Addr().String()
 	return g.urls[function], nil
@@ -111,7 +111,7 @@ func (g *Gateway) pass(w http.ResponseWriter, r *http.Request, function string) 
 	}
 	c := Call{Function: function, Sent: len(sent)}
 	c.Service, c.Operation = faultproxy.Name(r, sent)
-	asked := r.Clone(r.Context()) // record the original, because the guard may rewrite the signature
+	asked := r.Clone(r.Context()) // record the original request, because the guard may rewrite the signature
 	g.mu.Lock()
 	book := g.book
 	kills := g.kills
@@ -142,7 +142,8 @@ func (g *Gateway) pass(w http.ResponseWriter, r *http.Request, function string) 
 	kills.called(function)
 }
 
-// authorize records the permissions that the call needs. A function's own access key is its account ID (see Bridge.environment).
+// authorize records the permissions that the call needs. Unless a function has assumed a role, its access key ID is its account ID (see
+// Bridge.environment).
 func (c *Call) authorize(r *http.Request, body []byte) {
 	s, ok := calls.SignatureOf(r)
 	if !ok {

@@ -93,15 +93,15 @@ func (g *guard) signer(ctx context.Context, r *http.Request, function string) (c
 	}
 	// A function's own access key is its account ID (see Bridge.environment).
 	role, err := g.roles.of(ctx, s.AccessKey, g.roles.base.Region, function)
-	if err != nil { // The functions of a standby control plane are in another region.
+	if err != nil { // Try the request's region, because a standby control plane's functions are not in the default region.
 		role, err = g.roles.of(ctx, s.AccessKey, s.Region, function)
 	}
 	return caller{role: role, account: s.AccessKey}, err == nil, err
 }
 
-// holds authorizes a request. It returns a function that yields the denial to respond with, or nil. The gateway calls that function with
-// status 0 before forwarding the request, and again with the status of the emulator's response. If no decision is possible, the reason is
-// recorded in c. This method also rewrites the signature of a presigned request for the emulator.
+// holds authorizes a request. It returns a callback, which in turn returns a denial if the request is not allowed, and nil otherwise. The
+// gateway invokes the callback twice: with status 0 before forwarding the request, and then with the status of the emulator's response. If
+// the guard can't decide, it records the reason in c. This method also rewrites the signature of a presigned request for the emulator.
 func (g *guard) holds(r *http.Request, body []byte, function string, c *Call) func(status int) *denial {
 	if no := g.organization(r, body); no != nil {
 		return func(int) *denial { return no }
@@ -174,7 +174,8 @@ func (g *guard) allows(ctx context.Context, by caller, needs []iampolicy.Call, k
 	return nil, nil
 }
 
-// trusted checks an AssumeRole call against the target role's trust policy as well.
+// trusted reports whether an AssumeRole call is allowed, given the target role's trust policy and the decision of the caller's own
+// policies.
 func (g *guard) trusted(ctx context.Context, by caller, need iampolicy.Call, own iampolicy.Decision, body []byte) (bool, error) {
 	if own.By != nil && !own.Allowed {
 		return false, nil // an explicit deny overrides the trust policy

@@ -8,8 +8,8 @@ import (
 // kills tracks the AWS calls at which invocations are to be killed.
 type kills struct {
 	mu sync.Mutex
-	// at lists the numbers of the remaining calls that trigger a kill, in ascending order. The field "calls" is the number of calls since
-	// KillAt.
+	// at lists the sequence numbers of the AWS calls that have yet to trigger a kill, in ascending order. The field "calls" counts the AWS
+	// calls since KillAt was called.
 	at      []int
 	calls   int
 	serving []*process

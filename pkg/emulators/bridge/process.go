@@ -36,7 +36,7 @@ type process struct {
 
 	mu       sync.Mutex
 	current  *invocation // the invocation that awaits a response
-	waits    bool        // the process has requested an event
+	waits    bool        // true if the process has requested an event
 	initFail []byte      // the body that the process posted to init/error
 	status   string      // the exit status of the process
 }
@@ -66,14 +66,14 @@ func (b *Bridge) start(f Function, dir, requestID string) (*process, *Result) {
 		p.log.close()
 		return fail(ErrorExit, fmt.Errorf("serving the Runtime API: %w", err))
 	}
-	p.server = &http.Server{Handler: p.runtimeAPI()} //nolint:gosec // it serves one process of this machine
+	p.server = &http.Server{Handler: p.runtimeAPI()} //nolint:gosec // no timeouts are needed, because the only client is one local process
 	environment, err := b.environment(f, dir, listener.Addr().String())
 	if err != nil {
 		p.log.close()
 		_ = listener.Close()
 		return fail(ErrorExit, err)
 	}
-	p.cmd = exec.Command(filepath.Join(dir, "bootstrap")) //nolint:gosec // to run it is what the package is for
+	p.cmd = exec.Command(filepath.Join(dir, "bootstrap")) //nolint:gosec // running the function's binary is the purpose of this package
 	p.cmd.Dir, p.cmd.Env, p.cmd.Stdout, p.cmd.Stderr = dir, environment, p.log.file, p.log.file
 	// Use a process group, so that killing the process also kills its children.
 	p.cmd.SysProcAttr = &syscall.SysProcAttr{Setpgid: true}

@@ -26,7 +26,7 @@ type roles struct {
 	clock clock.Clock
 
 	mu        sync.Mutex
-	functions map[string]cacheEntry[string]        // the ARN of the role by account and function
+	functions map[string]cacheEntry[string]        // role ARNs, keyed by account and function
 	known     map[string]cacheEntry[attached.Role] // by ARN
 }
 
@@ -61,7 +61,7 @@ func (r *roles) in(account string) aws.Config {
 
 // of returns the ARN of a function's role.
 func (r *roles) of(ctx context.Context, account, region, function string) (string, error) {
-	ctx = context.WithoutCancel(ctx) // other requests share the cached result
+	ctx = context.WithoutCancel(ctx) // the result is cached for other requests, so cancelling this request must not abort the read
 	return readCached(r, &r.functions, account+" "+region+" "+function, func() (string, error) {
 		out, err := lambda.NewFromConfig(r.in(account), func(o *lambda.Options) { o.Region = region }).GetFunctionConfiguration(ctx, &lambda.GetFunctionConfigurationInput{FunctionName: &function})
 		if err != nil {

@@ -29,7 +29,7 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/state"
 )
 
-// appsVariable names the examples/apps directory, in which install.sh must have been run.
+// appsVariable is the environment variable with the path of examples/apps. Run install.sh in that directory first.
 const appsVariable = "SLIPWAY_TEST_APPS"
 
 // example is one of the example apps. The app writes the SSM parameter /apps/NAME. The parameter's value is the app's message, followed by
@@ -79,7 +79,7 @@ func synthesized(t *testing.T, u user, dir, context string) map[string]string {
 	u = u.with("GOCACHE="+caches[0], "GOMODCACHE="+caches[1], "GOPROXY=off", "CDK_DISABLE_CLI_TELEMETRY=true", "CDK_DISABLE_VERSION_CHECK=true",
 		"npm_config_offline=true", "JSII_RUNTIME_PACKAGE_CACHE_ROOT="+filepath.Join(dir, "../node_modules/.jsii"))
 	u.dir = dir
-	forget := func() { _ = os.Remove(filepath.Join(dir, "cdk.context.json")) } // each tool does its own lookups
+	forget := func() { _ = os.Remove(filepath.Join(dir, "cdk.context.json")) } // Slipway and the CDK CLI must each do their own context lookups
 	defer forget()
 	out, versions := filepath.Join(t.TempDir(), "cdk.out"), map[string]string{}
 	synth := func(by user, more ...string) string {
@@ -149,7 +149,7 @@ func (app example) lives(w *world, u user, mode string, versions map[string]stri
 		r := change(want, append([]string{"deploy", "**", "--app", versions[version]}, more...)...)
 		if slices.Contains(more, "--no-rollback") {
 			args := []string{"rollback"}
-			if mode == "plane" { // a control plane's callers can't look up which stack failed
+			if mode == "plane" { // pass the stack's name, because the CLI can't look up the failed stack on a control plane
 				args = append(args, r.failed())
 			}
 			change(runlog.ResultSucceeded, args...)

@@ -19,7 +19,8 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/iampolicy/calls"
 )
 
-// callsVariable names the output directory for the functions' calls (calls.jsonl) and their unused permissions (unused).
+// callsVariable is the environment variable that sets an output directory. The Lambda functions' AWS calls are written to the file
+// calls.jsonl there, and their unused permissions to the file "unused".
 const callsVariable = "SLIPWAY_TEST_CALLS"
 
 // made collects the AWS calls of the installed functions and the policies of the functions' roles. Calls are keyed by their JSON encoding,

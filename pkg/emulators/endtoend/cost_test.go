@@ -19,7 +19,7 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/runlog"
 )
 
-// costsVariable names the file that receives the counts, as JSON.
+// costsVariable is the environment variable with the path of a file to which the measured usage is written, as JSON.
 const costsVariable = "SLIPWAY_TEST_COSTS"
 
 // cost is the billable usage of a deploy. Durations are measured locally, against the emulator.
@@ -90,7 +90,7 @@ func (w *world) count(root runlog.Header) cost {
 	c := cost{Resources: root.Counts.Created, Functions: map[string]*used{}, Calls: map[string]map[string]int{}, BytesRead: map[string]int{}}
 	for _, h := range w.runs(root.RunID) {
 		if h.Inline {
-			continue // an inline run is counted as part of its deployment
+			continue // an inline run has no execution of its own, so its deployment's counts include it
 		}
 		c.Executions++
 		transitions, waits := w.transitions(w.descriptor.Execution(h.Execution))
@@ -128,7 +128,7 @@ func (w *world) count(root runlog.Header) cost {
 		}
 		operation := call.Operation
 		if strings.Contains(operation, "/") {
-			operation = "REST" // these services don't charge per call
+			operation = "REST" // count REST calls together, because their services don't charge per call
 		}
 		c.Calls[call.Service][operation]++
 		c.BytesRead[call.Service] += call.Received

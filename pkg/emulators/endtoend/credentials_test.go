@@ -130,7 +130,7 @@ sso_account_id = 111122223333
 sso_role_name = Ending
 `
 
-// typeCode runs a program with a terminal in which one MFA code has been typed.
+// typeCode is a Python script that runs a program in a pseudo-terminal and types one MFA code into that terminal.
 const typeCode = `import os, sys
 keys, terminal = os.openpty()
 os.write(keys, b"123456\n")

@@ -49,7 +49,7 @@ var exceptUsedNames = cmpopts.IgnoreFields(state.Record{}, "RetiredNameGeneratio
 func failing(taken string) []string {
 	return []string{
 		"--force-stateful-recreation", "-c", "message=Hi", "-c", "visibility=120", "-c", "route=/notes", "-c", "archive=true", "-c", "queue=" + taken,
-		"--disable-validation", // Otherwise the plan would detect the name conflict.
+		"--disable-validation", // Without this flag, the name conflict would be detected during planning.
 	}
 }
 

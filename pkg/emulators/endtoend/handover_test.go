@@ -37,7 +37,7 @@ func TestAStackComesFromCloudFormationAndGoesBackThroughThePlane(t *testing.T) {
 		"Kid":{"Type":"AWS::CloudFormation::Stack","Metadata":{"aws:asset:path":"kid.json"},
 			"Properties":{"TemplateURL":"https://s3.us-east-1.amazonaws.com/` + assets + `/kid.json","Parameters":{"Word":{"Ref":"Word"}}}}},
 		"Outputs":{"Jobs":{"Value":{"Ref":"Jobs"},"Export":{"Name":"` + stack + `"}}}}`
-	asm := written(t, stack, kid) // this call loads the assembly, so the real template and the nested template are added afterwards
+	asm := written(t, stack, kid) // the real templates are written below, after this call has loaded the assembly
 	cfn := client.Client{API: cloudformation.NewFromConfig(w.cfg), S3: s3.NewClient(w.cfg, region), Account: account}
 	err := errors.Join(
 		os.WriteFile(filepath.Join(asm.Dir, "template.json"), []byte(source), 0o600),

@@ -144,7 +144,7 @@ func TestALockedDownAccount(t *testing.T) {
 	install := []string{"bootstrap", "--assembly", need(t, planeVariable), "--yes"}
 	defer c.shareStateBucket()()
 
-	for range 2 { // The second command shows that the first has changed nothing.
+	for range 2 { // Run the command twice. The repeated warnings show that the first run did not change the bucket.
 		c.admin.prints(t, []string{"bootstrap", "--bucket-only"}, 0, "no policy that requires TLS", "no lifecycle rule", "used as it is")
 	}
 	const advice = "A service control policy of your organization"

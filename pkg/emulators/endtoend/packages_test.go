@@ -16,7 +16,7 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/runlog"
 )
 
-// packagesVariable names the output directory of `make packages`.
+// packagesVariable is the environment variable with the path of the output directory of `make packages`.
 const packagesVariable = "SLIPWAY_TEST_PACKAGES"
 
 func TestAPackageNeedsNeitherGoNorACheckout(t *testing.T) {
@@ -45,7 +45,8 @@ func TestAPackageNeedsNeitherGoNorACheckout(t *testing.T) {
 	}
 }
 
-// installVariable is the Git repository whose HEAD is installed with `go install`.
+// installVariable is the environment variable with the path of a Git repository. The test installs that repository's HEAD with `go
+// install`.
 const installVariable = "SLIPWAY_TEST_INSTALL"
 
 func TestAProgramFromGoInstallBuildsItsControlPlane(t *testing.T) {
@@ -56,7 +57,7 @@ func TestAProgramFromGoInstallBuildsItsControlPlane(t *testing.T) {
 	commit := strings.TrimSpace(string(user{program: "git", dir: repository}.must(t, "rev-parse", "HEAD")))
 	url := "file://" + filepath.Join(t.TempDir(), "slipway.git")
 	user{program: "git", dir: repository}.must(t, "clone", "--quiet", "--bare", ".", strings.TrimPrefix(url, "file://"))
-	// The user keeps this machine's Go settings and caches. Git finds the module's repository at the local URL.
+	// The simulated user inherits this machine's Go settings and caches. Git is configured to fetch the module from the local clone.
 	settings := slices.DeleteFunc(os.Environ(), func(v string) bool { return strings.HasPrefix(v, "AWS_") || strings.HasPrefix(v, "XDG_") })
 	for _, name := range []string{"GOCACHE", "GOMODCACHE", "GOENV"} {
 		settings = append(settings, name+"="+strings.TrimSpace(string(user{program: "go"}.must(t, "env", name))))

@@ -76,7 +76,7 @@ func TestTenPreviewsLeaveNothingBehind(t *testing.T) {
 	}
 }
 
-// previewUser deploys the copies of one app in one mode.
+// previewUser is a simulated user who deploys previews of one app, in one of Slipway's modes (such as --local).
 type previewUser struct {
 	*world
 	user      user

@@ -87,7 +87,8 @@ func (w *world) allowTasks() {
 	}
 }
 
-// scheduledLook invokes the janitor as its schedules do, and checks that the planner's final response reports one drifted resource.
+// scheduledLook runs a scheduled drift detection, by invoking the janitor function as its schedule would. It checks that the planner's
+// final response reports one drifted resource.
 func (w *world) scheduledLook(stack string) {
 	var answer struct {
 		Started []string

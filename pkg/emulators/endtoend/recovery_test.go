@@ -43,7 +43,7 @@ func TestTheRecoveryProceduresWork(t *testing.T) {
 	r.loseRegion()
 }
 
-// recovery is a control plane with one stack.
+// recovery is a test fixture: a control plane with one stack.
 type recovery struct {
 	*world
 	admin      user
@@ -84,7 +84,7 @@ var goneResource = regexp.MustCompile(`"(\w+) \(AWS::[\w:]+\) is gone"`)
 
 func (r *recovery) loseTableAndFunctions() {
 	ctx, bucket := r.Context(), []string{"--state-bucket", r.descriptor.StateBucket}
-	// Simulate an open run whose header is lost together with the table.
+	// Take the stack's lock to simulate an unfinished run. That run's header is lost when the table is deleted.
 	if _, err := r.plane.Engine.States.Acquire(ctx, r.stack, region, state.Owner("me@host", "20260101T000000000Z-0123abcd"), "deploy"); err != nil {
 		r.Fatal(err)
 	}

@@ -40,7 +40,7 @@ var releasePlaces = map[string][2]string{"staging": {devAccount, region}, "us": 
 
 const (
 	firstFlow = `{type: com.slipway.steps.deploy, environments: [staging, us, eu]}`
-	// The bake in production lasts longer than the test, so only an alarm ends it.
+	// In this flow, the bake time in production is longer than the test, so the bake step ends only if an alarm fires.
 	releaseFlow = `{type: com.gitlab.cd.steps.stage, name: staging, steps: [
 			{type: com.slipway.steps.deploy, environment: staging},
 			{type: com.slipway.steps.bake, environment: staging, seconds: 1}]},
@@ -56,7 +56,8 @@ const (
 	kills        = 30
 )
 
-// release takes versions of an app through staging and production. Each version has its own file asset and NoEcho parameter.
+// release is a test fixture that rolls out versions of an app to staging and production. Each version has its own file asset and NoEcho
+// parameter.
 type release struct {
 	*estate
 	mode []string

@@ -20,7 +20,7 @@ import (
 // stageAccounts has the account of each Stage of the app.
 var stageAccounts = map[string]string{"Dev": account, "Staging": devAccount, "Prod": prodAccount}
 
-// The alarm of production never has data, so each bake fails.
+// The production alarm never receives data, so every bake step fails.
 const stagesFlow = `steps:
   - {type: com.slipway.steps.deploy, environment: dev, options: OPTIONS}
   - {type: com.slipway.steps.deploy, environment: staging, options: OPTIONS}

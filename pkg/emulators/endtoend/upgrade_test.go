@@ -16,7 +16,7 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/runlog"
 )
 
-// releaseVariable names the directory in which release.sh has built a release.
+// releaseVariable is the environment variable with the path of the directory in which release.sh has built a release.
 const releaseVariable = "SLIPWAY_TEST_RELEASE"
 
 // Two runs are open when the upgrade begins. The first is in the middle of a long chain of waves. The second waits for a lock until the

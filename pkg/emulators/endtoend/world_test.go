@@ -52,7 +52,7 @@ const (
 // patience is how long a run may take on a busy machine.
 const patience = 8 * time.Minute
 
-// world is a caller's view of a control plane on the emulator.
+// world is a test fixture that gives access to a control plane on the emulator.
 type world struct {
 	*testing.T
 	cfg        aws.Config
@@ -65,7 +65,7 @@ type world struct {
 	prefix string
 }
 
-// name is the name of one of the control plane's parts.
+// name returns the full name of a control plane component, such as "planner".
 func (w *world) name(part string) string { return w.prefix + "-" + part }
 
 // policy returns an admission policy that lets every caller do everything, and allows deploys from one inbox. Both rules use the execution
@@ -130,7 +130,7 @@ func (w *world) setPolicy(text string) {
 	}
 }
 
-// see returns the world for an installed control plane.
+// see returns a test fixture for a control plane that is already installed.
 func see(t *testing.T, cfg aws.Config, d controlplane.Descriptor, prefix string) *world {
 	t.Helper()
 	values := map[string]string{

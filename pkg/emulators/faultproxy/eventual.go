@@ -30,8 +30,9 @@ func (p *Proxy) Eventually(seed uint64, speed float64, clk clock.Clock) {
 	})
 }
 
-// Steadily is a deterministic version of Eventually, for tests whose result must not depend on generated names. A delay that is common on
-// AWS always lasts for the given duration, or for the delay's own minimum if that is longer. A delay that is rare on AWS never occurs.
+// Steadily is a deterministic version of Eventually, for tests whose result must not depend on generated names. Propagation delays that
+// are common on AWS always occur. Each lasts for the given duration, or for the minimum in its rule if that is longer. Delays that are
+// rare on AWS never occur.
 func (p *Proxy) Steadily(usual time.Duration, clk clock.Clock) {
 	p.mu.Lock()
 	defer p.mu.Unlock()
@@ -56,7 +57,7 @@ type account struct {
 	clock clock.Clock
 	news  map[eventual.News]time.Time
 	roles map[string]string // the role of each function
-	lists map[string]listed // by request
+	lists map[string]listed // the latest response to each list request
 }
 
 // listed is the latest response to a list request.

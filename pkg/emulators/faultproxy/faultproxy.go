@@ -48,7 +48,7 @@ const OperationHeader = "X-Faultproxy-Operation"
 
 // Call is a call that the proxy has received.
 type Call struct {
-	// N counts the calls since the last Use, from 1.
+	// N is the call's sequence number. Numbering restarts at 1 whenever Proxy.Use is called.
 	N int
 	// Service is the signing name: "sqs".
 	Service string
@@ -91,7 +91,7 @@ func Start(target string) (*Proxy, error) {
 		return nil, fmt.Errorf("starting the proxy: %w", err)
 	}
 	p := &Proxy{target: u, listener: l, next: &http.Transport{DisableCompression: true, MaxIdleConnsPerHost: 64}, held: make(chan struct{})}
-	p.server = &http.Server{Handler: p} //nolint:gosec // it serves this process's own tests
+	p.server = &http.Server{Handler: p} //nolint:gosec // no timeouts are needed, because the only clients are this process's tests
 	go func() { _ = p.server.Serve(l) }()
 	return p, nil
 }
@@ -358,7 +358,7 @@ func (a *answer) cut(w http.ResponseWriter) {
 	if err != nil {
 		return
 	}
-	defer conn.Close() //nolint:errcheck // that is what it is about
+	defer conn.Close() //nolint:errcheck // the connection is dropped on purpose, so an error does not matter
 	whole := *a.response
 	whole.Body, whole.ContentLength, whole.TransferEncoding = io.NopCloser(bytes.NewReader(a.body)), int64(len(a.body)), nil
 	head, err := httputil.DumpResponse(&whole, false)

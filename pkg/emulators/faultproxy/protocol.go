@@ -48,7 +48,7 @@ func apiCallOf(d delivery) apiCall {
 	case s.service == "s3":
 		s.protocol = s3XML
 		s.operation = d.method + " " + path
-	case s.service == "cloudfront" || s.service == "route53": // their errors have the same envelope
+	case s.service == "cloudfront" || s.service == "route53": // these two services use the same error format
 		s.protocol = query
 		s.operation = d.method + " " + path
 	default:

@@ -86,8 +86,8 @@ func (w *world) oneOwner(first map[string][]string, after string) {
 	}
 }
 
-// destroysNothing runs `destroy --dry-run` on a stack whose move to or from CloudFormation was killed, and whose state is still marked
-// accordingly. The command first recovers the interrupted run. If that run was an export that had done everything except remove the state,
+// destroysNothing runs `destroy --dry-run` after a migration to or from CloudFormation was killed, while the stack's state is still marked
+// as migrating. The command first recovers the interrupted run. If that run was an export and only the removal of the state was left,
 // recovery completes the export. In all other cases the command must fail.
 func (w *world) destroysNothing(first map[string][]string) (over bool) {
 	w.Helper()

@@ -132,8 +132,8 @@ func (s subject) checkCounts(w *world, resources, stacks int) {
 	}
 }
 
-// killedAtEachWrite kills a command after each request that changes a CloudFormation stack, and reruns the command until it completes. The
-// command is not killed again for retrying the request at which it was last killed.
+// killedAtEachWrite kills a command after each request that changes a CloudFormation stack, and reruns the command until it completes. If
+// a rerun repeats the request that triggered the last kill, that request does not trigger another kill.
 func (w *world) killedAtEachWrite(line string) {
 	w.Helper()
 	last := ""

@@ -44,7 +44,7 @@ const (
 
 type object = map[string]any
 
-// world is an account of the emulator with a state bucket, and a folder with an app.
+// world is a test fixture: an emulated account with a state bucket, and a directory with an app.
 type world struct {
 	*testing.T
 	account, dir string

@@ -21,10 +21,10 @@ type counted struct {
 	What        string         `json:"what"`
 	Resources   int            `json:"resources"`
 	Executions  int            `json:"executions"`
-	Transitions int            `json:"transitions"` // of all executions
+	Transitions int            `json:"transitions"` // state transitions, summed over all executions
 	Looks       int            `json:"looks"`       // the number of waits for a stack to finish
 	Invocations map[string]int `json:"invocations"` // by function
-	Requests    map[string]int `json:"requests"`    // by action, including the caller's
+	Requests    map[string]int `json:"requests"`    // by IAM action, including the requests of the client that starts the deploy
 }
 
 // queues returns an app of one stack with n independent queues.

@@ -263,7 +263,7 @@ func (w *world) dieInTheMidst(deployment string) string {
 	return child
 }
 
-// These parts of names differ in every recording, and no policy looks at them.
+// These patterns match the parts of names that differ in every recording. No policy depends on those parts.
 var (
 	auditTime     = regexp.MustCompile(`/(audit|audit-reads)/\d{4}/\d\d/\d\d/[\d.]+-`)
 	executionHash = regexp.MustCompile(`-[0-9a-f]{12}-([a-z]+-\{run\})`)

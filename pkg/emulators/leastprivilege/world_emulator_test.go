@@ -321,7 +321,7 @@ func (w *world) Invoke(ctx context.Context, name string, payload []byte) ([]byte
 	}[name]
 	f := &controlplane.Function{Handle: handle, Open: func(context.Context) (*controlplane.Plane, error) { return w.planes[name], nil }}
 	out, err := f.Invoke(ctx, payload)
-	if failure, ok := err.(messages.InvokeResponse_Error); ok { //nolint:errorlint // Lambda's own check
+	if failure, ok := err.(messages.InvokeResponse_Error); ok { //nolint:errorlint // Lambda's runtime library uses the same type assertion
 		return nil, &asl.FunctionError{Type: failure.Type, Message: failure.Message}
 	}
 	return out, err

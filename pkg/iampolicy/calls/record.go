@@ -33,8 +33,8 @@ type Recorder struct {
 	Place      Place
 
 	mu    sync.Mutex
-	calls map[string]Recorded // by their JSON
-	times map[string]int      // by action
+	calls map[string]Recorded // the distinct calls, keyed by their JSON encoding
+	times map[string]int      // the number of calls of each action
 	errs  []error
 }
 
