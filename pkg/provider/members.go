@@ -8,8 +8,8 @@ import (
 	"github.com/slipway-cdk/slipway/internal/model/resourcetype"
 )
 
-// Given returns the properties argument of Registry.For for a create or update. It lists the sorted property names, followed by the paths of
-// nested fields that the type's SDK provider can't send.
+// Given builds the list to pass as the `properties` argument of Registry.For in a create or update. The list starts with the sorted
+// property names. It ends with the paths of any nested fields that are set but that the type's SDK provider can't send.
 func Given(typeName string, properties map[string]any) []string {
 	given := slices.Sorted(maps.Keys(properties))
 	for _, path := range resourcetype.Of(typeName).Unsent {

@@ -278,7 +278,7 @@ func readKey(ctx context.Context, c *call) (direct.Live, error) {
 		}
 		properties["KeyPolicy"] = direct.ParseDocument(out.Policy)
 	}
-	// Only keys of this kind can be rotated.
+	// Only symmetric keys outside CloudHSM can be rotated.
 	if symmetric := k.KeySpec == types.KeySpecSymmetricDefault && k.Origin != types.OriginTypeAwsCloudhsm; symmetric && (drift || c.Asks("EnableKeyRotation")) {
 		out, err := c.Client.GetKeyRotationStatus(ctx, &kms.GetKeyRotationStatusInput{KeyId: &c.PhysicalID})
 		if err != nil {

@@ -37,7 +37,7 @@ func eventInvokeConfig() direct.Kind[*client] {
 
 func invokeConfigID(c *call) string { return c.Text("FunctionName") + "|" + c.Text("Qualifier") }
 
-// invokeConfigTarget splits the physical ID. cdkd also accepts a function's name alone.
+// invokeConfigTarget splits the physical ID "function|qualifier". In cdkd, the ID may also be just the function name.
 func invokeConfigTarget(c *call) (function, qualifier string) {
 	function, qualifier, _ = strings.Cut(c.PhysicalID, "|")
 	return function, cmp.Or(qualifier, "$LATEST")

@@ -13,8 +13,8 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/provider/direct"
 )
 
-// mapping lists the properties that UpdateEventSourceMapping sets, and mappingDefaults has their values after a removal. The default of
-// BatchSize depends on the event source.
+// mapping lists the properties that UpdateEventSourceMapping sets. mappingDefaults has the value to send when one of those properties is
+// removed from the template. The default of BatchSize depends on the event source.
 // https://docs.aws.amazon.com/lambda/latest/api/API_UpdateEventSourceMapping.html
 // https://docs.aws.amazon.com/AWSCloudFormation/latest/TemplateReference/aws-resource-lambda-eventsourcemapping.html
 var (
@@ -162,7 +162,7 @@ func readMapping(ctx context.Context, c *call) (direct.Live, error) {
 		return direct.Live{}, err
 	}
 	properties := direct.From(c.Type, out, nil)
-	delete(properties, "StartingPositionTimestamp") // The SDK returns a time, and templates have seconds.
+	delete(properties, "StartingPositionTimestamp") // The SDK returns a time.Time, but templates use Unix seconds.
 	properties["FunctionName"] = functionName(c, "FunctionName", aws.ToString(out.FunctionArn))
 	properties["Enabled"] = !slices.Contains([]string{"disabled", "disabling"}, strings.ToLower(aws.ToString(out.State)))
 	properties["Tags"] = direct.TagModel(tags.Tags)

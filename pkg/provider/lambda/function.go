@@ -13,8 +13,8 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/provider/direct"
 )
 
-// configuration lists the properties that UpdateFunctionConfiguration sets, and configurationDefaults has their values after a removal. The
-// default of LoggingConfig depends on the function's name.
+// configuration lists the properties that UpdateFunctionConfiguration sets. configurationDefaults has the value to send when one of those
+// properties is removed from the template. The default of LoggingConfig depends on the function's name.
 // https://docs.aws.amazon.com/lambda/latest/api/API_UpdateFunctionConfiguration.html
 // https://docs.aws.amazon.com/AWSCloudFormation/latest/TemplateReference/aws-resource-lambda-function.html
 var (
@@ -138,7 +138,7 @@ func findFunction(ctx context.Context, c *call) (direct.Found, error) {
 // changes while an update is in progress. https://docs.aws.amazon.com/lambda/latest/dg/functions-states.html
 func functionLevel(ctx context.Context, c *call) (direct.Level, error) {
 	created := c.Previous == nil
-	replaces := c.NameSuffix != "" && c.Wait != provider.WaitNone // A replacement is about to get the old function's traffic.
+	replaces := c.NameSuffix != "" && c.Wait != provider.WaitNone // A replacement must be active before it gets the old function's traffic.
 	active := c.Wait == provider.WaitFull || replaces || slices.ContainsFunc(afterwards, c.Has)
 	if created && !active {
 		return direct.Ready, nil

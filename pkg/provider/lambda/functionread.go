@@ -28,7 +28,7 @@ func readFunction(ctx context.Context, c *call) (direct.Live, error) {
 	}
 	f := out.Configuration
 	if c.Creating() && f.State == types.StateFailed {
-		// A create doesn't always wait for a pending function, but it doesn't ignore a failure that has already happened.
+		// Report a function that has already failed, even if the create would not have waited for the function to become active.
 		return direct.Live{}, failed(string(f.StateReasonCode), f.StateReason, "the function could not be created")
 	}
 	properties := direct.From(c.Type, f, functionNames)

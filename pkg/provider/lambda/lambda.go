@@ -39,8 +39,8 @@ func Service() direct.Set {
 	}
 }
 
-// errorKinds classifies the service's own codes. ResourceConflictException means either that a name is taken or that another operation is in
-// progress. See taken.
+// errorKinds classifies Lambda's error codes. ResourceConflictException means either that a name is in use or that another operation is in
+// progress. The function `taken` distinguishes the two cases.
 // https://docs.aws.amazon.com/lambda/latest/api/API_CreateFunction.html#API_CreateFunction_Errors
 var errorKinds = direct.Codes(map[provider.Kind]string{
 	provider.KindConflict: "ResourceConflictException ResourceInUseException ResourceNotReadyException PreconditionFailedException",

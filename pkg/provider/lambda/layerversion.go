@@ -62,7 +62,7 @@ func layerVersion() direct.Kind[*client] {
 	}
 }
 
-// layerOf splits the ARN of a layer version: the layer's name and the number.
+// layerOf returns the layer name and the version number from the ARN of a layer version.
 func layerOf(arn string) (layer string, number int64, err error) {
 	i := strings.LastIndexByte(arn, ':')
 	if i < 0 || strings.Count(arn, ":") != 7 {

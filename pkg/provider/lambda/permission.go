@@ -15,8 +15,8 @@ var permissionProperties = []string{
 	"Action", "EventSourceToken", "FunctionName", "FunctionUrlAuthType", "InvokedViaFunctionUrl", "Principal", "PrincipalOrgID", "SourceAccount", "SourceArn",
 }
 
-// permission provisions a statement in a function's policy. The physical ID is the statement ID. That ID ends with the mark of the
-// operation that added the statement.
+// permission provisions a statement in a function's policy. The physical ID is the statement ID. Its suffix is an ownership mark, which
+// identifies the operation that added the statement.
 func permission() direct.Kind[*client] {
 	return direct.Kind[*client]{
 		Type: "AWS::Lambda::Permission", Identity: direct.ByName, CreateOnly: permissionProperties,

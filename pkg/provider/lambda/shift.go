@@ -23,8 +23,9 @@ var (
 // latestShifts is how many deployments findShift checks. CodeDeploy lists the newest first.
 const latestShifts = 20
 
-// shiftTraffic uses CodeDeploy to move an alias to its new version, if its UpdatePolicy says so. It waits in every wait mode, because the old
-// version is deleted afterwards, and a deployment that an alarm or a hook stops must fail the deploy.
+// shiftTraffic uses CodeDeploy to move an alias to its new version, if the alias's UpdatePolicy requests that. It waits for CodeDeploy in
+// every wait mode, for two reasons. The old version is deleted afterwards. Also, the deploy must fail if an alarm or a hook stops the
+// traffic shift.
 func shiftTraffic(ctx context.Context, c *call) error {
 	if c.UpdatePolicy[resourcepolicy.AliasUpdate] == nil || !c.Changed("FunctionVersion") {
 		return nil
@@ -45,7 +46,7 @@ func shiftTraffic(ctx context.Context, c *call) error {
 		reason := direct.Text(jsonapi.At(out, "deploymentInfo/errorInformation/message"))
 		return direct.Broken("CodeDeploy's deployment "+c.Noted("deployment")+" has "+strings.ToLower(status), &reason)
 	}
-	c.Prolong() // CodeDeploy has deadlines of its own
+	c.Prolong() // Extend the operation's timeout, because CodeDeploy enforces its own.
 	return direct.ErrWait
 }
 
@@ -76,7 +77,8 @@ func findShift(ctx context.Context, c *call, group jsonapi.Doc) (string, error) 
 	return "", busy
 }
 
-// beginShift finds or starts this operation's deployment, which has the mark in its description. It returns "" if there is nothing to shift.
+// beginShift finds or starts this operation's CodeDeploy deployment. The deployment is recognized by the operation's ownership mark in its
+// description field. The result is "" if there is no traffic to shift.
 func beginShift(ctx context.Context, c *call) (string, error) {
 	shift, err := resourcepolicy.ShiftOf(c.UpdatePolicy)
 	if err != nil {

@@ -13,8 +13,9 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/provider/direct"
 )
 
-// version publishes a function version. If the function has not changed since its last version, Lambda returns that version instead. The
-// create then fails, as in CloudFormation, unless an earlier call of the operation may have published it.
+// version publishes a function version. If the function has not changed since its last version, Lambda returns that existing version, and
+// the create fails as it does in CloudFormation. The create succeeds, however, if an earlier call of the same operation may have published
+// that version.
 func version() direct.Kind[*client] {
 	return direct.Kind[*client]{
 		Type: "AWS::Lambda::Version", Identity: direct.ByPut,
@@ -48,7 +49,7 @@ func version() direct.Kind[*client] {
 	}
 }
 
-// versionOf splits the physical ID, the ARN of a version: the function's ARN and the number.
+// versionOf splits the physical ID, which is a version ARN, into the function ARN and the version number.
 func versionOf(c *call) (function, number string) {
 	i := strings.LastIndexByte(c.PhysicalID, ':')
 	if i < 0 {

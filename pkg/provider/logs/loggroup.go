@@ -33,7 +33,7 @@ func logGroup() direct.Kind[*cloudwatchlogs.Client] {
 			{Properties: []string{"KmsKeyId"}, Created: true, Put: direct.PutOrRemove("KmsKeyId",
 				direct.PutByID((*cloudwatchlogs.Client).AssociateKmsKey, "LogGroupName", nil, "KmsKeyId"),
 				direct.CallByID((*cloudwatchlogs.Client).DisassociateKmsKey, "LogGroupName"))},
-			// Events of a group without the property never expire.
+			// Without RetentionInDays, log events never expire.
 			{Properties: []string{"RetentionInDays"}, Put: direct.PutOrRemove("RetentionInDays",
 				direct.PutByID((*cloudwatchlogs.Client).PutRetentionPolicy, "LogGroupName", nil, "RetentionInDays"),
 				direct.CallByID((*cloudwatchlogs.Client).DeleteRetentionPolicy, "LogGroupName"))},
@@ -63,8 +63,8 @@ func resourceARN(c *call) *string {
 	return aws.String("arn:" + direct.Partition(c.Region) + ":logs:" + c.Region + ":" + c.Account + ":log-group:" + c.PhysicalID)
 }
 
-// getLogGroup reads a log group by name. One page is enough, because groups are sorted by name, so an exact match of the prefix comes first.
-// https://docs.aws.amazon.com/AmazonCloudWatchLogs/latest/APIReference/API_DescribeLogGroups.html
+// getLogGroup reads a log group by name. DescribeLogGroups filters by prefix and sorts by name. An exact match therefore comes first, and
+// one page is enough. https://docs.aws.amazon.com/AmazonCloudWatchLogs/latest/APIReference/API_DescribeLogGroups.html
 func getLogGroup(ctx context.Context, c *call, name string) (*types.LogGroup, error) {
 	out, err := c.Client.DescribeLogGroups(ctx, &cloudwatchlogs.DescribeLogGroupsInput{LogGroupNamePrefix: &name})
 	if err != nil {

@@ -37,11 +37,11 @@ func TestOnAnAccount(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	// An explanation that blames the emulator does not apply to real CloudFormation.
+	// Drop the accepted differences that are attributed to the emulator, because this test uses real CloudFormation.
 	explanations = slices.DeleteFunc(explanations, func(e Explanation) bool { return e.Right == "ours" })
 	var all []realaccount.Case
 	for _, trial := range trials {
-		// Slipway and CloudFormation each create a resource and may replace it, which makes four rounds.
+		// Each resource is created up to four times: Slipway and CloudFormation each create it, and each may replace it.
 		one := realaccount.Case{Name: trial.Name, Rounds: 4, Run: func(s *realaccount.Session) error { return compareOnAccount(t, s, trial, explanations) }}
 		resources := maps.Clone(trial.Template["Resources"].(map[string]any))
 		maps.Copy(resources, trial.Changed()["Resources"].(map[string]any))

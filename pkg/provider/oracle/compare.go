@@ -19,9 +19,10 @@ import (
 type Stack struct {
 	Resources map[string]Resource
 	Outputs   map[string]string
-	// Order lists the resources in dependency order. A name that several resources have is attributed to the first.
+	// Order lists the resources in dependency order. If several resources share a generated name, the name's placeholder refers to the first
+	// of them.
 	Order []string
-	// Given is the text of the template. A name that appears in it is not a generated one.
+	// Given is the text of the template. Names that appear in this text are not treated as generated names.
 	Given string
 }
 
@@ -95,8 +96,8 @@ var (
 	generatedID = regexp.MustCompile(`^([a-z]+(-[a-z]+)*-[0-9a-f]{8,}|[A-Z0-9]{16,}|[0-9a-f]{8}(-[0-9a-f]{4}){3}-[0-9a-f]{12}|[a-z0-9]{10})$`)
 	// emulatorURL matches the emulator's address, which has several spellings.
 	emulatorURL = regexp.MustCompile(`https?://(localhost|127\.0\.0\.1)(:\d+)?/`)
-	// host matches the generated host name of an endpoint. digest matches the hash of a zip archive, which differs because each side builds
-	// its own, with timestamps.
+	// host matches the generated host name of an endpoint. digest matches the hash of a zip archive. The hashes differ because Slipway and
+	// CloudFormation each build their own archive, which contains timestamps.
 	host   = regexp.MustCompile(`https://[a-z0-9]{10,32}\.(lambda-url|execute-api)\.`)
 	digest = regexp.MustCompile(`^[A-Za-z0-9+/]{43}=$`)
 	// random matches Slipway's token. It also matches the random parts of host names, IDs and ARNs for load balancers, databases,
@@ -144,7 +145,7 @@ func (a Atoms) Plain(v any) any {
 	return mapped(v, func(s string) string { return once.Replace(s) })
 }
 
-// Own is the inverse of Plain.
+// Own replaces placeholders with the values that this deploy generated. It is the inverse of Plain.
 func (a Atoms) Own(v any) any {
 	var pairs []string
 	for _, value := range a.longestFirst() {

@@ -23,7 +23,7 @@ type call = direct.Call[*dms.Client]
 
 const (
 	identifier = "ReplicationInstanceIdentifier"
-	// modified is the Call.Note key that records that this operation has requested a change.
+	// modified is a key for Call.Note. The note is set once this operation has requested a modification of the instance.
 	modified = "modified"
 )
 

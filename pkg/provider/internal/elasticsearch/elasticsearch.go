@@ -20,7 +20,7 @@ import (
 
 type call = direct.Call[*es.Client]
 
-// change is the key of the note that stores the ID of the configuration change requested by this operation, or "unknown".
+// change is a key for Call.Note. The note holds the ID of the configuration change that this operation requested, or "unknown".
 const change = "change"
 
 // Service returns the service's resource types.

@@ -94,7 +94,7 @@ func idOf(c *call, options []types.CloudWatchLoggingOptionDescription) string {
 	return ""
 }
 
-// lookUp returns the service's ID of the option and its log stream.
+// lookUp returns the ID that the service assigned to the logging option, and the option's log stream.
 func lookUp(c *call, app *types.ApplicationDetail) (id, logStream string, err error) {
 	_, id, _ = strings.Cut(c.PhysicalID, "|")
 	for _, o := range app.CloudWatchLoggingOptionDescriptions {

@@ -22,7 +22,7 @@ type call = direct.Call[*fsx.Client]
 
 const (
 	lustre = "LustreConfiguration"
-	// requested is the key of the note that is set once this operation has requested an update.
+	// requested is a key for Call.Note. The note is set once this operation has requested an update.
 	requested = "requested"
 )
 

@@ -56,7 +56,8 @@ func Default(d Doc, name string, v any) {
 	}
 }
 
-// Unhandled builds Kind.Unhandled for space-separated properties that share one reason.
+// Unhandled builds a value for Kind.Unhandled. It maps each of the space-separated properties to the same explanation of why the provider
+// can't set the property.
 func Unhandled(properties, why string) map[string]string {
 	out := map[string]string{}
 	for name := range strings.FieldsSeq(properties) {

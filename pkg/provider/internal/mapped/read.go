@@ -89,8 +89,8 @@ func Wanted(c *Call, properties string) bool {
 	return c.AsksAny(strings.Fields(properties)...)
 }
 
-// Also reads a property that needs an extra API call. If Wanted is true for the property, it calls the operation and copies the value at
-// the given path of the response into described.
+// Also is a helper for reading a property that needs an extra API call. If Wanted is true for the property, the helper calls the
+// operation, and copies the value at the given path of the response into the `described` document.
 func (r *Resource) Also(ctx context.Context, c *Call, described Doc, property, operation, path string) error {
 	if !Wanted(c, property) {
 		return nil
@@ -116,7 +116,8 @@ func (r *Resource) find(ctx context.Context, c *Call) (direct.Found, error) {
 			return found, err
 		}
 	}
-	// A service that generates IDs may accept the same name twice, so wait for a create that may still be in flight.
+	// An earlier create request may still be in flight. Wait for its resource to appear, because a service that generates IDs may accept a
+	// second create with the same name.
 	if err == nil && r.Identity == direct.ByName && c.Doubt && c.Since("doubt") < 30*time.Second {
 		return direct.Found{}, direct.ErrWait
 	}

@@ -11,14 +11,14 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/provider/direct"
 )
 
-// Resource maps a type to its API calls. Lists of properties are space-separated, and paths are as for jsonapi.At.
+// Resource maps a resource type to its API calls. Lists of properties are space-separated. Paths use the syntax of jsonapi.At.
 type Resource struct {
 	Type     string
 	Identity direct.Identity
 	// Create, Get and Delete are the names of API operations. If Get is empty, the resource is looked up with List.
 	Create, Get, Delete string
-	// At is the path of the object that describes the resource in the Get response. The same path applies to the Create response, if it
-	// includes that object.
+	// At is the path to the resource's data in the Get response. The same path applies to the Create response, if that response includes the
+	// data.
 	At string
 	// List is the operation that lists resources, and Items is the path of the list in the response. List is needed if ID can't be derived
 	// from the properties. Alike lists the properties that an item must match when the provider searches for the result of an earlier create.
@@ -41,9 +41,11 @@ type Resource struct {
 	Unhandled map[string]string
 	// Verbatim lists the properties that Read returns unchanged, because an empty object in them is significant.
 	Verbatim string
-	// Name is the property that is set to OwnName if neither the template nor provider.Named sets it.
+	// Name is the property that holds the resource's name. If neither the template nor provider.Named sets the property, OwnName generates the
+	// value.
 	Name string
-	// Marked is the string property that stores the operation's ownership mark, for a type that has no tags.
+	// Marked is used for a type that has no tags. It is the string property that stores the ownership mark, which identifies the operation
+	// that created the resource.
 	Marked string
 	Tags   Tagging
 
@@ -80,8 +82,8 @@ func (r *Resource) Kind(facets ...Facet) Kind {
 	return k
 }
 
-// longestMarked is the maximum length of the Marked property, including the mark. A longer value is set after the create, by the facet
-// that Resource.Whole builds.
+// longestMarked is the maximum length of the Resource.Marked property, including the ownership mark. A longer value is set in a separate
+// call after the create (see Resource.Whole).
 const longestMarked = 255
 
 // Whole builds the facet that sets the Marked property after the create, if the value was too long to be sent with the mark (see

@@ -39,7 +39,7 @@ type Refusal struct {
 
 // Client calls a service.
 type Client struct {
-	// Config is for the clients of other services that a type calls.
+	// Config is used to build clients for any other AWS services that a resource type needs.
 	Config     aws.Config
 	api        *jsonapi.Client
 	errorRules []Refusal
@@ -67,7 +67,7 @@ func (c *Client) classify(operation string, err error) error {
 	return err
 }
 
-// largestObject is larger than any definition that these services accept.
+// largestObject is the size limit for an S3 object that Fetch reads. It exceeds the size of any definition file that the services accept.
 const largestObject = 16 << 20
 
 // Fetch returns the text of an S3 object. The `at` argument has the object's Bucket and Key, and optionally its Version and ETag.

@@ -53,7 +53,7 @@ func kind() mapped.Kind {
 	return k
 }
 
-// whenIdle repeats a step while the pipe is changing its state, which can take minutes.
+// whenIdle wraps a step so that the step is retried while the pipe is in a transitional state. A transition can take minutes.
 func whenIdle(step mapped.Step) mapped.Step {
 	return func(ctx context.Context, c *call) error {
 		err := step(ctx, c)

@@ -47,7 +47,7 @@ func parameters(c *call, stage string) doc {
 		case name == "InputTemplate":
 			mapped.Default(fields, name, "")
 		case resourceKind(mapped.Text(c.Previous, stage)) == resourceKind(c.Text(stage)):
-			mapped.Default(fields, name, doc{}) // The service would reject this field if the kind of resource had changed.
+			mapped.Default(fields, name, doc{}) // Clear the field. The service accepts it only for the same kind of resource.
 		}
 	}
 	for name, value := range fields {

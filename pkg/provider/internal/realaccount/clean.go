@@ -25,7 +25,7 @@ const (
 	passPause   = time.Minute
 )
 
-// Providers returns the SDK providers for the account. They record their resources in the ledger.
+// Providers returns the SDK providers for the account. They record each resource that they create in the Ledger, for later cleanup.
 func (s *Session) Providers() map[string]provider.Provider {
 	return s.Ledger.Recording(services.Providers(direct.Env{Clock: s.Clock, Config: func(_, region string) aws.Config {
 		own := s.Config.Copy()
@@ -112,7 +112,7 @@ func (s *Session) finish(ctx context.Context, p provider.Provider, step func(con
 
 func (s *Session) removeStack(ctx context.Context, name string) error {
 	client := cloudformation.NewFromConfig(s.Config)
-	// The delete of a stack that does not exist succeeds.
+	// DeleteStack succeeds even if the stack does not exist.
 	if _, err := client.DeleteStack(ctx, &cloudformation.DeleteStackInput{StackName: &name}); err != nil {
 		return err
 	}

@@ -30,7 +30,7 @@ type Ledger struct {
 }
 
 type ledgerFile struct {
-	// Endpoint is empty for AWS.
+	// Endpoint is the custom endpoint at which the resources were created. It is empty for real AWS.
 	Endpoint string  `json:"endpoint,omitempty"`
 	Entries  []entry `json:"entries"`
 }
@@ -49,7 +49,7 @@ type entry struct {
 	Attempt    int    `json:"attempt,omitempty"`
 	NameSuffix string `json:"nameSuffix,omitempty"`
 	NameEnd    string `json:"nameEnd,omitempty"`
-	// Created are the properties of the create, and Current those of the last update that was sent.
+	// Created holds the properties of the create request. Current holds the properties of the most recent update request.
 	Created map[string]any `json:"created,omitempty"`
 	Current map[string]any `json:"current,omitempty"`
 }
@@ -87,7 +87,8 @@ func (l *Ledger) load(endpoint string) error {
 			return err
 		}
 	}
-	// The ledger's resources don't exist at a different endpoint, so they would all look deleted and be dropped from the ledger.
+	// Refuse to use the ledger with a different endpoint. Its resources would not be found there, and would be dropped from the ledger as if
+	// they had been deleted.
 	if len(l.file.Entries) > 0 && l.file.Endpoint != endpoint {
 		return fmt.Errorf("its resources are at %s, and this run is for %s", cmp.Or(l.file.Endpoint, "AWS"), cmp.Or(endpoint, "AWS"))
 	}
@@ -213,7 +214,7 @@ func (r recording) note(req provider.Request, p provider.Progress, stepErr error
 	case req.PhysicalID == "" && createdNothing(failure):
 		err = r.ledger.drop(func(e entry) bool { return ofCreate(e) && e.PhysicalID == "" })
 	case req.PhysicalID == "" || stepErr != nil || !p.Done:
-	case req.Properties == nil && p.Skipped == "": // a delete
+	case req.Properties == nil && p.Skipped == "": // The resource has been deleted.
 		err = r.ledger.drop(resourceOf(req))
 	case id != "" && id != req.PhysicalID:
 		err = r.ledger.edit(resourceOf(req), func(e *entry) { e.PhysicalID = id })

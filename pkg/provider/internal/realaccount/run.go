@@ -27,7 +27,7 @@ const Region = "us-east-1"
 
 // Options are the user's settings for a run. They come from flags, so that an environment variable can't start a run.
 type Options struct {
-	// Dir holds the ledger and the report. Nothing runs without it.
+	// Dir is the directory for the Ledger file and the report. If Dir is empty, no test runs.
 	Dir string
 	// Account is the account ID that the user passes to confirm the target account.
 	Account string
@@ -53,7 +53,7 @@ type Case struct {
 	// Types has the type of each resource, and Rounds is how many times each resource is created.
 	Types  []string
 	Rounds int
-	// LeftOut says why the case can't run on AWS, if it can't.
+	// LeftOut is the reason why the case can't run on AWS. It is empty if the case can run.
 	LeftOut string
 	Run     func(*Session) error
 }

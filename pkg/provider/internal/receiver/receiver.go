@@ -34,7 +34,8 @@ const (
 	handleName = "signals"
 	codeFailed = "SignalFailed"
 	pause      = 5 * time.Second
-	// turnTimeout is how long a resource waits for the receiver, which may be waiting for another resource's signals.
+	// turnTimeout is how long a resource waits for its turn to update the receiver stack. The stack accepts no update while it waits for
+	// another resource's signals.
 	turnTimeout = 12 * time.Hour
 )
 
@@ -105,8 +106,8 @@ func (p Provider) Poll(ctx context.Context, req provider.Request, h provider.Han
 func (p Provider) run(ctx context.Context, req provider.Request, pos position) (provider.Progress, error) {
 	s := stack{api: p.Client(req.Account, req.Region), req: req, wanted: *req.Signals}
 	if pos.Action == actionDelete {
-		// A delete may carry the Signals of the corresponding create. Keep the metadata only in a rollback, because only then does another
-		// resource take the deleted resource's place.
+		// A delete request may carry the Signals of the resource's create, but a delete waits for no signals. Keep the metadata only in a
+		// rollback, where another resource takes the deleted resource's place.
 		s.wanted.Count = 0
 		if !req.Undoing {
 			s.wanted.Metadata = ""
@@ -151,7 +152,7 @@ func (p Provider) changeResource(ctx context.Context, s stack, pos position) (pr
 	req := s.req
 	signalled := pos.Action == actionCreate && s.wanted.Count > 0 && pos.Warning == ""
 	if signalled {
-		req.CreationPolicy = nil // the signals take the place of health checks
+		req.CreationPolicy = nil // Wait for the signals instead of the wrapped provider's health checks.
 	}
 	start := map[string]func(context.Context, provider.Request) (provider.Progress, error){
 		actionCreate: p.Provider.Create, actionUpdate: p.Provider.Update, actionDelete: p.Provider.Delete,
@@ -207,7 +208,7 @@ func (p Provider) awaitSignals(ctx context.Context, s stack, pos position) (prov
 	return waiting(pos, pause, nil)
 }
 
-// giveUp frees the receiver after a failed create, and returns the failure.
+// giveUp handles a failed create. It stops the receiver stack from waiting for the resource's signals, and returns the failure.
 func (p Provider) giveUp(ctx context.Context, s stack, pos position, failure error) error {
 	if pos.Action == actionCreate && pos.Receiver != "" && !provider.IsUndecided(failure) {
 		if err := s.abandon(ctx, pos.Receiver); provider.Retryable(direct.Errors{}.Of(err)) && pos.Phase == phaseSignals {
@@ -238,7 +239,7 @@ func waiting(pos position, wait time.Duration, err error) (provider.Progress, er
 	return provider.Progress{PhysicalID: pos.PhysicalID, RetryAfter: wait, Handle: &provider.Handle{Version: provider.HandleVersion, Provider: handleName, Data: data}}, err
 }
 
-// unusable says why a stack can't have a receiver.
+// unusable is an error that explains why a Slipway stack can't have a receiver stack.
 type unusable string
 
 func (u unusable) Error() string { return string(u) }

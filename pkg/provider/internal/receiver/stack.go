@@ -26,7 +26,7 @@ const (
 const (
 	metadataType = "AWS::CloudFormation::WaitConditionHandle"
 	waiterType   = "AWS::CloudFormation::WaitCondition"
-	// markKey is the key of the mark in an entry's Metadata.
+	// markKey is the Metadata key under which a resource of the receiver stack stores its mark struct.
 	markKey = "Slipway"
 )
 
@@ -56,7 +56,7 @@ type entry struct {
 	reason string
 }
 
-// stack accesses the receiver on behalf of one resource's operation.
+// stack reads and updates the receiver's CloudFormation stack during an operation on one resource.
 type stack struct {
 	api API
 	req provider.Request
@@ -89,7 +89,7 @@ func isReceiver(found *types.Stack) bool {
 		slices.ContainsFunc(found.Tags, func(t types.Tag) bool { return aws.ToString(t.Key) == tagKey && aws.ToString(t.Value) == "true" })
 }
 
-// entry returns the resource's entry in a stack. Its status is empty if there is none.
+// entry returns the resource's entry in the given receiver stack. If there is no such entry, the result has an empty status.
 func (s stack) entry(ctx context.Context, stackID string) (entry, error) {
 	out, err := s.api.DescribeStackResource(ctx, &cloudformation.DescribeStackResourceInput{StackName: &stackID, LogicalResourceId: &s.req.LogicalID})
 	if direct.Says(err, "does not exist") {
@@ -157,7 +157,8 @@ func (s stack) converge(ctx context.Context, pos *position) (done bool, err erro
 	})
 }
 
-// serves reports whether the receiver already has the wanted entry. A completed wait condition also counts as a metadata-only entry.
+// serves reports whether the receiver stack already has the desired entry. If only metadata is needed, a completed wait condition with
+// that metadata is sufficient.
 func (s stack) serves(ctx context.Context, stackID string) (bool, error) {
 	e, err := s.entry(ctx, stackID)
 	want := s.mark()
@@ -171,7 +172,7 @@ func (s stack) serves(ctx context.Context, stackID string) (bool, error) {
 // back.
 const maxWrites = 6
 
-// write sends one change. If another resource's change came first, the next step tries again.
+// write sends one change to the receiver stack. If the change conflicts with a change for another resource, the next step retries it.
 func (s stack) write(pos *position, send func() error) error {
 	if pos.Writes >= maxWrites {
 		return &provider.Error{Kind: provider.KindFailed, Code: codeFailed, Message: "CloudFormation keeps rolling back the signal receiver " + s.req.Stack + "; its events say why"}
