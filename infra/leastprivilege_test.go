@@ -84,7 +84,7 @@ func TestEveryRecordedCallIsAllowed(t *testing.T) {
 	}
 	for _, c := range recorded(t) {
 		made[c.Principal]++
-		// The recording lacks the caller's identity, which the S3 and KMS statements depend on.
+		// The S3 and KMS statements depend on the caller's identity. The recording lacks that identity, so the test supplies one.
 		call := c.Call
 		call.Context = map[string][]string{"aws:userid": {"AROACALLER:ann"}, "aws:SecureTransport": {"true"}}
 		for k, v := range c.Context {
@@ -248,8 +248,8 @@ func used(t *testing.T, one iampolicy.Statement, principal string, made []calls.
 	return false
 }
 
-// everything lists the actions and service prefixes that are allowed on the resource "*". Each key is the AWS documentation page that says
-// why the wildcard is required. infra/README.md has the same list.
+// everything maps the URL of an AWS documentation page to the actions and service prefixes that, according to the page, must be allowed on
+// the resource "*". infra/README.md has the same list.
 var everything = map[string][]string{
 	"https://docs.aws.amazon.com/service-authorization/latest/reference/": {
 		"xray:", "states:SendTaskSuccess", "ecr:GetAuthorizationToken", "ec2:DescribeAvailabilityZones", "cloudformation:CreateResource", "cloudformation:UpdateResource",

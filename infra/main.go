@@ -55,7 +55,7 @@ func newApp(outDir *string) awscdk.App {
 		// This keeps the CDK's analytics metadata out of the template.
 		AnalyticsReporting: jsii.Bool(false),
 		Context: &map[string]any{
-			// SAM finds a function's archive by this metadata.
+			// SAM uses the asset metadata to find a function's archive.
 			"aws:cdk:enable-asset-metadata": true,
 		},
 	})

@@ -92,7 +92,7 @@ func suppress(of constructs.IConstruct, rule, reason string, patterns ...string)
 	cdknag.NagSuppressions_AddResourceSuppressions(of, &[]*cdknag.NagPackSuppression{s}, nil)
 }
 
-// problems are the errors and warnings that constructs and rules have left in an assembly.
+// problems returns the errors and warnings that constructs and cdk-nag rules have recorded in an assembly.
 func problems(dir string) ([]string, error) {
 	asm, err := assembly.Read(dir)
 	if err != nil {

@@ -28,7 +28,8 @@ type parameters struct {
 
 	boundary    *string
 	hasBoundary awscdk.CfnCondition
-	// rolePath has no value if the path is the default. Adding the Path property would replace the roles that an earlier release created.
+	// rolePath is the IAM path of the roles. It has no value for the default path, because adding the Path property would replace the roles
+	// that an earlier release created.
 	rolePath                       *string
 	alarmTopic                     *string
 	hasAlarmTopic, tableProtection awscdk.CfnCondition

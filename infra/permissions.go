@@ -56,13 +56,14 @@ type condition struct {
 func newRole(s settings, id, service, description string, statements ...statement) awsiam.CfnRole {
 	assume := statement{Sid: "Assume", Principal: map[string]any{"Service": service}, Action: []string{"sts:AssumeRole"}}
 	if service != lambdaService {
-		// The service may assume the role only for this account's resources. Lambda does not supply this condition key.
+		// The service may assume the role only on behalf of this account's resources. Lambda roles omit the condition, because Lambda does not
+		// supply aws:SourceAccount.
 		assume.Condition = map[string]any{"StringEquals": map[string]any{"aws:SourceAccount": awscdk.Aws_ACCOUNT_ID()}}
 	}
 	return newRoleFor(s, id, assume, description, statements...)
 }
 
-// newRoleFor adds a role whose trust policy is the statement assume.
+// newRoleFor adds a role. The "assume" argument is the only statement in the role's trust policy.
 func newRoleFor(s settings, id string, assume statement, description string, statements ...statement) awsiam.CfnRole {
 	return awsiam.NewCfnRole(s.stack, jsii.String(id), &awsiam.CfnRoleProps{
 		Description: jsii.String(description), AssumeRolePolicyDocument: policy(assume), Path: s.rolePath,
@@ -128,7 +129,7 @@ func uploadsAccess(storage stores, role layout.Role) []statement {
 }
 
 var (
-	// A transaction needs the permission for each of its parts.
+	// A DynamoDB transaction needs a permission for each kind of action that it contains.
 	writeRunLog  = []string{"dynamodb:GetItem", "dynamodb:PutItem", "dynamodb:ConditionCheckItem"}
 	manageRunLog = append([]string{"dynamodb:Query", "dynamodb:UpdateItem"}, writeRunLog...)
 )

@@ -23,14 +23,14 @@ func (p parameters) rolloutExecutionsARN() string {
 // admission policy.
 func newRolloutFunction(s settings, storage stores, undelivered awssqs.CfnQueue, found archives) function {
 	fn := newFunction(s, storage, found, functionSpec{
-		// The process that runs rollout programs may use almost 1 GB before it is killed. An invocation may start new calls for its first three
-		// minutes, and each call may then take another five minutes.
+		// The memory size allows for the child process that runs rollout programs, which may use almost 1 GB before it is killed. The timeout
+		// allows for three minutes in which the program may start new calls, plus five minutes for the last call.
 		"Rollout", "rollout", "Admits rollouts and decisions, and advances rollouts by replay", 1769, maxTimeout, 0,
 	}, []condition{s.stateKeyUse(), s.tableKeyUse(), s.uploadsKeyUse("kms:Decrypt", "kms:GenerateDataKey")},
 		runLogAccess(storage, []string{"dynamodb:GetItem", "dynamodb:PutItem", "dynamodb:Query"}), vault(storage, "kms:GenerateDataKey", "kms:Decrypt"),
 		s.assumeExecutionRoles(), s.notify(), sendDeadLetters(undelivered),
-		// A rollout's bake steps use these permissions if the admission rule has no execution roles. CloudWatch returns composite alarms only if
-		// the policy allows the action on all resources
+		// A bake step, which watches alarms after a deploy, uses these permissions if the admission rule has no execution roles. CloudWatch
+		// returns composite alarms only if the policy allows the action on all resources
 		// (https://docs.aws.amazon.com/AmazonCloudWatch/latest/APIReference/API_DescribeAlarms.html).
 		statement{Sid: "Alarms", Action: []string{"cloudwatch:DescribeAlarms", "cloudwatch:DescribeAlarmHistory"}, Resource: []any{"*"}},
 		statement{Sid: "Carry", Action: []string{"states:StartExecution"}, Resource: []any{s.rolloutMachineARN()}},

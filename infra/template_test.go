@@ -58,7 +58,7 @@ func synthesize(dir string) (string, error) {
 	return out, err
 }
 
-// writeArchives writes archives that differ from each other.
+// writeArchives writes a dummy function archive for each name. No two archives have the same content.
 func writeArchives(dist string, names []string) error {
 	if err := os.MkdirAll(dist, 0o755); err != nil {
 		return err

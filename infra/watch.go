@@ -43,7 +43,7 @@ func newMonitoring(s settings, storage stores, fns functions, m machines, undeli
 	for _, a := range alarms {
 		periods := 1.0
 		if a.id == throttled {
-			periods = 3 // a short burst only delays runs a little
+			periods = 3 // alarm only on sustained throttling, because a short burst merely delays runs a little
 		}
 		made := awscloudwatch.NewCfnAlarm(s.stack, jsii.String(a.id), &awscloudwatch.CfnAlarmProps{
 			AlarmName: s.name(a.id), AlarmDescription: jsii.String("Slipway: " + a.why),

@@ -18,7 +18,7 @@ func Rejected(err error) bool {
 	case "RequestTimeout", "RequestTimeoutException", "ConditionalRequestConflict", "OperationAborted",
 		"TransactionConflictException", "TransactionInProgressException":
 		return false
-	case "TransactionCanceledException": // the error message lists the reasons for the cancellation
+	case "TransactionCanceledException": // DynamoDB lists its reasons for cancelling the transaction in the error message.
 		return strings.Contains(err.Error(), "ValidationError")
 	case "AccessDenied", "AccessDeniedException":
 		return true

@@ -35,7 +35,7 @@ type Service interface {
 	Publish(ctx context.Context, bucket, key string, body []byte) error
 }
 
-// Connector is implemented by the modes that can reach CloudFormation.
+// Connector gives access to CloudFormation. It is implemented only in the modes that can reach that service.
 type Connector interface {
 	// CloudFormation returns the service for the account and region of the stack in ctx. The keep callback stores a template that is too large
 	// to send inline.

@@ -16,8 +16,8 @@ type Driver struct {
 	Service
 	// Attempt is the prefix of the change sets' names. To retry a failed change, use a driver with a different Attempt.
 	Attempt string
-	// Begun records the steps that the attempt has started. For example, it maps the names of change sets to their IDs. The caller stores the
-	// map between calls.
+	// Begun records the steps that have been started under this Attempt. For example, it maps the names of change sets to their IDs. The
+	// caller stores the map between calls.
 	Begun map[string]string
 }
 
@@ -41,7 +41,7 @@ func (d Driver) Apply(ctx context.Context, step string, c Change) (done bool, er
 	case p.Execution == "AVAILABLE" && len(p.Lost) > 0:
 		return false, permanentError(p.Lost[0], WouldReplace+" of its stack "+Name(c.Stack), strings.Join(p.Lost, ", "))
 	case p.Execution == "AVAILABLE" && c.PoliciesOnly && len(p.Edited) > 0:
-		// GetTemplate returns "?" in place of characters that are not ASCII.
+		// An unintended property change is possible because GetTemplate returns "?" in place of non-ASCII characters.
 		return false, permanentError(p.Edited[0], "retaining the resources of "+Name(c.Stack)+" would change their properties",
 			"the template that CloudFormation returns differs from the deployed one; set DeletionPolicy Retain on every resource with cdk deploy")
 	case p.Execution == "AVAILABLE":

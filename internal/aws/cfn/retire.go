@@ -73,7 +73,7 @@ func withPolicy(s *Stack, body []byte, policy string) (c Change, needed bool, er
 		}
 		c.Kept = append(c.Kept, name)
 		if p.NoEcho {
-			delete(declared[name], "Default") // The default is a secret, and would be stored along with a template that is too large to send inline.
+			delete(declared[name], "Default") // A NoEcho parameter's default is a secret. Remove it, because a template that is too large to send inline gets stored.
 		}
 	}
 	text, err := template.EncodeValue(doc)

@@ -9,7 +9,7 @@ import (
 	awshttp "github.com/aws/aws-sdk-go-v2/aws/transport/http"
 )
 
-// idlePerHost is enough for the concurrent writes of a wave.
+// idlePerHost is the number of idle connections to keep for each host. It is enough for the concurrent writes of one wave of operations.
 const idlePerHost = 128
 
 // Shared returns an HTTP client with one pool for all AWS clients that use it. It keeps the settings of the given client, which may be nil.

@@ -12,11 +12,11 @@ type CallerScope struct {
 	// Plane is the name of the control plane.
 	Plane                      string
 	Partition, Region, Account string
-	StateMachine               string // ARN
-	RolloutStateMachine        string // ARN, or "" if there is none
-	Table                      string // name
-	UploadsBucket              string // name
-	VaultKey                   string // ARN, or "" if there is none
+	StateMachine               string // the ARN of the run state machine
+	RolloutStateMachine        string // the ARN of the rollout state machine, or "" if there is none
+	Table                      string // the name of the run log's table
+	UploadsBucket              string // the name of the bucket that receives assemblies
+	VaultKey                   string // the ARN of the KMS key that encrypts the secrets of runs, or "" if there is none
 	// UploadsKey is the ARN of the uploads bucket's KMS key, or "" if S3 manages the key.
 	UploadsKey string
 	// TableKey is the ARN of the table's KMS key, or "" if DynamoDB manages the key.

@@ -67,10 +67,10 @@ type Descriptor struct {
 // Protocol is the Descriptor.Protocol of this release. Protocol 1 adds commits, approvals and queries to submissions.
 const Protocol = Groups
 
-// Groups is the protocol version from which a submission can have a group, a preview and a digest of the CDK context.
+// Groups is the first protocol version in which a submission can include a stack group, a preview and a digest of the CDK context.
 const Groups = 3
 
-// RolloutSettings is the protocol version from which a rollout can have the settings of cdk.json and the commit's subject line.
+// RolloutSettings is the first protocol version in which a rollout can include the cdk.json settings and the commit's subject line.
 const RolloutSettings = 2
 
 // Limit returns how many operations the control plane runs at once, or 0 if it has no limit. Unless ConcurrencyLimit is set, half

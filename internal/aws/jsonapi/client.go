@@ -141,7 +141,7 @@ func parseResponse(response *smithyhttp.Response) (Doc, error) {
 	return nil, &smithy.GenericAPIError{Code: code[strings.IndexByte(code, '#')+1:], Message: text("message")}
 }
 
-// All calls a paginated operation and returns the items at a path of every page.
+// All calls a paginated operation and returns the items from all pages. path is the location of the item list in each response.
 func (c *Client) All(ctx context.Context, operation string, in Doc, path string) (all []any, err error) {
 	request := Doc{}
 	maps.Copy(request, in)

@@ -37,7 +37,7 @@ func (t Tags) as(s shape) any {
 	return byKey
 }
 
-// invalidField returns an error that names a field but not its value, which may be a secret.
+// invalidField returns an error that includes a field's path. The error omits the value, which may be a secret.
 func invalidField(path, what string) error {
 	return fmt.Errorf("%s %s", strings.TrimPrefix(path, "."), what)
 }
@@ -156,7 +156,7 @@ func (m *model) request(endpoint *url.URL, name string, in Doc) (*smithyhttp.Req
 	for own, v := range members {
 		switch wire := cmp.Or(s.Members[own].LocationName, own); s.Members[own].Location {
 		case "uri":
-			// With an empty value, the path would address the resource's parent.
+			// Reject an empty path parameter, because the URL would then refer to the resource's parent.
 			if v == "" || bound.SetURI(wire).String(fmt.Sprint(v)) != nil {
 				return nil, nil, invalidField(own, "is missing")
 			}

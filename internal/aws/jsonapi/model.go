@@ -35,7 +35,7 @@ type shape struct {
 	Type     string
 	Members  map[string]member
 	Required []string
-	// Payload is the member that is the whole body.
+	// Payload is the name of the member whose value is sent as the entire request body.
 	Payload string
 	// Item is the shape of a list's items or a map's values.
 	Item string

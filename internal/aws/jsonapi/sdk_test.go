@@ -76,7 +76,7 @@ func through[C, In, Out, O any](client func(aws.Config, ...func(*O)) C, call fun
 	}
 }
 
-// compare sends the input through both clients.
+// compare sends the same input through this package's client and the SDK's client, and compares the requests.
 func (w twin) compare(t *testing.T, cfg aws.Config, m *model) {
 	t.Helper()
 	tap := &wiretap{t: t}

@@ -17,7 +17,7 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/runlog"
 )
 
-// Request is slipway/runs/{id}/approval.json. Only its reviews change after it is stored.
+// Request is a run's approval request, stored at slipway/runs/{id}/approval.json. Only its reviews change after it is stored.
 type Request struct {
 	// Stacks lists the stacks that need approval. It is empty if the rules require approval for none of the changes in the plan.
 	Stacks  []runlog.StackRef `json:"stacks"`
@@ -111,7 +111,7 @@ func Update(ctx context.Context, objects objectstore.Store, runID string, add fu
 			return r, err
 		}
 		r.Reviews = append(r.Reviews, reviews...)
-		// The loop terminates, because each write conflict means that another of the stacks has been reviewed.
+		// The loop terminates: each write conflict means that one more stack has been reviewed, and the number of stacks is finite.
 		if err := write(ctx, objects, runID, r, objectstore.Condition{IfMatch: etag}); !errors.Is(err, objectstore.ErrPrecondition) {
 			return r, err
 		}

@@ -25,10 +25,10 @@ import (
 // Prefix is where the records are stored, except those of read-only commands.
 var Prefix = layout.Audit.Prefix()
 
-// reads are the commands that can't change anything.
+// reads lists the read-only commands.
 var reads = []runlog.Command{tasks.StatePull, tasks.StateVersions, tasks.StateList, tasks.StackView, tasks.Audit}
 
-// FileOf returns the kind of file that records a command.
+// FileOf returns the bucket layout entry for a command's audit records. Read-only commands have a separate entry.
 func FileOf(command runlog.Command) *layout.Entry {
 	if slices.Contains(reads, command) {
 		return layout.AuditOfRead
@@ -37,8 +37,8 @@ func FileOf(command runlog.Command) *layout.Entry {
 }
 
 const (
-	// keyTime is the time format in object keys, which sort by the time at which the run was admitted. A caller can choose a run's ID, but not
-	// that time.
+	// keyTime is the format of the timestamp in a record's key. Keys sort by the time at which the run was admitted. Unlike the run's ID, that
+	// time can't be chosen by the caller.
 	keyTime   = "2006/01/02/150405.000"
 	monthTime = "2006/01/"
 	dayTime   = "2006/01/02/"

@@ -33,8 +33,8 @@ func (s Subject) Completed(live map[string]any, gaps []Gap) *state.Resource {
 	baseline := map[string]any{}
 	complete, _ := s.Baseline()
 	for name, was := range s.ObservedProperties {
-		// Drop a value that another tool recorded and that Slipway does not read. Once the baseline is complete, that value would be reported as
-		// removed.
+		// Drop a baseline property that another tool recorded but Slipway does not read. If it stayed in a complete baseline, drift detection
+		// would report it as removed.
 		_, returned := live[name]
 		foreign := !complete && !returned && s.Properties[name] == nil && s.Unread[name] == "" && !s.knownUnset(name)
 		if !foreign || off(s.shape().normalize([]string{name}, was)) {

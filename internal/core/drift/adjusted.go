@@ -8,7 +8,8 @@ import (
 	"github.com/slipway-cdk/slipway/internal/model/resourcetype"
 )
 
-// A template can ask AWS to adjust some values automatically. Such an adjustment is not drift, and a revert leaves those values alone.
+// A template can ask AWS to adjust some values automatically, for example through auto scaling. Such an adjustment is not drift, and a
+// revert leaves those values alone.
 
 func (s Subject) isTable() bool {
 	return resourcetype.Of(s.ResourceType).HasIndexesAndTTL

@@ -82,7 +82,7 @@ func createdBy(item any, r *state.Resource) bool {
 	shared := 0
 	for name, field := range fields {
 		switch {
-		case name == "PolicyDocument" && r.Properties[name] != nil, text(field) == text(r.Properties[name]): // A changed policy document counts as drift of r itself.
+		case name == "PolicyDocument" && r.Properties[name] != nil, text(field) == text(r.Properties[name]): // The policy documents need not match: a changed document is reported as drift of r, the policy resource.
 			shared++
 		case field != "" && !strings.HasSuffix(name, "OwnerId"):
 			return false

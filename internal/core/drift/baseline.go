@@ -11,7 +11,7 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/state"
 )
 
-// AlsoRead lists the properties that drift detection requests although the template may not set them.
+// AlsoRead lists the properties that drift detection asks the provider to read even if the template does not set them.
 func (s Subject) AlsoRead() []string {
 	if s.byCloudControl() {
 		return nil // Cloud Control always returns the whole model.
@@ -123,7 +123,7 @@ func (u update) baselineOf(name string, was, now any) any {
 	case slices.Contains(itemLists, name):
 		return was
 	case sent != nil && t.satisfies([]string{name}, sent, now) && !t.satisfies([]string{name}, sent, was):
-		return now // Some APIs take all properties with every update.
+		return now // The update reset the drifted property to the template's value, because some APIs take all properties with every update.
 	}
 	return was
 }
@@ -140,7 +140,7 @@ func (u update) mergeTags(name string, was, now any) any {
 	merged := map[string]any{}
 	for _, key := range collections.UnionKeys(old, live) {
 		written := text(sentBefore[key]) != text(sent[key])
-		// Cloud Control replaces the whole list, which removes tags that were accepted earlier.
+		// When any tag changes, Cloud Control replaces the whole tag list. This removes the tags that were previously accepted as drift.
 		overwritten := live[key] == nil && sent[key] == nil && text(sentBefore) != text(sent)
 		if written || overwritten || foreignTag().MatchString(key) || sent[key] != nil && covers(sent[key], live[key]) {
 			put(merged, key, live[key])

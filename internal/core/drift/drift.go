@@ -150,7 +150,7 @@ func (s Subject) added(name string, now any) ([]Difference, Gap) {
 		return nil, Gap{Reason: "may be set by " + by}
 	}
 	if s.ObservedProperties == nil && !s.knownUnset(name) && redacted(s.Properties) {
-		return nil, Gap{Reason: "secret values"} // Without a baseline, there is no way to know which live properties repeat a secret.
+		return nil, Gap{Reason: "secret values"} // The live value might contain one of the resource's secrets. Without a baseline, there is no way to tell.
 	}
 	if !s.knownUnset(name) {
 		return nil, Gap{Reason: "not in the baseline", Recordable: true, Actual: now}
@@ -170,7 +170,7 @@ func (s Subject) removed(name string, was any) ([]Difference, Gap) {
 	return nil, Gap{Reason: NotReturned}
 }
 
-// hidden returns why a part of the template's value for a property can't be compared, or "" if all of it can.
+// hidden returns the reason why part of a property's template value can't be compared, or "" if the whole value can be compared.
 func (s Subject) hidden(name string) string {
 	switch sent := s.Properties[name]; {
 	case text(without([]string{name}, sent, s.shape().IsWriteOnly)) != text(without(nil, sent, func([]string) bool { return false })):

@@ -84,7 +84,7 @@ func (s shape) normalizeObject(path []string, v map[string]any) any {
 	out := map[string]any{}
 	for name, field := range v {
 		if s.isReplica(path) && off(field) {
-			continue // A deploy doesn't read the features that the template omits. Drift detection does read them, and finds them turned off.
+			continue // Ignore a replica's disabled features. A deploy doesn't read features that the template omits, but drift detection does.
 		}
 		if field = s.normalize(below(path, name), field); field != nil && !(s.isTags(path) && foreignTag().MatchString(name)) {
 			out[name] = field

@@ -32,14 +32,14 @@ type File struct {
 	// Account and Region are the defaults for stacks that specify no account or region.
 	Account string `json:"account"`
 	Region  string `json:"region"`
-	// OnlyAccount is the --account that the plan was created with. It overrides Account for stacks that name no account.
+	// OnlyAccount is the value of --account when the plan was created. It overrides Account for stacks that specify no account.
 	OnlyAccount string `json:"onlyAccount,omitempty"`
 	// Simulated is true if the plan is for simulated AWS.
 	Simulated bool `json:"simulated,omitempty"`
 	// Assembly is the directory of the cloud assembly, and Stacks are the artifact IDs of the stacks to deploy.
 	Assembly string   `json:"assembly"`
 	Stacks   []string `json:"stacks"`
-	// Options are the flags that the deploy gets.
+	// Options holds the flags to use when the plan is deployed.
 	Options request.Options `json:"options"`
 	// Parameters has the values of the parameters that are not NoEcho, by artifact ID and name.
 	Parameters map[string]map[string]string `json:"parameters,omitempty"`

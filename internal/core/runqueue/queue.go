@@ -15,7 +15,7 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/objectstore"
 )
 
-// Queue is the queue of one control plane. It is a single object, which is only written conditionally.
+// Queue is the run queue of one control plane. It is stored as a single object in the state bucket and updated with conditional writes.
 type Queue struct {
 	Objects objectstore.Store
 	Clock   clock.Clock

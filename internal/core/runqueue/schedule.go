@@ -35,7 +35,7 @@ type Entry struct {
 	// waits.
 	Wants int `json:"wants"`
 	Slots int `json:"slots,omitempty"`
-	// Begun is true if this is the run of a stack, and the stack's deployment was granted capacity earlier.
+	// Begun is true if the run is for one stack of a deployment that has already been granted capacity once.
 	Begun bool `json:"begun,omitempty"`
 }
 
@@ -48,7 +48,7 @@ func (list entries) index(runID string) int {
 
 // waiting returns the indexes of the waiting runs, in the order in which they get capacity.
 func (list entries) waiting() []int {
-	ahead := map[string]int{} // by caller
+	ahead := map[string]int{} // for each caller, the number of runs that are ahead of the caller's next waiting run
 	for _, e := range list {
 		if e.Slots > 0 {
 			ahead[e.Caller]++
@@ -88,8 +88,8 @@ func (list entries) place(at int) int {
 	return place
 }
 
-// leastShare is the minimum capacity that a large run starts with, if the limit is high enough and the run can use that
-// much.
+// leastShare is the minimum capacity that a large run is granted. The run gets less only if the queue's limit is too low or the run can't
+// use that much.
 const leastShare = 16
 
 // grant gives the free capacity to waiting runs, and returns their IDs.

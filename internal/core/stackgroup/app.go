@@ -22,7 +22,7 @@ type App struct {
 	Context string `json:"context"`
 	// Siblings are stacks that were synthesized together with this one.
 	Siblings []runlog.StackRef `json:"siblings,omitempty"`
-	// Left lists the stacks that have left the app but are still deployed.
+	// Left lists the stacks that were removed from the app but are still deployed.
 	Left []runlog.StackRef `json:"left,omitempty"`
 }
 
@@ -39,8 +39,8 @@ func Compare(a, b runlog.StackRef) int {
 	return cmp.Or(cmp.Compare(a.Name, b.Name), cmp.Compare(a.Account, b.Account), cmp.Compare(a.Region, b.Region))
 }
 
-// Siblings returns the stacks to record for self. They are the stacks that follow it in the sorted list, wrapping
-// around at the end.
+// Siblings returns the value of App.Siblings for the given stack: the stacks that follow it in the sorted list, wrapping around at the
+// end.
 func Siblings(sorted []runlog.StackRef, self runlog.StackRef) []runlog.StackRef {
 	at, _ := slices.BinarySearchFunc(sorted, self, Compare)
 	var siblings []runlog.StackRef

@@ -21,11 +21,11 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/runlog"
 )
 
-// Group is a group in the index.
+// Group is the index's entry for one group of stacks.
 type Group struct {
 	Name    string `json:"name"`
 	Preview bool   `json:"preview,omitempty"`
-	// Context is the digest of the CDK context values given on the command line of the group's last deploy.
+	// Context is a digest of the CDK context values that were passed on the command line when the group was last deployed.
 	Context string `json:"context,omitempty"`
 	// Deployed is when a preview was last deployed, and Expires is when it may be destroyed.
 	Deployed time.Time `json:"deployed,omitzero"`
@@ -39,7 +39,7 @@ type Group struct {
 // Entry is a stack in the index.
 type Entry struct {
 	runlog.StackRef
-	// DependsOn is a copy of Part.DependsOn. It orders the stacks when the group is destroyed without its app.
+	// DependsOn is a copy of Part.DependsOn. It determines the order in which stacks are destroyed when the CDK app is not available.
 	DependsOn []string `json:"dependsOn,omitempty"`
 	// Role is the execution role that a control plane assigned to this stack when it admitted the preview.
 	Role *acting.Role `json:"role,omitempty"`

@@ -16,8 +16,8 @@ const (
 type Membership struct {
 	Name    string `json:"name"`
 	Preview bool   `json:"preview,omitempty"`
-	// Instance is the stack's instance ID. A sidecar can outlive the stack's state, and this ID keeps it from being applied to a later stack
-	// with the same name.
+	// Instance is the stack's instance ID. A sidecar can outlive its stack. The ID prevents a later stack with the same name from inheriting
+	// the membership.
 	Instance string `json:"instance,omitempty"`
 	// Context is the digest of the CDK context values given on the command line when the stack was last deployed with the group.
 	Context string `json:"context,omitempty"`
@@ -28,8 +28,8 @@ type Member struct {
 	Membership
 	// Created has the Key of each resource that the stack has created and has not deleted.
 	Created map[string]bool `json:"created,omitempty"`
-	// Retained has the last state entry, by Key, of each resource that the stack created and that a policy retained when the resource left the
-	// stack.
+	// Retained holds the resources that the stack created and later removed, but that still exist because of a retention policy. It maps each
+	// resource's Key to the resource's last state entry.
 	Retained map[string]state.OldHalf `json:"retained,omitempty"`
 	// LogGroups has the log groups that AWS creates for the stack's resources, by name.
 	LogGroups map[string]LogSource `json:"logGroups,omitempty"`

@@ -35,7 +35,7 @@ type Spec struct {
 	Seconds int64 `json:"seconds,omitempty"`
 	// Prune tells a deploy to destroy any stack that is in the group but no longer in the app.
 	Prune bool `json:"prune,omitempty"`
-	// Change lets a deploy take stacks from another group.
+	// Change lets a deploy move stacks out of the group that they currently belong to.
 	Change bool `json:"change,omitempty"`
 	// IfExpired makes a destroy fail unless the preview has expired.
 	IfExpired bool `json:"ifExpired,omitempty"`
@@ -105,13 +105,13 @@ type Part struct {
 	Pruned bool `json:"pruned,omitempty"`
 	// DependsOn has the names of the stacks that the app declares as dependencies, whether or not they are selected.
 	DependsOn []string `json:"dependsOn,omitempty"`
-	// App is the information about the app that the stack's run stores. It is set when the deployment is planned.
+	// App describes the CDK app that contains the stack. It is set when the deployment is planned, and the stack's run stores it.
 	App *App `json:"app,omitempty"`
-	// Limit is set when a preview is admitted.
+	// Limit is the admission rule's limit on the number of previews. It is set when a preview is admitted.
 	Limit *Limit `json:"limit,omitempty"`
 }
 
-// Status describes a preview for gc.
+// Status describes a preview in the output of `slipway gc`.
 type Status struct {
 	Name    string    `json:"name"`
 	Expires time.Time `json:"expires"`

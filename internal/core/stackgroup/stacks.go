@@ -50,9 +50,9 @@ func Inspect(ctx context.Context, states stackstate.Bucket, stacks []runlog.Stac
 	return found, reads.Wait()
 }
 
-// Members returns the stacks to destroy with a group, dependencies first. It skips an index entry whose name, account and region now
-// belong to a stack outside the group. It includes a stack that has no state, because destroying that stack recovers an interrupted first
-// deploy and removes the index entry.
+// Members returns the stacks to destroy when a group is destroyed, dependencies first. It skips a stack that the index lists but that is
+// no longer in the group. It includes a stack that has no state, because destroying that stack recovers an interrupted first deploy and
+// removes the index entry.
 func (x Index) Members(ctx context.Context, g Group) ([]Entry, error) {
 	found, err := Inspect(ctx, x.States, collections.Map(g.Stacks, func(e Entry) runlog.StackRef { return e.StackRef }))
 	if err != nil {

@@ -27,10 +27,10 @@ type Compared struct {
 
 // CheckedResource is a resource of a checked stack.
 type CheckedResource struct {
-	// Resource is the logical ID, or NESTED/ID.
+	// Resource is the logical ID. For a resource in a nested stack, it has the form "NESTED/ID".
 	Resource string `json:"resource,omitempty"`
 	Type     string `json:"type"`
-	// Route is sdk, cc-api, handler, nested or none.
+	// Route says how Slipway would provision the resource: "sdk", "cc-api" (Cloud Control), "handler" (a custom resource), "nested" or "none".
 	Route string `json:"route"`
 	// Read is true if a provider has read the resource.
 	Read bool `json:"read"`
@@ -48,7 +48,7 @@ type CheckFinding struct {
 	Path    string `json:"path,omitempty"`
 	Summary string `json:"summary,omitempty"`
 	Next    string `json:"next,omitempty"`
-	// Slipway is the value that Slipway resolves. Actual is that of CloudFormation or of the live resource.
+	// Slipway is the value that Slipway computes. Actual is the corresponding value in CloudFormation or on the live resource.
 	Slipway any `json:"slipway,omitempty"`
 	Actual  any `json:"actual,omitempty"`
 }
@@ -119,7 +119,8 @@ func publicType(name string) string {
 	return "Private"
 }
 
-// publicName returns the top-level property or attribute of a path if the type's schema has it. Deeper keys may be the user's own.
+// publicName returns the first element of a path if it is a property or attribute in the type's schema. The rest of the path is dropped,
+// because it may contain user-defined keys.
 func publicName(typeName, at string) string {
 	name, _, _ := strings.Cut(strings.TrimPrefix(at, "Properties."), ".")
 	if t, public := schema.Lookup(typeName); public && (t.Properties[name] != nil || t.IsReadOnly([]string{name})) {

@@ -39,7 +39,7 @@ type DriftStack struct {
 	Region  string `json:"region"`
 	// InSync counts the resources without drift.
 	InSync int `json:"inSync"`
-	// Resources lists all other resources.
+	// Resources lists the resources that are not counted in InSync.
 	Resources []Finding `json:"resources"`
 	// NotCompared lists the resources that were read but have properties that were not compared.
 	NotCompared []NotCompared `json:"notCompared,omitempty"`

@@ -17,7 +17,7 @@ type PruneInput struct {
 
 // PruneReport lists the runs whose events are deleted.
 type PruneReport struct {
-	// Pruned has the IDs of those runs, both Slipway's and cdkd's, newest first.
+	// Pruned has the IDs of the runs whose events are deleted, newest first. It includes both Slipway's and cdkd's runs.
 	Pruned []string `json:"pruned"`
 	// Kept counts the runs that keep their events.
 	Kept int `json:"kept"`

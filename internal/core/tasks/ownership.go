@@ -34,7 +34,7 @@ type Selector struct {
 
 // HandoverInput is the input of Migrate and Export.
 type HandoverInput struct {
-	// Name is the stack's name in CloudFormation, if that is different.
+	// Name is the stack's name in CloudFormation, if it differs from the name in Slipway.
 	Name string `json:"name,omitempty"`
 	// Abort rolls back the partial work of an interrupted run.
 	Abort bool `json:"abort,omitempty"`

@@ -8,8 +8,8 @@ const (
 	Approve runlog.Command = "approve"
 	// StateList lists the deployed stacks that an admission rule lets the caller access.
 	StateList runlog.Command = "state-list"
-	// StackView reads stacks for the console. Any admission rule for the stack lets the caller see names. Values require a rule that allows
-	// StatePull.
+	// StackView reads stacks for the console. A caller with any admission rule for a stack may see the names in its state. To see the values
+	// too, the caller needs a rule that allows StatePull.
 	StackView runlog.Command = "stack-view"
 	// Audit searches the audit trail. Its records are run headers, which all callers may read.
 	Audit runlog.Command = "audit"

@@ -30,7 +30,8 @@ type EditReport struct {
 	Edits []Edit `json:"edits"`
 }
 
-// Edit is a change to a resource's entry in the state or, without a logical ID, to the state itself. It contains no property values.
+// Edit describes a change to a resource's entry in the state. If the logical ID is empty, the change applies to the state as a whole. An
+// Edit contains no property values.
 type Edit struct {
 	Action     string `json:"action"`
 	Stack      string `json:"stack"`

@@ -24,7 +24,7 @@ type VersionsInput struct {
 // VersionsReport lists the versions of a stack's state, newest first. It has no values from the state.
 type VersionsReport struct {
 	Versions []StateVersion `json:"versions"`
-	// Older is the number of versions beyond the limit.
+	// Older is the number of older versions that were omitted because of VersionsInput.Limit.
 	Older int `json:"older"`
 }
 

@@ -108,7 +108,7 @@ func (a *Accounts) cloudControl(account, region string) cloudcontrol.API {
 	return client
 }
 
-// functions and topics return the clients with which custom.Provider invokes handlers.
+// functions returns the Lambda client that custom.Provider uses to invoke handlers. The topics method returns the SNS client.
 func (a *Accounts) functions(account, region string) custom.Functions {
 	return lambda.NewFromConfig(a.Config(account, region))
 }

@@ -87,7 +87,7 @@ func (b *AssetStorage) CheckTarget(ctx context.Context, t asset.Target) error {
 		return nil
 	case errors.As(err, &role):
 		return role
-	case isDenied(err) || awscall.Status(err) == http.StatusForbidden && t.Bucket != "": // the response to a HEAD request has no error code
+	case isDenied(err) || awscall.Status(err) == http.StatusForbidden && t.Bucket != "": // S3 reports a denied HEAD request only by its status, without an error code
 		return &asset.CheckDeniedError{Target: t, Action: action, Err: err}
 	}
 	return err
