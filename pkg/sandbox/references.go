@@ -18,7 +18,7 @@ var relationsTable string
 // relations describes which references between resources the services enforce. References in required properties are enforced as well.
 type relations struct {
 	refuses map[string]bool // target types that can't be deleted while anything refers to them
-	exists  map[string]bool // "type path" of the properties whose target must exist
+	exists  map[string]bool // reference properties whose target must exist, keyed by "<type> <path>"
 	// unrelated is the set of properties that the schema wrongly describes as references. Its keys have the form "type path".
 	unrelated map[string]bool
 	// The sets owns, outlives and blocks determine what happens when the target of a reference is deleted; see relations.txt.
@@ -27,7 +27,8 @@ type relations struct {
 	related map[string]string
 }
 
-// referenceKind is a reference from a property of typeName to the type target. path has no list indices.
+// referenceKind identifies a reference by the referring type (typeName), the referring property (path) and the referenced type (target).
+// The path has no list indices.
 type referenceKind struct{ target, typeName, path string }
 
 func parseRelations(table string) (relations, error) {
@@ -65,7 +66,7 @@ func parseRelations(table string) (relations, error) {
 // reference is a string in a resource model that may refer to another resource.
 type reference struct {
 	value string
-	path  string // without list indices: "Subnets", "VpcConfig/SubnetIds"
+	path  string // the property's path without list indices, such as "VpcConfig/SubnetIds"
 	// relation is the target type according to the schema or relations.txt, or "".
 	relation string
 	required bool

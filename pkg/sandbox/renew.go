@@ -13,7 +13,7 @@ import (
 
 // renew refreshes the generated attributes that, according to the schema, change with this update. It increments numbers, and removes
 // other values so that they are generated again. It never changes a value that the caller supplied, and does nothing if no property
-// changes. It returns the list of generated paths (filled), minus the paths that it removed.
+// changes. The last argument lists the paths of the generated values; renew returns that list without the removed paths.
 func renew(t *schema.Type, before, desired map[string]any, filled []string) []string {
 	kept := slices.Clone(filled)
 	changed := func(property string) bool {

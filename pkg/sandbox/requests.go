@@ -82,7 +82,7 @@ func (r requestRow) event(now time.Time, first bool, speed float64) ProgressEven
 		e.StatusMessage = ""
 		e.ErrorCode = failureNone
 		if first && r.operation == opCreate {
-			e.Identifier = "" // no handler has run yet
+			e.Identifier = "" // the identifier is unknown, because no resource handler has run yet
 		}
 		if r.status == statusFailed && r.operation == opCreate {
 			e.Identifier = ""
@@ -92,7 +92,7 @@ func (r requestRow) event(now time.Time, first bool, speed float64) ProgressEven
 			left = time.Duration(float64(left) * speed)
 		}
 		left = min(left, longestPollHint)
-		if r.route != routeDirect { // most calls of a service's own API return as soon as they are done
+		if r.route != routeDirect { // only Cloud Control needs this; most service APIs are synchronous
 			left = max(left, shortestPollHint)
 		}
 		if r.over(now) {

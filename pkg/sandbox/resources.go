@@ -25,7 +25,7 @@ type resourceRow struct {
 	model      map[string]any
 	// prior is the model from before the current update. Reads return this model until the time stored in the field "changed".
 	prior   map[string]any
-	filled  []string // paths that the sandbox wrote
+	filled  []string // the paths of the model's values that the sandbox generated
 	born    int64
 	changed int64
 	gone    sql.NullInt64
@@ -107,8 +107,8 @@ func findVia(tx *tx, via route, s *shape, caller Caller, typeName, identifier st
 	return r, found, nil
 }
 
-// insert stores a new resource with its unique names, identities and references. If a unique name is already taken, insert stores nothing
-// and returns the path of the conflicting property.
+// insert stores a new resource with its unique names, its generated IDs and ARNs, and its references. If a unique name is already taken,
+// insert stores nothing and returns the path of the conflicting property.
 func (r *resourceRow) insert(tx *tx, t *schema.Type, s *shape, rel relations) (claimed string, err error) {
 	spaces := claimsOf(r, s)
 	for _, c := range spaces {
@@ -137,7 +137,7 @@ func (r *resourceRow) insert(tx *tx, t *schema.Type, s *shape, rel relations) (c
 	return "", r.index(tx, t, rel)
 }
 
-// index stores the resource's identities and references.
+// index stores the generated values that identify the resource, such as its ARN, and its references to other resources.
 func (r *resourceRow) index(tx *tx, t *schema.Type, rel relations) error {
 	for _, v := range identities(r) {
 		if err := tx.exec(`INSERT INTO identities (value, type, resource) VALUES (?, ?, ?)
@@ -154,7 +154,7 @@ func (r *resourceRow) index(tx *tx, t *schema.Type, rel relations) error {
 	return nil
 }
 
-// drop deletes a resource. Its identities stay, marked as deleted, so that later references to it fail.
+// drop deletes a resource. Its generated IDs and ARNs are kept and marked as deleted, so that later references to the resource fail.
 func drop(tx *tx, id int64) error {
 	for _, q := range []string{
 		`DELETE FROM resources WHERE id = ?`,
@@ -275,7 +275,7 @@ func (r *resourceRow) dependents(tx *tx, t *schema.Type) ([]dependent, error) {
 	return out, nil
 }
 
-// identityValues returns the resource's stored identities.
+// identityValues reads the generated values that identify the resource, such as its ARN, from the database.
 func (r *resourceRow) identityValues(tx *tx) ([]string, error) {
 	var out []string
 	err := tx.rows(`SELECT value FROM identities WHERE resource = ?`, []any{r.id}, func(rows *sql.Rows) error {

@@ -67,7 +67,7 @@ func (b *bench) client(accessKey, region string) *cloudcontrol.Client {
 	})
 }
 
-// direct is the direct API's client.
+// direct returns a client for the sandbox's direct API, which simulates the services' own APIs.
 func (b *bench) direct() *Client { return &Client{Endpoint: b.url, Region: "us-east-1"} }
 
 // codeOf is the API error code of an error.

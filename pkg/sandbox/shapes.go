@@ -134,7 +134,8 @@ type generator struct {
 	label string
 	// sequence returns the next number for a key, starting at 1. It is used for revisions and versions.
 	sequence func(key string) (int, error)
-	// complete is true once no more values may be generated in the model. From then on, the field "physical" holds the resource's ID.
+	// complete is true once the model is final, so that no more values may be generated. From then on, the field "physical" holds the
+	// resource's ID.
 	complete bool
 	physical string
 
@@ -170,7 +171,8 @@ func (m *generator) fill() ([]string, error) {
 	return m.filled, m.err
 }
 
-// withheld reports whether a rule's condition excludes an attribute or one of its parents.
+// withheld reports whether an attribute must be left unset. That is the case if the attribute or one of its parents has a rule whose
+// condition is false.
 func (m *generator) withheld(path string) bool {
 	for {
 		if r, ok := m.shape.find(path); ok && !r.applies(m.model) {

@@ -244,7 +244,7 @@ func TestPathsAreConsistent(t *testing.T) {
 		path := strings.Join(rapid.SliceOfN(rapid.StringMatching(`[A-C]`), 1, 4).Draw(rt, "path"), "/")
 		model := map[string]any{"A": map[string]any{"B": json.Number("1")}}
 		if !set(model, path, "v") {
-			return // the path leads through a number, which can't have fields
+			return // a parent element of the path is a number, which can't have fields
 		}
 		if v, ok := get(model, path); !ok || v != "v" || !present(model, path) {
 			rt.Fatalf("%s reads %v", path, v)

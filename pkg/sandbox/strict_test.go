@@ -10,7 +10,7 @@ import (
 	cctypes "github.com/aws/aws-sdk-go-v2/service/cloudcontrol/types"
 )
 
-// world has the existing resources for TestRefusals.
+// world holds the resources that exist before the cases of TestRefusals run.
 type world struct {
 	*bench
 	vpc, subnet, group, queue, bucket, role, api string

@@ -93,7 +93,7 @@ func attributesRead(value any, visit func(id, attribute string)) {
 	}
 }
 
-// wrong lists the expected problems of invalid templates, which CloudFormation would also reject.
+// wrong lists the validation errors that the test expects. CloudFormation would also reject these templates.
 var wrong = map[string]string{
 	// These templates use directives of the Rain CLI, which Rain replaces before a deploy.
 	"aws-cloudformation-templates--apigateway_lambda_integration.json LambdaFunction Code/ZipFile type":   "Rain::Embed",
@@ -122,7 +122,7 @@ func TestNothingInRealTemplatesIsRefusedWithoutReason(t *testing.T) {
 		for id, resource := range template.Resources {
 			kind, isText := resource.Type.(string)
 			if !isText {
-				continue // a module: its type is an object that a packager replaces
+				continue // skip a module, whose Type is a JSON object that a packaging tool expands
 			}
 			resources++
 			resourceType, found := Lookup(kind)

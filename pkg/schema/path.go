@@ -35,7 +35,7 @@ func (t *Type) Replacement(path []string) Replacement {
 	return verdict
 }
 
-// IsReadOnly reports whether only AWS sets the property at path, or a parent of it.
+// IsReadOnly reports whether the property at path, or one of its parents, is read-only. Only AWS sets such a property.
 func (t *Type) IsReadOnly(path []string) bool { return anyCovers(t.ReadOnly, path) }
 
 // IsWriteOnly reports whether the property at path, or a parent of it, is never read back.
@@ -72,7 +72,8 @@ func (t *Type) At(path []string) *Property {
 			return found
 		}
 	}
-	// "MetadataConfiguration.Destination" is an attribute inside a settable object.
+	// Try each prefix of the path as a dotted attribute name. An attribute such as "MetadataConfiguration.Destination" can be nested in a
+	// writable property.
 	for n := len(path); n > 0; n-- {
 		if p := t.Attributes[strings.Join(path[:n], ".")]; p != nil {
 			if found := t.below(p, path[n:]); found != nil {

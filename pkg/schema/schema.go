@@ -10,7 +10,7 @@ package schema
 // Replacement says what changing a property does to the resource.
 type Replacement string
 
-// The replacement behaviors.
+// The possible effects of a property change.
 const (
 	ReplaceNever  Replacement = ""       // updated in place
 	ReplaceAlways Replacement = "always" // create-only: the resource is replaced
@@ -20,7 +20,7 @@ const (
 // PropertyKind is the JSON shape of a property.
 type PropertyKind string
 
-// The kinds.
+// The kinds of property.
 const (
 	KindString  PropertyKind = "string"
 	KindInteger PropertyKind = "integer"
@@ -114,6 +114,6 @@ type Type struct {
 	Transform string `json:"tf,omitempty"`
 	// TagProperty is the property that holds the tags, "" when the type can't be tagged.
 	TagProperty string `json:"tg,omitempty"`
-	// patterns is the index's cache, or nil if the type does not come from an index.
+	// patterns is the Index's cache of compiled regular expressions, or nil if the type does not come from an Index.
 	patterns *patternCache
 }

@@ -14,7 +14,7 @@ import (
 // ProblemKind says which rule a value breaks.
 type ProblemKind string
 
-// The kinds.
+// The kinds of validation problem.
 const (
 	ProblemRequired ProblemKind = "required" // a property that must be given is missing
 	ProblemUnknown  ProblemKind = "unknown"  // the type has no such property
@@ -22,7 +22,7 @@ const (
 	ProblemEnum     ProblemKind = "enum"     // not one of the allowed values
 	ProblemPattern  ProblemKind = "pattern"  // does not match the pattern
 	ProblemRange    ProblemKind = "range"    // too long, too short, too large, too small, too many or few items
-	ProblemReadOnly ProblemKind = "readonly" // only AWS sets it
+	ProblemReadOnly ProblemKind = "readonly" // the template sets a read-only property
 )
 
 // Problem is one thing that is wrong with a resource's properties.
@@ -122,7 +122,7 @@ func (v *validator) object(def *Definition, value map[string]any, path []string)
 		case p != nil:
 			v.value(p, value[name], at)
 		case def.Open || name == "Fn::Transform" || strings.HasPrefix(name, "Fn::ForEach::"):
-			// Fn::Transform and Fn::ForEach appear at the same level as the properties that they add.
+			// Accept the key. Fn::Transform and Fn::ForEach appear among the properties, but are not properties themselves.
 		case len(path) == 0 && slices.Contains(v.t.ReadOnly, name):
 			v.report(at, ProblemReadOnly, "", "%s is set by AWS and can't be given", name)
 		default:
@@ -313,7 +313,7 @@ func (v *validator) number(p *Property, value any, path []string) {
 	}
 }
 
-// unresolved marks a dynamic reference, which may well resolve to a number.
+// unresolved is the prefix of a dynamic reference. Such a string may resolve to a number.
 const unresolved = "{{resolve:"
 
 func (v *validator) parse(value any) (number float64, literal string, ok bool) {

@@ -79,8 +79,8 @@ func (a *AWS) SecretString(ctx context.Context, in Where, id, stage, version str
 	return *out.SecretString, nil
 }
 
-// classified maps a service's error to one of the errors of a Source. The codes are those of
-// https://docs.aws.amazon.com/systems-manager/latest/APIReference/API_GetParameter.html and
+// classified maps a service's error to one of the sentinel errors that a Source returns, such as ErrNotFound. The error codes are listed
+// in https://docs.aws.amazon.com/systems-manager/latest/APIReference/API_GetParameter.html and
 // https://docs.aws.amazon.com/secretsmanager/latest/apireference/API_GetSecretValue.html.
 func classified(err error) error {
 	var api interface{ ErrorCode() string }

@@ -28,7 +28,7 @@ type KMS struct {
 	Client KMSAPI
 	// KeyID identifies the KMS key.
 	KeyID string
-	// Objects keeps the digest key.
+	// Objects is the store that holds the encrypted HMAC key for digests.
 	Objects objectstore.Store
 
 	mu        sync.Mutex
@@ -102,8 +102,8 @@ func (k *KMS) loadDigestKey(ctx context.Context) ([]byte, error) {
 	if !foreignKey(err) {
 		return key, err
 	}
-	// KMS also denies a newly created role for a short time. To rule that out, check that this control plane can use its own KMS key, and then
-	// try again. Only a second failure shows that another KMS key encrypted the digest key.
+	// The error may be transient, because KMS briefly denies access to a newly created role. To rule that out, check that this control plane
+	// can use its own KMS key, and then retry. Only a second failure shows that another KMS key encrypted the digest key.
 	_, wrapped, err := k.dataKey(ctx, digestKeyObject)
 	if err == nil {
 		_, err = k.unwrap(ctx, wrapped, digestKeyObject)

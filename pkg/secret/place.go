@@ -10,7 +10,7 @@ import (
 
 // Scope holds the inputs for Walk, which finds the parts of a value that derive from secret parameters and attributes.
 //
-// Deprecated: Use [intrinsic.Resolver.ResolveMarked], which finds these places while it resolves the value.
+// Deprecated: Use [intrinsic.Resolver.ResolveMarked], which finds the secret parts of a value while it resolves the value.
 type Scope struct {
 	// Secret reports whether a parameter or attribute is secret. The name has the format that NameOf returns.
 	Secret func(name string) bool
@@ -44,7 +44,7 @@ type Place struct {
 // Walk calls the visitor for each Place in an unresolved value. It returns a copy of the value in which each Place holds the visitor's
 // result. The visitor can keep an expression by returning it unchanged. The input is not modified.
 //
-// Deprecated: Use [intrinsic.Resolver.ResolveMarked], which finds these places while it resolves the value.
+// Deprecated: Use [intrinsic.Resolver.ResolveMarked], which finds the secret parts of a value while it resolves the value.
 func (s Scope) Walk(v any, visit func(Place, any) any) any { return s.walk(v, nil, visit) }
 
 func (s Scope) walk(v any, at Path, visit func(Place, any) any) any {
@@ -80,8 +80,8 @@ func (s Scope) walk(v any, at Path, visit func(Place, any) any) any {
 	return v
 }
 
-// others lists the references of an expression other than secrets. For a secret attribute it lists the resource, because replacing the
-// resource may change the secret.
+// others lists an expression's non-secret references. If the expression reads a secret attribute, the list includes that attribute's
+// resource, because replacing the resource may change the secret.
 func (s Scope) others(expression any) []any {
 	var out []any
 	s.origins().References(expression, func(ref template.Reference) {

@@ -72,7 +72,7 @@ func TestPlacesAreFoundByTheirExpression(t *testing.T) {
 	}
 }
 
-// A new secret value leaves the skeleton unchanged. Any other change to the expression changes the skeleton.
+// Place.Skeleton stays the same when only a secret's value changes. Any other change to the expression changes it.
 func TestASkeletonIsWhatSurroundsTheSecret(t *testing.T) {
 	skeleton := func(properties string, parameters map[string]any) string {
 		places, _ := placesIn(t, properties, parameters)

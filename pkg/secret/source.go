@@ -23,7 +23,8 @@ var (
 	ErrDenied = errors.New("access is denied")
 	// ErrUnavailable means that the service did not respond or throttled the request. A retry may succeed.
 	ErrUnavailable = errors.New("the service did not respond")
-	// ErrUnsuitable means that the value exists but does not fit the reference, such as a binary secret or one without the JSON key.
+	// ErrUnsuitable means that the value exists, but the dynamic reference can't use it. For example, the secret is binary or lacks the
+	// requested JSON key.
 	ErrUnsuitable = errors.New("it does not have what the reference names")
 )
 

@@ -44,7 +44,8 @@ func (v *Vault) Put(ctx context.Context, root string, value any) (entryID string
 	return entryID, nil
 }
 
-// PutAt seals a JSON value under an entry ID that its readers can compute. It is idempotent, and keeps an existing entry.
+// PutAt encrypts a JSON value and stores it under an entry ID that the caller chooses, so that readers can compute the ID. It is
+// idempotent, and keeps an existing entry.
 func (v *Vault) PutAt(ctx context.Context, root, entryID string, value any) error {
 	if err := v.create(ctx, root, entryID, value); !errors.Is(err, objectstore.ErrPrecondition) {
 		return err

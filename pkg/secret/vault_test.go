@@ -178,7 +178,7 @@ func TestAVaultKeepsSecretsOfItsRunAndIsEmptied(t *testing.T) {
 				t.Errorf("%s: %s can be read", name, info.Key)
 			}
 		}
-		// An object that is moved to another run can't be opened there.
+		// A vault entry can't be decrypted after it is moved to another run's vault.
 		object, err := store.Get(ctx, key("run-1", entryID))
 		if err != nil {
 			t.Fatalf("%s: got %v, want no error", name, err)

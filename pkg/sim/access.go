@@ -27,16 +27,16 @@ type accessLog struct {
 	requesters map[string]*process
 	// deadRuns lists the runs that each process may recover, because the process has seen that their executions ended.
 	deadRuns map[*process][]string
-	// partners maps each inline run to its deployment, and the deployment back to the run. The two share an execution, and therefore also
-	// share function invocations.
+	// partners maps each inline run to its deployment, and the deployment back to the run. An inline run is a stack's run that has no
+	// execution of its own. It shares the deployment's execution and function invocations.
 	partners map[string]string
-	// vacated records when each legacy stack was last written while it was stored under the shared keys. The ID of the newest process serves
-	// as the timestamp.
+	// vacated records when each legacy stack (a stack that release 0.2.0 deployed) was last written under the keys that have no account
+	// prefix. The timestamp is the ID of the newest process at that moment.
 	vacated map[runlog.StackRef]int
-	// named records when each sidecar under the shared keys first contained an account ID. The ID of the newest process serves as the
-	// timestamp.
+	// named records when each sidecar first contained an account ID. It covers only keys that have no account prefix. The timestamp is the ID
+	// of the newest process at that moment.
 	named map[string]int
-	// searching is the set of processes that have listed the shared keys or read the exports index under those keys.
+	// searching is the set of processes that have listed the keys without an account prefix, or have read the exports index among those keys.
 	searching map[*process]bool
 }
 
@@ -120,8 +120,8 @@ func (a *accessLog) requestedBy(p *process, store objectstore.Store) objectstore
 // rights lists the stacks that a process may access.
 type rights struct {
 	// writes lists the stacks that the process may write: the stack of its own run, and the stacks of the dead runs that it recovers. The
-	// readable stacks also include all stacks of a deployment. A deployment plans all its stacks, but it writes a stack's state only during an
-	// inline run.
+	// field "reads" lists the stacks that it may read. A deployment may read all its stacks in order to plan them. It writes a stack's state
+	// only if the stack runs inline, in the deployment's own execution.
 	writes, reads []runlog.StackRef
 	searching     bool
 }

@@ -18,7 +18,7 @@ func environmentOf(ref runlog.StackRef) environment { return environment{ref.Acc
 var (
 	// home is the environment of the state bucket and the control plane.
 	home = environment{account, region}
-	// second is the second environment of a simulation with several environments. No other environment can have legacy state.
+	// second is the second environment of a simulation that has several. Only this environment can have state that release 0.2.0 wrote.
 	second = environment{"222222222222", region}
 	// thirds are the choices for a third environment.
 	thirds = []environment{{"333333333333", region}, {"333333333333", region}, {account, "us-east-1"}, {second.account, "us-east-1"}}
@@ -130,8 +130,8 @@ func (w *world) submitSeparately(o order) (runID string) {
 	return runID
 }
 
-// bucketAccount returns the state bucket's account, as a newly started engine would know it. Release 0.2.0 did not know that account, and
-// so stored every stack under cdkd's keys.
+// bucketAccount returns the ID of the state bucket's account, for configuring a new engine. Release 0.2.0 did not know that ID, and so
+// stored every stack under cdkd's keys, which have no account prefix.
 func (w *world) bucketAccount() string {
 	if w.oldRelease {
 		return ""
@@ -156,7 +156,7 @@ func (w *world) upgrade() {
 		}
 		sidecar, etag, err := w.states.LoadSidecar(ctx, s.name, region)
 		if err != nil || sidecar.Next.RunID == "" && len(sidecar.Cleanup) == 0 {
-			continue // the account could not be inferred without a run to look up
+			continue // keep the account ID, because the sidecar refers to no run from which to infer it
 		}
 		sidecar.Next.Account = ""
 		if _, err := w.states.SaveSidecar(ctx, sidecar, etag); err != nil {

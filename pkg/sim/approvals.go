@@ -12,7 +12,7 @@ import (
 
 const approvedFirst = "no resource is changed before another principal has approved the run"
 
-// The situations of approvals that a thorough simulation must reach.
+// The approval scenarios that a long test run must cover.
 const (
 	approvedChange = "an approved run changes a resource"
 	rejectedRun    = "a run is rejected"
@@ -52,7 +52,7 @@ func (w *world) review(runID string) {
 	p := w.commandLine("reviewer of " + runID)
 	go func() {
 		// After a short delay, the review may arrive before or while the run stores its task token.
-		_ = p.Sleep(context.Background(), time.Millisecond<<(hashed(w.seed, "reading", runID)%16)) // the context never ends
+		_ = p.Sleep(context.Background(), time.Millisecond<<(hashed(w.seed, "reading", runID)%16)) // Sleep can't fail, because the context is never cancelled
 		id, _ := w.newRunID()
 		sub := admission.NewSubmission(id, tasks.Approve)
 		sub.Run = runID
@@ -64,7 +64,7 @@ func (w *world) review(runID string) {
 	}()
 }
 
-// checkApproved is called when a run changes a resource.
+// checkApproved is called when a run changes a resource. It reports a violation if the run needed an approval and had none.
 func (w *world) checkApproved(runID string) {
 	if !w.approvals.required {
 		return

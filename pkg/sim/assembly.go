@@ -37,7 +37,8 @@ func (s *stack) dependenciesAmong(stacks []*stack) (names []string) {
 	return names
 }
 
-// synthesize returns the cloud assembly of the current version of some stacks. In a third of the histories each stack has an asset.
+// synthesize returns the cloud assembly for the current version of the given stacks. In a third of the simulations, each stack has an
+// asset.
 func (w *world) synthesize(stacks []*stack) cloudAssembly {
 	files := cloudAssembly{}
 	artifacts := object{}

@@ -78,7 +78,7 @@ type kind struct {
 	// conflict.
 	named string
 	route provider.Route
-	// attribute is what Fn::GetAtt reads.
+	// attribute is the name of the attribute that templates read with Fn::GetAtt.
 	attribute string
 	// custom is true for a custom resource.
 	custom bool
@@ -235,7 +235,7 @@ func (c *cloud) takes(token string) time.Duration {
 func encodeJSON(v any) string {
 	body, err := json.Marshal(v)
 	if err != nil {
-		panic(err) // properties are JSON
+		panic(err) // can't happen: properties are always valid JSON
 	}
 	return string(body)
 }

@@ -176,7 +176,7 @@ func (a ccAPI) start(operation, typ, id, body, token string, effect func(*reques
 	}
 	detail := typ + " " + id + " " + token[len("slipway-"):len("slipway-")+6] + token[min(len(token), len("slipway-")+48):]
 	err = a.c.call(a.p, provides|writes, method, detail, ans, func() error { return once("") })
-	if err == errHandler { //nolint:errorlint // it is the very value
+	if err == errHandler { //nolint:errorlint // errHandler is never wrapped
 		codes := []string{"InternalFailure", "ServiceInternalError", "Throttling", "GeneralServiceException", "NotStabilized"}
 		err = once(codes[hashed(a.c.w.seed, "code", token)%uint64(len(codes))])
 	}
@@ -186,7 +186,7 @@ func (a ccAPI) start(operation, typ, id, body, token string, effect func(*reques
 	return ev, nil
 }
 
-// errHandler stands for a handler that fails.
+// errHandler signals an injected failure of a resource handler.
 var errHandler = fmt.Errorf("the handler of the resource fails")
 
 func requestToken(token string) string { return "request-of-" + token }

@@ -17,7 +17,7 @@ type Coverage struct {
 	fails []int
 }
 
-// NewCoverage returns an empty Coverage. It may be used by several histories at once.
+// NewCoverage returns an empty Coverage. Several simulations may use it concurrently.
 func NewCoverage() *Coverage {
 	return &Coverage{ids: map[string]int{}, byPC: map[uintptr]int{}}
 }

@@ -15,7 +15,7 @@ const (
 	oneStackID            = "all requests for a custom resource have one stack ID"
 )
 
-// The situations of custom resources that a thorough simulation must reach.
+// The custom resource scenarios that a long test run must cover.
 const (
 	handlerTimeout  = "a handler times out"
 	handlerReplaces = "a handler returns a new ID"
@@ -68,7 +68,7 @@ func (d *custom) once(ctx context.Context, method string, req provider.Request, 
 	return orZero(out, err)
 }
 
-// response returns the result of a request, or a handle if the handler will never respond.
+// response returns the result of a request. If the custom resource's handler will never respond, it returns a handle for polling instead.
 func (d *custom) response(req provider.Request, r *request) provider.Progress {
 	if !r.ready.IsZero() {
 		handle := &provider.Handle{Version: 1, Provider: "custom", Data: json.RawMessage(encodeJSON(handleData{Ready: r.ready}))}

@@ -36,7 +36,7 @@ func (w *world) showPlan(o *order) {
 	w.revive()
 	o.planRun = w.submit(planning)
 	w.quiesce()
-	// A plan that has failed has no views, and shows no delete.
+	// Ignore the error. A failed plan displays nothing, so it shows the user no deletes.
 	views, _ := (&run.Engine{Objects: w.objects}).PlanViews(context.Background(), o.planRun)
 	o.shown = &shownPlan{views: views, current: map[environment]map[string]string{}}
 	for _, env := range w.environments {
@@ -52,7 +52,8 @@ func (w *world) showPlan(o *order) {
 	w.revive()
 }
 
-// checkDelete is called for every delete that reaches a resource, whether or not it succeeds.
+// checkDelete checks that a run deletes only resources that its plan showed as deleted. It is called for every attempt to delete an
+// existing resource, even if the attempt fails.
 func (c *cloud) checkDelete(ctx context.Context, t *liveResource) {
 	by := deploymentOf(run.ActingOf(ctx).RunID)
 	if by == "" {

@@ -30,7 +30,7 @@ func providerError(kind provider.Kind, message string) error {
 	return &provider.Error{Kind: kind, Code: string(kind), Message: message}
 }
 
-// handleData is what Poll needs.
+// handleData is the content of the handle that Poll receives: the resource's ID, and the time at which the request completes.
 type handleData struct {
 	ID    string    `json:"id"`
 	Ready time.Time `json:"ready"`
@@ -60,7 +60,7 @@ func (c *cloud) write(ctx context.Context, p *process, method, token, detail str
 		return do()
 	}))
 	switch {
-	case err != errHandler: //nolint:errorlint // it is the very value
+	case err != errHandler: //nolint:errorlint // errHandler is never wrapped
 		return err
 	case c.tokens[token] != nil:
 		return do()

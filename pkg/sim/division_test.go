@@ -27,7 +27,7 @@ func TestDivisionsWithFaults(t *testing.T) {
 		return
 	}
 	for _, seed := range []uint64{
-		52,   // A run missed a replacement, because a nested stack that ran only for its cleanup had unknown outputs.
+		52,   // A run missed a replacement, because a nested stack's outputs were unknown. That stack ran only to delete old resources.
 		111,  // A parent stack deleted a resource that old resources in its nested stack still used.
 		245,  // A rollback deleted a resource that an interrupted nested stack still used.
 		1012, // After an interrupted destroy, the stack still exported values of deleted resources.
@@ -43,7 +43,8 @@ type divided struct {
 	*world
 	graph    *division.Graph
 	division division.Division
-	// app holds the top-level stacks among which the graph is divided. The other stacks in the simulation compete for one export or slot.
+	// app holds the top-level stacks among which the graph is divided. The simulation's other stacks conflict with each other: they define the
+	// same export, or the same inline policy of a role.
 	app []*stack
 }
 
@@ -130,7 +131,7 @@ func (d *divided) finish() {
 	d.over = true
 }
 
-// write gives the stacks the templates of the current version.
+// write synthesizes the current version of the resource graph, and assigns each stack its template.
 func (d *divided) write(failing string) {
 	app := d.division.Synthesize(d.graph, failing)
 	for _, root := range d.app {

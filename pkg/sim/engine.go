@@ -66,7 +66,7 @@ func (pl *plane) shareMemory(e *run.Engine, p *process) {
 	}
 }
 
-// denied ends a history in which a Lambda function makes a call that its role does not allow.
+// denied fails the simulation. It is called when a Lambda function makes a call that its role does not allow.
 func (w *world) denied(why string, args ...any) {
 	w.s.mu.Lock()
 	defer w.s.mu.Unlock()

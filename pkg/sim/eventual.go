@@ -27,7 +27,8 @@ func ruleOf(typ, of string) eventual.Rule {
 	panic("there is no rule of " + typ + " about " + of)
 }
 
-// refuses reports whether an event is still propagating, according to the rule r and the time of the event.
+// refuses reports whether a change to the named resource is still propagating. The last argument is the time of the change, and the rule r
+// determines the delay.
 func (c *cloud) refuses(r eventual.Rule, name string, event eventual.Event, at time.Time) bool {
 	lag := r.Lag.Draw(c.w.seed, r.Service(), eventual.News{Type: r.Of, Name: name, Event: event})
 	return c.w.s.time().Sub(at) < lag

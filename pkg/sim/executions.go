@@ -22,7 +22,7 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/runlog/objects"
 )
 
-// Names of the functions and machines. The ARNs only have to look like ARNs.
+// The names of the Lambda functions and state machines. The ARNs are fake, and only need to be well-formed.
 const (
 	planner         = "planner"
 	provisioner     = "provisioner"
@@ -79,7 +79,7 @@ func (w *world) newPlane(local bool) *plane {
 	}
 	definitions, err := machines()
 	if err != nil {
-		panic(err) // the shipped definitions are tested elsewhere
+		panic(err) // can't happen: other tests check the state machine definitions
 	}
 	pl.executor = &asl.Executor{
 		Machines: definitions, Functions: pl, Store: executionStore{pl, w.executions}, Clock: pl.p,
@@ -141,7 +141,7 @@ func (pl *plane) Invoke(ctx context.Context, function string, payload []byte) ([
 	}
 	lost := &asl.FunctionError{Type: "Lambda.ServiceException", Message: "the answer was lost"}
 	if v.fault == Lost && v.step%2 == 0 {
-		return nil, lost // the function keeps running
+		return nil, lost // the caller gets an error, but the function keeps running
 	}
 	select {
 	case a := <-result:
@@ -197,7 +197,7 @@ func (pl *plane) invocation(function string, payload []byte) *process {
 	return inv
 }
 
-// adopt registers a process that dies with the plane.
+// adopt registers p, so that p is killed when pl is killed.
 func (pl *plane) adopt(p *process) {
 	if pl.p.dead {
 		p.dieLocked()
@@ -255,7 +255,7 @@ func (pl *plane) handler(e *run.Engine, inv *process, function string) func(cont
 	return e.HandleJanitor
 }
 
-// over forgets an invocation that has ended.
+// over removes a finished invocation from the list of running invocations.
 func (pl *plane) over(inv *process) {
 	pl.w.s.mu.Lock()
 	defer pl.w.s.mu.Unlock()
@@ -268,7 +268,7 @@ func (pl *plane) over(inv *process) {
 	inv.ended = true
 }
 
-// kill ends a process with everything in it.
+// kill terminates a simulated process, together with its executions and invocations.
 func (pl *plane) kill() {
 	s := pl.w.s
 	s.mu.Lock()
@@ -277,7 +277,7 @@ func (pl *plane) kill() {
 		inv.dieLocked()
 	}
 	s.mu.Unlock()
-	go pl.executor.Close() //nolint:errcheck // it always returns nil
+	go pl.executor.Close() //nolint:errcheck // Close always returns nil
 }
 
 // ended simulates the EventBridge rule that starts recovery after an unsuccessful execution. The event may be lost.
@@ -301,7 +301,8 @@ func (pl *plane) ended(x asl.Execution) {
 	}()
 }
 
-// executionStore is one plane's view of the stored executions. It rejects the writes of a dead process.
+// executionStore is the execution store of one simulated CLI process, or of the simulated Step Functions service. It rejects the writes of
+// a dead process.
 type executionStore struct {
 	pl *plane
 	*asl.MemoryStore
@@ -326,7 +327,7 @@ func (x executionStore) Create(ctx context.Context, e asl.Execution, first []asl
 		return asl.Execution{}, false, errStore
 	}
 	if !off && !x.pl.p.steady && e.Machine == runMachine && hashed(x.pl.w.seed, "refusing")%refusing == 0 && hashed(x.pl.w.seed, "refuses", e.Name)%4 == 0 {
-		return asl.Execution{}, false, errStore // every retry fails too
+		return asl.Execution{}, false, errStore // the failure depends only on the seed and the name, so retries fail too
 	}
 	return x.MemoryStore.Create(ctx, e, first)
 }
@@ -341,7 +342,7 @@ func (x executionStore) Finish(ctx context.Context, arn string, o asl.Outcome, l
 	}
 	kind := starts
 	if !x.pl.local {
-		kind = 0 // Step Functions keeps its own records
+		kind = 0 // inject no faults, because Step Functions stores its executions itself
 	}
 	err = x.pl.p.callOr(errDead, kind, "executions.Finish", arn[len(runExecutions)-4:]+" "+string(o.Status), storeFaults, func() error {
 		e, err = x.MemoryStore.Finish(ctx, arn, o, last)

@@ -12,7 +12,7 @@ const (
 	None         Fault = iota
 	CrashBefore        // the process dies before its call takes effect
 	CrashAfter         // the process dies after its call takes effect
-	Broken             // an error without an effect: 5xx, a connection that was refused, 409
+	Broken             // the call fails without taking effect, as with a 5xx, a 409 or a refused connection
 	Lost               // the call takes effect, but its response is lost
 	Echo               // the call takes effect but returns 412, as when a retry conflicts with its own first attempt
 	Throttled          // the call is throttled
@@ -51,7 +51,7 @@ type faults struct {
 	count [numFaults]int
 }
 
-// newFaults randomly chooses the kinds of fault in a history and their rates. Some histories have one kind, and others many.
+// newFaults randomly chooses the kinds of fault in a simulation, and their rates. Some simulations have one kind, and others have many.
 func newFaults(rng *rand.Rand, limit int, skip map[int]bool) *faults {
 	f := &faults{rng: rng, limit: limit, skip: skip}
 	share := []float64{0.15, 0.35, 0.7}[rng.IntN(3)]
@@ -97,7 +97,7 @@ func (f *faults) decide(g *gate) Fault {
 		return None
 	}
 	if g.p.moving {
-		u /= 6 // make faults more likely during a state move, which has few calls and happens once per stack
+		u /= 6 // moving a stack's state takes few calls and happens only once, so raise the fault rate
 	}
 	if g.kind&seldom != 0 {
 		u /= 5

@@ -36,19 +36,19 @@ type process struct {
 	reads, writes []runlog.StackRef
 	// writesBehind is true for the background writer of a --direct process. It writes on behalf of all other callers in that process.
 	writesBehind bool
-	// moving is true while the process moves a stack's state and holds the lock at the new address.
+	// moving is true while the process moves a stack's state to new keys and holds the lock at the destination.
 	moving bool
-	// closing is true from when the process closes a stack's run until its next call.
+	// closing is set when the process marks a stack's run as finished, and is cleared at the process's next call.
 	closing atomic.Bool
-	// began is set once the process has passed a gate. The flag "ended" is set once the process has finished. The field "machine" is its host;
-	// if the host dies, so does the process.
+	// began is set once the scheduler has released the process's first call. The flag "ended" is set once the process has finished. The field
+	// "machine" is its host; if the host dies, so does the process.
 	began, ended bool
 	machine      *plane
 	// died is closed when the process dies.
 	died chan struct{}
 }
 
-// die kills a process. None of its goroutines passes another gate.
+// die kills a process. Its goroutines can make no further calls.
 func (p *process) die() {
 	p.s.mu.Lock()
 	defer p.s.mu.Unlock()
@@ -94,7 +94,7 @@ type faultResponses struct {
 	stale func() error
 }
 
-// call waits at a gate and then runs the callback, applying the fault that the scheduler has chosen.
+// call blocks until the scheduler releases the goroutine. It then runs the callback, and injects the fault that the scheduler has chosen.
 func (p *process) call(kind callKind, method, detail string, a faultResponses, do func() error) error {
 	v := p.s.park(&gate{p: p, method: method, detail: detail, kind: kind})
 	var err error

@@ -20,7 +20,7 @@ type stack struct {
 	password int
 	// child is this stack's nested stack, and outer is its parent stack.
 	child, outer *stack
-	// badReader is true if the service refuses the resource that reads from the nested stack.
+	// badReader is true if the service rejects the resource that uses the nested stack's output.
 	badReader bool
 	// given is a template to use instead of the generated template. The next field lists the nested stacks that this template may contain, at
 	// any depth.
@@ -270,7 +270,7 @@ func (s *stack) render(r *resource) map[string]any {
 	}
 	if r.policy != "" {
 		out["DeletionPolicy"] = r.policy
-		out["Metadata"] = object{"Asset": "code-" + s.env.artifactID(s.name)} // A retained resource keeps its asset.
+		out["Metadata"] = object{"Asset": "code-" + s.env.artifactID(s.name)} // Give the resource an asset, which must be kept if the resource is retained.
 	}
 	if r.replacePolicy != "" {
 		out["UpdateReplacePolicy"] = r.replacePolicy

@@ -12,7 +12,7 @@ import (
 
 func runOf(x asl.Execution) string {
 	var of struct{ RunID string }
-	_ = json.Unmarshal(x.Input, &of) // the simulation wrote this input
+	_ = json.Unmarshal(x.Input, &of) // can't fail, because the simulation itself encoded this JSON
 	return of.RunID
 }
 
@@ -20,7 +20,7 @@ func runOf(x asl.Execution) string {
 func (w *world) direct() {
 	commands := 2 + w.rng.IntN(3)
 	if w.manualRollback {
-		commands = max(commands, 3) // deploy, fail, roll back
+		commands = max(commands, 3) // at least a deploy, a failing deploy and a rollback
 	}
 	w.oldRelease = w.legacy
 	if w.legacy {
@@ -90,7 +90,7 @@ func (w *world) command(i int) {
 		w.rotateSecrets()
 	}
 	w.lagging = w.log
-	if !w.writeBehind { // listings of an object store are strongly consistent
+	if !w.writeBehind { // with --direct the run log is in the object store, whose listings are never stale
 		w.lagging = w.log.(*memory.RunLog).Clone()
 	}
 	selected, separately := w.selectEnvironments()
@@ -109,7 +109,7 @@ func (w *world) command(i int) {
 	}
 	destroys := 8
 	if w.legacy && i == 1 {
-		destroys = 3 // make a destroy more likely now, because most legacy stacks will have moved later
+		destroys = 3 // make a destroy more likely now, before the state that release 0.2.0 wrote is moved
 	}
 	if i > 0 && w.rng.IntN(destroys) == 0 && !w.manualRollback {
 		o.command = runlog.CommandDestroy
@@ -254,7 +254,7 @@ func (w *world) recover() {
 	}
 }
 
-// redeploy deploys the last version of everything and returns the run.
+// redeploy deploys the latest version of every stack, and returns the run ID.
 func (w *world) redeploy(string) string {
 	for _, s := range w.all() {
 		s.heal()

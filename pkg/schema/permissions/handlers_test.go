@@ -128,7 +128,7 @@ func TestEveryWriteOfAProviderIsAHandlersOrExplained(t *testing.T) {
 	}
 }
 
-// ownWrites explain the writes that only an SDK provider makes.
+// ownWrites explains the write actions that an SDK provider calls but CloudFormation's handlers do not.
 var ownWrites = []explanation{
 	{"", "", "iam:PassRole|codedeploy:RegisterApplicationRevision", checked},
 	{"ApiGateway::Method|ApiGatewayV2::Api", "", "apigateway:(PATCH|TagResource|UntagResource)", otherCall},
@@ -141,7 +141,7 @@ var ownWrites = []explanation{
 	{"S3::Bucket", "", "s3:DeleteObjectVersion", "it empties a bucket that has autoDeleteObjects"},
 }
 
-// onlyToRead matches the additional permissions that read handlers need besides their read actions.
+// onlyToRead matches the KMS actions that a handler needs only in order to read a resource.
 var onlyToRead = regexp.MustCompile(`^kms:`)
 
 const (

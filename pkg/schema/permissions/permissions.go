@@ -15,7 +15,7 @@ import (
 	"github.com/slipway-cdk/slipway/internal/util/lazy"
 )
 
-// Need is an action that a resource needs.
+// Need is an IAM action that the deploying role needs for a resource.
 type Need struct {
 	Action string // "sqs:CreateQueue"
 	// Elsewhere is true if the action applies to something other than the resource itself.
@@ -60,7 +60,7 @@ const driftOnly = "+drift"
 // The situations in which a resource needs permissions that its properties don't imply. The permissions table uses them as keys, alongside
 // property names.
 const (
-	// Shifted means that CodeDeploy shifts an alias to its new version.
+	// Shifted means that CodeDeploy shifts the traffic of a Lambda alias to a new version.
 	Shifted = "+shifted"
 	// Interfaces means that a Lambda function may leave network interfaces behind in a subnet or security group. The interfaces must be
 	// deleted first.
