@@ -7,9 +7,9 @@ import (
 	"github.com/slipway-cdk/slipway/internal/util/collections"
 )
 
-// Awaited returns groups of operation IDs such that the completion of a whole group may unblock another operation. It treats the
-// operations that w starts as already running. There is one group for each waiting operation that is blocked only by running operations.
-// Waiting operations in the cleanup phase are ignored, and duplicate groups are left out.
+// Awaited returns the groups of running operations that other operations are waiting for. When a whole group has finished, a waiting
+// operation may become ready. There is one group of IDs for each waiting operation that is blocked only by running operations. The
+// operations in w.Start count as running. Waiting operations in the cleanup phase are ignored, and duplicate groups are left out.
 func Awaited(p Plan, states map[string]OpState, w Wave) [][]string {
 	inFlight := collections.Set(w.Start)
 	for id, s := range states {

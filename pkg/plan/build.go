@@ -21,7 +21,7 @@ const (
 
 // Role says whether an operation is a cleanup or a rollback. The zero Role means an ordinary change.
 type Role struct {
-	// Old is true if the operation removes a replaced resource or another leftover.
+	// Old is true if the operation removes a resource that was replaced, or that an earlier run left behind.
 	Old bool
 	// Undo is true if the operation reverts an earlier operation. If Old is also true, it removes the replacement resource that the earlier
 	// operation created.
@@ -86,8 +86,8 @@ func Build(in Input) Plan {
 	return p
 }
 
-// deletedFirst plans the deletion of the leftovers that block a create or a replacement, and makes those operations wait for it. It
-// also returns the leftovers that remain for the cleanup phase.
+// deletedFirst plans the deletion of each leftover resource that blocks a create or a replacement. It makes the blocked operation wait for
+// that deletion. It also returns the leftovers that remain for the cleanup phase.
 func deletedFirst(ops []Operation, leftovers []Leftover) (first []Operation, rest []Leftover) {
 	for _, l := range leftovers {
 		i := slices.IndexFunc(ops, func(op Operation) bool {
@@ -211,7 +211,7 @@ func cleanup(in Input) []Operation {
 		}
 	}
 	if len(ids) > 0 {
-		c.record(in.Record, true) // A resource may still refer to a leftover instead of the leftover's replacement.
+		c.record(in.Record, true) // Another resource may still refer to the leftover resource instead of its replacement.
 	}
 	for _, e := range in.DeleteEdges {
 		c.before(e.First, e.Then, true)
@@ -297,7 +297,7 @@ func (c *removals) record(record *state.Record, soft bool) {
 	}
 }
 
-// before takes two logical IDs, and makes the removals of the first resource run before those of the second.
+// before adds an ordering constraint between two logical IDs. The first resource is removed before the second.
 func (c *removals) before(first, then string, soft bool) {
 	for _, f := range c.byResource[first] {
 		for _, t := range c.byResource[then] {

@@ -325,7 +325,7 @@ func TestPlansRespectTheGraph(t *testing.T) {
 		g := p.graph()
 		isAfter := func(later, earlier string) bool { return slices.Contains(g.Descendants(earlier), later) }
 		forward := map[string]bool{}
-		removes := map[string]string{} // resource → cleanup operation
+		removes := map[string]string{} // maps each resource to its cleanup operation
 		for _, op := range p.Operations {
 			if op.Phase == PhaseForward {
 				forward[op.ID] = true

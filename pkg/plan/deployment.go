@@ -60,7 +60,7 @@ func BuildDeployment(in DeploymentInput) Plan {
 		}
 	}
 	ids := make([]string, len(in.Stacks))
-	called := map[string][]string{} // operation IDs, by the ID or name that DependsOn may use
+	called := map[string][]string{} // maps each stack ID or name that DependsOn may use to its operation IDs
 	taken := map[string]bool{}
 	for i, s := range in.Stacks {
 		name := cmp.Or(s.ID, s.Name)

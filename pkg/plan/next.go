@@ -21,7 +21,7 @@ const (
 	StatusWaiting   Status = ""
 	StatusRunning   Status = "running" // started; polled or retried once NotBefore is reached
 	StatusSucceeded Status = "succeeded"
-	StatusFailed    Status = "failed" // final; an operation that will be retried is still running
+	StatusFailed    Status = "failed" // the failure is final; an operation that will be retried has StatusRunning
 	StatusSkipped   Status = "skipped"
 )
 
@@ -35,7 +35,8 @@ type OpState struct {
 	Status Status
 	// NotBefore is the earliest useful time for the next poll. Zero means now.
 	NotBefore time.Time
-	// Patient is true if the code that polls the operation waits until NotBefore by itself, so a wave may include it early.
+	// Patient is true if the operation's poller sleeps until NotBefore before it polls. A wave may then include the operation before its poll
+	// is due.
 	Patient bool
 }
 
@@ -53,7 +54,7 @@ type Options struct {
 	Ahead time.Duration
 	// Stop prevents new operations from starting in any phase. Running operations are polled until they end, and the rest are then skipped.
 	Stop bool
-	// Delays may be nil.
+	// Delays postpones operations that are otherwise ready. It may be nil.
 	Delays Delays
 }
 
@@ -151,8 +152,8 @@ func (o *Order) Next(states map[string]OpState, opts Options) Wave {
 			early = append(early, op.ID)
 		}
 	}
-	// Include polls that are not due yet if the wave has room. A poller that does its own waiting finishes sooner, because a wait between
-	// waves lasts whole seconds.
+	// If the wave has room, include polls that are not due yet. Their pollers sleep until the due time. That is faster than waiting between
+	// waves, because such a wait lasts a whole number of seconds.
 	if len(w.Start)+len(w.Poll)+len(early) <= MapWidth {
 		w.Poll = append(w.Poll, early...)
 	}
@@ -213,8 +214,8 @@ type choice struct {
 	// blocks it.
 	blocked []bool
 	cause   []string
-	// failed is true if any operation has failed, forwardFailed if a forward operation has failed or was skipped, and forwardDone if
-	// all forward operations have succeeded.
+	// failed is true if any operation has failed. forwardFailed is true if a forward operation has failed or was skipped. forwardDone is true
+	// if all forward operations have succeeded.
 	failed, forwardFailed, forwardDone bool
 	firstFailed                        string
 }

@@ -7,8 +7,8 @@ import "slices"
 type Order struct {
 	plan  Plan
 	index map[string]int
-	// needs and after hold each operation's DependsOn and After lists, as indexes into the plan. An ID that is not in the plan is stored as
-	// the constant unknown.
+	// needs and after hold each operation's DependsOn and After lists, as indexes into the plan. An ID that is not in the plan gets the
+	// sentinel index "unknown".
 	needs, after [][]int
 	dependents   [][]int
 	// following caches the results of the successors method. It is computed on first use.
@@ -54,7 +54,7 @@ func (o *Order) positions(ids []string) []int {
 	return at
 }
 
-// ranks returns the rank of each operation. The first call takes O(V·E/64).
+// ranks returns the number of direct and indirect dependents of each operation. The first call takes O(V·E/64).
 func (o *Order) ranks() []int {
 	if o.rank == nil {
 		o.rank = make([]int, len(o.plan.Operations))

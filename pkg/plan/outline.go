@@ -26,7 +26,7 @@ type Need struct {
 	LogicalID string   `json:"logicalId,omitempty"`
 	Type      string   `json:"type,omitempty"`
 	Actions   []string `json:"actions"`
-	// Resources are the forms of the resource's ARN, which may have wildcards, or "*".
+	// Resources lists the ARN patterns that the actions apply to. A pattern may contain wildcards, or be just "*".
 	Resources []string `json:"resources"`
 	// Listed is true if the actions come from the resource type's schema. The schema does not say under which conditions a handler uses each
 	// action.

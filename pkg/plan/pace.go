@@ -6,11 +6,11 @@ import (
 	"time"
 )
 
-// The bounds of a pace, in operations per second.
+// These constants bound the rate limit of a Pace, in operations per second.
 const (
 	minPace = 0.5
 	maxPace = MapWidth
-	// shrink is the factor by which a throttled wave reduces the pace.
+	// shrink is the factor by which the rate limit is multiplied after a wave in which the service throttled requests.
 	shrink = 0.5
 )
 
@@ -70,9 +70,9 @@ func (p Pace) wait() time.Duration {
 	return time.Duration(math.Ceil(missing / p.PerSecond * float64(time.Second)))
 }
 
-// Paced removes from a wave the operations that would exceed the pace of their service, starting from the end, and returns the updated
-// paces. The begins callback reports whether an operation sends a new request. Operations that only poll an earlier request are never held
-// back. If the wave becomes empty, its Wait is the time until the next operation may start.
+// Paced applies each service's rate limit to a wave, and returns the updated limits. It removes the operations that would exceed a limit,
+// starting from the end of the wave. The "begins" callback reports whether an operation sends a new request. Operations that only poll an
+// earlier request are never held back. If the wave becomes empty, its Wait is the time until the next operation may start.
 func (w Wave) Paced(paces map[string]Pace, service func(id string) string, begins func(id string) bool, now time.Time) (Wave, map[string]Pace) {
 	left := make(map[string]Pace, len(paces))
 	for s, p := range paces {

@@ -92,7 +92,7 @@ func TestAPaceRefillsOverTime(t *testing.T) {
 	}
 }
 
-// Any pace delays a wave for a bounded time, and neither drops nor adds operations.
+// Rate limiting delays a wave only for a bounded time, and neither drops nor adds operations.
 func TestPacingLosesNothingAndComesToAnEnd(t *testing.T) {
 	rapid.Check(t, func(t *rapid.T) {
 		n := rapid.IntRange(1, 60).Draw(t, "n")

@@ -140,7 +140,7 @@ type StackView struct {
 	Preview string `json:"preview,omitempty"`
 	// Pruned is true if a deploy destroys the stack, because the app no longer has it.
 	Pruned bool `json:"pruned,omitempty"`
-	// Outline is set only on request.
+	// Outline describes how the changes would be applied. It is set only if the caller requested it.
 	Outline *Outline `json:"outline,omitempty"`
 }
 

@@ -21,7 +21,7 @@ type ReplayInput struct {
 	Record *state.Record
 	// Leftovers are the resources that earlier runs did not clean up.
 	Leftovers []Leftover
-	// Lives reports whether a replaced resource still exists. OldHalves lists the resources to check.
+	// Lives reports whether a replaced resource still exists. The function OldHalves lists the resources that need this check.
 	Lives func(*state.Resource) bool
 	// RevertFailed makes the replay revert failed operations too. A failed update is reverted as if it had applied the properties that it
 	// attempted. Any resource that a failed create left behind is deleted.
@@ -41,7 +41,7 @@ type Replay struct {
 	Plan Plan `json:"plan"`
 	// Entries says what happens to each entry of the journal, newest segment first.
 	Entries []Entry `json:"entries"`
-	// Undone has the entries that are reverted, by Operation.Undoes.
+	// Undone has the journal entries that the replay reverts, keyed by the Undoes field of the reverting operation.
 	Undone map[string]Undone `json:"undone,omitempty"`
 	// Segments identifies the segments of the journal, oldest first.
 	Segments []SegmentID `json:"segments"`
@@ -67,9 +67,9 @@ type Fate string
 // The values of Fate. Only EntryLost means that a change that should have been reverted stays in place.
 const (
 	EntryUndone   Fate = "undo"
-	EntryReverted Fate = "reverted" // was already reverted
-	EntryLeft     Fate = "left"     // is left unchanged on request
-	EntryLost     Fate = "lost"     // can't be reverted; Reason says why
+	EntryReverted Fate = "reverted" // the entry was already reverted
+	EntryLeft     Fate = "left"     // the user asked to leave the resource unchanged
+	EntryLost     Fate = "lost"     // the entry can't be reverted; Entry.Reason says why
 )
 
 // Entry describes one journal entry and what the replay does with it.
@@ -181,7 +181,7 @@ func (r *replay) order() *graph.Graph {
 			}
 		}
 	}
-	// State entries from different deploys can contradict each other.
+	// Break any dependency cycles. They can occur because state entries from different deploys can contradict each other.
 	for cycles := g.Cycles(); len(cycles) > 0; cycles = g.Cycles() {
 		for _, c := range cycles {
 			e := c.Edges[len(c.Edges)-1]

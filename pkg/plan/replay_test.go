@@ -97,7 +97,7 @@ func TestAnOlderSegmentIsRevertedAfterANewerOne(t *testing.T) {
 	}
 }
 
-// U is updated, A and B are created, and B uses both.
+// The deploy updates U and creates A and B. B depends on both U and A.
 func TestAFailedRevertBlocksOnlyDeletionsOfResourcesInUse(t *testing.T) {
 	rec := recordWith(map[string]*state.Resource{"U": topicRecord("u", "two"), "A": topicRecord("a", "x"), "B": topicRecord("b", "x", "A", "U")})
 	r := BuildReplay(ReplayInput{Record: rec, Lives: never, Journal: journal([]state.CompletedOperation{
@@ -162,7 +162,7 @@ func TestEveryReplayCanBeCarriedOut(t *testing.T) {
 		rec := recordWith(map[string]*state.Resource{})
 		for i := range n {
 			var deps []string
-			for j := range n { // including cycles, because entries from different deploys can contradict each other
+			for j := range n { // the dependencies may form cycles, because entries from different deploys can contradict each other
 				if j != i && rapid.IntRange(0, 4).Draw(t, "depends") == 0 {
 					deps = append(deps, fmt.Sprint("R", j))
 				}

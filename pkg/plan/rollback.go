@@ -161,8 +161,8 @@ type undoing struct {
 	segment int
 	// ops has one or two operations. If there are two, the first recreates the old resource and the second removes the replacement.
 	ops []Operation
-	// spared is true if a failure of this rollback does not block any deletion. It applies when the update being reverted had itself failed,
-	// and the resource's dependencies were not changed for that update.
+	// spared is true if the resource's dependencies may be deleted even if this rollback fails. It is set when the update being reverted had
+	// itself failed, and the dependencies were not changed for that update.
 	spared bool
 }
 

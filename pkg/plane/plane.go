@@ -43,7 +43,7 @@ type Plane interface {
 	States() *state.Store
 	// Capabilities returns the features that only some modes have.
 	Capabilities() Capabilities
-	// Close ends the plane's processes. Unfinished runs are left for later recovery.
+	// Close ends the processes that this Plane runs. Unfinished runs are left for later recovery.
 	Close() error
 }
 
@@ -63,8 +63,8 @@ type Capabilities struct {
 	WatchDelays func(notice func(message string))
 	// Simulation gives access to the sandbox, in a mode that deploys to it.
 	Simulation *Simulation
-	// Carry executes a detached run to its end, in a mode whose runs depend on a local process. SettleDead recovers the runs whose
-	// process has died.
+	// Carry executes a detached run to its end. It is set in modes in which a local process executes the runs. SettleDead recovers the runs
+	// whose process has died.
 	Carry      func(ctx context.Context, runID string) error
 	SettleDead func(ctx context.Context) error
 	// Dead lists the runs whose process has died, without recovering them.
@@ -75,7 +75,7 @@ type Capabilities struct {
 	Rollouts Rollouts
 	// RolloutQueries is nil for a control plane of release 0.2.0.
 	RolloutQueries RolloutQueries
-	// RolloutPaused reports whether the process that ran an open rollout has ended. It is nil for a control plane.
+	// RolloutPaused reports whether the process that was executing an unfinished rollout has exited. It is nil for a control plane.
 	RolloutPaused func(ctx context.Context, id string) (bool, error)
 	// Ready waits for the lookups that began when the plane was opened, and returns their diagnostics.
 	Ready func(ctx context.Context) (diag.Diagnostics, error)
@@ -86,7 +86,8 @@ type Capabilities struct {
 	WatchUploads func(watch func() (sent func(done, total int64), end func()))
 	// Explain adds the underlying cause to an error of the plane, if the cause is known. It also works after Close.
 	Explain func(error) error
-	// Published lists the asset storage that is used only by stacks whose state is in this plane's store.
+	// Published lists the asset storage that belongs to this Plane alone. Every stack that uses this storage keeps its state in this Plane's
+	// store.
 	Published func(ctx context.Context) ([]unused.Storage, error)
 	// FunctionLogs returns the reader of a stack's log groups, in a mode that has credentials for the stack. It also works after Close.
 	FunctionLogs func(stack runlog.StackRef) functionlogs.Reader
@@ -94,7 +95,7 @@ type Capabilities struct {
 	Clock clock.Clock
 	// FollowEvery is the minimum interval between polls of a run, in a mode where each poll is a request.
 	FollowEvery time.Duration
-	// Remembers is true if polling a run that this process submitted needs no request.
+	// Remembers is true if this process can poll the runs that it submitted without sending any request.
 	Remembers bool
 }
 
@@ -106,7 +107,7 @@ type RunLinks struct {
 
 // Reports gives a caller access to the results of its runs.
 type Reports interface {
-	// Outputs returns the outputs that a stack's run has reported to this caller, nil when there are none.
+	// Outputs returns the stack outputs that a run has reported to this caller, or nil if there are none.
 	Outputs(ctx context.Context, runID string) (map[string]any, error)
 	// Link returns the URL of the run in the AWS console, or "" if it is not known.
 	Link(runID string, command runlog.Command) string

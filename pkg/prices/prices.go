@@ -10,8 +10,8 @@ import "github.com/slipway-cdk/slipway/internal/model/resourcetype"
 
 // Price is what one unit costs.
 type Price struct {
-	Of   string  // the service
-	Each float64 // US dollars
+	Of   string  // the AWS service that charges the price
+	Each float64 // the price of one unit, in US dollars
 	Unit string
 	// Source is the URL of the pricing page.
 	Source string

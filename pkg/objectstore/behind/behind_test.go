@@ -41,7 +41,7 @@ func TestSharedObjectsKeepTheContract(t *testing.T) {
 type distant struct {
 	*memory.Objects
 	took func() time.Duration
-	// fails optionally fails a call. If effect is true, the call is applied and only its response is lost.
+	// fails, if set, decides whether a call fails. If it also returns effect as true, the call is applied and only its response is lost.
 	fails func(c intercept.Call) (broken, effect bool)
 	// onStored is called after each successful write.
 	onStored func(key string)
@@ -100,8 +100,8 @@ func put(t *testing.T, s *behind.Store, key string) {
 	}
 }
 
-// Several callers write documents and add them to a head, while any call may be slow, fail or lose its response. Whenever a head is
-// stored, the documents that it lists must already exist, because the process may die at that moment.
+// Several callers write documents and list them in the run's root object, its head. Any call may be slow, fail or lose its response.
+// Whenever the head is stored, the documents that it lists must already exist, because the process may die at that moment.
 func TestAHeadRefersOnlyToStoredDocuments(t *testing.T) {
 	for seed := range uint64(40) {
 		synctest.Test(t, func(t *testing.T) {
@@ -273,7 +273,8 @@ func TestListingsReflectPendingWrites(t *testing.T) {
 	})
 }
 
-// A command calls Store.Apart for the run that computes its plan, so that slow writes of that run don't delay the deploy.
+// A command computes its plan in a separate run, and marks that run with Store.Apart. Slow writes of the plan run must not delay the
+// deploy.
 func TestNobodyWaitsForARunApart(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		d := &distant{took: always(time.Second)}

@@ -15,8 +15,8 @@ const (
 	// trusted is how long this process assumes that it still holds a lock after last reading or writing the lock object. Writes during that
 	// time are still conditional on the ETags that the process read.
 	trusted = 10 * time.Second
-	// glance is the cache lifetime for two kinds of read result: the absence of a Sign object, and a file that was read without holding its
-	// lock.
+	// glance is how long two kinds of read result stay cached: the absence of a signal to a run (a Sign object), and a file that was read
+	// without holding its lock.
 	glance = 2 * time.Second
 )
 
@@ -83,10 +83,10 @@ func (s *writer) knows(key string, age time.Duration) (k known, ok bool) {
 	defer s.mu.Unlock()
 	switch kind {
 	case Document:
-		// No other process writes the documents of a run that this process executes.
+		// Only the process that executes a run writes its documents. If this is that process, a document that it has not written is absent.
 		return known{absent: true}, !s.carried[of].IsZero() && !s.lost[of] && !s.made[key]
 	case Sign:
-		// No other process knows of a run that was just created.
+		// No other process knows of a run that was just created, so none can have sent the run a signal yet.
 		return known{absent: true}, !s.made[key] && s.wall().Sub(later(s.signs[key], s.carried[of])) < glance
 	case Lock, Guarded:
 		g := s.guardOf(of)

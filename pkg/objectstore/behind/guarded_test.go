@@ -184,7 +184,7 @@ func TestTheAbsenceOfASignIsCachedBriefly(t *testing.T) {
 		}
 		time.Sleep(3 * time.Second)
 		read(t, s, "r/sign", "stop")
-		// The process immediately sees a Sign object that it wrote itself.
+		// If the process itself writes a signal to a run (a Sign object), its next read returns the signal.
 		read(t, s, "r/sign-b", "")
 		put(t, s, "r/sign-b")
 		read(t, s, "r/sign-b", "r/sign-b")
@@ -217,7 +217,7 @@ func TestALockIsReleasedAfterALostResponse(t *testing.T) {
 	})
 }
 
-// If the key of a stack's state has no region, the stack's lock in any region guards that state.
+// A stack has one lock per region. If the stack's state is stored under a key without a region, each of those locks guards the state.
 func TestAFileUnderSeveralLocksIsReadAsItWasLastWritten(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		s := behind.New(&memory.Objects{}, clock.Real{}, func(key string) (behind.Kind, string) {

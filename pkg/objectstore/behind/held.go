@@ -10,9 +10,9 @@ type hold struct {
 // Hold keeps the writes of a new run in memory. It is for a run that changes nothing and that only this process needs, such as the plan
 // that a deploy shows before it begins. Listings omit a held run.
 //
-// A held run is written to the store as soon as a call needs it there. Such calls are a synchronous write of one of the run's objects, a
-// read of an uncached object of the run, FlushAll, Wait and Leave. Hold does nothing if the run already has private files, because
-// recovery must be able to find those files.
+// A held run is written to the store as soon as a call needs it there. That happens on a synchronous write of one of the run's objects, on
+// a read of an uncached object of the run, and in FlushAll, Wait and Leave. Hold does nothing if the run already has files of the kind
+// Private, because recovery must be able to find those files.
 func (s *writer) Hold(run string) {
 	s.mu.Lock()
 	defer s.mu.Unlock()

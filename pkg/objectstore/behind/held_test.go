@@ -10,7 +10,7 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/objectstore/behind"
 )
 
-// heldRun holds the run "p" and performs all its writes, from start to finish.
+// heldRun calls Store.Hold for the run "p", and then makes all the writes of that run, from start to finish.
 func heldRun(t *testing.T, s *behind.Store) {
 	t.Helper()
 	s.Hold("p")

@@ -16,7 +16,7 @@ import (
 // listingKey returns the key under which a snapshot records that a listing was empty.
 func listingKey(prefix string) string { return "\x00" + prefix }
 
-// addToSnapshot records the result of a read that began at the given time. An existing lock is always read again.
+// addToSnapshot records the result of a read that began at the given time. A lock that exists is never served from the snapshot.
 func (s *writer) addToSnapshot(key string, asked time.Time, o objectstore.Object, err error) {
 	absent := errors.Is(err, objectstore.ErrNotFound)
 	kind, _ := s.kind(key)

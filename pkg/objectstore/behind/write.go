@@ -17,8 +17,8 @@ import (
 const (
 	// tries is the maximum number of attempts of a write. firstPause is the first delay between attempts, which then doubles.
 	tries = 7
-	// grace is how long a head keeps collecting changes after the writes before it are stored. It applies only while no caller is waiting for
-	// the head.
+	// grace is an extra delay before a run's root object (its head) is written, so that more changes can join the write. The delay starts when
+	// the preceding writes are stored, and applies only while no caller is waiting for the head.
 	grace      = 5 * time.Millisecond
 	firstPause = 500 * time.Millisecond
 )
@@ -31,19 +31,21 @@ type write struct {
 	body     []byte
 	cond     objectstore.Condition
 	of       *object
-	// render encodes the head. It is called when the head stops collecting changes.
+	// render encodes a run's root object (its head). It is called once no more changes can join this write.
 	render func() ([]byte, error)
 	// due signals that it is time to write the head. The value sent lists the writes that must finish first.
 	due   chan []*write
 	isDue bool
-	// unwanted is cancelled when a caller starts waiting for the head. The cancellation ends the head's grace period.
+	// unwanted is cancelled when a caller starts waiting for this write of a head. Cancelling it cuts short the delay set by the grace
+	// constant.
 	unwanted context.Context
 	wanted   context.CancelFunc
 	// place is the write's sequence number, or 0 for a head that is still collecting changes. The write waits for earlier writes whose
 	// sequence number is at most w.after. It waits for writes to other keys only if w.follows is set.
 	place, after int
 	follows      bool
-	// hasResult is true for a head that contains the run's result. The run's final event contains the same result.
+	// hasResult is true if this write stores a run's root object (its head) with the run's result. The run's final event contains the same
+	// result.
 	hasResult bool
 	// began is when the latest attempt of the write was sent.
 	began time.Time
@@ -59,7 +61,8 @@ type write struct {
 	err      error
 }
 
-// trails reports whether later writes can proceed without waiting for w. A later head of the same run may still have to wait.
+// trails reports whether later writes can proceed without waiting for w. A later write of the same run's head object may still have to
+// wait.
 func (w *write) trails() bool {
 	return w.kind == Last || w.kind == Listed || w.kind == Own && w.cond.IfMatch != "" || w.removes && w.kind != Lock
 }
@@ -74,15 +77,16 @@ func (w *write) needs(o *write) bool {
 	case w.kind == Last && o.run != w.run:
 		return false
 	case w.hasResult && o.run == w.run && layout.Lookup(o.key) == layout.Decision:
-		return false // decisions are only needed to continue or recover a run that has no result
+		return false // once a run has a result, its stored decisions are no longer needed to continue or recover it
 	case w.kind == Head && o.run != w.run:
-		// A head may record that another run exists or has ended.
+		// A run's head object may record that another run exists or has ended. It therefore waits for the other run's writes, except for head
+		// updates that neither create nor end that run.
 		return o.kind != Head || o.hasResult || o.cond.IfNoneMatch
 	}
 	return true
 }
 
-// want starts the write of a head without a grace period, because a caller waits for it. The caller holds mu.
+// want starts writing a run's head object without the usual delay, because a caller is waiting for the write. The caller holds mu.
 func (s *writer) want(w *write) {
 	if w.due != nil {
 		w.wanted()
@@ -90,8 +94,8 @@ func (s *writer) want(w *write) {
 	}
 }
 
-// makeDue starts the write of a head. It determines the head's predecessors now, while the caller holds mu, so that they don't depend on
-// goroutine scheduling.
+// makeDue starts writing a run's head object. It determines which writes must finish first while the caller still holds mu, so that the
+// order does not depend on goroutine scheduling.
 func (s *writer) makeDue(w *write) {
 	if !w.isDue {
 		w.isDue = true
@@ -149,7 +153,7 @@ func (s *writer) begin(ctx context.Context, w *write) {
 	}()
 }
 
-// performHead writes a head as soon as a caller waits for it, or else when the linger interval has passed.
+// performHead writes a run's head object as soon as a caller waits for the write, or else after the delay set by the linger constant.
 func (s *writer) performHead(ctx context.Context, w *write) {
 	defer close(w.done)
 	defer w.wanted()
@@ -278,7 +282,7 @@ func (s *writer) ended(w *write, etag string, err error) {
 	first := false
 	switch {
 	case w.removes:
-		// After a failed deletion, the next process that finds the object deletes it.
+		// A failed delete needs no handling, because the next process that finds the object deletes it.
 	case err == nil && w.of != nil:
 		w.of.etag = etag
 		if g := s.guards[w.run]; g != nil && s.ours[w.key] == w.of {
@@ -294,7 +298,7 @@ func (s *writer) ended(w *write, etag string, err error) {
 			delete(s.ours, w.key)
 		}
 	case err != nil && (w.kind == Own || w.kind == Note):
-		// Ignore the error, because readers don't require these objects.
+		// Ignore the failed write, because readers can do without objects of the kinds Own and Note.
 	case err != nil:
 		first = !s.lost[w.run]
 		s.lost[w.run] = true

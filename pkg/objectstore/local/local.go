@@ -192,7 +192,7 @@ func (s *Store) List(ctx context.Context, prefix string) ([]objectstore.Info, er
 	return out, nil
 }
 
-// refused returns ErrNotFound or ErrPrecondition for a conditional write that changed no row.
+// refused returns the error for a conditional write that changed no row. The error is ErrNotFound or ErrPrecondition.
 func (s *Store) refused(ctx context.Context, doing, key string, cond objectstore.Condition) error {
 	if cond.IfMatch != "" {
 		if _, err := s.Head(ctx, key); err != nil {

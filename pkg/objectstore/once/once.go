@@ -18,8 +18,8 @@ type Store struct {
 	cache   Memory
 }
 
-// New puts a cache of the given size in front of a store. The callback reports whether the object under a key is immutable, apart from
-// being deleted.
+// New puts a cache of the given size in front of a store. The callback reports whether the object under a key is immutable. An immutable
+// object may still be deleted.
 func New(store objectstore.Store, bytes int, once func(key string) bool) *Store {
 	return &Store{Store: store, once: once, maxSize: bytes / 4, cache: Memory{Half: bytes / 2}}
 }

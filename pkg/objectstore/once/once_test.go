@@ -12,7 +12,7 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/objectstore/once"
 )
 
-// distant counts the reads of a store.
+// distant is a store that counts its reads.
 type distant struct {
 	objectstore.Store
 	reads int

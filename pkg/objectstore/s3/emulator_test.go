@@ -31,7 +31,7 @@ import (
 func bucket(t *testing.T, client *sdk.Client) string {
 	t.Helper()
 	var b [8]byte
-	_, _ = rand.Read(b[:]) // never fails
+	_, _ = rand.Read(b[:]) // rand.Read never returns an error
 	name := "slipway-test-" + hex.EncodeToString(b[:])
 	if _, err := client.CreateBucket(t.Context(), &sdk.CreateBucketInput{Bucket: &name}); err != nil {
 		t.Fatalf("creating a bucket: %v", err)

@@ -59,7 +59,7 @@ func (e *encryption) upload(ctx context.Context, in middleware.InitializeInput, 
 	case awscall.Denied(unread):
 		return out, metadata, fmt.Errorf("%w (if a policy demands the encryption header, allow s3:GetEncryptionConfiguration on bucket %s)", err, u.bucket)
 	case awscall.Status(unread) >= http.StatusInternalServerError:
-		return out, metadata, unread // The caller may retry a server error, but would not retry the original denial.
+		return out, metadata, unread // Return the server error instead of the original denial, so that the caller may retry.
 	case unread != nil || header == sent || u.rewind() != nil:
 		return out, metadata, err
 	}

@@ -37,7 +37,7 @@ func (s *Store) list(ctx context.Context, prefix string, bounds listing.Bounds) 
 		if err != nil {
 			return nil, err
 		}
-		omitted := "" // the folder of the page's last key, if the listing omits that folder
+		omitted := "" // if the page's last key is in a folder that the listing skips, this is that folder
 		for _, o := range page.Contents {
 			key, err := decodeKey(aws.ToString(o.Key), page.EncodingType)
 			if err != nil {

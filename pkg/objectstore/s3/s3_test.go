@@ -168,7 +168,7 @@ func TestResponsesBecomeTheErrorsOfTheContract(t *testing.T) {
 		name      string
 		call      func(context.Context, *s3.Store) error
 		responses []response
-		want      error // nil means neither ErrNotFound nor ErrPrecondition
+		want      error // nil means that the error is neither ErrNotFound nor ErrPrecondition
 	}{
 		{"reading a key that is not there", get, []response{errorResponse(404, "NoSuchKey")}, missing},
 		{"reading from a bucket that is not there", get, []response{errorResponse(404, "NoSuchBucket")}, nil},

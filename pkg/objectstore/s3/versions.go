@@ -44,7 +44,7 @@ func versionsIn(page *sdk.ListObjectVersionsOutput, key string) []objectstore.Ve
 	var latest, older []objectstore.Version
 	add := func(of *string, isLatest *bool, v objectstore.Version) {
 		switch {
-		case aws.ToString(of) != key: // a longer key with this prefix
+		case aws.ToString(of) != key: // the listing also returns longer keys that start with this key
 		case aws.ToBool(isLatest):
 			latest = append(latest, v)
 		default:

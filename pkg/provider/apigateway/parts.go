@@ -63,7 +63,7 @@ func authorizer() mapped.Kind {
 		fs.members("/providerARNs", p["ProviderARNs"])
 		return fs
 	}))
-	k.LookFirst = true // There is no specific error code for a name that is taken.
+	k.LookFirst = true // Check the name before the create, because the service has no specific error code for a name conflict.
 	return k
 }
 

@@ -22,7 +22,7 @@ type patchMode int
 const (
 	scalar   patchMode = iota // "replace" only; a removed value is replaced by its default
 	variable                  // "replace" and "remove"
-	limit                     // "add" the first time, then like scalar
+	limit                     // "add" sets the first value; later changes work as in the scalar mode
 	entry                     // "add", "replace" and "remove"
 	member                    // "add" and "remove" of a list item, by value
 )
@@ -60,7 +60,7 @@ func (fs *fields) scalars(group string, object any, words string) {
 	}
 }
 
-// limits is like scalars for a group that does not exist until a value is added to it.
+// limits is like fields.scalars, but for a parent path that does not exist until a value is added under it.
 func (fs *fields) limits(group string, object any, words string) {
 	first := len(*fs)
 	fs.scalars(group, object, words)
@@ -124,7 +124,8 @@ func patch(before, desired, live fields, undoing bool) (operations []any) {
 	return operations
 }
 
-// patched builds a facet for properties that are set by Create and updated by sending patches to the given API operation.
+// patched builds the update step (a facet) for a group of properties. Create sets the properties, and an update changes them by sending
+// patches to the given API operation.
 func patched(r *mapped.Resource, operation, properties string, of func(doc) fields) mapped.Facet {
 	return mapped.Facet{Properties: strings.Fields(properties), Created: true, Put: func(ctx context.Context, c *call) error {
 		live, err := r.Read(ctx, c)

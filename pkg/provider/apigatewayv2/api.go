@@ -103,7 +103,7 @@ func findAPI(ctx context.Context, c *call) (direct.Found, error) {
 func putCors(ctx context.Context, c *call) error {
 	if !c.Has("CorsConfiguration") {
 		_, err := c.Client.DeleteCorsConfiguration(ctx, &apigatewayv2.DeleteCorsConfigurationInput{ApiId: &c.PhysicalID})
-		if errorKinds.IsKind(err, provider.KindNotFound) { // Either the configuration or the API is missing.
+		if errorKinds.IsKind(err, provider.KindNotFound) { // NotFound may refer to the CORS configuration or to the API, so check that the API exists.
 			_, err = c.Client.GetApi(ctx, &apigatewayv2.GetApiInput{ApiId: &c.PhysicalID})
 		}
 		return err

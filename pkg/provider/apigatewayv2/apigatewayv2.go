@@ -26,7 +26,7 @@ var errorKinds = direct.Codes(map[provider.Kind]string{
 	provider.KindConflict: "ConflictException",
 })
 
-// taken converts the ConflictException of a create to KindAlreadyExists, unless it reports a concurrent change to the API.
+// taken converts the ConflictException of a create to KindAlreadyExists, unless the exception reports a concurrent change to the API.
 func taken(err error) error {
 	var conflict *types.ConflictException
 	if !errors.As(err, &conflict) || strings.Contains(conflict.ErrorMessage(), "concurrent modification") {

@@ -14,7 +14,7 @@ import (
 
 // service responds to requests by method and path, and records them.
 type service struct {
-	answers map[string]string // "GET /v2/apis/a/routes"
+	answers map[string]string // the responses, keyed by request, such as "GET /v2/apis/a/routes"
 	calls   []string
 }
 

@@ -21,7 +21,7 @@ var integrationDefaults = map[string]any{
 	"TlsConfig": map[string]any{"ServerNameToVerify": ""},
 }
 
-// integrationMaps are the properties that are maps; the others are integrationProperties.
+// integrationMaps lists the integration properties whose values are maps. integrationProperties lists the other properties.
 var integrationMaps = []string{"RequestParameters", "RequestTemplates", "ResponseParameters"}
 
 var integrationProperties = []string{
@@ -113,7 +113,7 @@ func putIntegration(ctx context.Context, c *call) error {
 		return &provider.Error{Kind: provider.KindImmutable, Code: "NotUpdatable", Message: "ContentHandlingStrategy can't be taken away"}
 	}
 	properties := changed(c, integrationProperties)
-	properties["IntegrationType"] = c.Properties["IntegrationType"] // The service validates the other fields against the type.
+	properties["IntegrationType"] = c.Properties["IntegrationType"] // Always send the type, because the service validates the other fields against it.
 	if c.Removed("TimeoutInMillis") {
 		// https://docs.aws.amazon.com/apigatewayv2/latest/api-reference/apis-apiid-integrations.html
 		properties["TimeoutInMillis"] = 30000

@@ -109,7 +109,7 @@ func putRoute(ctx context.Context, c *call) error {
 	}
 	properties := changed(c, routeProperties)
 	if c.Has("AuthorizerId") && c.Changed("AuthorizerId") {
-		properties["AuthorizationType"] = c.Properties["AuthorizationType"] // The API requires both together.
+		properties["AuthorizationType"] = c.Properties["AuthorizationType"] // The API requires AuthorizationType together with AuthorizerId.
 	}
 	// If the template omits AuthorizationType, the route keeps its current type. It then also keeps its authorizer and scopes, as in
 	// CloudFormation.

@@ -12,7 +12,7 @@ import (
 
 var stageProperties = []string{"AutoDeploy", "ClientCertificateId", "DefaultRouteSettings", "DeploymentId", "Description", "StageVariables"}
 
-// stage uses the stage's name as its physical ID.
+// stage returns the provider for stages. The physical ID is the stage's name.
 func stage() direct.Kind[*apigatewayv2.Client] {
 	return direct.Kind[*apigatewayv2.Client]{
 		Type: "AWS::ApiGatewayV2::Stage", Identity: direct.ByName,
@@ -73,7 +73,7 @@ func putStage(ctx context.Context, c *call) error {
 func putAccessLog(ctx context.Context, c *call) error {
 	if !c.Has("AccessLogSettings") {
 		_, err := c.Client.DeleteAccessLogSettings(ctx, &apigatewayv2.DeleteAccessLogSettingsInput{ApiId: apiID(c), StageName: partID(c)})
-		if errorKinds.IsKind(err, provider.KindNotFound) { // Either the settings or the stage is missing.
+		if errorKinds.IsKind(err, provider.KindNotFound) { // NotFound may refer to the log settings or to the stage, so check that the stage exists.
 			_, err = c.Client.GetStage(ctx, &apigatewayv2.GetStageInput{ApiId: apiID(c), StageName: partID(c)})
 		}
 		return err
@@ -112,7 +112,7 @@ func readStage(ctx context.Context, c *call) (direct.Live, error) {
 	properties := direct.From(c.Type, out, nil)
 	properties["ApiId"] = *apiID(c)
 	if c.Known("DeploymentId") == nil {
-		delete(properties, "DeploymentId") // An automatic deployment or another resource has set the ID.
+		delete(properties, "DeploymentId") // The ID came from an automatic deployment or another resource, not from the template.
 	}
 	for _, name := range []string{"RouteSettings", "StageVariables"} {
 		if m, ok := properties[name].(map[string]any); ok {

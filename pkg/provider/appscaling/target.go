@@ -81,7 +81,7 @@ func (r targetCalls) putActions(ctx context.Context, c *mapped.Call) error {
 }
 
 func (r targetCalls) reading(ctx context.Context, c *mapped.Call, described mapped.Doc) (err error) {
-	delete(described, "RoleARN") // For most targets, the service substitutes its own role.
+	delete(described, "RoleARN") // Don't report the role, because for most targets the service substitutes its own.
 	if c.Asks("ScheduledActions") {
 		actions := *r.Resource
 		actions.List = "DescribeScheduledActions"

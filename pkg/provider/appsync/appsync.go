@@ -55,8 +55,8 @@ func api() mapped.Kind {
 	)
 }
 
-// immutable builds the facet for a property that can't be updated and does not cause a replacement. A template may still add or
-// remove its default value.
+// immutable builds the update step (a facet) for a property that can't be updated and does not cause a replacement. A template may still
+// switch between omitting the property and setting it to its default value.
 func immutable(property, defaultValue string) mapped.Facet {
 	return mapped.Facet{Properties: []string{property}, Created: true, Put: func(_ context.Context, c *call) error {
 		if cmp.Or(c.Text(property), defaultValue) == cmp.Or(mapped.Text(c.Previous, property), defaultValue) {
@@ -66,8 +66,8 @@ func immutable(property, defaultValue string) mapped.Facet {
 	}}
 }
 
-// apiSchema waits until the GraphQL schema has been processed, in every wait mode. Resolvers need the schema's types, and AppSync reports
-// schema errors only when processing ends. A schema is deleted only together with its API.
+// apiSchema returns the provider for GraphQL schemas. It waits until the schema has been processed, even with --no-wait. Resolvers need
+// the schema's types, and AppSync reports schema errors only when processing ends. A schema is deleted only together with its API.
 func apiSchema() mapped.Kind {
 	r := &mapped.Resource{
 		Type: "AWS::AppSync::GraphQLSchema", Identity: direct.ByPut, Fixed: "ApiId", Sending: fetch,

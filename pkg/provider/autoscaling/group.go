@@ -136,7 +136,7 @@ func readGroup(ctx context.Context, c *call) (direct.Live, error) {
 		more[name] = fmt.Sprint(aws.ToInt32(n))
 	}
 	if !c.Asks("DesiredCapacity") {
-		more["DesiredCapacity"] = nil // Scaling is not drift.
+		more["DesiredCapacity"] = nil // Omit the capacity, so that a change made by scaling is not reported as drift.
 	}
 	if len(g.EnabledMetrics) > 0 {
 		more["MetricsCollection"] = []any{map[string]any{"Granularity": g.EnabledMetrics[0].Granularity, "Metrics": enabledMetrics(g)}}

@@ -19,7 +19,8 @@ import (
 )
 
 // These are the keys under which a rolling update saves its progress with Call.Note. Before each action, the update saves a note and
-// returns a wait, which persists the note. A process that takes over therefore terminates the same instances and restores the same sizes.
+// pauses, because notes are persisted at a pause. A process that takes over therefore terminates the same instances and restores the same
+// sizes.
 const (
 	noteOld      = "old"      // the instances to replace
 	noteSizes    = "sizes"    // the minimum and desired size before the group was enlarged
@@ -35,8 +36,8 @@ type rolling struct {
 	group *types.AutoScalingGroup
 }
 
-// roll performs an AutoScalingRollingUpdate, in every wait mode. It terminates a batch of instances, waits until the group's replacements are
-// up, and then starts the next batch.
+// roll performs an AutoScalingRollingUpdate, even with --no-wait. It terminates a batch of instances, waits until the replacement
+// instances are up, and then starts the next batch.
 func roll(ctx context.Context, c *call) error {
 	if c.UpdatePolicy[resourcepolicy.RollingUpdate] == nil {
 		return nil
@@ -78,8 +79,8 @@ func counts(i types.Instance) bool {
 	return i.LifecycleState == types.LifecycleStateInService || strings.HasPrefix(string(i.LifecycleState), "Pending")
 }
 
-// current reports whether an instance is known to match the template. In a rollback, that is true of the instances that the
-// failed update did not replace.
+// current reports whether an instance is known to match the template. In a rollback, the instances that match are those that the failed
+// update did not replace.
 func (r rolling) current(c *call, i types.Instance) bool {
 	const mixed = "MixedInstancesPolicy/LaunchTemplate/LaunchTemplateSpecification"
 	want := direct.Filled(c.Properties["LaunchTemplate"], direct.Filled(direct.Dig(c.Properties, mixed), nil))

@@ -8,8 +8,8 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/schema"
 )
 
-// Reading an attribute that GetResource never returns would take an extra API call. This test checks that the only such attributes are
-// those listed below, plus Id for types whose handlers don't return it. None of these attributes is documented.
+// This test looks for Fn::GetAtt attributes that GetResource never returns, because reading them would take an extra API call. The only
+// ones allowed are those listed below, and Id for types whose handlers don't return it. None of these attributes is documented.
 func TestWhatFnGetAttReadsIsInTheModel(t *testing.T) {
 	known := []string{
 		"AWS::EC2::TransitGatewayMulticastGroupMember.SourceType", "AWS::EC2::TransitGatewayMulticastGroupSource.MemberType",

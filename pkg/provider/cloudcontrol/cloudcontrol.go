@@ -90,7 +90,7 @@ type handle struct {
 // Delete implements provider.Provider.
 func (p *Provider) Delete(ctx context.Context, req provider.Request) (provider.Progress, error) {
 	if req.FinalSnapshot != "" {
-		// DeleteResource has no service-specific parameters.
+		// Cloud Control can't take a final snapshot, because DeleteResource has no service-specific parameters.
 		return provider.Progress{}, provider.NoFinalSnapshot(req, "Cloud Control")
 	}
 	out, err := p.Client(req.Account, req.Region).DeleteResource(ctx, &cloudcontrol.DeleteResourceInput{
@@ -172,7 +172,7 @@ func (p *Provider) Read(ctx context.Context, req provider.Request) (provider.Sna
 	}, nil
 }
 
-// progress translates the status of a request.
+// progress converts the status of a Cloud Control request to a provider.Progress.
 func (p *Provider) progress(ctx context.Context, req provider.Request, ev *types.ProgressEvent, h handle) (provider.Progress, error) {
 	if ev == nil {
 		return provider.Progress{}, &provider.Error{Kind: provider.KindUnavailable, Message: "Cloud Control returned no progress event"}
@@ -193,7 +193,7 @@ func (p *Provider) progress(ctx context.Context, req provider.Request, ev *types
 		return p.failed(ctx, req, ev, h)
 	}
 	if ev.Operation == types.OperationCreate && !created(req, h, aws.ToString(ev.Identifier)) {
-		h.Identifier = "" // The resource may not be ours, and the engine would delete it if it abandoned the create.
+		h.Identifier = "" // The resource may be somebody else's. Given its ID, the engine would delete it when abandoning the create.
 	}
 	retry := time.Second
 	if ev.RetryAfter != nil {
@@ -202,7 +202,7 @@ func (p *Provider) progress(ctx context.Context, req provider.Request, ev *types
 	return unfinished(req, h, retry)
 }
 
-// failed translates a request that has failed or was canceled.
+// failed returns the step's result for a Cloud Control request that has failed or was canceled.
 func (p *Provider) failed(ctx context.Context, req provider.Request, ev *types.ProgressEvent, h handle) (provider.Progress, error) {
 	failure := &provider.Error{
 		Kind:      HandlerKind(string(ev.Operation), string(ev.ErrorCode)),
@@ -219,7 +219,7 @@ func (p *Provider) failed(ctx context.Context, req provider.Request, ev *types.P
 	case ev.Operation == types.OperationCreate:
 		return provider.Progress{}, failedCreate(req, h, aws.ToString(ev.Identifier), provider.Refined(failure))
 	case ev.Operation == types.OperationUpdate:
-		// A handler validates its model before it calls the service.
+		// A validation error means that this request changed nothing, because a handler validates its model before it calls the service.
 		failure.NoEffect = !h.Repeat && strings.HasPrefix(failure.Message, "Model validation failed")
 		return p.failedUpdate(ctx, req, provider.Refined(failure))
 	case failure.Kind == provider.KindNotFound:
