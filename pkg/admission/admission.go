@@ -35,7 +35,7 @@ const submissionLife = 24 * time.Hour
 // Each stack beyond the limit is still recorded in that stack's own run.
 const maxAuditedStacks = 500
 
-// Desk is the admitter for one uploads bucket: it checks each upload against the admission policy and turns it into a run.
+// Desk handles the uploads to one bucket. It checks each upload against the admission policy, and turns a permitted upload into a run.
 type Desk struct {
 	Engine *run.Engine
 	Bucket upload.ObjectAPI
@@ -117,7 +117,7 @@ func (a *admitting) caller(name string) string {
 	return name + " as " + who
 }
 
-// read reads the submission, which must be for this run.
+// read reads the uploaded submission, and checks that it belongs to this run.
 func (a *admitting) read(ctx context.Context) (Submission, error) {
 	var s Submission
 	if a.ref.Key != SubmissionKey(a.place.who.Principal, a.runID) {
@@ -135,7 +135,7 @@ func (a *admitting) read(ctx context.Context) (Submission, error) {
 	return s, nil
 }
 
-// document reads the upload, which must be no older than a day.
+// document decodes the uploaded JSON document. It rejects an upload that is more than a day old.
 func (a *admitting) document(ctx context.Context, into any) error {
 	obj, err := upload.OpenObject(ctx, a.desk.Bucket, a.desk.Name, a.desk.Account, upload.Ref{Key: a.ref.Key, Version: a.ref.Version})
 	if err != nil {
@@ -262,7 +262,7 @@ func (a *admitting) unseal(ctx context.Context, s Submission) (map[string]map[st
 	}
 	var secrets map[string]map[string]string
 	if json.NewDecoder(bytes.NewReader(plain)).Decode(&secrets) != nil {
-		return nil, refusal("sealed parameters can't be read", "they are not what was expected", "") // the decoder's error could quote a secret
+		return nil, refusal("sealed parameters can't be read", "they are not what was expected", "") // omit the decoder's error, because it could quote a secret
 	}
 	all := map[string]map[string]string{}
 	for _, values := range []map[string]map[string]string{s.Parameters, secrets} {
@@ -276,7 +276,8 @@ func (a *admitting) unseal(ctx context.Context, s Submission) (map[string]map[st
 	return all, nil
 }
 
-// rejectPlaintextSecrets rejects plaintext values of parameters that should have been encrypted. Anyone with read access to the bucket can see them.
+// rejectPlaintextSecrets rejects plaintext values for parameters that should have been encrypted. Anyone with read access to the uploads
+// bucket could see such values.
 func rejectPlaintextSecrets(stacks []*assembly.Stack, parameters map[string]map[string]string) error {
 	for _, s := range stacks {
 		_, secret, err := run.DivideParameters(s.Template, parameters[s.ID])

@@ -6,8 +6,9 @@ import (
 	"strings"
 )
 
-// exception is a property that Slipway updates in place, although an oracle says that changing it replaces the resource. Each exception is
-// a row of the table under the heading "Updated in place, against an oracle" in decisions.md.
+// exception is a property that Slipway updates in place, although an oracle (cloudformation-diff or the registry schema) says that
+// changing the property replaces the resource. Each exception is a row of the table under the heading "Updated in place, against an
+// oracle" in decisions.md.
 type exception struct{ typ, path, page string }
 
 const heading = "## Updated in place, against an oracle"

@@ -55,20 +55,20 @@ func run(args []string) error {
 	return fmt.Errorf("no command %q", args[0])
 }
 
-// subject is one line of the pairs file: a resource and the changes that are made to it. A change affects one top-level property, so only
-// that property's new value is written.
+// subject is a resource and the property changes to test on it. It is one line of the JSON file that writePairs produces. Each change
+// affects one top-level property, so only that property's new value is stored.
 type subject struct {
-	Source     string         `json:"source"` // corpus, generated, schema
-	Where      string         `json:"where"`  // template and logical id
+	Source     string         `json:"source"` // where the resource comes from: "corpus", "generated" or "schema"
+	Where      string         `json:"where"`  // the resource's template and logical ID
 	Type       string         `json:"type"`
 	Properties map[string]any `json:"properties"`
 	Pairs      []pair         `json:"pairs"`
 }
 
 type pair struct {
-	// Path is slash-separated, as the schema writes it: "*" for items of lists and values of maps.
+	// Path is the changed property's path in the schema's notation, such as "Tags/*/Key". A "*" stands for any list item or map value.
 	Path string `json:"path"`
-	Kind string `json:"kind"` // change, add, remove, restate, reorder
+	Kind string `json:"kind"` // "change", "add", "remove", "reorder", or "restate" (the same value in another notation)
 	// Property is the top-level property. New is its new value, and is absent if the property is removed.
 	Property string `json:"property"`
 	New      any    `json:"new,omitempty"`

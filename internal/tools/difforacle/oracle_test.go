@@ -90,8 +90,8 @@ func TestVerdicts(t *testing.T) {
 	}
 }
 
-// judged compares the verdicts for one change to a queue, and returns the comparison's error. The input files that it writes repeat the
-// change enough times for the result to count.
+// judged runs the comparison on a change to a queue's tags, with the given verdicts from the two oracles, and returns any error. It pads
+// the input with 5,000 changes on which all verdicts agree, so that the sample is large enough to be accepted.
 func judged(t *testing.T, page string, cfndiff, registry string, row bool) error {
 	t.Helper()
 	dir := t.TempDir()
@@ -134,7 +134,7 @@ func TestAMissedReplacementFailsUnlessTheDocumentationExcusesIt(t *testing.T) {
 		page              string
 		cfndiff, registry string
 		row               bool
-		want              string // part of the error
+		want              string // a substring of the expected error
 	}{
 		{"both agree", "", "update", "update", false, ""},
 		{"one oracle replaces", "", "replace", "update", false, "without a decision"},

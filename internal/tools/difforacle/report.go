@@ -16,7 +16,7 @@ var verdicts = [...]string{"none", "update", "maybe", "replace"}
 
 const unknown = "unknown"
 
-// matrix counts pairs by our verdict and an oracle's.
+// matrix counts the tested changes for each combination of Slipway's verdict and an oracle's verdict.
 type matrix map[[2]string]int
 
 func (m matrix) agreement() (same, all int) {
@@ -44,7 +44,7 @@ func (m matrix) print(w io.Writer, title string) {
 		}
 		fmt.Fprintln(table)
 	}
-	_ = table.Flush() // the reader of the report will notice a failed write
+	_ = table.Flush() // a failed write is evident from the incomplete report
 }
 
 func percent(part, all int) float64 {
@@ -64,19 +64,20 @@ func stricter(a, b string) string {
 	return a
 }
 
-// place is one line in the list of disagreements.
+// place identifies a property on which Slipway and the oracles disagree, and holds their verdicts.
 type place struct{ typ, path, ours, cfndiff, registry string }
 
 type report struct {
 	cfndiff, registry matrix
-	// real and everyType count Slipway's verdicts against the verdict of the stricter oracle. The first matrix covers resources from real
-	// templates. The second covers the synthesized resource of each type.
+	// real and everyType tally how Slipway's verdicts compare with those of the stricter oracle. The "real" field covers resources from real
+	// templates. The "everyType" field covers one synthesized resource of each type.
 	real, everyType matrix
-	// reordered counts Slipway's verdicts on reordered lists against the registry's verdicts only.
+	// reordered tallies the verdicts for changes that only reorder a list. For these changes, Slipway is compared only with the registry
+	// schemas.
 	reordered  matrix
 	kinds      map[string]int
 	differ     map[place]int
-	lax        map[place]int // an oracle says replace, we say update or none
+	lax        map[place]int // counts the changes that an oracle treats as a replacement, but Slipway as an update or no change
 	subjects   map[string]int
 	allowed    []exception
 	usedExcept map[exception]int

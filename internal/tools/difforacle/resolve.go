@@ -83,7 +83,7 @@ func resolve(source []byte) (*template.Template, map[string]map[string]any, erro
 	return t, resolved, nil
 }
 
-// parameters gives every parameter without a default a value of its type.
+// parameters generates a value of the right type for each parameter that has no default.
 func parameters(t *template.Template) map[string]string {
 	values := map[string]string{}
 	for name, p := range t.Parameters {

@@ -14,7 +14,7 @@ import (
 // maxDepth limits the depth of synthesized values, because definitions may be recursive.
 const maxDepth = 7
 
-// examples are tried in turn for a string that must match a pattern.
+// examples are candidate values for a string property that must match a pattern. They are tried in order.
 var examples = []string{
 	"value", "value-1", "Value1", "1", "arn:aws:iam::123456789012:role/example", "2024-01-01T00:00:00Z", "10.0.0.0/16", "10.0.0.1",
 	"us-east-1", "123456789012", "subnet-0123456789abcdef0", "sg-0123456789abcdef0", "a@example.com", "https://example.com/a", "s3://bucket/key",

@@ -23,7 +23,7 @@ import (
 // dir has one file of recorded figures for each make target. The tools run in the root of the repository.
 const dir = "internal/tools/figures/recorded"
 
-// Figure is one result of a run.
+// Figure is one measurement from a benchmark or from mutation testing.
 type Figure struct {
 	Name  string  `json:"name"`
 	Value float64 `json:"value"`

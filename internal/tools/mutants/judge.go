@@ -29,7 +29,7 @@ const (
 	unbuilt   verdict = "unbuilt"   // the mutant does not compile
 )
 
-// open reports whether a further test can change the verdict.
+// open reports whether the verdict is provisional, meaning that another test may still catch the mutant.
 func (v verdict) open() bool { return v == lived || v == unreached }
 
 // trial is a package and its subpackages, instrumented and ready for testing mutants.

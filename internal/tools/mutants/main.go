@@ -110,7 +110,7 @@ func judgeAll(root, report string, stride uint64, keeps func(*mutant, verdict) b
 		if m.verdict == "" {
 			m.verdict = unreached
 			if last[m.key] == lived && os.Getenv("MUTANT_TESTS") != "" {
-				m.verdict = lived // the mutant was reached earlier, by a test that is skipped this time
+				m.verdict = lived // a test reached the mutant in the last run, but MUTANT_TESTS may exclude that test now
 			}
 			open = append(open, m)
 		}

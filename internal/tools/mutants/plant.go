@@ -26,7 +26,7 @@ var wrong = map[token.Token][]token.Token{
 type mutant struct {
 	at       token.Position
 	from, to token.Token
-	// key identifies the mutant for as long as the enclosing declaration is unchanged.
+	// key identifies the mutant across runs of this tool. It stays the same until the enclosing declaration is edited.
 	key string
 	// lot is the random number that decides whether the mutant is in a sample.
 	lot uint64
@@ -105,7 +105,7 @@ func (p *planter) visit(node ast.Node, around []ast.Node) {
 func (p *planter) binary(x *ast.BinaryExpr, around []ast.Node) {
 	if t, ok := p.info.TypeOf(x).Underlying().(*types.Basic); ok && t.Info()&types.IsString != 0 {
 		p.add(x.OpPos, x.Op, false)
-		p.mutants[len(p.mutants)-1].verdict = unbuilt // strings can't be subtracted
+		p.mutants[len(p.mutants)-1].verdict = unbuilt // replacing + with - does not compile for strings
 		return
 	}
 	n := p.add(x.OpPos, x.Op, p.switchable(x, around))
@@ -141,7 +141,7 @@ func (p *planter) switchable(x ast.Expr, around []ast.Node) bool {
 	return !constant && (of.Type == types.Typ[types.Int] || of.Type.String() == "time.Duration" && strings.Contains(p.text(x), "time."))
 }
 
-// add records the mutants of an operator, and returns the number of the first.
+// add records the mutants of an operator, and returns the fault number of the first mutant.
 func (p *planter) add(at token.Pos, op token.Token, switched bool) (first int) {
 	for _, to := range wrong[op] {
 		m := &mutant{at: p.files.Position(at), from: op, to: to, decl: p.decl}

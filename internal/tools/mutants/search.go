@@ -48,7 +48,7 @@ type search struct {
 	measured bool
 }
 
-// among records a verdict for each of the mutants that the test reaches.
+// among runs the search on the given mutants, and records a verdict for each mutant that the test reaches.
 func (s *search) among(mutants []*mutant) error {
 	mutants = s.board.undecided(mutants)
 	if len(mutants) == 0 {

@@ -11,7 +11,7 @@ import (
 // script returns the result of a test's Nth run, given the numbers of the enabled faults.
 type script func(n int, enabled []int) verdict
 
-// searchWith searches three mutants with a scripted test that reaches the first two.
+// searchWith runs a search over three mutants, using a fake test. The test reaches only the first two mutants.
 func searchWith(test script) (verdicts []verdict, runs int, err error) {
 	var mutants []*mutant
 	for i := range 3 {

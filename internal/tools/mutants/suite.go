@@ -61,7 +61,7 @@ func compile(work, dir string, files map[string][]byte) (suite, error) {
 	return s, nil
 }
 
-// remove deletes the program and the files beside it.
+// remove deletes the directory that contains the test binary.
 func (s suite) remove() {
 	_ = os.RemoveAll(filepath.Dir(s.program)) // the directory is temporary
 }
@@ -101,7 +101,7 @@ func (s suite) execute(pattern string, limit time.Duration) (outcome, error) {
 	cmd.WaitDelay = time.Second
 	cmd.Env = append(os.Environ(), "GOGC=400", "GOMAXPROCS=1", "RAPID_NOFAILFILE=true", "RAPID_SEED=1", "RAPID_SHRINKTIME=1ms",
 		fmt.Sprint("SLIPWAY_TEST_SAMPLE=", s.sweepStride),
-		"SLIPWAY_TEST_UPDATE=", // This variable may be set to record this tool's baseline. Clear it, so that a mutant can't rewrite golden files.
+		"SLIPWAY_TEST_UPDATE=", // The user may have set this variable to record a new baseline score. Clear it, so that a mutant can't rewrite golden files.
 		"GOCACHE=off",          // A program built by a test would contain no mutants. This setting makes such a test fail at once, so the test is ignored.
 	)
 	output, err := cmd.CombinedOutput()
@@ -117,7 +117,7 @@ func (s suite) execute(pattern string, limit time.Duration) (outcome, error) {
 		return o, fmt.Errorf("running the tests of %s: %w\n%s", s.dir, err, output)
 	case end.Exited():
 		o.verdict = killed
-	case ctx.Err() == nil && o.cpu >= limit/2: // The kernel enforces the limit by counting clock ticks, which can overstate the time.
+	case ctx.Err() == nil && o.cpu >= limit/2: // The process hit its CPU limit. Accept half of the limit, because the kernel counts clock ticks and may kill the process early.
 		o.verdict = endless
 	default:
 		o.verdict = stalled

@@ -29,8 +29,9 @@ type Comparison struct {
 
 // Lost is the overhead on the critical path, which leads to the resource that finished last.
 type Lost struct {
-	// Calls is the time from when the engine records that it will start an operation until AWS receives the request. Unnoticed is the time
-	// from the end of the operation until a poll detects the end. Held is the time from that poll until the dependent resource starts.
+	// Calls, Unnoticed and Held are the three kinds of overhead. Calls is the delay between the engine recording an operation's start and AWS
+	// receiving the request. Unnoticed is the delay between the operation finishing and a poll detecting that. Held is the delay between that
+	// poll and the start of the dependent resource.
 	Calls, Unnoticed, Held time.Duration
 }
 
@@ -80,7 +81,7 @@ func Compare(ctx context.Context, log runlog.Store, runs []runlog.Header, target
 	return c, nil
 }
 
-// graphOf returns the dependency graph of a template without conditions.
+// graphOf returns the dependency graph of a stack's template. The template must not use conditions.
 func graphOf(s *assembly.Stack) (graph, error) {
 	t, err := template.Parse(s.Template)
 	if err != nil {

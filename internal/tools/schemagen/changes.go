@@ -12,7 +12,7 @@ import (
 //go:embed changes.tsv
 var changesFile string
 
-// changing describes an attribute whose value changes when a differently named property is updated.
+// changing describes an attribute, such as LastModificationTime, whose value changes as a side effect of updating other properties.
 type changing struct {
 	typ       string // "*" for every type
 	attribute string

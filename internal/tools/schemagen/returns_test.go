@@ -8,7 +8,8 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/schema"
 )
 
-// The embedded index matches its tables, and the tables cover every type with a composite identifier.
+// The embedded schema index must match the .tsv tables from which it is generated. The tables must cover every type that has a composite
+// identifier.
 func TestTheIndexReturnsWhatTheTablesSay(t *testing.T) {
 	returns, err := readReturns(returnsFile)
 	if err != nil {

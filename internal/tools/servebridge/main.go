@@ -40,7 +40,7 @@ func main() {
 	}
 }
 
-// server has the values of the flags.
+// server holds the values of the command-line flags.
 type server struct {
 	listen, emulator, address string
 	serial, guard             bool
@@ -62,7 +62,7 @@ func (s server) serve(ctx context.Context) error {
 		if err != nil {
 			return err
 		}
-		defer account.Close() //nolint:errcheck // the process ends with it
+		defer account.Close() //nolint:errcheck // the process is exiting, so an error from Close doesn't matter
 		account.Eventually(uint64(os.Getpid()), s.eventual, clock.Real{})
 		at, err := url.Parse(account.URL())
 		if err != nil {
@@ -79,7 +79,7 @@ func (s server) serve(ctx context.Context) error {
 	if err != nil {
 		return err
 	}
-	server := &http.Server{Handler: bridge.NewFront(b, gateway, slog.New(slog.NewTextHandler(os.Stderr, nil)))} //nolint:gosec // it serves this machine's tests
+	server := &http.Server{Handler: bridge.NewFront(b, gateway, slog.New(slog.NewTextHandler(os.Stderr, nil)))} //nolint:gosec // the server is used only by tests on this machine
 	context.AfterFunc(ctx, func() { _ = server.Close() })
 	if s.address != "" {
 		if err := os.WriteFile(s.address, []byte("http://"+l.Addr().String()), 0o600); err != nil {

@@ -9,7 +9,7 @@ import (
 	"testing"
 )
 
-// The architecture page refers its readers to the package comments.
+// Every package needs a package comment, because the architecture documentation refers readers to those comments.
 func TestEveryPackageHasAComment(t *testing.T) {
 	documented := map[string]bool{}
 	eachFile(t, parser.PackageClauseOnly|parser.ParseComments, func(name string, _ *token.FileSet, file *ast.File) {

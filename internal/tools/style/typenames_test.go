@@ -26,7 +26,8 @@ var (
 	// typeName matches a resource type's full name, its service prefix or its suffix. It does not match a name that follows a space, because
 	// such a name is an example in a sentence. It also does not match pseudo parameters and transforms, whose names have only two parts.
 	typeName = regexp.MustCompile("[^ ]((AWS|Alexa)::\\w+::|Custom::)|^[\"`]::[A-Z]")
-	// otherName matches parameter types and the keys of Metadata.
+	// otherName matches strings that look like resource type names but are parameter types or Metadata keys, such as
+	// AWS::CloudFormation::Init.
 	otherName = regexp.MustCompile(`AWS(::\w+){3}|^"::Id"$|AWS::CloudFormation::(Init|Authentication)`)
 	// endOfName matches code that checks a type name for a word, such as strings.HasSuffix(r.Type, "Policy").
 	endOfName = regexp.MustCompile(`^strings\.\w+\(.*\b(typ|typeName|Type|Type\.Name|[rR]esourceType), "[A-Z]\w+"\)$`)

@@ -84,7 +84,7 @@ type Reader struct {
 	Metadata string
 	decoder  *zstd.Decoder
 	body     []byte
-	starts   []int // where each chunk begins in body, plus the end
+	starts   []int // the offset of each chunk in body, followed by the offset at which the last chunk ends
 	names    []string
 	places   []place
 }

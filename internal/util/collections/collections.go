@@ -27,12 +27,12 @@ func Omit(m map[string]any, keys ...string) map[string]any {
 	return out
 }
 
-// AnyList returns the strings as a list of decoded JSON. The result is never nil.
+// AnyList converts a []string to []any, the type of a decoded JSON array. The result is never nil.
 func AnyList(list []string) []any {
 	return Map(list, func(s string) any { return s })
 }
 
-// Map returns the results of convert for the items of a list, in order. The result is never nil.
+// Map applies a function to each item of a list, and returns the results in order. The result is never nil.
 func Map[T, U any](list []T, convert func(T) U) []U {
 	out := make([]U, len(list))
 	for i, item := range list {

@@ -19,5 +19,5 @@ func tune() {
 		return
 	}
 	debug.SetGCPercent(400)
-	debug.SetMemoryLimit(megabytes << 20 * 3 / 4) // the rest is for the binary itself and for child processes
+	debug.SetMemoryLimit(megabytes << 20 * 3 / 4) // leave a quarter of the memory for the binary itself and for child processes
 }

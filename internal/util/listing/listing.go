@@ -15,7 +15,7 @@ import (
 
 // Bounds say which keys a listing leaves out. The zero value leaves out none.
 type Bounds struct {
-	// Folders are prefixes whose keys are left out. Skipping a folder costs at most one page, however many keys it has.
+	// Folders lists key prefixes to exclude. Skipping a prefix costs at most one page of S3 results, no matter how many keys have that prefix.
 	Folders []string
 	// Delimiter excludes keys that contain this string after the prefix. S3 groups such keys into common prefixes, and each common prefix
 	// counts as one entry of a page.
@@ -43,7 +43,7 @@ func List(ctx context.Context, store objectstore.Store, prefix string, b Bounds)
 	return infos, nil
 }
 
-// BoundsOf returns the bounds of a call to a store's List method.
+// BoundsOf returns the bounds that [List] has stored in ctx. An object store calls it from its own List method.
 func BoundsOf(ctx context.Context) Bounds {
 	b, _ := ctx.Value(boundsKey{}).(Bounds)
 	return b

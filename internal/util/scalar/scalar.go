@@ -7,7 +7,7 @@ import (
 	"strconv"
 )
 
-// Text returns a string, number or boolean as the text that a template parameter takes. It returns false for any other value.
+// Text formats a string, number or boolean as a template parameter value. It returns false for any other type.
 func Text(v any) (string, bool) {
 	switch v := v.(type) {
 	case string:

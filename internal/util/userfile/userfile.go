@@ -20,13 +20,13 @@ func DuplicateKey(body []byte) error {
 	return duplicate(body, func(key string) string { return key })
 }
 
-// DuplicateField is DuplicateKey for a file whose keys are read without regard to case.
+// DuplicateField is like DuplicateKey, but compares keys case-insensitively.
 func DuplicateField(body []byte) error { return duplicate(body, strings.ToLower) }
 
 func duplicate(body []byte, canonical func(string) string) error {
 	root, err := input.Parse(body)
 	if err != nil {
-		return nil //nolint:nilerr // The file's reader reports it.
+		return nil //nolint:nilerr // The syntax error is reported later, when the file is decoded.
 	}
 	for value := range root.All() {
 		object, ok := value.Value.(*hujson.Object)
@@ -53,7 +53,7 @@ func duplicate(body []byte, canonical func(string) string) error {
 // mostDays caps a number of days so that it does not overflow a time.Duration.
 const mostDays = 36500
 
-// Days returns the duration of n days, limited to a hundred years in both directions.
+// Days converts n days to a duration, clamped to plus or minus 100 years.
 func Days(n int64) time.Duration {
 	return time.Duration(max(-mostDays, min(n, mostDays))) * 24 * time.Hour
 }

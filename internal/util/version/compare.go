@@ -19,7 +19,7 @@ func Older(a, b string) bool {
 // command.
 var described = lazy.Regexp(`(-[0-9]+-g[0-9a-f]+)?(-dirty)?$`)
 
-// untagged gives the version number for each name that an untagged build of 0.1.0 or 0.2.0 reports.
+// untagged maps the version strings reported by untagged builds of 0.1.0 and 0.2.0 to their version numbers.
 var untagged = map[string]string{"2baf932": "0.1.0", "f579eef": "0.2.0", "dev": "0.2.0"}
 
 // numberOf returns the semantic version in the name of a release, or "".

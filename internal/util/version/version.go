@@ -21,7 +21,7 @@ type Build struct {
 	Commit string
 	// Modified is true if the clone had uncommitted changes.
 	Modified bool
-	// ModuleVersion and Sum are set if Go downloaded the source as a module. Sum is the checksum of go.sum.
+	// ModuleVersion and Sum are set if Go downloaded the source as a module. Sum is the module's checksum, as it appears in go.sum.
 	ModuleVersion, Sum string
 }
 
