@@ -11,7 +11,8 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/run/request"
 )
 
-// These are the valid values of Approval.When. Each is a kind of plan.
+// These are the valid values of Approval.When. A destructive plan deletes or replaces resources, or puts data at risk. A broadening plan
+// has IAM or security group changes that may grant more access.
 const (
 	WhenDestructive = "destructive"
 	WhenBroadening  = "broadening"
@@ -23,13 +24,13 @@ const (
 	maxApprovalLife = 7 * 24 * time.Hour
 )
 
-// Approval specifies when a rule's runs need approval, and who can give it.
+// Approval specifies when the runs that a rule allows need approval, and who can approve them.
 type Approval struct {
 	// By lists the principals who may approve. They are identified by aws:userid, as in Rule.Principals. Requesters can never approve their
 	// own runs.
 	By []string `json:"by"`
-	// When lists the kinds of plans that need approval: "destructive", "broadening" or both. If the list is empty, every change needs
-	// approval.
+	// When lists the kinds of plans that need approval: "destructive", "broadening" (IAM or security group changes that may grant more
+	// access), or both. If the list is empty, every change needs approval.
 	When []string `json:"when,omitempty"`
 	// Expires is how long a run waits for the approval, such as "4h". The default is 24 hours, and the maximum 168.
 	Expires string `json:"expires,omitempty"`
@@ -53,7 +54,7 @@ func (a Approval) check() error {
 	return checkPatterns(a.By)
 }
 
-// life returns Expires, or 0 if it is not a valid duration.
+// life parses the Expires field as a duration. It returns 0 if the value is invalid.
 func (a Approval) life() time.Duration {
 	if a.Expires == "" {
 		return defaultApprovalLife

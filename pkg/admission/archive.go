@@ -109,10 +109,11 @@ func (a *archive) upload() *run.Upload {
 	return &run.Upload{UploadRef: run.UploadRef{Key: a.object.Ref.Key, Version: a.object.Ref.Version}, Digest: a.reader.Digest(), Computed: a.computed}
 }
 
-// indexKey returns the key of the computed index, for an archive that was uploaded without one.
+// indexKey returns the S3 key for an archive's index, which lists the archive's files. The control plane computes and stores the index if
+// the upload did not include one.
 func indexKey(runID string) string { return layout.ArchiveIndex.Key(runID) }
 
-// storeIndex stores a computed index, so that the publisher does not have to read the whole archive again.
+// storeIndex stores the list of an archive's files, so that the asset publisher does not have to read the whole archive again.
 func (d *Desk) storeIndex(ctx context.Context, runID string, a *archive) error {
 	body, err := a.reader.Index()
 	if err != nil {

@@ -17,7 +17,8 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/runlog"
 )
 
-// Who identifies a caller, which is a principal or an inbox.
+// Who identifies a caller. A caller is either an IAM principal or an inbox, which is an S3 prefix whose uploads are deployed
+// automatically.
 type Who struct{ Principal, Inbox string }
 
 func (w Who) String() string {

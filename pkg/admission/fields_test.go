@@ -32,8 +32,8 @@ func fieldsOf(t reflect.Type, into map[string]bool) {
 	}
 }
 
-// accounted lists the fields that a caller can set, except for the options that a rule must allow explicitly. Each entry explains why the
-// field can't give the caller more permissions than its rule does.
+// accounted lists the request fields that a caller can set, except for the options that a rule must allow explicitly. Each entry explains
+// why a caller can't use the field to gain permissions beyond the admission policy.
 var accounted = map[string]string{
 	"a rule must allow it": `admission.Submission: command of stacks region account role
 		admission.Stack: id name account region
@@ -95,7 +95,7 @@ var accounted = map[string]string{
 		request.Task: input templates`,
 }
 
-// inputs has the input of each task, or nil if it takes none.
+// inputs maps each task command to a value of its input type, or to nil if the command takes no input.
 var inputs = map[runlog.Command]any{
 	tasks.Drift: tasks.DriftInput{}, tasks.DriftAccept: tasks.DriftInput{}, tasks.DriftRevert: tasks.DriftInput{},
 	tasks.EventsPrune: tasks.PruneInput{}, tasks.History: tasks.PullInput{}, tasks.Scrub: nil,

@@ -9,7 +9,8 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/upload"
 )
 
-// The limits keep the findings of an upload well within the size of a run's header.
+// These constants limit the number and length of the warnings and errors reported for an upload, so that they fit easily in the run's
+// header.
 const (
 	maxFindings      = 20
 	maxFindingLength = 500

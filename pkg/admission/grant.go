@@ -53,7 +53,7 @@ func (g *Grant) Principal() string { return g.a.place.who.Principal }
 // Caller describes the sender for display, by its self-reported name and its verified identity.
 func (g *Grant) Caller(name string) string { return g.a.caller(name) }
 
-// Sent reports whether the message at key was uploaded by this grant's sender.
+// Sent reports whether the message at the given S3 key was uploaded by the principal to whom this grant applies.
 func (g *Grant) Sent(key string) bool {
 	p, ok := placeOf(key)
 	return ok && p.who == g.a.place.who
@@ -106,7 +106,7 @@ func (g *Grant) Request(ctx context.Context, s Submission, sub run.Submission, a
 	return req, asRefusal(err)
 }
 
-// RequestFrom is Request for an assembly that is not in an upload. The run publishes no assets.
+// RequestFrom is like Request, but takes the assembly as an argument instead of reading it from an upload. The run publishes no assets.
 func (g *Grant) RequestFrom(ctx context.Context, asm *assembly.Assembly, s Submission, sub run.Submission, account string) (run.Request, error) {
 	a := g.a
 	a.runID = s.RunID
@@ -122,7 +122,8 @@ func (g *Grant) RequestFrom(ctx context.Context, asm *assembly.Assembly, s Submi
 	return req, asRefusal(err)
 }
 
-// WithUploadsOf returns a grant whose requests use the archives and images of the caller who uploaded the message under key.
+// WithUploadsOf returns a grant that reads archives and images from another caller's uploads. The key parameter is the S3 key of a message
+// from that caller.
 func (g *Grant) WithUploadsOf(key string) *Grant {
 	other := *g
 	if p, ok := placeOf(key); ok {

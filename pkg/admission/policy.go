@@ -38,7 +38,7 @@ import (
 // PolicyKey is the key of the admission policy in the state bucket.
 const PolicyKey = layout.PolicyKey
 
-// policyVersion is the version of policies that this release reads.
+// policyVersion is the format version of the admission policy that this release supports.
 const policyVersion = 1
 
 // Policy is the admission policy, a list of rules. A request for a stack is allowed if a single rule allows the request's caller, command,
@@ -57,7 +57,7 @@ type Policy struct {
 
 // Rule allows some callers to run some commands on some stacks. In its lists, "*" matches any characters and "?" matches one.
 type Rule struct {
-	// Name describes the rule to its readers. It does not affect what the rule allows.
+	// Name is a human-readable label for the rule. It does not affect what the rule allows.
 	Name string `json:"name,omitempty"`
 	// Principals identifies callers by their aws:userid. "AIDA…" matches a user, and "AROA…:*" matches all sessions of a role. Inboxes lists
 	// inbox names. If both lists are empty, the rule matches no caller.
@@ -84,7 +84,7 @@ type Rule struct {
 	Origins   []string `json:"origins,omitempty"`
 	// Approval requires another principal to approve the plan of a run under this rule. The run waits for the approval.
 	Approval *Approval `json:"approval,omitempty"`
-	// Previews restricts the rule to previews, and limits their lifetime and their number.
+	// Previews restricts the rule to previews, which are temporary deployments that expire. It also limits their lifetime and their number.
 	Previews *Previews `json:"previews,omitempty"`
 }
 
@@ -129,7 +129,8 @@ func knownCommands() []string {
 	return known
 }
 
-// guarded returns the options that a rule must allow explicitly, and whether o sets each of them.
+// guarded returns a map with an entry for each dangerous option, meaning an option that a rule must allow explicitly. The entry is true if
+// the option is set in o.
 func guarded(o run.Options) map[string]bool {
 	return map[string]bool{
 		"forceStatefulRecreation": o.ForceStatefulRecreation,

@@ -37,7 +37,7 @@ func (p *Previews) check() error {
 	return nil
 }
 
-// life returns MaxLife, or 0 if it is not a valid duration.
+// life parses the MaxLife field as a duration. It returns 0 if the value is invalid.
 func (p *Previews) life() time.Duration {
 	life, _ := userfile.ParseDuration(p.MaxLife)
 	return life
@@ -103,7 +103,8 @@ func (a *admitting) admitGroup(ctx context.Context, req *run.Request) error {
 	return err
 }
 
-// about returns the request for one stack. For a pruned stack, the command becomes a destroy.
+// about returns a copy of the request that applies to the given stack. If the deploy prunes (removes) that stack, the copy's command is
+// "destroy".
 func (a Ask) about(s run.StackRequest) Ask {
 	a.Stack = s.StackRef
 	switch {

@@ -57,7 +57,7 @@ func (d *Desk) Answer(ctx context.Context, runID string, command runlog.Command,
 	return changed, d.Reports.Finished(ctx, run.Request{RunID: runID, From: ref.Key}, request.TaskReport{Body: body})
 }
 
-// query reads the policy and the submission for a command that the admitter handles itself, such as a cancellation.
+// query reads the admission policy and the uploaded submission for a command that the Desk handles itself, such as a cancellation.
 func (d *Desk) query(ctx context.Context, runID string, command runlog.Command, ref run.UploadRef) (*admitting, Submission, error) {
 	p, ok := placeOf(ref.Key)
 	if !ok || p.who.Principal == "" {
@@ -104,7 +104,8 @@ func (d *Desk) Cancellation(ctx context.Context, runID string, ref run.UploadRef
 	return sub.Run, a.caller(sub.Caller), nil
 }
 
-// listStacks describes the deployed stacks for which the caller has a rule. The entries have names and counts, and no values.
+// listStacks describes the deployed stacks for which the caller has a rule. The entries contain only names and counts, and no property or
+// output values.
 func (a *admitting) listStacks(ctx context.Context) ([]stacklist.Entry, error) {
 	states := stackstate.New(a.desk.Engine.States, a.desk.Engine.Log)
 	all, err := states.List(ctx)

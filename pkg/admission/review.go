@@ -33,7 +33,7 @@ func (a *admitting) review(ctx context.Context, sub Submission) (approval.Reques
 	notWaiting := refusal("run "+clip(sub.Run)+" is not waiting for approval", "it does not exist, needs none, has been decided, or has ended",
 		"`slipway runs list` shows the runs that wait.")
 	req, err := a.desk.requestOf(ctx, sub, notWaiting)
-	if err == nil && req.Root != "" { // the policy applies to the root run, which the caller submitted
+	if err == nil && req.Root != "" { // this is a child run, so check the policy against the top-level run that the caller submitted
 		req, err = engine.Request(ctx, req.Root)
 	}
 	if err != nil {

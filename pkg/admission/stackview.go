@@ -15,8 +15,8 @@ func (a *admitting) viewStacks(ctx context.Context, q stackview.Query) (stackvie
 	return stackview.Reader{States: e.States, Log: e.Log, Objects: e.Objects, Plans: e.PlanViews, Access: a.rights}.Read(ctx, q)
 }
 
-// rights returns the caller's read access to a stack. The caller can see the stack if any of the caller's rules covers it. The caller can
-// read the same values as with `slipway state pull`.
+// rights returns the caller's access to a stack. The caller can see the stack if any of the caller's rules covers it. The caller can also
+// read the values in the stack's state if the policy allows the caller to run `slipway state pull`.
 func (a *admitting) rights(stack runlog.StackRef) stackview.Rights {
 	ask := Ask{Who: a.place.who, Command: tasks.StatePull, Stack: stack, Own: a.desk.Account}
 	rights := stackview.Rights{Names: a.policy.covers(ask)}

@@ -16,7 +16,7 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/runlog"
 )
 
-// submissionVersion is the version of submissions and options that this release writes and reads.
+// submissionVersion is the format version of the Submission and Options documents that this release writes and reads.
 const submissionVersion = 1
 
 // maxSubmission is the largest submission that is read, in bytes.
@@ -57,7 +57,7 @@ type Submission struct {
 	Assembly string `json:"assembly,omitempty"`
 	// Images maps the ID of each image asset to the digest of its manifest. Manifests, configurations and layers are stored at LayerKey.
 	Images map[string]string `json:"images,omitempty"`
-	// Stacks are the selected stacks, in dependency order. A deploy uses only their IDs, and reads the rest from the archive.
+	// Stacks are the selected stacks, in dependency order. A deploy uses only their IDs, and reads all other stack details from the archive.
 	Stacks  []Stack     `json:"stacks,omitempty"`
 	Options run.Options `json:"options"`
 	PlanRun string      `json:"planRun,omitempty"`
@@ -138,7 +138,7 @@ type Options struct {
 	Commit string `json:"commit,omitempty"`
 }
 
-// strictly decodes one JSON document and rejects unknown fields. Otherwise an older control plane would silently ignore a new option.
+// strictly decodes one JSON document. It rejects unknown fields, so that an older control plane does not silently ignore a new option.
 func strictly(b []byte, into any) error { return input.DecodeKnown(b, into) }
 
 // plain checks the size of a hand-written document and converts it to standard JSON.

@@ -52,11 +52,11 @@ type Executor struct {
 	Entering func(ctx context.Context, execution, state, kind string)
 
 	init    sync.Once
-	base    context.Context // ends when the executor is closed
+	base    context.Context // cancelled when the executor is closed
 	closing context.CancelFunc
 	timers  clock.Clock
 	random  *rand.Rand
-	work    sync.WaitGroup // executions and invocations
+	work    sync.WaitGroup // counts the running executions and function invocations
 	tokens  sync.Map       // the result channels of waiting tasks, by task token
 
 	starting sync.Mutex // held while an execution is created and added to the runs map
@@ -81,7 +81,7 @@ func (e *Executor) setup() {
 		source := e.Rand
 		if source == nil {
 			var seed [32]byte
-			crand.Read(seed[:]) // never fails
+			crand.Read(seed[:]) // crypto/rand.Read never returns an error
 			source = rand.NewChaCha8(seed)
 		}
 		e.random = rand.New(source)
@@ -121,7 +121,7 @@ func (e *Executor) Start(ctx context.Context, machineARN, name string, input []b
 	}
 	first := Event{ID: 1, Timestamp: started, Type: ExecutionStarted, ExecutionStarted: &ExecutionStartedDetails{Input: in.text}}
 
-	// Starts are serialized, so that a caller that gets an existing execution also finds it in e.runs.
+	// Serialize the calls to Start. If two calls start the same execution, the second call must find that execution in e.runs.
 	e.starting.Lock()
 	defer e.starting.Unlock()
 	if !e.begin() {
@@ -206,7 +206,7 @@ func (e *Executor) jitter(d time.Duration) time.Duration {
 	return time.Duration(e.random.Float64() * float64(d))
 }
 
-// pollInterval is how often Wait looks at an execution that another process runs.
+// pollInterval is the interval at which Wait polls an execution that is running in another process.
 const pollInterval = time.Second
 
 // Wait blocks until an execution has ended, and returns it. If ctx is done first, Wait returns ctx.Err(). If the executor is closed first,

@@ -322,7 +322,7 @@ func TestDeadExecutionsAreStopped(t *testing.T) {
 	}
 }
 
-// brokenStore is a store whose writes a test can make fail.
+// brokenStore is a store that can be configured to fail on writes.
 type brokenStore struct {
 	asl.Store
 	mu   sync.Mutex

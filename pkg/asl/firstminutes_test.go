@@ -61,7 +61,8 @@ func (p *planner) counts() map[string]int {
 	return maps.Clone(p.calls)
 }
 
-// refusingStore returns an error code for a given number of attempts to start a matching execution.
+// refusingStore fails the first attempts to create the execution with a given name. The "times" field is the number of failures, and
+// "code" is their error code.
 type refusingStore struct {
 	asl.Store
 	execution, code string

@@ -25,7 +25,7 @@ const (
 type script struct {
 	mu       sync.Mutex
 	calls    []string
-	response map[string][]string // by function, and operation or action
+	response map[string][]string // keyed by the function's name and the requested operation or action
 }
 
 func (s *script) Invoke(_ context.Context, function string, payload []byte) ([]byte, error) {

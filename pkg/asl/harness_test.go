@@ -24,7 +24,7 @@ const (
 
 var start = time.Date(2026, 3, 1, 12, 0, 0, 0, time.UTC)
 
-// functions are the handlers of a test, by name.
+// functions maps Lambda function names to a test's fake handlers.
 type functions map[string]func(ctx context.Context, payload []byte) ([]byte, error)
 
 func (f functions) Invoke(ctx context.Context, function string, payload []byte) ([]byte, error) {
@@ -154,7 +154,7 @@ func summary(x asl.Execution) string {
 	return plain(strings.TrimSpace(fmt.Sprintf("%s %s %s", x.Status, x.Error, x.Cause)))
 }
 
-// types are the types of the events, in order.
+// types returns the type of each event, in order.
 func types(events []asl.Event) []string {
 	var all []string
 	for _, e := range events {

@@ -80,19 +80,19 @@ type Event struct {
 	MapIterationAborted   *MapIterationDetails    `json:"mapIterationAbortedEventDetails,omitempty"`
 }
 
-// DataDetails says whether an input or output in an event was truncated. The executor never truncates one.
+// DataDetails says whether an input or output in an event was truncated. This executor never truncates inputs or outputs.
 type DataDetails struct {
 	Truncated bool `json:"truncated"`
 }
 
-// ExecutionStartedDetails belong to ExecutionStarted. Input is JSON text.
+// ExecutionStartedDetails holds the details of an ExecutionStarted event. Input is JSON text.
 type ExecutionStartedDetails struct {
 	Input        string      `json:"input"`
 	InputDetails DataDetails `json:"inputDetails"`
 	RoleArn      string      `json:"roleArn,omitempty"`
 }
 
-// ExecutionSucceededDetails belong to ExecutionSucceeded. Output is JSON text.
+// ExecutionSucceededDetails holds the details of an ExecutionSucceeded event. Output is JSON text.
 type ExecutionSucceededDetails struct {
 	Output        string      `json:"output"`
 	OutputDetails DataDetails `json:"outputDetails"`
@@ -104,14 +104,14 @@ type ErrorDetails struct {
 	Cause string `json:"cause,omitempty"`
 }
 
-// StateEnteredDetails belong to the …StateEntered events. Input is JSON text, before InputPath.
+// StateEnteredDetails holds the details of an event such as TaskStateEntered. Input is the state's JSON input before InputPath is applied.
 type StateEnteredDetails struct {
 	Name         string      `json:"name"`
 	Input        string      `json:"input"`
 	InputDetails DataDetails `json:"inputDetails"`
 }
 
-// StateExitedDetails belong to the …StateExited events. Output is JSON text, after OutputPath.
+// StateExitedDetails holds the details of an event such as TaskStateExited. Output is the state's JSON output after OutputPath is applied.
 type StateExitedDetails struct {
 	Name          string      `json:"name"`
 	Output        string      `json:"output"`
@@ -125,8 +125,8 @@ type TaskDetails struct {
 	Resource     string `json:"resource"`
 }
 
-// TaskScheduledDetails belong to TaskScheduled. Parameters is JSON text; TimeoutInSeconds is 0 where the state
-// has no timeout.
+// TaskScheduledDetails holds the details of a TaskScheduled event. Parameters is JSON text. TimeoutInSeconds is 0 if the state has no
+// timeout.
 type TaskScheduledDetails struct {
 	TaskDetails
 	Region           string `json:"region"`
@@ -134,21 +134,21 @@ type TaskScheduledDetails struct {
 	TimeoutInSeconds int64  `json:"timeoutInSeconds,omitempty"`
 }
 
-// TaskOutputDetails belong to TaskSubmitted and TaskSucceeded. Output is JSON text.
+// TaskOutputDetails holds the details of a TaskSubmitted or TaskSucceeded event. Output is JSON text.
 type TaskOutputDetails struct {
 	TaskDetails
 	Output        string      `json:"output"`
 	OutputDetails DataDetails `json:"outputDetails"`
 }
 
-// TaskErrorDetails belong to TaskFailed and TaskTimedOut.
+// TaskErrorDetails holds the details of a TaskFailed or TaskTimedOut event.
 type TaskErrorDetails struct {
 	TaskDetails
 	Error string `json:"error,omitempty"`
 	Cause string `json:"cause,omitempty"`
 }
 
-// MapStateStartedDetails belong to MapStateStarted.
+// MapStateStartedDetails holds the details of a MapStateStarted event.
 type MapStateStartedDetails struct {
 	Length int `json:"length"`
 }

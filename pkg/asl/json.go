@@ -66,7 +66,7 @@ func keysInValue(v any) (n int) {
 	return n
 }
 
-// keysInText counts the keys in valid JSON. Each is followed by a colon that is outside of any string.
+// keysInText counts the object keys in valid JSON, by counting the colons that are outside strings.
 func keysInText(text []byte) (n int) {
 	inString := false
 	for i := 0; i < len(text); i++ {

@@ -47,7 +47,7 @@ func Load(definition []byte, substitutions map[string]string) (*Machine, error) 
 type loader struct {
 	substitutions map[string]string
 	problems      []error
-	seen          map[string]bool // state names of the whole machine
+	seen          map[string]bool // the state names found so far, anywhere in the machine
 	inMap         bool
 	hasToken      bool // true while loading the Parameters of a task that waits for a task token
 }
@@ -56,7 +56,7 @@ func (l *loader) refuse(state, format string, args ...any) {
 	l.problems = append(l.problems, &DefinitionError{State: state, Reason: fmt.Sprintf(format, args...)})
 }
 
-// partition is a placeholder that always has a value.
+// partition is the name of the ${Partition} placeholder. Unlike other placeholders, it has a default value.
 const partition = "Partition"
 
 var placeholder = regexp.MustCompile(`\$\{([^}]*)\}`)

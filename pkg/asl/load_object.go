@@ -8,7 +8,8 @@ import (
 	"time"
 )
 
-// object reads the fields of one JSON object in a definition. It reports invalid fields as they are read, and unread fields at the end.
+// object is a reader for one JSON object in a state machine definition. It reports each invalid field when the field is read. Its done
+// method reports the fields that were never read.
 type object struct {
 	l      *loader
 	state  string // the name of the state, for error messages
@@ -41,7 +42,7 @@ func (o *object) get(name string) (any, bool) {
 	return v, ok
 }
 
-// done reports the fields that were not read.
+// done reports an error for each field that the loader has not read, because such a field is unsupported.
 func (o *object) done() {
 	for _, name := range slices.Sorted(maps.Keys(o.fields)) {
 		if !o.read[name] {
@@ -85,7 +86,7 @@ func (o *object) needObject(name string) map[string]any {
 	return m
 }
 
-// list returns the objects of an optional array, which must not be empty.
+// list reads an optional field that holds an array of objects. If the field is present, the array must not be empty.
 func (o *object) list(name string) []*object {
 	v, ok := o.get(name)
 	if !ok {

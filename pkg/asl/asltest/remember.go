@@ -7,7 +7,7 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/asl"
 )
 
-// remembering adds in-memory histories to a store that keeps none.
+// remembering wraps a store that does not keep execution histories, and keeps the histories in memory.
 type remembering struct {
 	asl.Store
 	memory *asl.MemoryStore
