@@ -157,7 +157,8 @@ func TestDirectTakesRolesAndProfilesFromCdkJSON(t *testing.T) {
 	}
 	o.hasResourcesIn()
 
-	// The -r flag overrides the wrong profile for staging, and the detached process finds the profile for production.
+	// The -r flag must override the misspelled profile that cdk.json gives for staging. For production, the detached process must use the
+	// profile from cdk.json.
 	o.configure(`{"` + staging + `": {"profile": "typo"}, "` + production + `": {"profile": "prod"}}`)
 	started := o.run(exitDone, "deploy --all --yes --direct --detach -r "+stagingRole)
 	o.run(exitDone, "runs watch --direct "+regexp.MustCompile(`Started run (\S+)\.`).FindStringSubmatch(started.text)[1]).has(production + "/web/Tracker")
@@ -246,7 +247,7 @@ func TestAControlPlaneWorksInOtherAccountsAndRegions(t *testing.T) {
 			 "accounts": ["` + staging + `"], "roles": [{"arn": "` + stagingRole + `"}]}]}`))
 	})
 
-	// A control plane of release 0.2.0 refuses keys that it does not know.
+	// A control plane of release 0.2.0 rejects requests that contain unknown JSON keys.
 	o.run(exitDone, "diff --account "+fakeaws.Account)
 	o.cloud.With(func(c *fakeaws.Contents) {
 		for key, object := range c.Buckets[fakeplane.UploadsBucket] {

@@ -18,8 +18,8 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/state"
 )
 
-// This file turns resource addresses into the logical IDs that runs take. An address that matches nothing is passed on unchanged, and the
-// run reports it.
+// This file converts resource addresses, such as construct paths, to the logical IDs that the engine expects. An address that matches no
+// resource is passed on unchanged, and the engine reports the error.
 
 // declaredResources lists the resources in the templates of stacks and their nested stacks. It skips a template that it can't read.
 func (env *environment) declaredResources(asm *assembly.Assembly, stacks []*assembly.Stack) (list []addrs.Resource) {
@@ -56,19 +56,19 @@ func nestedRef(parent runlog.StackRef, logicalID string) runlog.StackRef {
 // deployedResources are the resources in the state of some stacks.
 type deployedResources struct {
 	list []addrs.Resource
-	// unused has the logical and physical IDs of orphans and of old resources that await deletion. These IDs are passed to the run unchanged,
-	// even if a construct has the same name.
+	// unused holds the logical and physical IDs of retained resources (orphans), and of replaced resources that await deletion. An address
+	// that equals one of these IDs is passed to the run unchanged, even if a construct has the same name.
 	unused map[string]bool
-	// complete is false if unused may lack IDs, as with a control plane, whose callers can't read the sidecar. An address that looks like
-	// an ID is then not treated as a construct path.
+	// complete is true if the unused map is known to contain every such ID. It is false with a control plane, because the CLI can't read the
+	// stack's sidecar file. In that case, an address that looks like an ID is never treated as a construct path.
 	complete bool
 }
 
 // mayBeID reports whether an address has the form of a logical ID or a resource's name.
 func mayBeID(address string) bool { return !strings.ContainsAny(address, "/.") }
 
-// readResources reads the state of stacks and their nested stacks, if the addresses can't be resolved otherwise. It skips unreadable
-// state, because the run reports the damage, and logical IDs need no lookup.
+// readResources reads the state of the stacks and their nested stacks, but only if that is needed to resolve the addresses. It skips
+// unreadable state: the run reports that error later, and an address that is already a logical ID works without the state.
 func (env *environment) readResources(ctx context.Context, plane Plane, stacks []*assembly.Stack, addresses []string) deployedResources {
 	d := deployedResources{unused: map[string]bool{}, complete: plane.Capabilities().Reports == nil}
 	if !slices.ContainsFunc(addresses, func(address string) bool { return d.complete || !mayBeID(address) }) {
@@ -144,7 +144,8 @@ func (d *deployedResources) isLiteral(address string) bool {
 	return d.unused[address] || !d.complete && mayBeID(address)
 }
 
-// logicalIDs resolves addresses for a command that takes logical IDs of one stack, which may be a nested one.
+// logicalIDs converts resource addresses to logical IDs within the named stack. That stack is either the outermost stack or one of its
+// nested stacks.
 func (env *environment) logicalIDs(ctx context.Context, plane Plane, outermost *assembly.Stack, name string, addresses []string) ([]string, error) {
 	d := env.readResources(ctx, plane, []*assembly.Stack{outermost}, addresses)
 	own := slices.DeleteFunc(d.list, func(r addrs.Resource) bool { return r.Stack.Name != name })

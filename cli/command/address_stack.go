@@ -49,8 +49,8 @@ func (env *environment) lookUpStack(ctx context.Context, plane Plane, address st
 	return within, ref.Name + a.Nested, err
 }
 
-// narrowed returns the scope, limited to the account and region of the stack at address. That region overrides --region, just as the
-// region in a stack's env does.
+// narrowed returns a copy of the scope that is limited to the account and region of the addressed stack. The stack's region overrides
+// --region, just as the region in a CDK stack's env property does.
 func (s scope) narrowed(address string, ref runlog.StackRef) (scope, error) {
 	if s.account != "" && ref.Account != "" && ref.Account != s.account {
 		return s, usage(fmt.Sprintf("stack %s is in account %s, and this command is limited to account %s", address, ref.Account, s.account),
@@ -90,7 +90,8 @@ func (env *environment) withStack(ctx context.Context, global *globalFlags, addr
 	})
 }
 
-// eachStack resolves several addresses, each in its own scope, and collects the distinct stacks that find returns for them.
+// eachStack resolves each stack address and calls the find callback within that address's account and region. It returns the stacks from
+// all calls, without duplicates.
 func (env *environment) eachStack(ctx context.Context, plane Plane, addresses []string,
 	find func(scope, context.Context, Plane, []string) ([]*assembly.Stack, error),
 ) (stacks []*assembly.Stack, err error) {
@@ -115,7 +116,8 @@ func (env *environment) eachStack(ctx context.Context, plane Plane, addresses []
 // errNoRun is wrapped by the error for an argument that matches no run.
 var errNoRun = errors.New("no run")
 
-// byRunOrStack uses find to look up an argument, which may be a run ID, part of a run ID, or a stack address.
+// byRunOrStack looks up a command-line argument with the find callback. The argument may be a run ID, part of a run ID, or a stack
+// address.
 func byRunOrStack[T any](ctx context.Context, env *environment, plane Plane, word string, find func(scope, string) (T, error)) (found T, err error) {
 	if a := addrs.ParseStack(word); !a.IsPath() && a.Name+a.Nested == word {
 		if found, err = find(env.scope, word); !errors.Is(err, errNoRun) {

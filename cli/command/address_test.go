@@ -9,7 +9,7 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/state"
 )
 
-// asControlPlane wraps the simulated AWS so that the caller can't read state, which is also true with a real control plane.
+// asControlPlane wraps the simulated AWS to imitate a control plane, whose callers can't read state directly.
 type asControlPlane struct{ Plane }
 
 func (p asControlPlane) States() *state.Store { return &state.Store{Objects: outOfReach{}} }

@@ -47,8 +47,8 @@ func (env *environment) synthOptions(ctx context.Context, plane Plane, a appFlag
 	if opts.Context, err = synth.ParseContext(a.Context); err != nil {
 		return opts, err
 	}
-	// As with the CDK CLI, validation errors don't fail the synthesis. The command evaluates them, because it knows the selected stacks and
-	// the flags.
+	// As with the CDK CLI, validation errors don't fail the synthesis. Slipway decides afterwards whether they are fatal, because that depends
+	// on the selected stacks and the flags.
 	opts.Context = merged(map[string]any{"@aws-cdk/core:failSynthOnValidationErrors": false}, opts.Context)
 	// Without a home directory, the optional ~/.cdk.json is skipped.
 	opts.HomeDir, _ = os.UserHomeDir()
@@ -118,7 +118,7 @@ func (env *environment) chooseStacks(ctx context.Context, plane Plane, asm *asse
 	return selected, nil
 }
 
-// annotations shows the annotations and validation findings of stacks. It returns those that stop the command.
+// annotations prints the CDK annotations and validation findings of the stacks. It returns the fatal ones as an error.
 func (env *environment) annotations(stacks []*assembly.Stack, a appFlags) error {
 	rules := findings.Rules{Strict: a.Strict, StrictName: "--strict", IgnoreErrors: a.IgnoreErrors, IgnoreErrorsName: "--ignore-errors"}
 	var fatal diag.Diagnostics
@@ -161,14 +161,14 @@ func stackEntries(stacks []*assembly.Stack) []views.StackEntry {
 	return list
 }
 
-// desired has the selected stacks of the app, with their parameters and tags.
+// desired is the desired state: the app's selected stacks, with their parameters and tags.
 type desired struct {
 	asm        *assembly.Assembly
 	stacks     []*assembly.Stack
 	parameters map[string]map[string]string
 	// tags are the stack tags in the parameters file.
 	tags map[string]string
-	// stackNameTag is the setting of that name in cdk.json.
+	// stackNameTag is the key of the tag that receives each stack's name. It comes from the "stackNameTag" setting in cdk.json.
 	stackNameTag string
 }
 
@@ -216,7 +216,8 @@ func stackNameTag() (string, error) {
 	return key, nil
 }
 
-// merged returns a map with the entries of both, or nil if there are none. The second map wins.
+// merged returns a map with the entries of both maps, or nil if both are empty. If a key is in both, the value from the second map is
+// used.
 func merged[V any](first, second map[string]V) map[string]V {
 	if len(first)+len(second) == 0 {
 		return nil

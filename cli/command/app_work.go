@@ -44,7 +44,8 @@ func (s synthesisFlags) environment() []string {
 	return os.Environ()
 }
 
-// withoutFindings skips the CDK's built-in validator, unless --strict asks for its warnings.
+// withoutFindings returns flags that skip the CDK's built-in validator. With --strict the validator still runs, because that flag needs
+// the validator's warnings.
 func (a appFlags) withoutFindings() appFlags {
 	a.noFindings = !a.Strict
 	return a
@@ -80,8 +81,8 @@ func (env *environment) forSelection(plane Plane, patterns []string, a appFlags,
 	return a
 }
 
-// forDeploy returns the flags with which deploy and watch run the app. looksAhead is true for plan and rehearse, which skip nothing because
-// a later deploy uses their assembly.
+// forDeploy returns the synthesis flags for the deploy and watch commands. looksAhead is true for the plan and rehearse commands. Those
+// two need a complete synthesis, because a later deploy uses their cloud assembly.
 func (env *environment) forDeploy(plane Plane, patterns []string, a appFlags, selection selectionFlags, looksAhead bool) appFlags {
 	if looksAhead {
 		return a

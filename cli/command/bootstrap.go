@@ -148,13 +148,13 @@ type installation struct {
 	account, region string
 	name            string // the control plane's name
 	bucket          statebucket.Found
-	newBucket       bool   // the state bucket did not exist when the command began
+	newBucket       bool   // true if the state bucket did not exist when the command began
 	prefix          string // the value of --state-prefix
 	parameters      map[string]string
 	installed       bootstrap.Installed // the control plane as it was when the command began
 	before          installed.Stack     // the control plane's stack as it was when the command began
 	standby         *installed.Standby  // the control plane given by --standby
-	// judge checks the execution role's policies for missing permissions, and is nil in the sandbox. The role field holds the results.
+	// judge checks the execution role's policies for missing permissions. It is nil in the sandbox. Its results are stored in the role field.
 	judge func(ctx context.Context) []doctor.Check
 	role  []doctor.Check
 }
@@ -361,7 +361,7 @@ func (env *environment) install(ctx context.Context, plane Plane, in *installati
 		return err
 	}
 	own := in.asm.Stacks[0]
-	own.TerminationProtection = true // The assembly of an earlier release does not set this.
+	own.TerminationProtection = true // The assembly of an earlier release does not enable termination protection.
 	stacks := []*assembly.Stack{own}
 	values := map[string]map[string]string{own.ID: in.parameters}
 	in.parameters["StateBucketName"] = in.bucket.Name

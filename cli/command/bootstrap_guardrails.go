@@ -52,7 +52,8 @@ func (f *bootstrapFlags) checkGuardrails() (err error) {
 	return onboarding.CheckGuardrails(f.RolePath, f.Boundary)
 }
 
-// parameter returns the value that a parameter will have, or "" for its default.
+// parameter returns the value that a parameter of the control plane's stack will have after the bootstrap, or "" if the template's default
+// applies.
 func (in *installation) parameter(name string) string {
 	if value, given := in.parameters[name]; given {
 		return value

@@ -88,7 +88,7 @@ func TestBootstrapChecksTheStoredPoliciesBeforeItChangesAnything(t *testing.T) {
 	stored := func(expression string) string {
 		return `{"version":1,"rules":[],"plans":[{"name":"keep","cel":"` + expression + `"}]}`
 	}
-	const goesOn = "the upgrade goes on" // the test uses this error to stop a command that has passed the check
+	const goesOn = "the upgrade goes on" // the test injects this error to stop the command once the check has passed
 	const wrong, corrected = "changes.all(c, c.action != 'Delete')", "changes.all(c, c.action != 'delete')"
 	for _, c := range []struct {
 		name, body string

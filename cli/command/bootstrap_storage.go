@@ -55,7 +55,8 @@ func (env *environment) prepareStorage(ctx context.Context, cfg aws.Config, obje
 	return err
 }
 
-// getsOwnStorage reports whether the command installs a new control plane without choosing its asset storage.
+// getsOwnStorage reports whether the control plane defaults to Slipway's own asset storage. That is the case for a new installation if the
+// user has not chosen the storage.
 func (in *installation) getsOwnStorage() (bool, error) {
 	if _, chosen := in.parameters[assetStorageParameter]; chosen || in.f.BucketOnly {
 		return false, nil
@@ -76,8 +77,8 @@ func (env *environment) prepareBucket(ctx context.Context, cfg aws.Config, in *i
 	return env.applyStorage(ctx, p, in.f.change)
 }
 
-// applyStorage creates a bucket or a repository. If the resource already exists, applyStorage lists the changes and applies them only if
-// the user agrees. Otherwise it warns and succeeds, because the storage works without the changes.
+// applyStorage creates an asset bucket or an image repository. If the resource already exists, applyStorage lists the changes and asks
+// before applying them. Without the user's consent it only prints a warning, because the storage works without the changes.
 func (env *environment) applyStorage(ctx context.Context, p *storage.Plan, f changeFlags) (err error) {
 	env.streams.Diagnostics(collections.Map(p.Manual, p.ManualWarning))
 	if len(p.Changes) > 0 {

@@ -14,7 +14,7 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/runlog"
 )
 
-// newCancel is `slipway cancel` and `slipway runs cancel`.
+// newCancel returns the command for both `slipway cancel` and `slipway runs cancel`.
 func newCancel(env *environment, global *globalFlags, name string) *cobra.Command {
 	asJSON := false
 	cmd := &cobra.Command{

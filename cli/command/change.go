@@ -25,7 +25,7 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/state"
 )
 
-// defaultConcurrency is how many operations are in one wave by default.
+// defaultConcurrency is the default number of resource operations that run in parallel in one wave.
 const defaultConcurrency = 40
 
 // changeFlags are the flags that deploy, destroy and rollback share.
@@ -74,15 +74,16 @@ type change struct {
 	options    run.Options
 	parameters map[string]map[string]string // by Stack.ID
 	role       []finding.Check              // for a bootstrap, the checks of the execution role
-	// saved is true if the plan is saved for a later command. The plan's run must then be stored too.
+	// saved is true if the plan is saved for a later command. In that case, the run that computes the plan must be stored too.
 	saved bool
 	// ignoresDeleteRetained is true if the user has passed --delete-retained outside the sandbox.
 	ignoresDeleteRetained bool
-	// holds is an optional check that fails if the new plan differs from one that was approved earlier.
+	// holds optionally checks that an earlier approval is still valid. It returns an error if the new plan differs from the approved plan.
 	holds func([]plan.StackView) error
 }
 
-// words returns the command's progress title, past participle and confirmation question.
+// words returns three texts for the command's messages: the title of the progress display, the past participle for the result, and the
+// confirmation question.
 func (c change) words() (going, done, question string) {
 	switch c.command {
 	case runlog.CommandDestroy:
@@ -137,7 +138,7 @@ func (env *environment) carryOut(ctx context.Context, plane Plane, asm *assembly
 	if err != nil {
 		return err
 	}
-	defer events.close() //nolint:errcheck // follow closes it and tells; a command that ends before has written nothing
+	defer events.close() //nolint:errcheck // env.follow closes the file and reports any error; until then the file is empty
 
 	sub := run.Submission{Command: c.command, Options: c.options, Parameters: c.parameters, Detach: f.Detach, Caller: caller(env.getenv)}
 	commit := make(chan string, 1)
@@ -187,8 +188,8 @@ func (env *environment) carryOut(ctx context.Context, plane Plane, asm *assembly
 	}
 	runID := p.runID
 	if !submitted {
-		// With --yes and --wait-for-lock, the run need not match the plan, because the process that holds the lock is likely to make the plan
-		// stale.
+		// With --yes and --wait-for-lock, the run need not match the plan. The process that holds the lock is likely to change the stack, which
+		// would make the plan stale.
 		if !f.Yes || f.WaitForLock == 0 || c.holds != nil || f.keepsStateful != "" {
 			sub.PlanRun = p.runID
 		}
@@ -269,7 +270,7 @@ func (env *environment) chooseFormat(c *change) error {
 	}
 	version, err := state.ParseFormat(env.getenv(state.FormatVariable))
 	c.options.StateFormat = cmp.Or(c.options.StateFormat, version)
-	return err //nolint:wrapcheck // it is a diagnostic that says it all
+	return err //nolint:wrapcheck // the error is a diagnostic that needs no further context
 }
 
 // planned is the result of a plan run.
@@ -311,7 +312,7 @@ func (env *environment) plan(ctx context.Context, plane Plane, asm *assembly.Ass
 	return planned{runID: runID, views: list, warnings: found}, nil
 }
 
-// planRefusal returns the reason why a run ended without a plan.
+// planRefusal returns the reason why a run failed to produce a plan.
 func planRefusal(h runlog.Header, stacks []*assembly.Stack, parameters map[string]map[string]string) diag.Diagnostics {
 	found := withValues(planDiagnostics(h), stacks, parameters)
 	if !found.HasErrors() {

@@ -6,7 +6,7 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/synth"
 )
 
-// chooseRoutes sets the types that go through Cloud Control and through CloudFormation.
+// chooseRoutes sets which resource types are provisioned through Cloud Control, and which through CloudFormation.
 func chooseRoutes(o *run.Options, cloudControl, cloudFormation []string) error {
 	if err := chooseTypes(&o.CloudControl, "--cloud-control", cloudControl, "cloudControl", synth.CloudControl); err != nil {
 		return err

@@ -7,8 +7,8 @@ import (
 	"testing"
 )
 
-// These tests check in the sandbox that Slipway avoids problems that users have reported in other tools. Package views tests the display
-// problems.
+// These tests use the sandbox to check that Slipway avoids problems that users have reported in other tools. Problems with the display are
+// tested in package views.
 
 // printed is the text that a command wrote to standard output or standard error.
 type printed struct {
@@ -95,7 +95,7 @@ func TestComplaintASecurityRuleWithoutItsOwner(t *testing.T) {
 	p := newProject(t)
 	p.write("line.template.json", fmt.Sprintf(groups, "Database", "Bastion"))
 	p.piped(exitDone, "deploy --yes --app app")
-	p.write("line.template.json", fmt.Sprintf(groups, "Bastion", "Database")) // the same rule, moved
+	p.write("line.template.json", fmt.Sprintf(groups, "Bastion", "Database")) // move the ingress rule to the other security group
 	_, errs := p.piped(exitFailed, "deploy --require-approval broadening --app app")
 	errs.has("    Database\n      ＋ allows  ingress tcp 22", "0.0.0.0/0", "approval is needed").lacks("Bastion")
 }

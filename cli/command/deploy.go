@@ -42,7 +42,8 @@ type deployFlags struct {
 	Stacks                  int
 }
 
-// recreate returns the resources to recreate through another provider, by logical ID.
+// recreate returns the resources that flags such as --recreate-via-cc-api move to another provider. The result maps each logical ID to its
+// new provider.
 func (f *deployFlags) recreate(declared []addrs.Resource) (map[string]provider.Route, error) {
 	via := map[string]provider.Route{}
 	for _, address := range f.ViaCloudControl {

@@ -5,7 +5,8 @@ import (
 	"github.com/slipway-cdk/slipway/internal/util/collections"
 )
 
-// resourcesToRecreate converts the addresses of --recreate to the form of request.Options.Recreate, which does not name the stack.
+// resourcesToRecreate converts the addresses given with --recreate to the format of request.Options.Recreate. Addresses in that format
+// don't include a stack name.
 func (env *environment) resourcesToRecreate(d desired, addresses []string) ([]string, error) {
 	if len(addresses) == 0 {
 		return nil, nil
@@ -18,7 +19,7 @@ func (env *environment) resourcesToRecreate(d desired, addresses []string) ([]st
 			return nil, err
 		}
 		if !found {
-			resolved = append(resolved, address) // A macro may add the resource. If not, the planner rejects the address.
+			resolved = append(resolved, address) // A macro may still add this resource. If no macro does, the planner rejects the address.
 			continue
 		}
 		for _, other := range declared {

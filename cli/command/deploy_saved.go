@@ -75,7 +75,8 @@ func decidedByPlan(cmd *cobra.Command, args []string) (name string) {
 	return name
 }
 
-// savedDesire finds the stacks of a plan. It runs the app only if --app is given, because a plan file must never cause a command to run.
+// savedDesire finds the stacks of a saved plan. It runs the app only if --app is given, because a plan file must never be able to execute
+// a shell command.
 func (env *environment) savedDesire(ctx context.Context, plane Plane, global globalFlags, file planfile.File, f deployFlags) (d desired, err error) {
 	global.Account = file.OnlyAccount
 	if f.app.App != "" {
@@ -98,7 +99,7 @@ func (env *environment) savedDesire(ctx context.Context, plane Plane, global glo
 		return d, env.requests.checkFresh(file, nil)
 	}
 	f.values.home = env.home
-	given, _, err := f.values.resolve(ctx, d.stacks) // the plan has the tags
+	given, _, err := f.values.resolve(ctx, d.stacks) // ignore the returned tags, because the saved plan already contains the tags
 	d.parameters = map[string]map[string]string{}
 	for _, s := range d.stacks {
 		d.parameters[s.ID] = collections.Merge(file.Parameters[s.ID])

@@ -45,8 +45,8 @@ func (env *environment) destroyGroup(ctx context.Context, plane Plane, args []st
 	return env.change(ctx, plane, nil, stacks, f.change, c)
 }
 
-// stacksOfGroup returns a group and its stacks, filtered by --account, with dependencies first. With recoverFirst it recovers interrupted
-// runs, so that the plan includes the resources that they created.
+// stacksOfGroup returns a stack group and its stacks, filtered by --account, with dependencies first. If recoverFirst is true, it first
+// recovers interrupted runs, so that the plan includes the resources that those runs created.
 func (env *environment) stacksOfGroup(ctx context.Context, plane Plane, name string, recoverFirst bool) (stackgroup.Group, []*assembly.Stack, error) {
 	if recoverDead := plane.Capabilities().SettleDead; recoverFirst && recoverDead != nil {
 		if err := recoverDead(ctx); err != nil {

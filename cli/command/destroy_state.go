@@ -118,7 +118,8 @@ func (env *environment) deployedStack(ctx context.Context, plane Plane, address 
 	return nil, diag.Diagnostics{d}
 }
 
-// notDeployed says that there is no stack to destroy at ref. namesakes are the deployed stacks with the same name.
+// notDeployed returns a diagnostic saying that there is no stack to destroy at ref. The namesakes argument lists the stacks with the same
+// name that are deployed elsewhere.
 func notDeployed(severity diag.Severity, ref runlog.StackRef, namesakes []runlog.StackRef) diag.Diagnostic {
 	d := diag.Diagnostic{
 		Severity: severity, Summary: fmt.Sprintf("stack %q is not deployed in %s", ref.Name, describePlace(ref)),
@@ -198,7 +199,7 @@ func orderByState(ctx context.Context, plane Plane, stacks []*assembly.Stack) (o
 				continue
 			}
 			visit(source)
-			if slices.Contains(ordered, source) { // source is missing only if the stacks have a dependency cycle
+			if slices.Contains(ordered, source) { // false only if the stacks have a dependency cycle
 				s.DependsOn = append(s.DependsOn, source.Name)
 			}
 		}

@@ -84,7 +84,7 @@ func newRunsCarry(env *environment, global *globalFlags) *cobra.Command {
 	}
 }
 
-// detached says which run was started and how to follow it.
+// detached prints the ID of a run that was started with --detach, and explains how to follow the run.
 func (env *environment) detached(runID string, c change, f changeFlags, stacks []string) error {
 	if f.JSON {
 		return views.WriteJSON(env.streams.Out, views.NewStartedDocument(runID, c.command, stacks))

@@ -73,7 +73,8 @@ func optionalRun(cmd *cobra.Command, args []string) error {
 	return oneArgument("a RUN")(cmd, args)
 }
 
-// diagnosisReader describes the caller, so that the commands that a diagnosis suggests use the same mode.
+// diagnosisReader returns the user's settings that a diagnosis needs, such as the profile and the mode flags. The diagnosis repeats these
+// flags in the commands that it suggests.
 func (env *environment) diagnosisReader(cmd *cobra.Command, global *globalFlags) diagnosis.Reader {
 	r := diagnosis.Reader{Home: env.home, Profile: global.Profile, Simulated: global.Local, Checkout: os.DirFS(".")}
 	r.WithRequest = env.requests.completeCommand
@@ -97,8 +98,8 @@ func (env *environment) diagnosisReader(cmd *cobra.Command, global *globalFlags)
 // executionOfRun matches the run ID at the end of an execution's name; see execution.Name.
 var executionOfRun = regexp.MustCompile(`-(\d{8}T\d{9}Z-[0-9a-f]+)$`)
 
-// deploying lists the commands that change resources. When diagnose chooses a run by default, it considers every run of these commands. It
-// skips successful runs of other commands, because users run those commands while investigating a failure.
+// deploying lists the commands that change resources. When `slipway diagnose` has to choose a run, every run of these commands is a
+// candidate. Successful runs of other commands are skipped, because users run those commands while investigating a failure.
 var deploying = []runlog.Command{runlog.CommandDeploy, runlog.CommandDestroy, runlog.CommandRollback}
 
 // runToDiagnose resolves the optional argument of the diagnose or console command to a run ID.
@@ -143,12 +144,13 @@ func (s scope) runToDiagnose(ctx context.Context, log runlog.Store, args []strin
 	}
 	h, err := s.resolveRun(ctx, log, word)
 	if h.Failure.NotBegun() {
-		return h.Root, err // the cause is in another stack
+		return h.Root, err // this stack never started because of another stack, so diagnose the whole deployment
 	}
 	return h.RunID, err
 }
 
-// refusedIn reports whether a run that belongs to no single stack was rejected with an error about a stack that may be in the scope.
+// refusedIn reports whether a run was rejected because of a stack that may be in the scope. It applies only to runs that don't belong to a
+// single stack.
 func (s scope) refusedIn(h runlog.Header) bool {
 	return h.Stack.Name == "" && slices.ContainsFunc(h.Diagnostics, func(d diag.Diagnostic) bool { return s.refuses(d, d.Stack) })
 }

@@ -160,7 +160,7 @@ func (env *environment) drift(ctx context.Context, plane Plane, stacks []*assemb
 	return exitError{exitFailed}
 }
 
-// recordable returns the fingerprints of the values that --accept would add to baselines.
+// recordable returns the fingerprints of the values that --accept would record as the baseline for later drift checks.
 func recordable(r tasks.DriftReport) (fingerprints []string) {
 	for _, stack := range r.Stacks {
 		for _, n := range stack.NotCompared {

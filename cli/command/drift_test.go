@@ -103,7 +103,7 @@ func TestASettingThatAnOlderBaselineLacksIsNotComparedUntilItIsAccepted(t *testi
 	k.does("drift", exitFailed, "1 modified", "alias/second", "denyAll")
 }
 
-// driftNextToSecrets causes drift in the object and list properties of secretsApp that contain its various kinds of secrets.
+// driftNextToSecrets causes drift in the resources of secretsApp. It changes the object and list properties that also contain secrets.
 func (k kept) driftNextToSecrets() {
 	k.byHand("Function", func(live object) { live["Environment"].(object)["Variables"].(object)["By"] = "hand" })
 	k.byHand("JoinedGroup", func(live object) {

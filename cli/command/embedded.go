@@ -7,8 +7,8 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/clock"
 )
 
-// Run runs one command line inside another program, and returns its exit code. The command gets its Plane from the open callback,
-// regardless of its flags, and handles no signals. The control plane's benchmark uses Run to measure the real command.
+// Run runs one command line inside another program, and returns its exit code. The command handles no signals. It always gets its Plane
+// from the open callback, whichever mode the flags select. The control plane's benchmark uses Run to measure the real command.
 func Run(ctx context.Context, streams *views.Streams, getenv func(string) string, open func(context.Context) (Plane, error), args ...string) int {
 	return execute(ctx, &environment{
 		streams: streams, getenv: getenv, clock: clock.Real{},

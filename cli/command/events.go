@@ -152,7 +152,8 @@ func (s scope) findRun(ctx context.Context, log runlog.Store, stack, runID strin
 	return changes[at], others[:min(len(others), maxOtherRuns)], nil
 }
 
-// refusedPlan returns the latest plan run that failed because of the stack. For a stack that was never deployed, it is the only history.
+// refusedPlan returns the latest plan run that failed because of the given stack. If the stack was never deployed, such a run is the only
+// history that it has.
 func (s scope) refusedPlan(ctx context.Context, log runlog.Store, stack string) (runlog.Header, error) {
 	runs, err := log.ListRuns(ctx, runlog.Filter{Limit: listedRuns})
 	if err != nil {

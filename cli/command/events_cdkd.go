@@ -24,7 +24,7 @@ type sharedLog struct {
 	runlog.Store
 	states stackstate.Bucket
 	others map[string]runlog.Header
-	// reported are the events that a control plane has reported, by run.
+	// reported holds the history events that were fetched through a control plane, by run ID.
 	reported map[string][]state.DeploymentEvent
 }
 

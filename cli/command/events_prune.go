@@ -42,7 +42,7 @@ Without STACK, "slipway events prune" shows the events of a stack that is named 
 				if err := checkRef(state.Ref{Stack: state.OutermostStack(stack), Region: env.scope.region}); err != nil {
 					return err
 				}
-				stacks, err := env.scope.recordedOrNew(ctx, plane, stack) // events outlive the state
+				stacks, err := env.scope.recordedOrNew(ctx, plane, stack) // a stack can still have events after its state was deleted
 				if err != nil {
 					return err
 				}
@@ -73,8 +73,8 @@ func (f *pruneFlags) check(keeps bool) error {
 	return nil
 }
 
-// yieldToStack lets `slipway events prune` show the events of a stack named "prune". It removes the subcommand prune if the arguments are
-// already a complete events command.
+// yieldToStack lets `slipway events prune` show the events of a stack named "prune". If the arguments are valid for `slipway events`
+// itself, it removes the "prune" subcommand from the command tree.
 func yieldToStack(root *cobra.Command, args []string) {
 	prune, rest, err := root.Find(args)
 	if err != nil || prune.CommandPath() != "slipway events prune" {

@@ -45,7 +45,7 @@ type fakePlane struct {
 	record    string // file that submissions are written to
 	onEvents  func()
 	closed    bool
-	// cancelled maps each cancelled run to the caller that cancelled it. If stubborn is set, the runs continue anyway.
+	// cancelled maps each cancelled run to the caller that cancelled it. If the stubborn field is true, runs ignore the cancellation.
 	cancelled map[string]string
 	stubborn  bool
 }
@@ -114,7 +114,7 @@ func (f *fakePlane) Submit(_ context.Context, _ *assembly.Assembly, stacks []*as
 	return f.Runs[0].RunID, nil
 }
 
-// Wait returns at once for a plan run. It blocks for other runs, because the test decides when they close.
+// Wait returns at once for a plan run. It blocks for other runs, because the test decides when those runs end.
 func (f *fakePlane) Wait(ctx context.Context, runID string) (runlog.Header, error) {
 	if runID == planRunID {
 		return f.Log().Header(ctx, runID)

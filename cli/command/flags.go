@@ -37,9 +37,9 @@ type globalFlags struct {
 	// PlaneRegion is the control plane's region. It defaults to Region.
 	PlaneRegion string
 	Verbose     bool
-	// deploys is true for a command that waits for the plane to be ready after it has run the app.
+	// deploys is true for a command that runs the app first, and only then waits for the Plane's setup checks.
 	deploys bool
-	// login may be nil.
+	// login caches the command's credentials. It may be nil.
 	login *login
 }
 
@@ -72,7 +72,7 @@ var regionName = regexp.MustCompile(`^[a-z]+(-[a-z]+)+-[0-9]+$`)
 const localRegion = "us-east-1"
 
 const (
-	// jsonShape is the annotation for a command whose --json output has the same format for failures as for results.
+	// jsonShape is a cobra annotation. It marks commands that print the same kind of JSON document with --json whether they succeed or fail.
 	jsonShape  = "slipway/json"
 	jsonResult = "result"
 	// flagGroup is the pflag annotation that holds a flag's heading in the help.
@@ -112,7 +112,8 @@ func (g *globalFlags) register(fs *pflag.FlagSet, getenv func(string) string) {
 	})
 }
 
-// choose resolves a conflict between --local and --direct. A flag overrides the environment, and any other conflict is an error.
+// choose selects the mode if both --local and --direct are enabled. A flag overrides an environment variable. Two flags, or two
+// environment variables, are an error.
 func (g *globalFlags) choose(fs *pflag.FlagSet) error {
 	if !g.Local || !g.Direct {
 		return nil

@@ -73,7 +73,7 @@ func (env *environment) follow(ctx context.Context, plane Plane, stacks []*assem
 	return err
 }
 
-// follower creates a run's follower, and the view that shows the progress on standard error.
+// follower creates the Follower that reads a run's events, and the view that shows the progress on standard error.
 func (env *environment) follower(plane Plane, title string, expect views.Expectation, plans ...plan.StackView) (*views.Follower, views.ProgressView) {
 	forecast := timeleft.New(plane.Log(), plans)
 	view := env.streams.Progress(title, expect, forecast.Estimate)
@@ -128,7 +128,8 @@ func (env *environment) report(ctx context.Context, plane Plane, root runlog.Hea
 	return exitOf(root.Result)
 }
 
-// unreportedFailures returns the errors that no failed operation has reported, such as a rejected plan or a failure of the engine.
+// unreportedFailures returns the errors that were not already shown as a failed operation, such as a rejected plan or a failure of the
+// engine.
 func unreportedFailures(root runlog.Header, outcomes []views.Outcome, reported map[string]bool) diag.Diagnostics {
 	var list diag.Diagnostics
 	names := views.StacksOf(outcomes)
@@ -159,8 +160,8 @@ func onlyErrors(list diag.Diagnostics) diag.Diagnostics {
 	return errs
 }
 
-// watch follows a run's events, and concurrently calls plane.Wait. Wait detects that the run's process has died, which the run log does
-// not show.
+// watch follows a run's events, and concurrently calls plane.Wait. The call to Wait is needed to detect that the run's process has died,
+// because the run log does not show that.
 func watch(ctx context.Context, plane Plane, follower *views.Follower, runID string) (runlog.Header, error) {
 	watching, stop := context.WithCancelCause(ctx)
 	ended := make(chan struct{})

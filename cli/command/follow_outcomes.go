@@ -11,8 +11,9 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/runlog"
 )
 
-// earlyOutcomes reads the outcomes of a deployment's stacks while the follower is still reading the last events. This saves a round trip
-// to the control plane. It wraps the follower's log to discover the stacks' runs, and wraps the plane to detect the end of the deployment.
+// earlyOutcomes prefetches the results of a deployment's stacks while the follower is still reading the last events. This saves a round
+// trip to the control plane. earlyOutcomes wraps the follower's run log to discover each stack's run, and wraps the Plane to detect the
+// end of the deployment.
 type earlyOutcomes struct {
 	Plane
 	views.RunSource

@@ -42,7 +42,8 @@ func secretTemplate(resources ...string) string {
 
 const (
 	retain = `,"DeletionPolicy":"Retain","UpdateReplacePolicy":"Retain"`
-	// failsLast is a resource that is created after resource A. It fails because the SSM parameter Taken already has the same name.
+	// failsLast is a resource that is created after resource A. Its creation fails because another SSM parameter, with the logical ID "Taken",
+	// has the same name.
 	failsLast = `"Fails":{"Type":"AWS::SSM::Parameter","DependsOn":["A","Taken"],"Properties":{"Name":"taken","Type":"String","Value":"v"}}`
 	taken     = `"Taken":{"Type":"AWS::SSM::Parameter","Properties":{"Name":"taken","Type":"String","Value":"v"}}`
 )
@@ -90,7 +91,7 @@ func (a assetApp) collectLater(want string, says ...string) {
 	}
 }
 
-// forgetAssets makes the sidecar of a stack look like that of release 0.2.0.
+// forgetAssets rewrites a stack's sidecar file as release 0.2.0 would have written it, without asset lists.
 func (a assetApp) forgetAssets(stack string) {
 	a.behind(func(p *local.Plane, _ *state.Record) error {
 		sidecar, etag, err := p.States().LoadSidecar(a.Context(), stack, localRegion)
@@ -159,7 +160,7 @@ func TestGCKeepsTheAssetsOfNestedStacks(t *testing.T) {
 	a.does("deploy --disable-validation --yes --app @", exitFailed)
 	a.collectLater("three two")
 
-	// If an earlier release deployed a nested stack that has not changed since, the parent's asset list protects its assets.
+	// A nested stack may be unchanged since an earlier release deployed it. Its assets are then protected by the parent stack's asset list.
 	a.write("Child.json", secretTemplate(userOf("B", "two", "")))
 	a.forgetAssets("App~A")
 	a.deploy("two", fmt.Sprintf(child, "v2"), taken)

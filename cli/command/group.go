@@ -33,10 +33,11 @@ func (f *groupFlags) register(fs *pflag.FlagSet) {
 	})
 }
 
-// resolve returns the group of a deploy and the digest of its context. It adds the name of a preview to the app's context. wholeApp is
-// true if the command selects all stacks.
+// resolve returns the stack group that a deploy belongs to, and a digest of the CDK context. For a preview, it adds the preview's name to
+// the app's context. wholeApp is true if the command selects all stacks.
 func (f groupFlags) resolve(fs *pflag.FlagSet, app *appFlags, wholeApp bool) (group stackgroup.Spec, contextDigest string, err error) {
-	// An unset variable in a pipeline can leave a flag's value empty. That must not cause the permanent stacks to be deployed.
+	// An unset variable in a pipeline can leave a flag's value empty. An empty --preview must not deploy the permanent stacks instead of a
+	// preview.
 	group = stackgroup.Spec{Name: f.Group, Preview: fs.Changed("preview"), Prune: f.Prune, Change: f.Change}
 	switch {
 	case group.Preview && fs.Changed("group"):

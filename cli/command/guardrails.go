@@ -13,7 +13,8 @@ import (
 const guardrailAdvice = "A service control policy of your organization denies this, so more IAM permissions won't help. Ask its administrators " +
 	"what it demands. Typical demands are a region, tags, a role path or a permissions boundary; docs/guardrails.md says how to meet each."
 
-// deniedByOrganization recognizes AWS's message (https://docs.aws.amazon.com/IAM/latest/UserGuide/troubleshoot_access-denied.html).
+// deniedByOrganization reports whether an AWS error message says that a service control policy denied the request
+// (https://docs.aws.amazon.com/IAM/latest/UserGuide/troubleshoot_access-denied.html).
 func deniedByOrganization(message string) bool {
 	return strings.Contains(message, "service control policy")
 }

@@ -37,7 +37,8 @@ func TestTheGuidesShowWhatTheirCommandsPrint(t *testing.T) {
 	}
 }
 
-// driftInSandbox changes a simulated resource outside of a deploy. It takes a stack, a logical ID, a property and a number.
+// driftInSandbox changes a simulated resource outside of a deploy. The arguments are a stack name, a logical ID, a property name, and the
+// property's new numeric value.
 func driftInSandbox(t *testing.T, dir string, args []string) {
 	plane, err := local.Open(t.Context(), local.Options{Dir: filepath.Join(dir, ".slipway")})
 	if err != nil {

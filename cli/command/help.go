@@ -82,7 +82,7 @@ func flagsHelp(b *strings.Builder, cmd *cobra.Command) {
 			shown.Value = struct{ pflag.Value }{f.Value}
 		}
 		if f.DefValue == "0s" {
-			shown.DefValue = "0" // pflag hides "0s" only for its own type of duration
+			shown.DefValue = "0" // pflag omits a default of "0s" from the help only for its own duration type
 		}
 		sets[heading].AddFlag(&shown)
 	}

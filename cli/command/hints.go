@@ -47,7 +47,7 @@ func (flags modeFlags) with(name, text string) modeFlags {
 
 var suggestedCommand = regexp.MustCompile("`slipway [a-z][^`\n]*`")
 
-// complete adds the flags to each command that a message quotes. A flag that the command already has keeps its value.
+// complete adds the flags to each slipway command that is quoted in the message. It skips flags that the quoted command already has.
 func (flags modeFlags) complete(message string) string {
 	return suggestedCommand.ReplaceAllStringFunc(message, func(quoted string) string {
 		command := strings.Trim(quoted, "`")
@@ -75,7 +75,7 @@ func takesFlag(words []string, name string) bool {
 		// This command installs resources with the caller's own credentials, and in only one region.
 		return !slices.Contains([]string{"direct", "account", "role-arn"}, name) && !(name == "plane-region" && has("region"))
 	case slices.Contains(words[:min(len(words), 2)], "list"):
-		return name != "account" // A suggested list should also show the stacks of other accounts.
+		return name != "account" // Omit --account, so that a suggested list command also shows the stacks of other accounts.
 	}
 	return true
 }
@@ -157,8 +157,9 @@ func (r appRequest) completeCommand(root *cobra.Command, line string) string {
 	return strings.Join(words, " ")
 }
 
-// stacksFor returns the stack selection arguments for a suggested command. It returns nil unless both commands are destroys, or both are
-// deploy-like, such as diff and plan. If the suggested command already selects stacks, only --exclusively is carried over.
+// stacksFor returns the stack selection arguments for a suggested command. It returns nil unless the original and the suggested command
+// are of the same kind: both destroy, or both deploy-like (such as diff and plan). If the suggested command already selects stacks, only
+// --exclusively is carried over.
 func (r appRequest) stacksFor(command string, given []string) []string {
 	deploys := []string{"deploy", "diff", "plan", "rehearse", "watch"}
 	sameKind := slices.Contains(deploys, r.Command) && slices.Contains(deploys, command) || r.Command == "destroy" && command == "destroy"

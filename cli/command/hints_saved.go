@@ -17,7 +17,7 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/state"
 )
 
-// keptRequests is the number of runs whose requests are kept.
+// keptRequests is the number of recent runs for which savedRequests keeps the command-line arguments.
 const keptRequests = 200
 
 // savedRequests stores the appRequest of each recent run on the user's machine, so that a later command can suggest how to repeat the run.
@@ -54,7 +54,7 @@ func (s savedRequests) save(runID string, more ...string) {
 	_ = os.WriteFile(filepath.Join(s.folder(), runID+".json"), body, 0o600)
 }
 
-// load returns the request of a deployment, and whether it is known.
+// load returns the appRequest that was saved for a deployment, and reports whether one was found.
 func (s savedRequests) load(runID string) (r appRequest, known bool) {
 	if s.cmd == nil || !run.ValidRunID(runID) {
 		return r, false
@@ -73,13 +73,13 @@ func (s savedRequests) completeCommand(runID, line string) (string, bool) {
 	return r.completeCommand(s.cmd.Root(), line), true
 }
 
-// planID returns the ID under which a saved plan's request is stored. The ID has the form of a run ID, so that the oldest requests are
-// removed first, whether they belong to plans or to runs.
+// planID returns the ID under which the appRequest of a saved plan is stored. The ID has the form of a run ID, so that the entries for
+// plans and for runs sort together by age and the oldest are removed first.
 func planID(file planfile.File) string {
 	return state.DeploymentRunID(file.CreatedAt, uint32(file.CreatedAt.Nanosecond()))
 }
 
-// savePlan stores the current command as the request of a plan file. It includes all of the command's own flags, such as its policies.
+// savePlan records the command line that produced a plan file. It includes all of the command's own flags, such as --policy.
 func (s savedRequests) savePlan(file planfile.File) {
 	if s.cmd == nil {
 		return

@@ -46,7 +46,7 @@ To take over a whole CloudFormation stack, use "slipway migrate".`,
 				return err
 			}
 			return env.changeOwners(cmd.Context(), global, args, f.ownershipFlags, t, question, func(_ Plane, d desired) error {
-				in, _ := t.input.(tasks.ImportInput) // the input of a migration has no list of resources
+				in, _ := t.input.(tasks.ImportInput) // for a migration the assertion fails, which leaves no resources to resolve
 				return resolveImports(env.declaredResources(d.asm, d.stacks), in.Resources)
 			})
 		},

@@ -20,12 +20,12 @@ var errInterrupted = errors.New("interrupted")
 type interrupts struct {
 	// again is closed on the second Ctrl-C.
 	again chan struct{}
-	// awaited is true while a command handles the second Ctrl-C itself. Otherwise that signal exits the process at once.
+	// awaited is true while a command handles the second Ctrl-C itself. While it is false, a second Ctrl-C exits the process at once.
 	awaited atomic.Bool
 }
 
-// interruptible returns a context that the first Ctrl-C or SIGTERM cancels, so that the command can stop its work or report what keeps
-// running. A second signal makes the command return at once, and a third exits the process unconditionally.
+// interruptible returns a context that is cancelled by the first Ctrl-C or SIGTERM. The command can then stop its work, or tell the user
+// which work continues. A second signal makes the command return at once, and a third exits the process unconditionally.
 func interruptible(ctx context.Context) (context.Context, *interrupts, func()) {
 	ctx, cancel := context.WithCancelCause(ctx)
 	in := &interrupts{again: make(chan struct{})}
@@ -82,8 +82,8 @@ func (env *environment) cancelOnInterrupt(ctx context.Context, plane Plane, runI
 	}
 }
 
-// watchOrCancel follows a run like watch. The first Ctrl-C cancels the run and sets interrupted, but the run is still followed to its end.
-// A second Ctrl-C returns errInterrupted at once.
+// watchOrCancel follows a run as the watch function does. The first Ctrl-C cancels the run and sets the interrupted result, but the run is
+// still followed to its end. After a second Ctrl-C, watchOrCancel returns errInterrupted at once.
 func (env *environment) watchOrCancel(ctx context.Context, plane Plane, follower *views.Follower, runID string) (root runlog.Header, interrupted bool, err error) {
 	watching, leave := context.WithCancelCause(context.WithoutCancel(ctx))
 	defer leave(nil)

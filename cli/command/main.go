@@ -20,7 +20,7 @@ import (
 // The exit codes. Scripts rely on them.
 const (
 	exitDone        = 0
-	exitFailed      = 1 // failed, refused, or differences under diff --fail
+	exitFailed      = 1 // the command failed or was rejected, or `diff --fail` found differences
 	exitPartial     = 2 // finished, but something was skipped or left behind
 	exitInterrupted = 130
 )
@@ -72,7 +72,7 @@ type environment struct {
 	global    *globalFlags
 	app       appFlags
 	addressed *addressedApp
-	// ownOutput is set while watch runs an app.
+	// ownOutput detects the files that the app itself writes. It is set only while the watch command runs an app.
 	ownOutput *ownOutput
 	// atPrompt is true if the process leads its own process group, which indicates an interactive shell instead of a script.
 	atPrompt bool
@@ -92,7 +92,7 @@ type exitError struct{ code int }
 
 func (e exitError) Error() string { return "the command failed" }
 
-// exitOf is the exit code of a deployment's result, as an error.
+// exitOf converts a deployment's result to an error that carries the exit code.
 func exitOf(r runlog.Result) error {
 	switch r {
 	case runlog.ResultSucceeded:

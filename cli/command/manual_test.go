@@ -47,7 +47,7 @@ func TestTheManualListsCommandsAndFlags(t *testing.T) {
 	}
 }
 
-// manualFlag is a flag in the manual, together with the commands that give it the same meaning.
+// manualFlag is a flag in the manual, together with the commands in which the flag has the same meaning.
 type manualFlag struct {
 	flag     *pflag.Flag
 	commands []string

@@ -207,7 +207,8 @@ func (env *environment) onboard(ctx context.Context, cfg aws.Config, f *onboardF
 			ARN: role.ARN, Inline: role.Base, Policies: role.Policies, Boundary: role.Boundary, Region: f.Regions[0], Qualifier: f.Qualifier,
 		})
 		env.streams.Diagnostics(append(roleWarnings(doc.ExecutionRole), roleNameWarning(role)...))
-		// If the plan changes the role, a dry run prints no admission rule, because the real run may generate a different external ID.
+		// If the plan changes the role, a dry run prints no admission rule. The rule contains the external ID, and the real run may generate a
+		// different ID.
 		if !f.DryRun || plan.Steps[0].Action == onboarding.Keep {
 			doc.Rule = role.Rule(f.Account)
 		}

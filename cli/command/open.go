@@ -38,7 +38,7 @@ func openPlane(ctx context.Context, g globalFlags) (p Plane, err error) {
 	return p, nil
 }
 
-// withPlane opens the plane for f and closes it afterwards.
+// withPlane opens the Plane, calls f with it, and then closes the Plane.
 func (env *environment) withPlane(ctx context.Context, g *globalFlags, f func(Plane) error) (err error) {
 	plane, err := env.open(ctx, *g)
 	if err != nil {

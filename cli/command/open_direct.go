@@ -51,8 +51,9 @@ func openDirect(ctx context.Context, g globalFlags) (*direct.Plane, error) {
 	return direct.Open(ctx, opts)
 }
 
-// chooseCredentials sets the role or profile of each account. A role on the command line wins over the account's entry in cdk.json.
-// A single --role-arn is also the role of every account without an entry, so that no stack is deployed with other credentials by mistake.
+// chooseCredentials sets the role or profile for each account. A role on the command line overrides the account's entry in cdk.json. If
+// --role-arn is given exactly once, that role is also used for every account that has no entry in cdk.json. This prevents a stack from
+// being deployed with other credentials by mistake.
 func chooseCredentials(opts *direct.Options, g globalFlags, appContext map[string]any) error {
 	configured, err := synth.Accounts(appContext)
 	if err != nil {

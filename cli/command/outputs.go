@@ -62,7 +62,7 @@ func storedOutputs(rec *state.Record) map[string]any {
 	return outputs
 }
 
-// printOutputs prints the output given in names, or all outputs if names is empty.
+// printOutputs prints the stack output that the names argument selects, or all outputs if that argument is empty.
 func (env *environment) printOutputs(stack string, outputs map[string]any, names []string) error {
 	for _, name := range names {
 		v, ok := outputs[name]

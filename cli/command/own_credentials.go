@@ -20,8 +20,8 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/synth"
 )
 
-// ownClients returns clients with the user's credentials, and with the roles and profiles that --direct would use in other accounts. They
-// need no state bucket and no control plane. adjust is applied to every configuration.
+// ownClients returns AWS clients that use the user's own credentials. For other accounts, they use the same roles and profiles as
+// --direct. The clients need no state bucket and no control plane. The adjust callback is applied to every aws.Config.
 func ownClients(ctx context.Context, g globalFlags, adjust func(aws.Config) aws.Config) (*accounts.Accounts, error) {
 	cfg, err := awsConfig(ctx, g)
 	if err != nil {

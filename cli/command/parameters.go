@@ -42,13 +42,13 @@ func (f *parameterFlags) register(fs *pflag.FlagSet) {
 // given is a parameter value from a flag or file. If stack is empty, it applies to every stack that declares the parameter.
 type given struct {
 	stack, key, value string
-	from              string // the flag, for messages
+	from              string // the flag that supplied the value, for error messages
 	// meant holds the stacks that match the stack field. It is set when that field is resolved.
 	meant []*assembly.Stack
 }
 
-// resolve returns the parameter values by Stack.ID and parameter name. It fails if a value matches no parameter, or if a parameter gets two
-// values. tags come from a file in CodePipeline's format.
+// resolve returns the parameter values by Stack.ID and parameter name. It fails if a value matches no parameter, or if a parameter gets
+// two values. If the parameters file has CodePipeline's format, resolve also returns the tags in that file.
 func (f parameterFlags) resolve(ctx context.Context, stacks []*assembly.Stack) (values map[string]map[string]string, tags map[string]string, err error) {
 	list, err := f.readFlags()
 	if err != nil {
@@ -64,7 +64,7 @@ func (f parameterFlags) resolve(ctx context.Context, stacks []*assembly.Stack) (
 			list[i].meant, _, _ = assembly.Select(&assembly.Assembly{Stacks: stacks}, []string{g.stack}, opts) // the assign function reports unknown stacks
 			continue
 		}
-		// A value for one account's stack must not reach the stack of that name in another account.
+		// A value that is meant for a stack in one account must not be applied to a stack of the same name in another account.
 		named, _ := g.stacks(stacks) // the assign function reports unknown stacks
 		if g.stack == "" || len(named) < 2 {
 			continue
@@ -259,7 +259,7 @@ func parseParameters(body []byte) (list []given, problem string) {
 		}
 		for i, e := range entries {
 			if e.UsePreviousValue && e.ParameterValue == nil {
-				continue // A parameter without a value keeps its previous one anyway.
+				continue // A parameter that is given no value keeps its previous value by default.
 			}
 			value, ok := scalar.Text(e.ParameterValue)
 			if e.ParameterKey == "" || !ok {

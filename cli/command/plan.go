@@ -16,7 +16,8 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/run"
 )
 
-// lookAhead is called in place of executing a deploy, by commands such as plan and rehearse.
+// lookAhead is a callback that replaces the execution of a deploy. Commands such as plan and rehearse use it to inspect a deploy without
+// running it.
 type lookAhead func(ctx context.Context, plane Plane, d desired, c change) error
 
 // beforeDeploy makes cmd accept the same arguments as the deploy command. It also adds the deploy flags that determine what is deployed.

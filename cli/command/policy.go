@@ -105,7 +105,7 @@ func (env *environment) reportPolicy(location string, body []byte, target policy
 	return nil
 }
 
-// writePolicy prints a document with the policy in body.
+// writePolicy adds the policy in body to doc, and prints doc as JSON.
 func (env *environment) writePolicy(doc views.PolicyDocument, body []byte) (err error) {
 	if doc.Policy, err = input.JSON(body); err != nil {
 		return diag.Diagnostics{{Severity: diag.Error, Summary: doc.Location + " is not valid JSON", Detail: err.Error(), Next: "Leave out --json to print it as it is."}}
@@ -113,7 +113,7 @@ func (env *environment) writePolicy(doc views.PolicyDocument, body []byte) (err 
 	return views.WriteJSON(env.streams.Out, doc)
 }
 
-// inForce returns the policy that the control plane applies, with a warning if none is stored.
+// inForce returns the admission policy that the control plane enforces. It also returns a warning if no policy is stored.
 func (p *storedPolicy) inForce() ([]byte, diag.Diagnostics, error) {
 	if p.exists {
 		return p.body, nil, nil

@@ -149,7 +149,7 @@ func TestOnlyAnExpiredPreviewIsCollected(t *testing.T) {
 		w.synth(name, oneQueue)
 		w.expect(0, "deploy --yes --expires 2d --preview "+name)
 	}
-	// The preview's index still lists this stack when a permanent stack is deployed under the same name.
+	// Remove the stack's state, and then deploy a permanent stack with the same name. The preview's index still lists that name.
 	w.expect(0, "state rm reused --yes")
 	w.expect(0, "deploy --yes")
 

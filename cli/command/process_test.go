@@ -150,7 +150,8 @@ func (p project) slipway(into any, args ...string) {
 	}
 }
 
-// slow returns the arguments for a command in which each key takes between half a second and two seconds.
+// slow returns the arguments for a command that runs with simulated latency. Each of the stack's three keys then takes between half a
+// second and two seconds.
 func slow(command string, more ...string) []string {
 	return append([]string{command, "line", "--yes", "--app", "app", "--sandbox-speed", "10"}, more...)
 }
@@ -162,7 +163,7 @@ func (p project) journal() *state.Journal {
 	if err != nil {
 		p.Fatal(err)
 	}
-	defer plane.Close() //nolint:errcheck // nothing was written
+	defer plane.Close() //nolint:errcheck // the test only reads from the plane, so a close error loses nothing
 	j, _, err := plane.States().LoadJournal(p.Context(), "line", localRegion)
 	if errors.Is(err, state.ErrNotFound) {
 		return nil
@@ -238,7 +239,7 @@ func TestCtrlCTwiceExitsAndTheNextDeployRecovers(t *testing.T) {
 func TestADeployIsCancelledFromAnotherProcess(t *testing.T) {
 	t.Parallel()
 	p := newProject(t)
-	x := p.begin(slow("deploy", "--sandbox-speed", "2")...) // another process has to start while B is created
+	x := p.begin(slow("deploy", "--sandbox-speed", "2")...) // slow enough for another process to start while resource B is being created
 	x.until("created line/A")
 	var done views.CancelDocument
 	p.slipway(&done, "cancel", "line")

@@ -67,8 +67,8 @@ func TestWhatScriptsRelyOnStays(t *testing.T) {
 	}
 }
 
-// nowGlobal reports whether a line describes a command's flag that has since become a global flag with the same type and default. A
-// separate line checks that the command still exists.
+// nowGlobal reports whether a line of a released interface listing describes a per-command flag that has since become global, with the
+// same type and default. It does not check that the command still exists, because the listing has a separate line for the command.
 func nowGlobal(line string, now []string) bool {
 	command, flag, _ := strings.Cut(line, " --")
 	return strings.HasPrefix(command, "flag ") && slices.Contains(now, "flag slipway --"+flag)
@@ -181,13 +181,13 @@ var documents = map[string]struct {
 	commands []string
 }{
 	"result":    {views.ResultDocument{}, []string{"deploy", "watch", "destroy", "rollback", "bootstrap", "runs watch"}},
-	"started":   {views.StartedDocument{}, nil}, // with --detach
+	"started":   {views.StartedDocument{}, nil}, // printed with --detach
 	"failure":   {views.FailureDocument{}, nil},
-	"event":     {runlog.Event{}, nil}, // a line of --json-into
+	"event":     {runlog.Event{}, nil}, // one line of the file that --json-into writes
 	"diff":      {views.DiffDocument{}, []string{"diff"}},
 	"plan":      {planfile.File{}, []string{"plan", "show"}},
 	"rehearsal": {rehearsal.Rehearsal{}, []string{"rehearse"}},
-	"check":     {views.MigrationCheckDocument{}, nil}, // migrate --check
+	"check":     {views.MigrationCheckDocument{}, nil}, // printed by migrate --check
 	"stacks":    {[]views.StackEntry{}, []string{"list"}},
 	"synth":     {synthDocument{}, []string{"synth"}},
 	"events":    {[]views.EventEntry{}, []string{"events"}},
@@ -217,7 +217,7 @@ var documents = map[string]struct {
 	"rollouts":  {[]eventlog.Summary{}, []string{"rollout list"}},
 	"rollout": {views.RolloutDocument{}, []string{"rollout run", "rollout show", "rollout watch", "rollout approve", "rollout reject", "rollout cancel", "rollout retry", "rollout revert",
 		"runs show", "runs watch", "runs approve", "runs reject", "cancel"}},
-	"deployed": {[]versions.Deployed{}, []string{"rollout list"}}, // with --versions
+	"deployed": {[]versions.Deployed{}, []string{"rollout list"}}, // printed with --versions
 	"alarm":    {views.AlarmDocument{}, []string{"sandbox set-alarm"}},
 	"schemas":  {[]views.SchemaEntry{}, []string{"schema"}},
 	"outputs":  {map[string]map[string]any{}, []string{"outputs"}}, // also the format of --outputs-file
@@ -318,7 +318,8 @@ func targetLines(t *testing.T) []string {
 	return lines
 }
 
-// withoutUnpromisedTargets filters the unreleased lines, and drops each make target that the README does not name.
+// withoutUnpromisedTargets returns the interface lines that were added since the last release, except for the make targets that the README
+// does not mention.
 func withoutUnpromisedTargets(added []string, readme string) []string {
 	var promised []string
 	for _, m := range regexp.MustCompile("(?m)(?:^ *|`|\\$ )(make [a-z-]+)").FindAllStringSubmatch(readme, -1) {

@@ -19,7 +19,7 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/diag"
 )
 
-// These are the commands that can report on a plan, and the commands that can report on a run.
+// reportPlans lists the commands that can write a CI report about a plan, and reportRuns those that can write one about a run.
 var (
 	reportPlans = []string{"plan", "diff", "deploy", "watch", "destroy", "rollback"}
 	reportRuns  = []string{"deploy", "watch", "destroy", "rollback", "runs watch"}
@@ -194,7 +194,7 @@ func (r *reports) writeFile(path string, file io.Writer) (err error) {
 		_, err = io.WriteString(file, r.Comment(r.markdownValues))
 	case path == r.trace:
 		_, err = file.Write(r.Trace(r.tracing))
-	case r.Plans != nil: // Without a plan the report stays empty, because zeros would mean that nothing changes.
+	case r.Plans != nil: // Without a plan the report stays empty, because counts of zero would wrongly suggest that nothing changes.
 		err = views.WriteJSON(file, r.GitLab())
 	}
 	return err

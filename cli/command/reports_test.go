@@ -103,7 +103,8 @@ func pipelineExample(t *testing.T, name string) []byte {
 	return []byte(project{t, "../../examples/pipelines"}.file(name).text)
 }
 
-// runner returns a project and a function that runs a CI job's script in it. slipway uses the sandbox, and the installers are stubs.
+// runner returns a test project, and a function that runs a CI job's script in that project. In the script, the slipway command uses the
+// sandbox, and the installers are stubs.
 func runner(t *testing.T) (p project, script func(lines ...string)) {
 	p, bin := newProject(t), t.TempDir()
 	exe, _ := os.Executable()

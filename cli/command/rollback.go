@@ -103,8 +103,8 @@ func (s scope) journals(ctx context.Context, plane Plane) ([]runlog.StateAddress
 	return s.list(ctx, states, states.ListJournals, "")
 }
 
-// onlyJournaled returns the single stack that has changes to roll back, if there is one. After a complete rollback, a stack's journal
-// still lists the failed operations. Those operations count only with --revert-failed.
+// onlyJournaled returns the single stack that has changes to roll back, if there is one. After a complete rollback, a stack's rollback
+// journal still lists the failed operations. They count as changes to roll back only with --revert-failed.
 func (s scope) onlyJournaled(ctx context.Context, plane Plane, revertFailed bool) ([]*assembly.Stack, error) {
 	if plane.Capabilities().Reports != nil {
 		return s.named(ctx, plane, nil)
@@ -114,7 +114,7 @@ func (s scope) onlyJournaled(ctx context.Context, plane Plane, revertFailed bool
 		if state.OutermostStack(at.Name) != at.Name {
 			return true // a nested stack is rolled back with its parent
 		}
-		j, _, unread := statesOf(plane).Of(at).LoadJournal(ctx) // the run reports a journal that can't be read
+		j, _, unread := statesOf(plane).Of(at).LoadJournal(ctx) // if the rollback journal can't be read, the run reports the error
 		incomplete := func(seg state.Segment) bool {
 			return seg.Reason != state.ReasonRollbackClean || len(seg.Operations) > 0
 		}
@@ -142,7 +142,7 @@ func (s scope) journaled(ctx context.Context, plane Plane, names []string) ([]*a
 	var stacks []*assembly.Stack
 	for _, name := range names {
 		found := slices.DeleteFunc(slices.Clone(journals), func(at runlog.StateAddress) bool { return at.Name != name })
-		if len(found) == 0 { // If the stack is locked, the run reports the lock's holder.
+		if len(found) == 0 { // Also select a locked stack that has no journal, so that the run reports who holds the lock.
 			if found, err = s.locks(ctx, states, name); err != nil {
 				return nil, err
 			}

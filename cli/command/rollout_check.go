@@ -16,8 +16,8 @@ import (
 
 // checkRollout rejects an invalid rollout before anything is stored or uploaded. It sets the account and the region of o.Origin.
 //
-// It returns nil if the rollout's own checks will reject the flow before the first step. Callback receivers and scripts expect such a flow
-// to end as a failed rollout. See flowcheck.LeftToRollout.
+// checkRollout returns nil for an invalid flow if the rollout itself will reject that flow before the first step. Scripts and --callback
+// endpoints expect such a flow to be reported as a failed rollout. See flowcheck.LeftToRollout.
 func (env *environment) checkRollout(ctx context.Context, p Plane, o *spec.Order, asm *assembly.Assembly, secrets spec.Secrets) (err error) {
 	if o.Origin.Account, o.Origin.Region, err = p.Identity(ctx); err != nil {
 		return err
@@ -26,13 +26,13 @@ func (env *environment) checkRollout(ctx context.Context, p Plane, o *spec.Order
 	if len(problems) == 0 {
 		return nil
 	}
-	rejected, err := engineProblems(ctx, *o, false, func(string) {}) // discard the drivers' output; the rollout shows it if it starts
+	rejected, err := engineProblems(ctx, *o, false, func(string) {}) // discard the drivers' output; if the rollout starts, it prints the same output
 	failure, failed := errors.AsType[*isolated.Failure](err)
 	if err != nil && !failed && !errors.Is(err, rollout.ErrCalls) {
 		return err
 	}
-	// The loss of a driver's process does not count as a rejection. The driver may succeed next time, and the rollout would then run despite
-	// the problems.
+	// If the driver's process died, don't rely on the rollout to reject the flow. The driver may succeed next time, and the rollout would then
+	// run despite the problems.
 	if flowcheck.LeftToRollout(o, len(rejected) > 0 || failed && !failure.Lost) {
 		return nil
 	}

@@ -13,7 +13,7 @@ import (
 	"github.com/slipway-cdk/slipway/internal/feature/rollouts/spec"
 )
 
-// newRolloutDecide is `slipway rollout approve` and `slipway rollout reject`.
+// newRolloutDecide returns the command for `slipway rollout approve` or `slipway rollout reject`.
 func newRolloutDecide(env *environment, global *globalFlags, result, short string) *cobra.Command {
 	d := spec.Decision{Result: result}
 	yes := false
@@ -90,7 +90,8 @@ func (env *environment) checkOnlyWaiting(ctx context.Context, p Plane, command s
 		"Name one: `slipway runs "+command+" ROLLOUT`. `slipway runs show ROLLOUT` prints its plans.")
 }
 
-// reviewPlans prints the plans that are awaiting approval. If there are any and asks is true, it prompts for confirmation.
+// reviewPlans prints the plans that are awaiting approval. It then prompts for confirmation, unless there are no plans or the asks
+// argument is false.
 func (env *environment) reviewPlans(ctx context.Context, p Plane, r *views.RolloutDocument, asks bool) error {
 	if err := readPlans(ctx, p, r); err != nil {
 		return err
