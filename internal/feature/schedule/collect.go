@@ -8,8 +8,8 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/run"
 )
 
-// Collect starts deleting the runs that are older than age. It works for a few minutes, and returns the number of runs deleted so far. If
-// age is 0, all runs are kept.
+// Collect starts deleting the runs that are older than age. It stops after a few minutes, and returns the number of runs deleted so far.
+// If age is 0, all runs are kept.
 func Collect(ctx context.Context, e *run.Engine, age time.Duration) (deleted int, err error) {
 	return collect(ctx, e, age, true)
 }
@@ -20,7 +20,7 @@ func collect(ctx context.Context, e *run.Engine, age time.Duration, begin bool) 
 	}
 	err = advance(ctx, e, "gc", func(pass *retention.Pass) (err error) {
 		if pass.Cutoff.After(e.Clock.Now().Add(-age)) {
-			*pass = retention.Pass{} // the age has been raised since the pass began
+			*pass = retention.Pass{} // start over, because the retention period has been extended since this pass began
 		}
 		if begin {
 			pass.Begin(e.Clock.Now(), age)

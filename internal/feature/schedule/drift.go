@@ -21,7 +21,8 @@ import (
 )
 
 const (
-	// period is the deduplication window: requests within one period get the same runs, because EventBridge delivers at least once.
+	// period is the deduplication window for drift checks. EventBridge may deliver a request more than once, so all requests within one period
+	// map to the same runs.
 	period = time.Hour
 	// mostChecks limits how many drift checks run at once. The checks are also limited to a tenth of the concurrency limit.
 	mostChecks = 20
@@ -36,9 +37,9 @@ type round struct {
 	// Hour is when the round began. The IDs of its runs derive from it.
 	Hour       time.Time `json:"hour,omitzero"`
 	Unfinished bool      `json:"unfinished,omitempty"`
-	// After is the position of the last stack that the round has processed.
+	// After is the sort key (see position) of the last stack processed in this round.
 	After string `json:"after,omitempty"`
-	// Open has the IDs of the checks that are not known to have ended.
+	// Open holds the run IDs of the drift checks that may still be running.
 	Open []string `json:"open,omitempty"`
 }
 
@@ -128,7 +129,7 @@ func position(stack runlog.StackRef) string {
 	return fmt.Sprintf("%08x %s", crc32.ChecksumIEEE([]byte(stack.String())), stack)
 }
 
-// awaitCapacity waits until another check may start. It reports false if it has given up.
+// awaitCapacity waits until another drift check may start. It returns false if the wait times out.
 func (r *round) awaitCapacity(ctx context.Context, e *run.Engine, until time.Time) (bool, error) {
 	capacity := mostChecks
 	if e.Limit > 0 {
@@ -160,7 +161,7 @@ func (r *round) awaitCapacity(ctx context.Context, e *run.Engine, until time.Tim
 // seedOf returns the random bytes for the ID of a scheduled run. They are derived from the run's subject and its scheduled time.
 func seedOf(ctx context.Context, e *run.Engine, subject string, at time.Time) (_ [sha256.Size]byte, err error) {
 	seed := e.Plane + "/" + subject
-	if e.Vault != nil { // callers must not be able to compute the ID
+	if e.Vault != nil { // use a keyed digest, so that callers can't predict the run ID
 		seed, err = e.Vault.Sealer.Digest(ctx, "schedule", []byte(seed+"/"+at.String()))
 	}
 	return sha256.Sum256([]byte(seed)), err

@@ -24,7 +24,7 @@ const (
 	// The pause after a failed destroy starts at firstPause and doubles up to maxDoublings times, to about four hours.
 	firstPause   = 4 * time.Minute
 	maxDoublings = 6
-	// maxStarts is how many destroys one sweep starts.
+	// maxStarts is the maximum number of preview destroys that one periodic sweep starts.
 	maxStarts = 25
 )
 
@@ -128,7 +128,8 @@ func (p Previews) record(ctx context.Context, g *stackgroup.Group, next stackgro
 	})
 }
 
-// start starts the destroy run that is recorded in the index of stack groups. The run uses the roles that the stacks were admitted with.
+// start starts a preview's destroy run, which is already recorded in the index of stack groups. The run uses the same roles as when the
+// control plane admitted the stacks.
 func (p Previews) start(ctx context.Context, g stackgroup.Group) (string, error) {
 	policy, err := admission.ReadPolicy(ctx, p.Engine.Objects)
 	if err != nil {

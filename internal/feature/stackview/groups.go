@@ -36,8 +36,8 @@ func (r Reader) groups(ctx context.Context, name string) ([]stackgroup.Group, er
 	return visible, nil
 }
 
-// groupNames returns the group name of each stack in the index of groups. It ignores errors, because the list of stacks is still useful
-// without group names.
+// groupNames reads the index of stack groups and maps each stack to its group's name. It ignores errors, because the list of stacks is
+// still useful without group names.
 func (r Reader) groupNames(ctx context.Context) map[runlog.StackRef]string {
 	all, _ := stackgroup.Index{Objects: r.States.Objects, States: r.bucket()}.Read(ctx)
 	names := map[runlog.StackRef]string{}

@@ -16,9 +16,9 @@ import (
 
 // Listing is the response to List.
 type Listing struct {
-	// Stacks are the stacks that have state or a lock, without nested stacks.
+	// Stacks lists the top-level stacks that have state or a lock.
 	Stacks []Entry `json:"stacks"`
-	// Admitted lists the stacks in the query that the caller may see. Approves lists the stacks whose runs the caller may approve.
+	// Admitted is the subset of Query.Stacks that the caller may see. Approves lists the stacks whose runs the caller may approve.
 	Admitted []runlog.StackRef `json:"admitted,omitempty"`
 	Approves []runlog.StackRef `json:"approves,omitempty"`
 }
@@ -28,7 +28,7 @@ type Entry struct {
 	runlog.StackRef
 	// Group is the name of the stack's group or preview.
 	Group string `json:"group,omitempty"`
-	// ETag and Modified describe the state. They are empty if the stack has none.
+	// ETag and Modified describe the state file. They are empty if the stack has no state.
 	ETag     string    `json:"etag,omitempty"`
 	Modified time.Time `json:"modified,omitzero"`
 	// LastRun is the newest run of Slipway or cdkd that has changed the stack, or has tried to.
@@ -49,7 +49,7 @@ type Lock struct {
 
 // Problem says why a stack's files can't be used.
 type Problem struct {
-	// Damaged is true if the state is not valid. Otherwise a request has failed, or a newer release has written the state.
+	// Damaged is true if the state is not valid. It is false if the problem is a failed request, or a state written by a newer release.
 	Damaged bool   `json:"damaged,omitempty"`
 	Text    string `json:"text"`
 }
@@ -100,7 +100,7 @@ func each(n int, do func(i int)) {
 	for i := range n {
 		group.Go(func() error { do(i); return nil })
 	}
-	_ = group.Wait() // no call returns an error
+	_ = group.Wait() // the goroutines always return nil
 }
 
 func (e *Entry) readLock(ctx context.Context, files stackstate.Files) {

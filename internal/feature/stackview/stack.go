@@ -18,7 +18,7 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/template"
 )
 
-// Stack is the response to Details. If Entry.Problem is set, the lists have as much as could be read.
+// Stack is the response to a Details query. If Entry.Problem is set, the lists may be incomplete.
 type Stack struct {
 	Entry
 	// Values is false if the caller may see only names. Every value, physical ID and ARN is then empty.
@@ -62,7 +62,7 @@ type Import struct {
 	Name string `json:"name"`
 	// Output is true for Fn::GetStackOutput, and false for Fn::ImportValue.
 	Output bool `json:"output,omitempty"`
-	// Stack is the other stack. It is nil if the caller may not see it.
+	// Stack is the stack at the other end of the import. It is nil if the caller may not see that stack.
 	Stack *runlog.StackRef `json:"stack,omitempty"`
 }
 
@@ -119,7 +119,7 @@ func (r Reader) details(ctx context.Context, ref runlog.StackRef) (*Stack, error
 	return s, nil
 }
 
-// note records an error that leaves the rest of the stack usable. It returns true if err is nil.
+// note adds a non-fatal error to s.Notes. It returns true if err is nil.
 func (s *Stack) note(err error) bool {
 	switch {
 	case err == nil:
@@ -127,7 +127,7 @@ func (s *Stack) note(err error) bool {
 	case s.Values:
 		s.Notes = append(s.Notes, err.Error())
 	default:
-		s.Notes = []string{"some of the stack's files can't be read"} // the error may quote a file
+		s.Notes = []string{"some of the stack's files can't be read"} // hide the error's text, which may include file contents
 	}
 	return false
 }
@@ -196,7 +196,8 @@ func outputsOf(rec *state.Record, declared *template.Template) (outputs, exports
 		if out != nil {
 			v.Description = out.Description
 		}
-		// If the template is not available, an export whose name is a valid output name may also be an output.
+		// The state alone doesn't show whether an export is also an output. Without the template, assume that it is if its name is a valid output
+		// name.
 		if out != nil || !exported || declared.Outputs == nil && outputName().MatchString(name) {
 			outputs = append(outputs, v)
 		}
@@ -213,7 +214,8 @@ func text(v any) string {
 	return string(body)
 }
 
-// importers reads the state of all stacks in the stack's account, because no index has their imports.
+// importers finds the stacks that import values from the given stack. Imports are not indexed, so it reads the state of every stack in the
+// account.
 func (r Reader) importers(ctx context.Context, ref runlog.StackRef) (*ImportedBy, error) {
 	files, _, err := r.open(ctx, ref)
 	if err != nil {

@@ -29,13 +29,13 @@ type Subject string
 const (
 	// List lists all stacks without reading their state. Access is also checked for any stacks in Query.Stacks, even if they have no state.
 	List Subject = "list"
-	// Check reads the state of Query.Stacks, and returns the entries of those that have a problem.
+	// Check reads the state of each stack in Query.Stacks, and returns an Entry for each stack that has a Problem.
 	Check Subject = "check"
 	// Details, Importers and Template describe a single stack, which must be the only element of Query.Stacks.
 	Details   Subject = "details"
 	Importers Subject = "importers"
 	Template  Subject = "template"
-	// Changes returns the property changes of the stack runs listed in Query.Runs.
+	// Changes returns the property changes of each run in Query.Runs. Each of these is the run of a single stack.
 	Changes Subject = "changes"
 	// Groups returns the group given by Query.Group, or all groups if that field is empty.
 	Groups Subject = "groups"
@@ -84,11 +84,11 @@ type Reader struct {
 	Log    stackstate.Runs
 	// Objects has the stored templates.
 	Objects objectstore.Store
-	// Plans is run.Engine.PlanViews.
+	// Plans returns the plans of a run. Set it to run.Engine.PlanViews.
 	Plans func(ctx context.Context, runID string) ([]plan.StackView, error)
 	// Access returns the caller's rights for a stack that is not nested. If it is nil, the caller may see everything.
 	Access func(runlog.StackRef) Rights
-	// Accounts may be nil.
+	// Accounts caches the account that each state file belongs to. It may be nil.
 	Accounts *stackstate.AccountCache
 }
 

@@ -22,7 +22,7 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/template"
 )
 
-// plainName matches the digests and run IDs that may become part of a key.
+// plainName matches the digests and run IDs that are safe to use in an object key.
 var plainName = lazy.Regexp(`^[\w-]{1,100}$`)
 
 // deployed holds the template and the parameters that produced a state. It is empty for a state that another tool wrote. The template
@@ -54,7 +54,7 @@ func (r Reader) deployedWith(ctx context.Context, files stackstate.Files, rec *s
 	return d, nil
 }
 
-// parametersOf joins the values that the last deploy was given with the defaults of its template.
+// parametersOf merges the parameter values of the last deploy with the template's defaults.
 func parametersOf(gen state.Generation, declared *template.Template) []Value {
 	all := map[string]Value{}
 	for name, value := range gen.Parameters {

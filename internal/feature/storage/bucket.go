@@ -22,7 +22,7 @@ import (
 // Bucket is the desired configuration of a bucket: private, encrypted, and accessible only over TLS and from its own account.
 type Bucket struct {
 	Name, Region, Account string
-	// Tags are given to a new bucket.
+	// Tags are applied only when the bucket is created.
 	Tags      map[string]string
 	Versioned bool
 	// Prefixes are the key prefixes that Slipway writes to. If the list is empty, Slipway uses the whole bucket, as it does with an asset
@@ -31,7 +31,7 @@ type Bucket struct {
 	// Expires are the prefixes whose objects expire after Days.
 	Expires []string
 	Days    int32
-	// RunDays keeps the documents of runs for longer than Days. It may be Forever.
+	// RunDays is the retention period for the files of runs, if they must be kept longer than Days. It may be Forever.
 	RunDays int32
 }
 
@@ -56,7 +56,7 @@ type bucketClient struct {
 	isNew bool
 }
 
-// Plan reads the bucket, and changes nothing.
+// Plan reads the bucket's configuration and returns the changes that it needs, without applying them.
 func (b Bucket) Plan(ctx context.Context, cfg aws.Config) (*Plan, error) {
 	c := bucketClient{Bucket: b, Client: store.NewClient(cfg, b.Region)}
 	_, err := c.HeadBucket(ctx, &s3.HeadBucketInput{Bucket: &b.Name, ExpectedBucketOwner: &b.Account})
@@ -95,13 +95,13 @@ func (c bucketClient) create(ctx context.Context) error {
 		in.CreateBucketConfiguration = &configuration
 	}
 	_, err := c.CreateBucket(ctx, in)
-	if awscall.Code(err) == "BucketAlreadyOwnedByYou" { // The response to an earlier attempt was lost.
+	if awscall.Code(err) == "BucketAlreadyOwnedByYou" { // an earlier attempt created the bucket, but its response was lost
 		return nil
 	}
 	return err
 }
 
-// BucketTags returns tags as S3 takes them.
+// BucketTags converts a map of tags to the S3 API's format.
 func BucketTags(tags map[string]string) (list []types.Tag) {
 	for _, key := range slices.Sorted(maps.Keys(tags)) {
 		list = append(list, types.Tag{Key: &key, Value: new(tags[key])})
@@ -115,7 +115,7 @@ func (c bucketClient) publicAccess(ctx context.Context) (*Change, error) {
 	}
 	change := &Change{Problem: "public access is not fully blocked", Action: "block public access to the whole bucket"}
 	switch out, err := c.GetPublicAccessBlock(ctx, &s3.GetPublicAccessBlockInput{Bucket: &c.Name, ExpectedBucketOwner: &c.Account}); {
-	case awscall.Denied(err) && c.isNew: // S3 blocks public access to every new bucket.
+	case awscall.Denied(err) && c.isNew: // the denial is harmless, because S3 blocks public access to new buckets by default
 		return nil, nil
 	case awscall.Denied(err):
 		change.Problem = "its public access block can't be read without s3:GetBucketPublicAccessBlock"

@@ -50,7 +50,7 @@ func (c bucketClient) lifecycle(ctx context.Context) (*Change, error) {
 	}
 	// If the bucket has only some of Slipway's rules, the user must have removed the missing rules.
 	if !slices.ContainsFunc(rules, func(r types.LifecycleRule) bool { return strings.HasPrefix(aws.ToString(r.ID), "slipway-") }) {
-		// In an existing bucket, the old versions of the state may be cdkd's history.
+		// Expire old versions of the state only in a new bucket. In an existing bucket, they may be cdkd's state history.
 		for _, rule := range append(c.versionRules(c.isNew), c.runRules()...) {
 			if !slices.ContainsFunc(rules, func(r types.LifecycleRule) bool { return competes(r, rule) }) {
 				c.keepRuns(&rule)
@@ -97,8 +97,8 @@ func competes(a, b types.LifecycleRule) bool {
 	return overlap && (a.Expiration != nil && b.Expiration != nil || a.NoncurrentVersionExpiration != nil && b.NoncurrentVersionExpiration != nil)
 }
 
-// keepRuns extends the expiration of Slipway's rule for run documents to RunDays, and reports whether it changed r. It never shortens the
-// expiration, because another control plane may share the bucket.
+// keepRuns raises the expiration of r to RunDays, if r is Slipway's lifecycle rule for the files of runs. It reports whether it changed r.
+// It never shortens the expiration, because another control plane may share the bucket.
 func (b Bucket) keepRuns(r *types.LifecycleRule) bool {
 	ours := strings.HasPrefix(aws.ToString(r.ID), runsRule) && prefixOf(*r) == layout.RunFolder.Prefix()
 	switch {
@@ -125,7 +125,8 @@ func describe(r types.LifecycleRule) string {
 	return fmt.Sprintf("expire old versions in %s after %d days", prefixOf(r), *r.NoncurrentVersionExpiration.NoncurrentDays)
 }
 
-// versionRules expire the old versions of Slipway's own files, and optionally those of the state.
+// versionRules returns the lifecycle rules that expire old versions of Slipway's own files. If ofState is true, the rules also cover state
+// files.
 func (b Bucket) versionRules(ofState bool) (rules []types.LifecycleRule) {
 	prefixes := []string{layout.SlipwayPrefix, layout.ResponsesPrefix}
 	if ofState {

@@ -65,7 +65,7 @@ func (c bucketClient) policy(ctx context.Context) (*Change, error) {
 	return change, err
 }
 
-// policyScope returns the resources that new statements cover, and their description.
+// policyScope returns the Resource values for new bucket policy statements, and a description of those resources.
 func (c bucketClient) policyScope() (resources []string, description string) {
 	arn := "arn:" + partition.Of(c.Region).Name + ":s3:::" + c.Name
 	if c.isNew || len(c.Prefixes) == 0 {

@@ -16,7 +16,7 @@ import (
 // Repository is the desired configuration of an image repository: its tags are immutable, and Lambda may pull from it.
 type Repository struct {
 	Name, Region, Account string
-	// Tags are given to a new repository.
+	// Tags are applied only when the repository is created.
 	Tags map[string]string
 }
 
@@ -25,7 +25,8 @@ type repositoryClient struct {
 	*ecr.Client
 }
 
-// Plan reads the repository, and changes nothing. If the read is denied, the plan tries to create the repository.
+// Plan reads the repository's configuration and returns the changes that it needs, without applying them. If the read is denied, the plan
+// assumes that the repository has to be created.
 func (r Repository) Plan(ctx context.Context, cfg aws.Config) (*Plan, error) {
 	c := repositoryClient{r, ecr.NewFromConfig(cfg, func(o *ecr.Options) { o.Region = r.Region })}
 	p := &Plan{Resource: "repository " + r.Name, settings: []setting{c.policy}}
@@ -41,7 +42,7 @@ func (r Repository) Plan(ctx context.Context, cfg aws.Config) (*Plan, error) {
 			return err
 		}
 		if p.Unknown {
-			p.settings = nil // The user has not agreed to change an existing repository.
+			p.settings = nil // the repository turned out to exist, and the user has not agreed to change it
 		}
 		return nil
 	}

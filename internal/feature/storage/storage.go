@@ -29,7 +29,7 @@ type setting func(context.Context) (*Change, error)
 type Plan struct {
 	// Resource is the type and name of the resource. For a bucket named "state", it is "bucket state".
 	Resource string
-	// New is true if the resource does not exist. It then gets all settings, and Changes is empty.
+	// New is true if the resource does not exist. Apply then creates the resource with all settings, and Changes is empty.
 	New bool
 	// Unknown is true if New is only an assumption, because the caller lacks permission to check whether the resource exists.
 	Unknown bool
@@ -64,8 +64,8 @@ func (p *Plan) read(ctx context.Context) error {
 
 // Apply creates the resource, or makes the listed changes. It returns a warning for each change that AWS has denied.
 //
-// S3 replaces a policy or a lifecycle as a whole, and unconditionally. Apply therefore reads each setting again, so that it keeps an edit
-// that was made while the user considered the plan.
+// S3 can only overwrite a whole bucket policy or lifecycle configuration, and has no conditional write for them. Apply therefore reads
+// each setting again, to preserve any edit made while the user was reviewing the plan.
 func (p *Plan) Apply(ctx context.Context) (warnings diag.Diagnostics, err error) {
 	if p.New {
 		if err := p.create(ctx); err != nil {
@@ -107,7 +107,8 @@ func (p *Plan) ManualWarning(c Change) diag.Diagnostic {
 	return p.Warning(c, "Ask an administrator to "+c.Action+".")
 }
 
-// unreadable is the result of a setting whose read has failed.
+// unreadable handles an error from reading a setting. If access was denied, it returns a Change that asks the user to allow the IAM
+// action. It returns any other error unchanged.
 func unreadable(what, action string, err error) (*Change, error) {
 	if !awscall.Denied(err) {
 		return nil, err

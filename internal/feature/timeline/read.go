@@ -21,12 +21,12 @@ type Log interface {
 const (
 	// parallelReads is how many runs are read at once.
 	parallelReads = 8
-	// perPoll is how many old events a poll may read again, on average.
+	// perPoll limits the average number of already seen events that a poll rereads.
 	perPoll = 16
 )
 
-// position is how far a run has been read. Event IDs sort by wave and not by time, so every poll reads the two newest waves again. The
-// whole run is read again periodically, and when it has ended.
+// position tracks how much of a run's event log has been read. Event IDs sort by wave (a batch of operations) and not by time, so every
+// poll rereads the two newest waves. All events are reread periodically, and once more when the run ends.
 type position struct {
 	seen        map[string]bool
 	wave, polls int
@@ -48,7 +48,7 @@ type poll struct {
 	err    error
 }
 
-// read reads the header before the events. If the header says CLOSED, the events are therefore complete.
+// read fetches the run's header first and its events second. This order guarantees that the events are complete if the header says CLOSED.
 func (r *Run) read(ctx context.Context, log Log) (l poll) {
 	if l.header, l.err = log.Header(ctx, r.RunID); l.err == nil {
 		l.events, l.err = log.Events(ctx, r.RunID, r.after(l.header.Status == runlog.StatusClosed))
@@ -59,7 +59,7 @@ func (r *Run) read(ctx context.Context, log Log) (l poll) {
 // Refresh reads new headers and events. After an error, the timeline has everything that could be read, and Refresh may be called again.
 func (c *Timeline) Refresh(ctx context.Context, log Log) error {
 	var failure error
-	for done := 0; done < len(c.Runs); { // each round discovers the runs one level down
+	for done := 0; done < len(c.Runs); { // each iteration discovers the next level of child runs
 		round := c.Runs[done:]
 		done = len(c.Runs)
 		polls := make([]poll, len(round))
@@ -70,14 +70,14 @@ func (c *Timeline) Refresh(ctx context.Context, log Log) error {
 				reading.Go(func() error { polls[i] = r.read(ctx, log); return nil })
 			}
 		}
-		_ = reading.Wait() // each poll has its own error
+		_ = reading.Wait() // errors are stored in polls instead
 		for i, r := range round {
 			switch err := polls[i].err; {
 			case r.over:
 			case err == nil:
 				c.merge(r, polls[i])
 			case r != c.Runs[0] && errors.Is(err, runlog.ErrNotFound):
-				r.over = c.Runs[0].over // the event that refers to a nested stack's run is written before that run is created
+				r.over = c.Runs[0].over // a child run is announced before it is created, so keep polling until the top-level run ends
 			default:
 				failure = fmt.Errorf("reading run %s: %w", r.RunID, err)
 			}

@@ -15,7 +15,7 @@ import (
 // Status is the status of an operation.
 type Status string
 
-// The statuses. An operation is Unfinished if its run ended without an event for the operation's end.
+// These are the statuses of an operation. Unfinished means that the run ended without reporting the operation's result.
 const (
 	Pending    Status = "pending"
 	Running    Status = "running"
@@ -43,7 +43,7 @@ type Op struct {
 	Message       string          `json:"message,omitempty"`
 	Error         *runlog.OpError `json:"error,omitempty"`
 
-	// Revision is the timeline's revision at the operation's last change.
+	// Revision is the value that Timeline.Revision had when the operation last changed.
 	Revision int `json:"-"`
 }
 
@@ -187,7 +187,7 @@ func (op *Op) apply(e runlog.Event, status Status) {
 	}
 }
 
-// conclude gives a final status to the operations that a closed run has left open.
+// conclude assigns a final status to the operations that were unfinished when their run ended.
 func (c *Timeline) conclude(r *Run, at time.Time) {
 	c.Revision++
 	left := map[Status]Status{Pending: Skipped, Running: Unfinished, Retrying: Unfinished}

@@ -48,7 +48,7 @@ func TestEveryPrintedResourceAddressIsFound(t *testing.T) {
 			"Orders", "Data/Orders", "Dev/Data/Orders", "Dev/Data/Orders/Resource", "Dev-Data/Data/Orders", "111111111111/Dev/Data/Orders",
 		},
 		"Kid/Jobs5": {"Jobs5", "Kid/Jobs5", "Dev-Data~Kid/Jobs5", "Dev-Data~Kid.Jobs5", "Dev-Data / nested Kid/Data/Inner/Jobs", "Data/Inner/Jobs"},
-		"Logs":      {"Logs"}, // the logical ID wins over the construct of that name
+		"Logs":      {"Logs"}, // a logical ID takes precedence over a construct with the same name
 		"":          {"", "/", "Data", "Order", "Prod-Data/Orders47", "222222222222/Dev-Data/Orders47"},
 	} {
 		for _, address := range addresses {

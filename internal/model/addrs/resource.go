@@ -9,7 +9,7 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/runlog"
 )
 
-// Resource is a resource with everything that it can be addressed by.
+// Resource holds all the names by which a user can refer to a resource.
 type Resource struct {
 	// Stack is the stack that has the resource. The name of a nested stack is "Parent~Inner".
 	Stack runlog.StackRef
@@ -54,7 +54,7 @@ func FindAll(list []Resource, address string) ([]Resource, error) {
 	}
 	var constructs []string
 	found := matching(list, address, func(r Resource, text string) bool {
-		// The stack itself is not a construct within the stack.
+		// Try the resource's path and each enclosing construct, stopping before the stack itself.
 		for path := r.Path; strings.Contains(path, "/") && path != r.StackPath; path = path[:strings.LastIndexByte(path, '/')] {
 			if r.hasPath(text, path) {
 				constructs = append(constructs, short(path))
@@ -101,7 +101,7 @@ func matching(list []Resource, address string, fits func(r Resource, text string
 	return found
 }
 
-// hasPath reports whether text is an accepted form of path. path is the construct path of the resource or of an
+// hasPath reports whether text, from a user's address, refers to the given construct path. The path belongs to the resource or to an
 // enclosing construct.
 func (r Resource) hasPath(text, path string) bool {
 	if path == "" {

@@ -40,9 +40,9 @@ func OfEvent(e runlog.Event) runlog.StackRef {
 
 var identity = regexp.MustCompile(`([0-9]{12})/([a-z0-9-]+)/([^/]+)$`)
 
-// OfOperation returns the stack that a deployment's operation works on, if the operation ID contains the stack's full address. The ID
-// contains the full address when two stacks of the deployment have the same name. A skipped stack has no run or events of its own from
-// which to read its account.
+// OfOperation parses a stack's account, region and name from the ID of a deployment's operation. The ID contains all three only if two
+// stacks of the deployment have the same name. The function is needed for skipped stacks, which have no run or events that would reveal
+// their account.
 func OfOperation(id string) (stack runlog.StackRef, ok bool) {
 	m := identity.FindStringSubmatch(id)
 	if m == nil {
@@ -51,7 +51,7 @@ func OfOperation(id string) (stack runlog.StackRef, ok bool) {
 	return runlog.StackRef{Account: m[1], Region: m[2], Name: m[3]}, true
 }
 
-// Add adds a stack. It ignores one without a name or without an account.
+// Add adds a stack to the set. It does nothing if the stack's name or account is empty.
 func (s *Set) Add(ref runlog.StackRef) {
 	if ref.Name == "" || ref.Account == "" || slices.Contains(s.byName[ref.Name], ref) {
 		return
@@ -66,7 +66,7 @@ func (s *Set) Add(ref runlog.StackRef) {
 // SeveralAccounts reports whether the stacks are in more than one account.
 func (s *Set) SeveralAccounts() bool { return len(s.accounts) > 1 }
 
-// Account returns the stack's account if it has to be shown, and otherwise "".
+// Account returns the stack's account if the set spans several accounts, and otherwise "".
 func (s *Set) Account(ref runlog.StackRef) string {
 	if !s.SeveralAccounts() {
 		return ""
@@ -87,7 +87,7 @@ func (s *Set) Label(ref runlog.StackRef) string {
 	return ref.Account + "/" + ref.Name
 }
 
-// Environment returns the stack's region, or "account, region" if the account has to be shown.
+// Environment returns the stack's region, or "account, region" if the set spans several accounts.
 func (s *Set) Environment(ref runlog.StackRef) string {
 	if s.Account(ref) == "" {
 		return ref.Region

@@ -15,7 +15,7 @@ import (
 const (
 	// digestLength is the length of the SHA-256, in hex, that the CDK puts into the name of every asset.
 	digestLength = 64
-	// shortestEncoded is the minimum length of a word that is also decoded as Base64.
+	// shortestEncoded is the minimum length at which a word is decoded as Base64 and searched for asset names.
 	shortestEncoded = 24
 )
 
@@ -36,7 +36,7 @@ func Key(name string) string {
 
 // Set is a set of names to search for. It is safe for concurrent use.
 type Set struct {
-	// digests and words map keys to names.
+	// digests and words map each result of Key to the asset names that have that key.
 	digests, words map[string][]string
 }
 
@@ -53,7 +53,8 @@ func NewSet(names []string) Set {
 	return s
 }
 
-// In returns the sorted names that the values refer to, in plain text or in Base64. A value is a string, or decoded JSON.
+// In searches the values for the set's asset names, in plain text or in Base64, and returns the names found, sorted. Each value is a
+// string or decoded JSON.
 func (s Set) In(values ...any) []string {
 	if len(s.digests)+len(s.words) == 0 {
 		return nil

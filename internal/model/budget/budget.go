@@ -16,8 +16,8 @@ import (
 )
 
 const (
-	// PerValue is what every string, number, list and object costs in addition to its text, in bytes. It is about the memory
-	// that an item of a list takes.
+	// PerValue is the fixed overhead, in bytes, that is counted for every string, number, list and object. It approximates the memory used by
+	// one list item.
 	PerValue = 32
 	// perReference is how many values a dynamic reference counts as, because it is parsed into that many fields.
 	perReference = 8
@@ -41,7 +41,7 @@ func (s *Size) Add(other Size) {
 	s.Values += other.Values
 }
 
-// Total is the size in the unit of the limits.
+// Total returns the size in bytes, including the PerValue overhead. The limits apply to this number.
 func (s Size) Total() int { return s.Bytes + PerValue*s.Values }
 
 // Fits reports whether the size is within the limit for a single value.

@@ -11,7 +11,7 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/template"
 )
 
-// ServiceToken is the property that names the handler.
+// ServiceToken is the property that holds the ARN of a custom resource's handler.
 const ServiceToken = "ServiceToken"
 
 // HandlerChanges reports whether an update changes the ServiceToken or the type name of a custom resource. The type name matters because
@@ -24,10 +24,11 @@ func HandlerChanges(was *state.Resource, typeName string, properties map[string]
 	return was.ResourceType != typeName || known && !reflect.DeepEqual(token, properties[ServiceToken])
 }
 
-// stackIDField is the field of a state entry that has the StackId of the handler's requests.
+// stackIDField is the field in a state entry that stores the StackId sent to the custom resource's handler.
 const stackIDField = "slipwayStackId"
 
-// StackID returns the StackId that a resource's handler has seen. It returns "" if the entry has none, and DerivedStackID then applies.
+// StackID returns the StackId that was sent to a custom resource's handler. It returns "" if the state entry does not record one. The
+// caller should then use DerivedStackID.
 func StackID(r *state.Resource) string {
 	var id string
 	if json.Unmarshal(r.Extra[stackIDField], &id) != nil {

@@ -6,8 +6,8 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/diag"
 )
 
-// Rules are the user's settings for findings. StrictName and IgnoreErrorsName are the names under which the user sets
-// them, for use in messages.
+// Rules are the user's settings for annotations and validation findings. StrictName and IgnoreErrorsName are the user-facing names of the
+// two settings, for use in messages.
 type Rules struct {
 	Strict, IgnoreErrors         bool
 	StrictName, IgnoreErrorsName string

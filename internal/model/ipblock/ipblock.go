@@ -31,7 +31,7 @@ func Within(subnet netip.Prefix, vpc []netip.Prefix) bool {
 	return slices.ContainsFunc(vpc, func(b netip.Prefix) bool { return b.Bits() <= subnet.Bits() && b.Contains(subnet.Addr()) })
 }
 
-// Overlaps finds overlapping blocks. It maps the index of each block that lies within another to the index of the outer block.
+// Overlaps finds overlapping blocks. If blocks[i] lies within blocks[j], the result maps i to j.
 func Overlaps(blocks []netip.Prefix) map[int]int {
 	order := make([]int, len(blocks))
 	for i := range order {
@@ -41,7 +41,7 @@ func Overlaps(blocks []netip.Prefix) map[int]int {
 		return cmp.Or(blocks[a].Addr().Compare(blocks[b].Addr()), cmp.Compare(blocks[a].Bits(), blocks[b].Bits()))
 	})
 	found := map[int]int{}
-	around := -1 // the latest outermost block; two CIDR blocks are either nested or disjoint
+	around := -1 // index of the most recent outermost block (CIDR blocks are either nested or disjoint)
 	for _, i := range order {
 		if around >= 0 && blocks[around].Overlaps(blocks[i]) {
 			found[i] = around

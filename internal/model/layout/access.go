@@ -57,7 +57,7 @@ var iamActions = []struct {
 	{ListVersions, "s3:ListBucketVersions"},
 }
 
-// IAM returns the names that the actions have in a policy.
+// IAM returns the IAM names of the actions, such as "s3:GetObject".
 func (a Actions) IAM() []string {
 	var names []string
 	for _, known := range iamActions {

@@ -71,7 +71,8 @@ func (e *Entry) Prefix(values ...string) string {
 // Name returns the part of the pattern after its last slash, such as "state.json".
 func (e *Entry) Name() string { return e.Pattern[strings.LastIndexByte(e.Pattern, '/')+1:] }
 
-// Matches reports whether a key fits a file's pattern, or is below a folder. A key can match several entries, and Lookup chooses one.
+// Matches reports whether a key matches the entry's pattern or, for a folder entry, is inside the folder. A key can match several entries,
+// and Lookup chooses among them.
 func (e *Entry) Matches(key string) bool {
 	_, ok := e.pattern.match(key, -1)
 	return ok

@@ -16,7 +16,7 @@ import (
 	"strings"
 )
 
-// Entry describes one kind of file, or a folder. Entries are compared by their address, and must not be changed.
+// Entry describes one kind of file, or a folder. Entries are compared by pointer, and must not be modified.
 type Entry struct {
 	Bucket Bucket
 	// Pattern is the key, with variables in braces. The value of {name} can't contain slashes, but the value of {name...} can. A folder's
@@ -31,10 +31,10 @@ type Entry struct {
 
 	Retention Retention
 	Keeps     Keeps
-	// Expires gives a folder a lifecycle rule, which deletes its files by age.
+	// Expires is true for a folder whose old files are deleted by an S3 lifecycle rule.
 	Expires bool
 
-	// Access is granted in addition to that of the enclosing folders.
+	// Access lists the permissions for this entry. The permissions of the enclosing folders apply too.
 	Access Access
 
 	pattern pattern
@@ -60,7 +60,7 @@ const (
 	// Shared files are also written by other processes. The writer first waits for pending writes of Head and Document files, and then writes
 	// the file synchronously. This order is safe for any file.
 	Shared Order = iota
-	// Note is for files that are written in the background, and for which it doesn't matter whether the file already exists.
+	// Note is for files that are written in the background. It doesn't matter to the writer whether such a file already exists.
 	Note
 	// Document is for files that are written once, in the background, and only by the process that executes their run.
 	Document
@@ -80,7 +80,7 @@ const (
 	// Guarded files are written immediately. They stay cached while the process holds their stack's lock. Without the lock, they are cached
 	// only briefly.
 	Guarded
-	// Listed files are written immediately, and nothing depends on them.
+	// Listed is for files that are written immediately and that nothing else depends on.
 	Listed
 )
 
@@ -104,17 +104,17 @@ const (
 	WhileReferenced
 )
 
-// Keeps is a set of the things that gc must not delete while a file mentions them.
+// Keeps is a set of flags. It says which kinds of objects a file protects from gc by referring to them.
 type Keeps uint8
 
 const (
-	// KeepsRuns protects runs and templates.
+	// KeepsRuns protects the runs and templates that a file refers to.
 	KeepsRuns Keeps = 1 << iota
 	// KeepsTemplates protects the templates that a file mentions, unless the file itself is being deleted with its run.
 	KeepsTemplates
-	// KeepsAssets protects assets, including those of the runs that the file mentions.
+	// KeepsAssets protects the assets that a file refers to. If the file refers to a run, that run's assets are protected too.
 	KeepsAssets
-	// KeepsAssetsWhileOpen acts like KeepsAssets until the rollout in the file's key ends.
+	// KeepsAssetsWhileOpen acts like KeepsAssets, but only until the file's rollout ends. The file's key contains the rollout ID.
 	KeepsAssetsWhileOpen
 	// KeepsAssetsOfRun protects assets as long as the file's run is recent, is mentioned in another file, or is a saved plan that can still be
 	// deployed.

@@ -46,7 +46,7 @@ func TestLookupFindsEveryFileWhateverItsStackIsCalled(t *testing.T) {
 		}
 		for _, prefix := range []string{"cdkd", "team/a", "cdkd/_accounts/1"} {
 			if (e == LegacyState || e == LegacyLock) && strings.Contains(prefix, "/") {
-				continue // such a key can't be distinguished from a key that includes a region
+				continue // with a slash in the prefix, a legacy key looks like a key that includes a region
 			}
 			for _, stack := range stacks {
 				key := example(e, map[string]string{"prefix": prefix, "stack": stack})

@@ -7,8 +7,8 @@ import (
 	"sync"
 )
 
-// Lookup returns the entry for a key of the state bucket: its file, or else the innermost folder. It never returns nil, and it does not
-// allocate.
+// Lookup returns the file entry that matches a key in the state bucket. If there is none, it returns the entry of the innermost enclosing
+// folder. It never returns nil, and it does not allocate.
 func Lookup(key string) *Entry {
 	index := candidates()
 	entries, ok := index[section(key)]
@@ -33,7 +33,8 @@ func section(key string) string {
 	return rest[:end]
 }
 
-// candidates maps each section to the entries that its keys can match, with the most specific entry first.
+// candidates maps each folder name that section returns to the entries that can match a key in that folder. The most specific entry comes
+// first.
 var candidates = sync.OnceValue(func() map[string][]*Entry {
 	index := map[string][]*Entry{}
 	for _, e := range table {
@@ -66,8 +67,8 @@ func (e *Entry) rank() int {
 	return 0
 }
 
-// Group returns the stack or run within which a key's Order applies. For a Lock or a Guarded file, that is its stack,
-// as "[account:]stack[/region]". For a key in the folder of a run, it is the run's ID. Other keys have no group.
+// Group returns the stack or run that a key belongs to. Order applies only among the keys of one group. For a Lock or a Guarded file, the
+// group is the stack, as "[account:]stack[/region]". For a key in a run's folder, it is the run ID. Other keys have no group.
 func (e *Entry) Group(key string) string {
 	switch {
 	case e.Order == Lock || e.Order == Guarded:

@@ -17,13 +17,14 @@ import (
 
 const root = "../../.."
 
-// notProduct are the folders that may hard-code keys. Test oracles must not depend on the table that they check.
+// notProduct lists the source folders that may hard-code object keys. Test code that checks the layout table must not depend on that
+// table.
 var notProduct = []string{
 	"internal/model/layout", "internal/testsupport", "internal/tools", "internal/feature/console/standin",
 	"pkg/sim", "pkg/emulators", "pkg/objectstore/objectstoretest",
 }
 
-// lookalikes are the strings, by file, that look like a part of a key and are something else.
+// lookalikes lists, for each source file, the strings that resemble part of an object key but have another purpose.
 var lookalikes = map[string][]string{
 	"cli/command/flags.go":                      {"slipway/json", "slipway/group"}, // annotations of flags
 	"cli/internal/planebuild/build.go":          {"manifest.json"},                 // a cloud assembly

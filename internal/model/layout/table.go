@@ -25,9 +25,9 @@ const (
 	InboxPrefix          = "inbox/"
 )
 
-// The outer folders of the state bucket.
+// The top-level folders of the state bucket.
 var (
-	// S3 reports a missing object only to a role that may list the bucket, and denies access to others
+	// S3 returns "not found" for a missing object only if the role may list the bucket. Other roles get "access denied"
 	// (https://docs.aws.amazon.com/AmazonS3/latest/API/API_GetObject.html).
 	stateRoot = add(Entry{
 		Pattern: "",

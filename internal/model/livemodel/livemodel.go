@@ -15,7 +15,7 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/schema"
 )
 
-// Below returns a new path that is one step longer.
+// Below returns a copy of path with step appended.
 func Below(path []string, step string) []string { return append(slices.Clip(path), step) }
 
 // Without returns a copy of v, the value at path, omitting the parts for which the drop callback returns true. An object or list that
@@ -94,19 +94,21 @@ func missing(t *schema.Type, model map[string]any) []string {
 	return paths
 }
 
-// Kept returns the dotted paths of the write-only properties that an update removes from the template and that no patch can reset.
+// Kept returns the dotted paths of the write-only properties that keep their values although an update removes them from the template. A
+// patch can't reset these properties.
 func Kept(t *schema.Type, previous, desired map[string]any) []string {
 	if len(t.WriteOnly) == 0 {
 		return nil
 	}
-	// A delete option is not stored on the resource, so there is nothing to reset.
+	// Skip properties that only control how the resource is deleted. AWS does not store them, so there is nothing to reset.
 	paths := slices.DeleteFunc(removed(t, nil, previous, desired), func(path []string) bool {
 		return resourcetype.HandlersOf(t.Name).Resets[strings.Join(path, "/")] != nil || resourcetype.IsDeleteOption(t.Name, path[0])
 	})
 	return collections.Map(paths, func(path []string) string { return strings.Join(path, ".") })
 }
 
-// removed returns the paths of the removed values that are entirely absent from the live model.
+// removed returns the paths of the values that an update removes from the template. It includes only values that Cloud Control never
+// returns in a read.
 func removed(t *schema.Type, path []string, was, is any) [][]string {
 	switch {
 	case was == nil:
@@ -114,7 +116,7 @@ func removed(t *schema.Type, path []string, was, is any) [][]string {
 	case Sendable(t, is, path) == nil && len(path) > 0 && Without(was, path, t.IsWriteOnly) == nil && Sendable(t, was, path) != nil:
 		return [][]string{path}
 	case t.IsWriteOnly(path):
-		return nil // The handler gets the whole new value.
+		return nil // a write-only value is sent in full, so no part of the old value remains
 	}
 	var paths [][]string
 	switch was := was.(type) {

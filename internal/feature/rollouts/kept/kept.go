@@ -41,7 +41,7 @@ type Store struct {
 // Of returns a Store that uses the engine's object store and encryption key.
 func Of(e *run.Engine) Store { return Store{Objects: e.Objects, Sealer: e.Vault.Sealer} }
 
-// Manifest counts the parts of the archives of a version.
+// Manifest records how many parts each of a version's archives has.
 type Manifest struct {
 	Documents int `json:"documents"`
 	// Whole is the number of parts in the archive that includes the asset sources, or 0 if the sources are not stored. A control plane does
@@ -162,7 +162,7 @@ func (s Store) PutParameters(ctx context.Context, id string, secrets spec.Secret
 	return nil
 }
 
-// Parameters returns what PutParameters has stored.
+// Parameters returns the parameter values that PutParameters stored for a version.
 func (s Store) Parameters(ctx context.Context, id string) (spec.Secrets, error) {
 	obj, err := s.Objects.Get(ctx, parametersKey(id))
 	if err != nil && !errors.Is(err, objectstore.ErrNotFound) {
@@ -171,7 +171,7 @@ func (s Store) Parameters(ctx context.Context, id string) (spec.Secrets, error) 
 	return spec.Unseal(ctx, s.Sealer, obj.Body, parametersKey(id))
 }
 
-// StoredBefore returns a sorted list of the versions that have an object older than the given time.
+// StoredBefore returns the sorted IDs of the versions for which any object was stored before the given time.
 func (s Store) StoredBefore(ctx context.Context, before time.Time) (ids []string, err error) {
 	infos, err := s.Objects.List(ctx, Prefix)
 	for _, info := range infos {

@@ -26,10 +26,10 @@ func must(t *testing.T, err error) {
 	}
 }
 
-// keptApp stores an app with a nested stack, and an asset that takes several parts.
+// keptApp stores an app that has a nested stack and a large asset. The asset makes the archive span several parts.
 func keptApp(t *testing.T) (Store, fstest.MapFS) {
 	large := make([]byte, partSize+1000)
-	_, _ = rand.NewChaCha8([32]byte{}).Read(large) // it never fails
+	_, _ = rand.NewChaCha8([32]byte{}).Read(large) // ChaCha8.Read never fails
 	files := fstest.MapFS{
 		"manifest.json": {Data: []byte(`{"version": "48.0.0", "artifacts": {"Web": {"type": "aws:cloudformation:stack", "properties": {"templateFile": "web.json"}}}}`)},
 		"web.json": {Data: []byte(`{"Parameters": {"Key": {"Type": "String", "NoEcho": true, "Default": "` + secretDefault + `"}}, "Resources": {

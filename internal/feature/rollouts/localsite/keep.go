@@ -20,7 +20,7 @@ import (
 
 func (s Site) folder(id string) string { return filepath.Join(s.Dir, id) }
 
-// Copy copies the assembly of a new rollout into its directory. Production then gets exactly what staging got, even if the app is
+// Copy copies a new rollout's assembly into the rollout's own directory. Production then gets exactly what staging got, even if the app is
 // synthesized again in between.
 func (s Site) Copy(id string, asm *assembly.Assembly) error {
 	if err := os.MkdirAll(s.folder(id), 0o700); err != nil {
@@ -71,7 +71,7 @@ func (n needed) ReadDir(name string) ([]fs.DirEntry, error) {
 func (n needed) ReadLink(name string) (string, error)   { return fs.ReadLink(n.FS, name) }
 func (n needed) Lstat(name string) (fs.FileInfo, error) { return fs.Lstat(n.FS, name) }
 
-// Keep implements durable.Site. It stores what Copy has copied.
+// Keep implements durable.Site. It uploads the local copy of the assembly, made by Copy, to the state bucket.
 func (s Site) Keep(ctx context.Context, o *spec.Order) error {
 	if o.Version() != o.ID {
 		m, err := kept.Of(s.Runs).Manifest(ctx, o.Version())
@@ -132,7 +132,7 @@ func (s Site) CanFetch(o *spec.Order) bool {
 
 // Copied lists the rollouts whose directory on this machine is older than the given time.
 func (s Site) Copied(before time.Time) (ids []string) {
-	entries, _ := os.ReadDir(s.Dir) // without the directory there are none
+	entries, _ := os.ReadDir(s.Dir) // a missing directory means that there are no copies
 	for _, e := range entries {
 		id, _, _ := strings.Cut(e.Name(), "-")
 		if info, err := e.Info(); err == nil && spec.ValidID(id) && info.ModTime().Before(before) {

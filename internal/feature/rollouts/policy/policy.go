@@ -32,10 +32,9 @@ type Input struct {
 	// Ledger lists the stages that have ended, each as {environment, outcome}.
 	Ledger      any         `json:"ledger"`
 	Environment Environment `json:"environment"`
-	// StepType is the type of the step that is evaluated, or "" for a stage or the whole rollout.
+	// StepType is the type of the step being evaluated. It is "" when the policy evaluates a stage or the whole rollout.
 	StepType string `json:"step_type"`
-	// Approval is {decision_id, actor} if an approval was requested and given at the point of the rollout that is being evaluated. Otherwise
-	// it is null.
+	// Approval is {decision_id, actor} if somebody has approved a request at this point of the rollout. Otherwise it is null.
 	Approval   any    `json:"approval"`
 	VersionSet any    `json:"version_set"`
 	Caller     string `json:"caller"`
@@ -43,7 +42,7 @@ type Input struct {
 	Time string `json:"time"`
 }
 
-// Environment says where a stage or a step works. A field is "" if it is not known.
+// Environment describes the environment that a stage or a step operates on. Unknown fields are "".
 type Environment struct {
 	// Tier is the name of the stage. For a step outside a stage, it is the name of the environment.
 	Tier    string `json:"tier"`

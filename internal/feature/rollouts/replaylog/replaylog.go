@@ -48,14 +48,14 @@ type Entry struct {
 // Pending is the call that follows the last entry. It has started but has no result yet.
 type Pending struct {
 	Since time.Time `json:"since"`
-	// Jobs are the runs that the call needs.
+	// Jobs are the deployments, destroys or plans that carry out the call.
 	Jobs []*Job `json:"jobs,omitempty"`
 	// Run and Execution were stored by release 0.2.0, which had only one job per call. They correspond to the fields of Job.
 	Run       string `json:"run,omitempty"`
 	Execution string `json:"carrier,omitempty"`
-	// Warnings are the warnings that the call has emitted, and must not emit again.
+	// Warnings lists the warnings that the call has already emitted, so that they are not repeated.
 	Warnings []string `json:"warnings,omitempty"`
-	// Lease is acquired before a function is called. If the lease has ended, the outcome of the call is unknown.
+	// Lease is acquired before a function is called. If the lease ends before a result is stored, the outcome of the call is unknown.
 	Lease *runlog.Lease `json:"lease,omitempty"`
 }
 
@@ -68,7 +68,7 @@ type Job struct {
 	Execution string `json:"execution,omitempty"`
 	Attempts  int    `json:"attempts,omitempty"`
 	Crashes   int    `json:"crashes,omitempty"`
-	// Warnings are the warnings of the job's runs that have been emitted as events.
+	// Warnings lists the warnings from the job's runs. It includes only the warnings already emitted as events.
 	Warnings []string `json:"warnings,omitempty"`
 	// States are the stack states that the run starts from, keyed by runlog.StackRef.String.
 	States map[string]State `json:"states,omitempty"`
@@ -81,7 +81,8 @@ type Job struct {
 	Partial bool `json:"partial,omitempty"`
 }
 
-// State identifies the state of a stack. Both fields are "" if there is none. Content stays the same if the state is only rewritten or moved.
+// State identifies the state of a stack. Both fields are "" if the stack has no state. Content stays the same if the state file is merely
+// rewritten or moved.
 type State struct {
 	ETag    string `json:"etag,omitempty"`
 	Content string `json:"content,omitempty"`
@@ -103,7 +104,8 @@ func (p *Pending) Running() (ids []string) {
 	return ids
 }
 
-// Plan is the plan of a step in one environment, or of a spec.Return. The deployment is bound to it.
+// Plan is the plan for a step in one environment, or for one deployment of a revert (a spec.Return). The later deployment must follow this
+// plan.
 type Plan struct {
 	// Key identifies the step and the environment. Reply identifies the approval request that shows the plan. Reply is "" if the plan was
 	// created after the approval.
@@ -121,7 +123,7 @@ type Plan struct {
 	States map[string]State  `json:"states,omitempty"`
 }
 
-// Revert is the progress of returning environments to their previous version.
+// Revert tracks the progress of reverting environments to their previous version.
 type Revert struct {
 	Returns []spec.Return `json:"returns"`
 	// Planned is true once every entry of Returns has a plan, and an approval has been requested if one is needed. Next
@@ -141,10 +143,11 @@ type Head struct {
 	// Revert is the progress of a revert. If a stage reverts on failure, the revert runs after the rollout's program. In a rollout started by
 	// `slipway rollout revert`, the revert runs instead of the program.
 	Revert *Revert `json:"revert,omitempty"`
-	// Logged counts the events in the run log. Sent counts the events that were delivered to the receiver or given up on.
+	// Logged is the number of events written to the run log. Sent is the number of events whose delivery to the callback URL has succeeded or
+	// been abandoned.
 	Logged int `json:"logged"`
 	Sent   int `json:"sent"`
-	// UnavailableSince is when the receiver's outage began. Retry is the time of the next attempt.
+	// UnavailableSince is when the callback URL became unavailable. Retry is the time of the next delivery attempt.
 	UnavailableSince time.Time `json:"away,omitzero"`
 	Retry            time.Time `json:"retry,omitzero"`
 	// ProgramEnded is true once the program has succeeded or failed. Partial is true if something was left undone without failing the
@@ -176,7 +179,8 @@ type Log struct {
 	saved []byte
 }
 
-// Load reads the replay log of a rollout. writer must be unique: it distinguishes this copy's writes from all others.
+// Load reads the replay log of a rollout. The writer argument must be a unique ID, because the returned Log uses it to recognize its own
+// writes.
 func Load(ctx context.Context, objects objectstore.Store, rollout, writer string) (*Log, error) {
 	j := &Log{objects: objects, rollout: rollout, writer: writer}
 	prefix := layout.RolloutJournal.Prefix(rollout)

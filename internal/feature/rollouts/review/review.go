@@ -18,15 +18,15 @@ import (
 
 // Request is the open approval request of a rollout, with its plans.
 type Request struct {
-	// Reply is the reply channel of the request. It is empty if the rollout waits for no approval.
+	// Reply identifies the approval request, so that a decision can refer to it. Reply is empty if the rollout is not waiting for an approval.
 	Reply string `json:"reply,omitempty"`
 	Plans []Plan `json:"plans"`
-	// Reverted contains one sentence for each environment of an earlier stage that has been reverted in the meantime. The approver has to
-	// acknowledge these reverts.
+	// Reverted describes the environments that an earlier stage deployed and that have since been reverted, in one sentence each. The approver
+	// has to acknowledge these reverts.
 	Reverted []string `json:"reverted,omitempty"`
 }
 
-// Plan is what one step, or one revert, will change in one environment.
+// Plan describes the changes that a step or a revert will make in one environment.
 type Plan struct {
 	Step rollout.Data `json:"step"`
 	// Version is the version that a revert returns to.
@@ -59,7 +59,7 @@ type Location struct {
 // Notice announces an approval request to people who are not allowed to see the plans. It contains the numbers of changes, but no values.
 type Notice struct {
 	Rollout string `json:"rolloutId"`
-	// Message is the reason of the request, and Command is the command that approves it.
+	// Message says why an approval is needed. Command is the command line that approves the request.
 	Message string       `json:"message"`
 	Command string       `json:"command"`
 	Caller  string       `json:"caller"`

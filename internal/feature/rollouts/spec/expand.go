@@ -37,7 +37,7 @@ func (o *Order) Expand(asm *assembly.Assembly) error {
 	}
 	for _, s := range o.Steps() {
 		if s.Type == DestroyType && len(s.Environments) == 1 {
-			for _, service := range slices.Backward(s.Services) { // A destroy takes the stacks in reverse order.
+			for _, service := range slices.Backward(s.Services) { // a destroy processes the stacks in reverse order
 				o.addRemoved(s.Environments[0], service)
 			}
 		}
@@ -75,7 +75,7 @@ func expandServices(asm *assembly.Assembly, environments map[string]any, name st
 	if !declared || written != nil && Members(written) == nil {
 		return nil
 	}
-	// YAML anchors can give several environments the same objects, so the result is a copy.
+	// Work on a copy, because YAML anchors can make several environments share the same maps.
 	environment := map[string]any{}
 	services := map[string]any{}
 	maps.Copy(environment, Members(written))
@@ -143,8 +143,8 @@ func addServices(services map[string]any, stacks []*assembly.Stack) {
 
 var punctuation = strings.NewReplacer("-", "", "_", "", " ", "")
 
-// stacksOfStage returns the stacks below the construct that has an environment's name. It ignores letter case and punctuation, so the
-// environment prod-eu finds the Stage ProdEu.
+// stacksOfStage returns the stacks in the construct, usually a CDK Stage, that is named after the environment. It ignores letter case and
+// punctuation, so the environment prod-eu matches the Stage ProdEu.
 func stacksOfStage(asm *assembly.Assembly, environment string) []*assembly.Stack {
 	return slices.DeleteFunc(slices.Clone(asm.Stacks), func(s *assembly.Stack) bool {
 		scopes := strings.Split(s.DisplayName, "/")
@@ -170,7 +170,7 @@ func (o *Order) addRemoved(environment, service string) {
 	written["services"] = services
 	Members(o.Flow, "environments")[environment] = written
 	removed := Stack{ID: removedID(environment, service), Name: name, Path: name, Removed: true}
-	// The environment's account and region may be known only from the app's other stacks.
+	// If the environment specifies no account or region, use the account and region that all of its other stacks share.
 	if others, err := o.Services(environment, nil); err == nil && !others[0].Placed && !slices.ContainsFunc(others, func(t Target) bool {
 		return t.Stack.Account != others[0].Stack.Account || t.Stack.Region != others[0].Stack.Region
 	}) {
@@ -190,7 +190,7 @@ func (o *Order) removed(environment, service string) (Stack, bool) {
 	return Stack{}, false
 }
 
-// LeftOut returns the paths of the app's stacks that no step works on. It returns none if the flow has no deploy step.
+// LeftOut returns the paths of the stacks that are in the app but not in any step. The result is empty if the flow has no deploy step.
 func (o *Order) LeftOut() []string {
 	steps := o.Steps()
 	if !slices.ContainsFunc(steps, func(s Step) bool { return s.Type == DeployType }) {

@@ -20,7 +20,7 @@ type Message struct {
 	Query string `json:"query,omitempty"`
 }
 
-// The queries. QueryVersions is about no particular rollout.
+// These are the values of Message.Query. QueryVersions does not refer to a specific rollout.
 const (
 	QueryPlans    = "plans"
 	QueryVersions = "versions"

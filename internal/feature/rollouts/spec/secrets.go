@@ -22,7 +22,7 @@ func (s Secrets) Seal(ctx context.Context, with secret.Sealer, key string) ([]by
 	if s.Token == "" && len(s.Parameters) == 0 {
 		return nil, nil
 	}
-	plain, _ := json.Marshal(s) // strings always encode
+	plain, _ := json.Marshal(s) // Secrets contains only strings, so Marshal can't fail
 	sealed, err := with.Seal(ctx, plain, key)
 	if err != nil {
 		return nil, fmt.Errorf("sealing the secrets of the rollout: %w", err)

@@ -34,15 +34,16 @@ type Order struct {
 	Flow         any `json:"flow"`
 	Environments any `json:"environments"`
 	VersionSet   any `json:"versionSet"`
-	// Organization and Number form the rollout's canonical name. Number is the ID by which the event receiver knows the rollout. It defaults
-	// to the ID field.
+	// Organization and Number form the rollout's canonical name. Number identifies the rollout to the receiver of its events, and defaults to
+	// Order.ID.
 	Organization string `json:"organization"`
 	Number       string `json:"number,omitempty"`
 	// Callback is the URL of the event receiver, or "" if there is none.
 	Callback string `json:"callback,omitempty"`
 
 	Policies []Policy `json:"policies,omitempty"`
-	// ApprovalTimeout and PolicyTimeout are how long each gate waits for a decision or a verdict, in seconds.
+	// ApprovalTimeout is how long the rollout waits for each approval, and PolicyTimeout is how long it waits for a policy's verdict. Both are
+	// in seconds.
 	ApprovalTimeout int `json:"approvalTimeout"`
 	PolicyTimeout   int `json:"policyTimeout"`
 
@@ -50,7 +51,7 @@ type Order struct {
 	Stacks      []Stack `json:"stacks,omitempty"`
 	StateFormat int     `json:"stateFormat,omitempty"`
 	Origin      Origin  `json:"origin"`
-	// Settings are the options that cdk.json gives every deploy. A step's own option of the same name wins.
+	// Settings are the default deploy options from cdk.json. A step's own options override them.
 	Settings map[string]any `json:"settings,omitempty"`
 
 	// Retry is set if this rollout retries a failed rollout. Revert is set if it reverts environments to an earlier version. In both cases,
@@ -72,7 +73,8 @@ type Retry struct {
 // Revert specifies which environments to revert to an earlier version.
 type Revert struct {
 	Environments []string `json:"environments"`
-	// Stack selects one of several apps whose environments have the same name. To is a version, or "" for the previous one.
+	// Stack is needed if several apps have an environment with the same name. It selects the app that contains this stack. To is the version
+	// to revert to, or "" for the previous version.
 	Stack string `json:"stack,omitempty"`
 	To    string `json:"to,omitempty"`
 	// Review makes the rollout wait for approval even if no data is at risk.
@@ -85,7 +87,7 @@ type Start struct {
 	Version string `json:"versionId"`
 	// Rank orders rollouts by age. A rollout never overwrites a deployment made by a rollout with a greater rank.
 	Rank string `json:"rank"`
-	// Sequence orders the list of rollouts. It differs from Rank only in a retry, and is empty if release 0.3.0 began the rollout.
+	// Sequence is the sort key for listing rollouts. It differs from Rank only in a retry, and is empty if release 0.3.0 started the rollout.
 	Sequence string `json:"sequence,omitempty"`
 	// Baseline identifies the content of each stack's state when the rollout began. It is keyed by runlog.StackRef.String. The value is "" for
 	// a stack that had no state.
@@ -112,7 +114,7 @@ type Return struct {
 	Options map[string]any `json:"options,omitempty"`
 	// Replace is true if a later version was deployed with the "replace" option. The revert then needs that option too.
 	Replace bool `json:"replace,omitempty"`
-	// Cautions are reasons to wait for an approval. These reasons are not visible in the plan.
+	// Cautions describes risks that the plan does not show. They make the revert wait for an approval.
 	Cautions []string `json:"cautions,omitempty"`
 }
 
@@ -132,7 +134,7 @@ func (o *Order) Rank() string {
 	return o.Start.Rank
 }
 
-// RankTime is the format of the time that a rank begins with.
+// RankTime is the layout of the timestamp at the start of a rank (see Start.Rank).
 const RankTime = "20060102T150405.000"
 
 // RankAfter returns a rank for the rollout that is greater than all the given ranks. A rank begins with a timestamp, because earlier
@@ -205,18 +207,19 @@ const (
 
 // Decision approves or rejects one approval request.
 type Decision struct {
-	// Reply is the reply channel of the request. It keeps a late decision from applying to the next request.
+	// Reply identifies the approval request being answered, so that a late decision can't apply to the next request.
 	Reply  string `json:"reply"`
 	Result string `json:"result"`
-	// Name is the name that the approver gives. ID is the approver's verified identity if there is one, and otherwise equals Name.
+	// Name is the approver's self-reported name. ID is the approver's verified identity, or equals Name if no identity was verified.
 	Name    string `json:"name,omitempty"`
 	ID      string `json:"id,omitempty"`
 	Comment string `json:"comment,omitempty"`
-	// AllowStale confirms an approval although an earlier stage has been reverted.
+	// AllowStale is true if the approver wants to continue even though an earlier stage has been reverted.
 	AllowStale bool `json:"allowStale,omitempty"`
 }
 
-// NewID returns a new rollout ID: the time to the second, followed by six random digits. Receivers require an ID that fits in 63 bits.
+// NewID returns a new rollout ID: a timestamp with one-second precision, followed by six random digits. The receivers of rollout events
+// require an ID that fits in 63 bits.
 func NewID(now time.Time) string {
 	return fmt.Sprintf("%s%06d", now.UTC().Format("060102150405"), rand.IntN(1_000_000))
 }
@@ -226,7 +229,7 @@ var idPattern = regexp.MustCompile(`^[0-9]{18}$`)
 // ValidID reports whether s has the form of a rollout ID.
 func ValidID(s string) bool { return idPattern.MatchString(s) }
 
-// PublicID returns the ID that canonical names and the receiver use for the rollout.
+// PublicID returns the ID that identifies the rollout in canonical names and to the receiver of its events.
 func (o *Order) PublicID() string { return cmp.Or(o.Number, o.ID) }
 
 // Program returns all drivers of the rollout, beginning with the built-in one.

@@ -7,7 +7,7 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/rollout"
 )
 
-// The step types that the Go code hosting the Starlark program has to recognize.
+// These are the step types that the Go code, and not only the Starlark program, has to recognize.
 const (
 	StageType    = "com.gitlab.cd.steps.stage"
 	ApprovalType = "com.gitlab.cd.steps.approval"
@@ -77,7 +77,8 @@ func names(value any) (out []string) {
 	return out
 }
 
-// Within reports whether the step is at a position, or in the stage at that position. The empty position is the whole rollout.
+// Within reports whether the step is at the given position in the flow, or belongs to the stage at that position. An empty position
+// matches every step.
 func (s Step) Within(position []int) bool {
 	return len(position) <= len(s.Position) && slices.Equal(s.Position[:len(position)], position)
 }
@@ -112,7 +113,8 @@ func (s Step) MayChange() bool {
 	return !slices.Contains([]string{ApprovalType, WaitType, rollout.StacksSteps + "bake", rollout.StacksSteps + "verify", rollout.StacksSteps + "probe"}, s.Type)
 }
 
-// DeploysBefore finds the last step that deploys or destroys t before the given position, and reports whether that step is a deploy.
+// DeploysBefore looks at the steps before the given position that deploy or destroy t. It reports whether the last of these steps is a
+// deploy.
 func (o *Order) DeploysBefore(position []int, t Target) (deploys bool) {
 	for _, s := range o.Steps() {
 		if (s.Type == DeployType || s.Type == DestroyType) && slices.Compare(s.Position, position) < 0 && s.Covers(t) {
@@ -146,7 +148,7 @@ func (o *Order) MayPrepare(steps []Step, targets []Target) bool {
 	})
 }
 
-// Location is an environment with one account and region that it deploys to.
+// Location is one account and region that an environment deploys to.
 type Location struct{ Environment, Account, Region string }
 
 // Locations returns the accounts and regions that the steps at a position operate in. An environment has several locations if its stacks

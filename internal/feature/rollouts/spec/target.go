@@ -40,7 +40,7 @@ type Target struct {
 	Service     string          `json:"service"`
 	Stack       Stack           `json:"stack"`
 	Place       runlog.StackRef `json:"place"`
-	// Role is the ARN of the requested role, or "" to let the mode choose.
+	// Role is the ARN of the requested role. If it is "", the mode (--local, --direct or control plane) determines the role.
 	Role string `json:"role,omitempty"`
 	// Placed is true if the environment specifies an account or a region.
 	Placed bool `json:"-"`
@@ -55,7 +55,7 @@ func Members(v any, path ...string) map[string]any {
 	return object
 }
 
-// forms maps each key that specifies an environment's location to the pattern that its value must match.
+// forms holds the patterns that validate an environment's location settings, such as its account, keyed by setting name.
 var forms = map[string]*regexp.Regexp{
 	"account": regexp.MustCompile(`^[0-9]{12}$`),
 	"region":  regexp.MustCompile(`^[a-z]{2,8}(-[a-z]+)+-[0-9]{1,2}$`),
@@ -88,7 +88,7 @@ func (o *Order) Target(environment, service string) (Target, error) {
 	return t, nil
 }
 
-// where returns the account, region and role of an environment. It allows other keys, which may belong to other drivers.
+// where returns the account, region and role from an environment's settings. It ignores unknown keys, because other drivers may use them.
 func (o *Order) where(environment string) (map[string]string, error) {
 	given := Members(o.Environments, environment)
 	if given == nil {
@@ -176,7 +176,8 @@ func (o *Order) stack(environment, service string) (Stack, error) {
 	return named[0], nil
 }
 
-// Targets returns the services of all environments that resolve to stacks, dependencies first. The rollout can work on no other stack.
+// Targets resolves the services of all environments to stacks, dependencies first. It omits services that match no stack. The rollout can
+// operate only on these targets.
 func (o *Order) Targets() []Target {
 	var out []Target
 	if o.Start != nil {
@@ -223,7 +224,7 @@ func (o *Order) Services(environment string, names []string) ([]Target, error) {
 	return out, nil
 }
 
-// Among returns the stacks of an assembly that are among the targets.
+// Among returns the assembly's stacks that match any of the targets.
 func Among(asm *assembly.Assembly, targets ...Target) []*assembly.Stack {
 	return slices.DeleteFunc(slices.Clone(asm.Stacks), func(s *assembly.Stack) bool {
 		return !slices.ContainsFunc(targets, func(t Target) bool { return t.Stack.ID == s.ID })

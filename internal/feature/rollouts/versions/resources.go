@@ -13,7 +13,8 @@ import (
 // Family has the states of a stack and of its nested stacks, by name.
 type Family map[string]*state.Record
 
-// Entry is the last known state entry of a resource that may still exist after it is removed from the state.
+// Entry holds the last known state entry of a resource. It is kept because the resource may still exist in AWS after being removed from
+// the state.
 type Entry struct {
 	Stack     string          `json:"stack"`
 	LogicalID string          `json:"logicalId"`
@@ -31,8 +32,8 @@ func retains(r *state.Resource) bool {
 	return diff.Retained(r.DeletionPolicy) || r.UpdateReplacePolicy == "Retain"
 }
 
-// Observe updates Entries from the present states. It is called before and after each run of a rollout, and is idempotent. reverted is true
-// after the run of a revert.
+// Observe updates Entries from the current states of the stack and its nested stacks. It is called before and after each run of a rollout,
+// and is idempotent. The argument reverted is true if the run that has just ended was a revert.
 func (r *Record) Observe(family Family, rank string, reverted bool) {
 	present := map[string]bool{}
 	var entries []Entry
@@ -40,7 +41,7 @@ func (r *Record) Observe(family Family, rank string, reverted bool) {
 		for _, id := range slices.Sorted(maps.Keys(family[stack].Resources)) {
 			resource := family[stack].Resources[id]
 			present[restore.ID(resource)] = true
-			// The retain policy is often added by the same change that replaces a stateful resource.
+			// Track stateful resources even without a Retain policy, because the change that replaces such a resource often adds the policy too.
 			if retains(resource) || diff.Stateful(resource) {
 				entries = append(entries, Entry{Stack: stack, LogicalID: id, Resource: resource, Rank: rank})
 			}
@@ -67,7 +68,7 @@ func (r *Record) Observe(family Family, rank string, reverted bool) {
 	r.Entries = entries
 }
 
-// rememberedResources returns the restore.ID of each resource that a remembered version has had.
+// rememberedResources returns the restore.ID of every resource in any version in the record.
 func (r *Record) rememberedResources() map[string]bool {
 	ids := map[string]bool{}
 	for _, v := range r.All() {

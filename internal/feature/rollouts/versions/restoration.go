@@ -30,7 +30,7 @@ func (a Address) Outermost() runlog.StackRef {
 	return runlog.StackRef{Account: a.Account, Region: a.Region, Name: state.OutermostStack(a.Name)}
 }
 
-// Move is a resource that gets another address.
+// Move describes a resource that moves to another stack or logical ID.
 type Move struct {
 	From, To Address
 	Resource *state.Resource
@@ -40,13 +40,13 @@ type Move struct {
 type Restoration struct {
 	// Specs holds the restore.Spec to put in each stack's request.
 	Specs map[runlog.StackRef]*restore.Spec
-	// Moves are the resources that have another address now. A refactor moves them back before the deploy.
+	// Moves lists the resources whose stack or logical ID has changed since the earlier version. A refactor moves them back before the deploy.
 	Moves []Move
-	// Obstacles describes the resources that have another address now and can't be moved back.
+	// Obstacles describes the resources that have moved since the earlier version and can't be moved back.
 	Obstacles []string
 }
 
-// placed is a restore.ID in an account and region.
+// placed identifies a resource by its account, region and restore.ID.
 type placed struct{ account, region, id string }
 
 // Restoring computes the Restoration for the version with the given ID. The argument returning holds the stacks whose records list that

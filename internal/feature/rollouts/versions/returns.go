@@ -155,16 +155,16 @@ func returnsTo(stacks []Observed, to string, left []runlog.StackRef) []spec.Retu
 	return returns
 }
 
-// crossed returns the versions whose deploys lie between the current state and a version.
+// crossed returns the versions whose changes are undone or reapplied when the stack is reverted to the given version.
 func (o Observed) crossed(to Version) []Version {
 	if at := o.Index(to.ID); at >= 0 {
 		return o.Versions[:at]
 	}
-	to.Overwrote = false // The change that this version overwrote is already gone.
+	to.Overwrote = false // redeploying this version can't overwrite the same outside change again
 	return append(slices.DeleteFunc(slices.Clone(o.Versions), func(v Version) bool { return v.rank() < to.rank() }), to)
 }
 
-// cautions returns the reasons to ask a person before the stack returns to a version.
+// cautions returns the reasons why reverting the stack to the given version needs an approval.
 func (o Observed) cautions(to Version, crossed []Version) (reasons []string) {
 	switch {
 	case o.Content == "":

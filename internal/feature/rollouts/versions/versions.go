@@ -24,15 +24,15 @@ import (
 // Remembered is how many versions of a stack are remembered, including the current one.
 const Remembered = 5
 
-// Record is what rollouts know about one stack.
+// Record is the version history that rollouts keep for one stack.
 type Record struct {
 	Stack runlog.StackRef `json:"stack"`
-	// App is the same for all stacks that rollouts have deployed to an environment together. It is the ID of the first of those rollouts.
+	// App groups the stacks that rollouts have deployed together to an environment. Its value is the ID of the first such rollout.
 	App string `json:"app,omitempty"`
 	// Rollout is the newest rollout that has begun to change the stack, and Rank is its spec.Order.Rank. Older rollouts are stale.
 	Rollout string `json:"rollout"`
 	Rank    string `json:"rank"`
-	// Runs are the deployments that rollouts have requested for the stack, and that may not have ended.
+	// Runs lists the deployments of this stack that rollouts have requested and that may still be running.
 	Runs []string `json:"runs,omitempty"`
 	// Destroyed is true if the last step that a rollout began on the stack was a destroy.
 	Destroyed bool `json:"destroyed,omitempty"`
@@ -40,7 +40,7 @@ type Record struct {
 	Versions []Version `json:"versions,omitempty"`
 	// Reverted are the complete versions that the stack was reverted from, most recently reverted first.
 	Reverted []Version `json:"reverted,omitempty"`
-	// Entries are the resources that a later deploy may use again after they have left the state.
+	// Entries lists the resources that a later deploy can reuse, even after they have been removed from the state.
 	Entries []Entry `json:"entries,omitempty"`
 	// Reverting is true if a revert from the current version has begun to change the stack but has not succeeded.
 	Reverting bool `json:"reverting,omitempty"`
@@ -48,9 +48,9 @@ type Record struct {
 	Discarding *Discarding `json:"discarding,omitempty"`
 }
 
-// Discarding identifies a stack's state from before a revert that discards a change made outside a rollout. A run may write only the
-// state's sidecar file and then fail. The sidecar then lists that run as the writer, although the state and its ETag still come from the
-// outside change.
+// Discarding identifies the state that a stack had before a revert. It is used when the revert discards a change made outside a rollout.
+// The revert's run may write only the state's sidecar file and then fail. The sidecar then lists that run as the writer, although the
+// state and its ETag still come from the outside change.
 type Discarding struct {
 	ETag    string `json:"etag"`
 	Content string `json:"content"`
@@ -61,14 +61,15 @@ type Version struct {
 	ID     string      `json:"id"`
 	Commit string      `json:"commit,omitempty"`
 	Target spec.Target `json:"target"`
-	// Options are those of the deploy step, and Began is when that step began.
+	// Options are the deploy step's options, and Began is the step's start time.
 	Options map[string]any `json:"options,omitempty"`
 	Began   time.Time      `json:"began"`
 	// Rank is the rank of the rollout that began the deploy. Release 0.3.0 did not record it.
 	Rank string `json:"rank,omitempty"`
 	// DeployedAt is when the version was last deployed completely. It is zero while the deploy is running and after the deploy has failed.
 	DeployedAt time.Time `json:"deployedAt,omitzero"`
-	// Untouched is true if the deploy has failed and left the stack as it was. Before identifies the state at that time.
+	// Untouched is true if the deploy failed and left the stack unchanged. Before identifies the content of the stack's state before the
+	// deploy.
 	Untouched bool   `json:"untouched,omitempty"`
 	Before    string `json:"before,omitempty"`
 	// Unhealthy is true if the stage failed after the deploy. Left is true if the rest of the app was reverted from this version, but this
@@ -79,11 +80,11 @@ type Version struct {
 	// the stack was deployed outside a rollout. Overwrote is true if there was such a deploy between the previous version and this one.
 	Fingerprint string `json:"fingerprint,omitempty"`
 	Overwrote   bool   `json:"overwrote,omitempty"`
-	// Parameters are those that the stack had after the deploy, including the ones that it inherited from an earlier deploy.
+	// Parameters holds the stack's parameter values after the deploy, including values inherited from an earlier deploy.
 	Parameters *request.Inherited `json:"parameters,omitempty"`
 	// Stacks holds snapshots of the stack and its nested stacks after the deploy, keyed by stack name. Release 0.3.0 did not record them.
 	Stacks map[string]restore.Snapshot `json:"stacks,omitempty"`
-	// Assets are the names of the version's assets, which gc keeps.
+	// Assets lists the names of the version's assets, so that `slipway gc` does not delete them.
 	Assets []string `json:"assets,omitempty"`
 }
 
@@ -93,10 +94,10 @@ func (v Version) Complete() bool { return !v.DeployedAt.IsZero() }
 // rank orders versions by age.
 func (v Version) rank() string { return cmp.Or(v.Rank, v.Began.UTC().Format(spec.RankTime)) }
 
-// All returns the versions that the stack remembers, including the reverted ones.
+// All returns every version in the record, including reverted versions.
 func (r *Record) All() []Version { return slices.Concat(r.Versions, r.Reverted) }
 
-// Find returns a version that the stack remembers.
+// Find returns the version with the given ID, if the record has it.
 func (r *Record) Find(id string) (Version, bool) {
 	for _, v := range r.All() {
 		if v.ID == id {
@@ -117,8 +118,8 @@ func (r *Record) Index(id string) int {
 	return slices.IndexFunc(r.Versions, func(v Version) bool { return v.ID == id })
 }
 
-// Push makes v the current version before its deploy begins. An incomplete version is forgotten, because nobody wants to return to it. Push
-// is idempotent.
+// Push makes v the current version. It is called before v is deployed. If the previous version is incomplete, Push drops it, because
+// nobody would revert to it. Push is idempotent.
 func (r *Record) Push(v Version) {
 	r.Reverting = false
 	if r.Index(v.ID) == 0 {
@@ -175,7 +176,7 @@ func (r *Record) Failed(id string, left Result) {
 	}
 }
 
-// Repeats returns the previous version if the current one is equal to it, or "".
+// Repeats returns the ID of the previous version if the current version is identical to it. Otherwise it returns "".
 func (r *Record) Repeats() string {
 	if len(r.Versions) < 2 || r.Versions[0].Overwrote || r.Versions[0].Fingerprint != r.Versions[1].Fingerprint ||
 		!reflect.DeepEqual(r.Versions[0].Options["tags"], r.Versions[1].Options["tags"]) || !sameSnapshots(r.Versions[0].Stacks, r.Versions[1].Stacks) {
@@ -200,7 +201,7 @@ func (r *Record) ForgetRepeated(id string) {
 	}
 }
 
-// Observed is a version record, compared with the current state of its stack.
+// Observed is a stack's version record, together with the result of comparing the record with the stack's current state.
 type Observed struct {
 	Record
 	// Changed is true if the stack has been deployed or destroyed outside a rollout since its current version was deployed.
