@@ -12,9 +12,10 @@ type OwnStack struct {
 	Stale bool
 	// Identifier is what CloudFormation needs to import the resource. It is nil if the resource can't be imported.
 	Identifier map[string]string
-	// Properties and Previous are those of the request, with their secrets redacted.
+	// Properties and Previous are Request.Properties and Request.Previous with their secrets redacted.
 	Properties, Previous map[string]any
-	// Reader is the provider that reads the resource, or nil if none can. Route is its route.
+	// Reader is the provider that reads the resource, or nil if no provider can. Route says whether Reader is an SDK provider or Cloud
+	// Control.
 	Reader Provider
 	Route  Route
 }

@@ -3,7 +3,8 @@ package provider
 import "github.com/slipway-cdk/slipway/internal/model/resourcetype"
 
 // SecretAttribute returns the name of the type's attribute that holds a credential, or "". When an SDK provider returns this attribute,
-// the value is treated like a custom resource response with NoEcho. The `once` result is true if only the create returns the value.
+// the value is treated like a custom resource response with NoEcho. The `once` result is true if the value appears only in the response to
+// the create request.
 func SecretAttribute(typeName string) (name string, once bool) {
 	facts := resourcetype.Of(typeName)
 	return facts.SecretAttribute, facts.SecretOnlyAtCreate

@@ -27,7 +27,7 @@ func (patterns TypePatterns) Check() error {
 			continue
 		}
 		if near := schema.Suggest(pattern); len(near) > 0 {
-			return fmt.Errorf("%q matches no resource type; did you mean %s?", pattern, near[0]) //nolint:revive // it is a question
+			return fmt.Errorf("%q matches no resource type; did you mean %s?", pattern, near[0]) //nolint:revive // the message is a question, so it ends with a question mark
 		}
 		return fmt.Errorf("%q matches no resource type", pattern)
 	}

@@ -20,7 +20,7 @@ import (
 // it as provisionedBy (docs/state-format.md#state-file). An existing resource keeps its route.
 type Route string
 
-// The two routes of the state format.
+// The two routes that a state file can record as provisionedBy.
 const (
 	RouteSDK          Route = "sdk"
 	RouteCloudControl Route = "cc-api"
@@ -40,16 +40,16 @@ type Request struct {
 
 	// StackID is the StackId for the handler of a custom resource. If it is empty, an ID is derived from Stack, Region and Account.
 	StackID string
-	// Registered is the type's schema if only the account's registry has the type, and nil otherwise.
+	// Registered is the schema of a type that exists only in the account's CloudFormation registry. It is nil for all other types.
 	Registered *schema.Type
 	// PhysicalID is empty for a create.
 	PhysicalID string
 	// Properties are the resolved desired properties, without intrinsics: JSON values with json.Number for
 	// numbers. Create and Update only.
 	Properties map[string]any
-	// Previous are the properties in the state, which were last sent for the resource. An update starts from them.
+	// Previous holds the properties that were last sent for the resource, as recorded in the state. An update compares them with Properties.
 	Previous map[string]any
-	// Attributes are the attributes in the state. Update, Delete and Read only.
+	// Attributes are the resource's attributes as recorded in the state. They are set only for Update, Delete and Read.
 	Attributes map[string]any
 
 	// Token makes the call idempotent: two requests with the same token count as one. It has at most 128 characters of
@@ -78,13 +78,14 @@ type Request struct {
 	// FinalSnapshot is the name of the final snapshot that Delete takes first, or "" for none. A retried delete uses the same snapshot name. A
 	// provider that can't take snapshots returns NoFinalSnapshot and deletes nothing.
 	FinalSnapshot string
-	// DeleteContents tells Delete to empty the bucket or repository first. It is set only for a resource that a preview has created.
+	// DeleteContents tells Delete to empty the bucket or repository first. It is set only for a resource that was created for a preview
+	// environment.
 	DeleteContents bool
 	// NameSuffix is set when a resource with a generated name is replaced, so that the replacement's name differs from that of the old
 	// resource, which still exists.
 	NameSuffix string
-	// NameEnd is the ending of a generated name, in a stack that derives names from its instance ID. It differs for every account,
-	// region, stack and incarnation of the resource. It is empty in older stacks.
+	// NameEnd is the suffix of a generated name (see StableName). It is derived from the stack's instance ID. It differs between accounts,
+	// regions and stacks, and changes each time the resource is recreated. It is empty in older stacks, which have no instance ID.
 	NameEnd string
 	// WantAttributes lists the attributes of this resource that the template references.
 	WantAttributes []string
@@ -93,11 +94,11 @@ type Request struct {
 	AlsoRead []string
 	// OwnStack is set if the resource is deployed in a CloudFormation stack of its own.
 	OwnStack *OwnStack
-	// Release is closed when other work is waiting for the step to return. The step should then return a handle if the operation can continue
-	// on its own. If the channel is nil, the step is never asked to return early.
+	// Release is a channel that is closed to ask the provider to return early, because other work is waiting. The provider should then return
+	// a Handle if the operation can continue in the background. If the channel is nil, the provider is never asked to return early.
 	Release <-chan struct{}
-	// Peek requests a read-only Poll, and is set only for a passive handle. Poll returns the same handle if the operation has not advanced. If
-	// Poll returns anything else, the engine discards the result and polls again without Peek.
+	// Peek requests a read-only Poll. It is set only if Handle.Passive is true. Poll returns the same handle if the operation has not
+	// advanced. If Poll returns anything else, the engine discards the result and polls again without Peek.
 	Peek bool
 }
 
@@ -116,7 +117,7 @@ func AskAgain(asked int) time.Duration {
 // WaitMode says how long to wait for a create or an update to stabilize. A deletion is always awaited until it ends.
 type WaitMode string
 
-// The modes.
+// The values of WaitMode.
 const (
 	// WaitDefault waits until the rest of the deploy can use the resource and the operation can no longer fail.
 	WaitDefault WaitMode = ""
@@ -153,10 +154,11 @@ type Progress struct {
 	Observed map[string]any
 	// Unread lists the properties that the provider skipped when it read Observed.
 	Unread []string
-	// NoEcho is true if the attributes are secret. Other resources in the same run read the values from the run's vault, and the state stores
-	// "***".
+	// NoEcho is true if the attributes are secret. The state then stores "***". Other resources in the same run read the real values from the
+	// vault, which is the run's store for secrets.
 	NoEcho bool
-	// Skipped says why a delete could not address the resource. The resource then stays in the state, and the run is PARTIAL.
+	// Skipped is the reason why a delete was skipped because the provider could not locate the resource. The resource then stays in the state,
+	// and the run ends as PARTIAL.
 	Skipped string
 
 	// Warning is a message to report at the end of the run. The operation still counts as successful.
@@ -164,7 +166,7 @@ type Progress struct {
 
 	// OwnStack identifies the CloudFormation stack that now contains the resource. It is set if Request.OwnStack was set.
 	OwnStack *OwnStack
-	// Handle continues the operation when Done is false.
+	// Handle is set when Done is false. The caller passes it to Poll to continue the operation.
 	Handle *Handle
 	// Throttled is true if the wait is caused by throttling.
 	Throttled bool

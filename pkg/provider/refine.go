@@ -39,7 +39,8 @@ func Refined(e *Error) *Error {
 // https://docs.aws.amazon.com/AWSSimpleQueueService/latest/APIReference/API_CreateQueue.html#API_CreateQueue_Errors
 const queueCoolDown = 60 * time.Second
 
-// refinement reclassifies an error as the kind `to` if it has one of the kinds in `from`, and one of the codes or phrases.
+// refinement is a rule that changes an error's kind to `to`. The rule applies if the current kind is listed in `from` and the error
+// matches one of the rule's codes or message phrases.
 type refinement struct {
 	to      Kind
 	from    []Kind
@@ -125,14 +126,14 @@ var refinements = []refinement{
 			"is not authorized to perform: sts:AssumeRole",
 			"cannot be assumed by", // Lambda and others: "The role defined for the function cannot be assumed by Lambda."
 			"is unable to assume",  // Firehose, Glue: "… is unable to assume role"
-			"state machine IAM Role is not authorized to access the Log Destination", // Step Functions, on the log group
+			"state machine IAM Role is not authorized to access the Log Destination", // Step Functions, when the role can't access the log group yet
 			"is authorized to assume the provided role",                              // Step Functions: "Neither the global service principal …, nor the regional one …"
 			"you provide must allow AWS EventBridge Scheduler to assume",             // EventBridge Scheduler
-			"is not authorized to create managed-rule",                               // Step Functions, on tasks that wait for another service (".sync")
-			"execution role does not have permissions",                               // Lambda, on networks, event sources and destinations: "The provided …", "The function …", "The function's …"
-			"Please ensure the role can perform",                                     // Lambda, on streams
-			"Received Exception while reading from provided stream",                  // Lambda, on streams of DynamoDB
-			"The provided principal was invalid",                                     // Lambda, on permissions
+			"is not authorized to create managed-rule",                               // Step Functions, for tasks that wait for another service (".sync")
+			"execution role does not have permissions",                               // Lambda, for VPC access, event sources and destinations; the message starts with "The provided", "The function" or "The function's"
+			"Please ensure the role can perform",                                     // Lambda, for a stream event source
+			"Received Exception while reading from provided stream",                  // Lambda, for a DynamoDB stream event source
+			"The provided principal was invalid",                                     // Lambda, when a permission is added
 			"Invalid principal in policy",                                            // S3, SNS, ECR, DynamoDB
 			"Invalid value for the parameter Policy.",                                // SQS
 			"Policy contains a statement with one or more invalid principals",        // KMS
@@ -142,15 +143,15 @@ var refinements = []refinement{
 			"Invalid InstanceProfile",                                                // EMR
 			"Failed to authorize instance profile",                                   // EMR
 			"Caught ServiceAccessDeniedException",                                    // ECS
-			"does not have a trust relationship allowing",                            // Cognito, on the role that sends messages
+			"does not have a trust relationship allowing",                            // Cognito, for the role that sends messages
 			"Role does not have permission to publish with SNS",                      // Cognito, for the role that sends messages
 			"permissions required to assume the role",                                // CodeDeploy
 			"Verify in IAM that the role has adequate trust relationships",           // CloudTrail
 			"required permissions for: ENHANCED_MONITORING",                          // RDS
-			"Could not deliver test message to specified",                            // CloudWatch Logs, on the destination of a subscription
-			"Unable to validate the following destination configurations",            // S3, on the receivers of notifications
-			"Policy Error: PrincipalNotFound",                                        // SNS, on the policy of a topic
-			"is not a valid role to allow SNS to write to Cloudwatch Logs",           // SNS, on the delivery logs of a topic
+			"Could not deliver test message to specified",                            // CloudWatch Logs, for a subscription filter's destination
+			"Unable to validate the following destination configurations",            // S3, for event notification destinations
+			"Policy Error: PrincipalNotFound",                                        // SNS, for a topic policy
+			"is not a valid role to allow SNS to write to Cloudwatch Logs",           // SNS, for a topic's delivery status logging role
 		},
 	},
 }

@@ -82,8 +82,8 @@ func removedAttributes(property string, old, desired map[string]any) iter.Seq2[s
 	}
 }
 
-// removedAt returns the old values that match a dotted path and were removed from a parent object that still exists. The result is keyed
-// by each value's path, with an index or a key in place of each *.
+// removedAt returns the values at a dotted path that are in `old` but not in `desired`. It ignores a value whose parent object was removed
+// too. The result is keyed by each value's path, with an index or a key in place of each *.
 func removedAt(old, desired any, path string) map[string]any {
 	name, rest, nested := strings.Cut(path, ".")
 	found := map[string]any{}

@@ -10,10 +10,11 @@ type Signals struct {
 	// Count is the number of signals that a create waits for, and Timeout how long it waits once the resource exists.
 	Count   int           `json:"count,omitempty"`
 	Timeout time.Duration `json:"timeout,omitempty"`
-	// KeepReceiver is true if the receiver is recorded in the stack's state. Such a receiver is kept for as long as the stack exists. cdkd
-	// creates such receivers.
+	// KeepReceiver is true if the Slipway stack's state records the receiver, the CloudFormation stack that serves cfn-init and cfn-signal.
+	// The receiver is then kept for as long as the Slipway stack exists. cdkd records its receivers in this way.
 	KeepReceiver bool `json:"keepReceiver,omitempty"`
 }
 
-// SignalsAttribute is the attribute in which the state keeps the Signals.Metadata of a resource that the receiver serves.
+// SignalsAttribute is the name of the resource attribute that stores Signals.Metadata in the state. It is set for resources that have an
+// entry in the signal receiver stack.
 const SignalsAttribute = "Slipway::SignalReceiver"

@@ -88,7 +88,8 @@ func TestBothWays(t *testing.T) {
 	}
 }
 
-// If MiniStack starts to support one of these types, add the type to a trial.
+// This test covers the types that MiniStack's CloudFormation rejects. If MiniStack starts to support one of them, add the type to the
+// template of a Trial.
 func TestTypesThatCloudFormationDoesNotHave(t *testing.T) {
 	if os.Getenv("SLIPWAY_TEST_EMULATOR") != "ministack" {
 		t.Log("only MiniStack's CloudFormation is compared with")
@@ -103,7 +104,7 @@ func TestTypesThatCloudFormationDoesNotHave(t *testing.T) {
 	}
 }
 
-// archive makes a bucket with code.zip.
+// archive creates a bucket and uploads code.zip to it.
 func archive(t *testing.T, bucket string) {
 	t.Helper()
 	var code bytes.Buffer

@@ -159,7 +159,7 @@ func (e *engine) carry(t *testing.T, command runlog.Command, stack, templateKey 
 	ref := runlog.StackRef{Account: e.account, Region: region, Name: stack}
 	h, err := e.Submit(ctx, run.Request{
 		Version: run.RequestVersion, RunID: run.NewRunID(now), Command: command, Caller: "oracle", Region: region, CreatedAt: now,
-		Options: run.Options{ForceStatefulRecreation: true}, // The resources have no data.
+		Options: run.Options{ForceStatefulRecreation: true}, // The test's resources hold no data, so replacing them is safe.
 		Stacks:  []run.StackRequest{{StackRef: ref, DisplayName: stack, TemplateKey: templateKey}},
 	})
 	if err != nil {
@@ -233,7 +233,7 @@ func (e *engine) read(t *testing.T, typeName, id string, properties map[string]a
 		if !provider.IsUnavailable(err) {
 			break
 		}
-		snap, err = p.Read(t.Context(), req) // The emulator dropped the connection.
+		snap, err = p.Read(t.Context(), req) // Retry, because the emulator dropped the connection.
 	}
 	if err != nil {
 		return Resource{}, err
@@ -256,7 +256,7 @@ func (e *engine) left(t *testing.T, s, ours Stack, r recorded) []string {
 			properties, _ = own.Own(plain.Plain(known.Properties)).(map[string]any)
 		}
 		_, err := e.read(t, have.Type, have.ID, properties)
-		// The logging role of a region stays after a delete, as it does on AWS.
+		// API Gateway's regional logging role setting remains after a delete, as it does on AWS.
 		if have.Type != "AWS::ApiGateway::Account" && !provider.IsNotFound(err) {
 			out = append(out, fmt.Sprintf("%s (%s)", id, have.Type))
 		}

@@ -94,8 +94,8 @@ func (f *formation) reasons(t *testing.T) string {
 	return strings.Join(said, "; ")
 }
 
-// look reads the stack's resources with the SDK providers, as on Slipway's side. The properties that a read needs come from Slipway's state,
-// with this stack's generated names substituted.
+// look reads the resources of the CloudFormation stack with the same SDK providers that read Slipway's stack. A read needs the resource's
+// properties. They are taken from Slipway's state, and Slipway's generated names are replaced with CloudFormation's.
 func (f *formation) look(t *testing.T, e *engine, record recorded, ours Stack) (Stack, error) {
 	t.Helper()
 	described, err := f.client.DescribeStackResources(t.Context(), &cloudformation.DescribeStackResourcesInput{StackName: &f.id})

@@ -54,8 +54,8 @@ func TestProviderFramework(t *testing.T) {
 	f.expect(t, map[string]string{"/things/quick/one": "blue 0", "/things/slow/one": "blue 3"})
 	f.says(t, map[string]string{"QuickColor": "blue", "QuickRequest": "Update", "SlowColor": "blue", "SlowRequest": "Update"})
 
-	// A handler's failure reaches the user with its reason. After a failed create, the framework accepts the delete of the
-	// resource that never existed.
+	// The user sees the reason for a handler's failure. After a failed create, the CDK's provider framework accepts the Delete request even
+	// though the resource never existed.
 	f.fails(t, object{"Name": "one", "Color": "red", "Do": "refuse"}, "there is no such color")
 	f.expect(t, map[string]string{"/things/quick/one": "blue 0", "/things/slow/one": "blue 3"})
 	f.fails(t, object{"Name": "one", "Color": "blue", "More": "refuse"}, "there is no such color")
@@ -108,7 +108,8 @@ func newFramework(t *testing.T) *framework {
 		if _, err := client.CreateBucket(t.Context(), &s3.CreateBucketInput{Bucket: &name}); err != nil {
 			t.Fatal(err)
 		}
-		// Bucket names are global, and the next suite on this emulator uses another account.
+		// Delete the bucket afterwards. Bucket names are global, so the next suite on this emulator, which uses another account, could not reuse
+		// the name.
 		t.Cleanup(func() { removeBucket(t, client, name) })
 	}
 	own := onlyDirect(e.providers)
@@ -132,7 +133,8 @@ func newFramework(t *testing.T) *framework {
 	return f
 }
 
-// with returns the app's template with these properties on its custom resources. "More" adds a third resource and sets its action.
+// with returns the app's template with the given properties set on its custom resources. The special key "More" adds a third custom
+// resource. Its value, such as "refuse", tells the handler what to do for that resource.
 func (f *framework) with(t *testing.T, properties object) object {
 	t.Helper()
 	var template object

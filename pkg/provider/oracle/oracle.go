@@ -87,7 +87,7 @@ var elsewhere = []string{
 	"AWS::LakeFormation::Resource", "AWS::Route53::RecordSetGroup",
 }
 
-// Explanation documents an accepted difference.
+// Explanation documents a known and accepted difference between Slipway's result and CloudFormation's.
 type Explanation struct {
 	// Type is the resource type, or "" for an output. The What field identifies the value that differs, such as "Ref", "property Tags",
 	// "attribute Arn" or "output Url".
@@ -96,14 +96,14 @@ type Explanation struct {
 	// Trials and Stage limit the explanation to some templates and to one stage. Empty means all.
 	Trials []string `json:"trials,omitempty"`
 	Stage  string   `json:"stage,omitempty"`
-	// Right says which side matches AWS: "ours", "theirs" or "both".
+	// Right says which side matches real AWS: "ours" (Slipway), "theirs" (the emulator's CloudFormation) or "both".
 	Right   string `json:"right"`
 	Because string `json:"because"`
 	// Page is the URL of the documentation that supports the explanation.
 	Page string `json:"page"`
 }
 
-// Explanations returns the differences that are explained.
+// Explanations returns the accepted differences that differences.json documents.
 func Explanations() ([]Explanation, error) {
 	var out []Explanation
 	if err := decode(differences, &out); err != nil {

@@ -28,7 +28,8 @@ const (
 	firstShrunk = 5
 	// reaction is how long throttling errors are ignored after the rate was lowered, because they come from earlier calls.
 	reaction = time.Second
-	// MaxWait is the longest that a call waits for a token. It is well within the margin of a provisioner's lease.
+	// MaxWait is the longest that a call waits for a token. It is well below the safety margin of the lease that a provisioner holds on the
+	// operation.
 	MaxWait = 10 * time.Second
 )
 
@@ -183,7 +184,7 @@ func (p *paced) Delete(ctx context.Context, req provider.Request) (provider.Prog
 // that started the operation.
 func (p *paced) Poll(ctx context.Context, req provider.Request, h provider.Handle) (provider.Progress, error) {
 	if held := p.buckets.wait(ctx, laneOf(req, true)); held != nil {
-		if e, ok := held.(*provider.Error); ok { //nolint:errorlint // wait does not wrap this error
+		if e, ok := held.(*provider.Error); ok { //nolint:errorlint // Buckets.wait returns this error unwrapped
 			return provider.Progress{Handle: &h, RetryAfter: e.RetryAfter}, nil
 		}
 		return provider.Progress{}, held

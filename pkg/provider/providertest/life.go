@@ -199,7 +199,7 @@ func (l *life) gone() {
 	l.must(l.p.Delete, l.removal(again, l.c.Properties))
 }
 
-// crash simulates a crash after the service has accepted a step, and continues both with and without the stored handle.
+// crash simulates a crash after the service has accepted a request. It tests two ways to resume: with the stored Handle, and without it.
 func (l *life) crash() {
 	create := l.request(l.token())
 	first, err := l.p.Create(context.Background(), create)

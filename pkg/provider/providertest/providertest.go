@@ -114,7 +114,7 @@ type life struct {
 	s      Subject
 	c      Case
 	p      provider.Provider
-	tokens *int // shared by everything that is done for one case
+	tokens *int // the counter for client tokens, shared by all requests of one case
 }
 
 func (l *life) at(t *testing.T) *life {
@@ -241,7 +241,7 @@ func (l *life) look(r made) (map[string]any, bool) {
 	return snap.Properties, true
 }
 
-// expect checks that a resource has the desired properties, except those that are never read.
+// expect checks that a resource has the desired properties. It ignores write-only properties.
 func (l *life) expect(r made, when string, desired map[string]any) {
 	l.Helper()
 	live, found := l.look(r)

@@ -50,7 +50,8 @@ func cluster() kind {
 		Facets: []facet{
 			{
 				Properties: clusterSettings, Created: true, Put: putCluster,
-				// CloudFormation's handler resets the last two of these properties, in ModelAdapter.setDefaults and Translator.modifyDbClusterRequest.
+				// CloudFormation's handler resets BackupRetentionPeriod and EnableLocalWriteForwarding when they are removed. See ModelAdapter.setDefaults
+				// and Translator.modifyDbClusterRequest in its source.
 				Defaults: direct.Filled(sharedDefaults, map[string]any{"BacktrackWindow": 0, "BackupRetentionPeriod": 1, "EnableLocalWriteForwarding": false}),
 			},
 			callOptions("DBInstanceParameterGroupName", "DeleteAutomatedBackups"),
@@ -90,7 +91,7 @@ func putCluster(ctx context.Context, c *call) error {
 	engine := aws.ToString(db.Engine)
 	if live := aws.ToString(db.EngineVersion); upgrades(c, values, live, db.PendingModifiedValues) {
 		values["AllowMajorVersionUpgrade"] = true
-		if major(engine, live) != major(engine, c.Text("EngineVersion")) { // RDS rejects this field in a minor upgrade.
+		if major(engine, live) != major(engine, c.Text("EngineVersion")) { // RDS rejects DBInstanceParameterGroupName in a minor upgrade.
 			values["DBInstanceParameterGroupName"] = c.Properties["DBInstanceParameterGroupName"]
 		}
 	}

@@ -18,7 +18,7 @@ import (
 
 const deadline = 8 * time.Hour
 
-// modified is the key of the note that is set once this operation has requested a modification.
+// modified is a key for Call.Note. The note is set once this operation has requested a modification of the database.
 const modified = "modified"
 
 // statusLag is how long a database may still be reported as available after a modification was requested.
@@ -57,7 +57,7 @@ func modification(c *call, settings, logs []string, storage *int32) map[string]a
 			maps.Copy(values, c.Given(names...))
 		}
 	}
-	// Storage grows by itself, and never shrinks.
+	// Storage autoscaling may have increased the size, and storage can't shrink.
 	if size, err := strconv.Atoi(direct.Text(values["AllocatedStorage"])); err == nil && size < int(aws.ToInt32(storage)) && (c.Undoing || c.Has("MaxAllocatedStorage")) {
 		values["AllocatedStorage"] = *storage
 	}
@@ -97,7 +97,7 @@ func busy(status *string) bool {
 	return !failed(s) && !slices.Contains([]string{"available", "stopped", "storage-full", "storage-optimization"}, s)
 }
 
-// level waits until the database is available, because only then is its endpoint known and a failure ruled out.
+// level waits until the database is available. Before then, its endpoint is unknown and the operation can still fail.
 func level(c *call, status, version *string, pending any) (direct.Level, error) {
 	waiting := slices.ContainsFunc(slices.Collect(maps.Values(direct.Tree(pending))), func(v any) bool { return !slices.Contains([]string{"", "[]"}, direct.Text(v)) })
 	switch asked := c.Noted(modified) != ""; {

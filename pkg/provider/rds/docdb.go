@@ -80,7 +80,7 @@ func upgradeDocDBCluster(ctx context.Context, c *call) error {
 		if reached, err := level(c, db.Status, db.EngineVersion, db.PendingModifiedValues); err != nil || reached < direct.Settled {
 			return cmp.Or(err, direct.ErrWait)
 		}
-		// Clear the note, so that a later change of other settings gets its own wait.
+		// Reset the record of the requested modification, so that the provider waits again after it changes the other settings.
 		c.Note(modified, "")
 		c.Note("asked", "")
 		return nil

@@ -77,7 +77,7 @@ func putInstance(ctx context.Context, c *call) error {
 	}
 	values := modification(c, instanceSettings, db.EnabledCloudwatchLogsExports, db.AllocatedStorage)
 	if c.Removed("MaxAllocatedStorage") {
-		values["MaxAllocatedStorage"] = cmp.Or(values["AllocatedStorage"], any(aws.ToInt32(db.AllocatedStorage))) // This turns storage autoscaling off.
+		values["MaxAllocatedStorage"] = cmp.Or(values["AllocatedStorage"], any(aws.ToInt32(db.AllocatedStorage))) // A maximum equal to the allocated size turns autoscaling off.
 	}
 	if c.Removed("DBParameterGroupName") {
 		if values["DBParameterGroupName"], err = defaultGroup(ctx, c, db.Engine, db.EngineVersion); err != nil {
@@ -121,7 +121,7 @@ func deleteInstance(ctx context.Context, c *call) error {
 	}
 	values := deletion(c)
 	if aws.ToString(db.DBClusterIdentifier) != "" {
-		values = map[string]any{"SkipFinalSnapshot": true} // The data belongs to the cluster.
+		values = map[string]any{"SkipFinalSnapshot": true} // An instance in a cluster has no data of its own to snapshot.
 	} else if aws.ToString(db.ReadReplicaSourceDBInstanceIdentifier)+aws.ToString(db.ReadReplicaSourceDBClusterIdentifier) != "" {
 		// RDS takes no final snapshot of a read replica, and CloudFormation's DeleteHandler asks for none.
 		values["SkipFinalSnapshot"] = true
@@ -147,7 +147,7 @@ func readInstance(ctx context.Context, c *call) (direct.Live, error) {
 		Attributes: map[string]string{},
 	}
 	for name := range c.Schema().Attributes {
-		if !slices.Contains([]string{"CertificateDetails", "Endpoint", "ListenerEndpoint"}, name) { // These are built from their nested attributes.
+		if !slices.Contains([]string{"CertificateDetails", "Endpoint", "ListenerEndpoint"}, name) { // These objects are built from attributes such as Endpoint.Address.
 			view.Attributes[name] = strings.ReplaceAll(name, ".", "/")
 		}
 	}

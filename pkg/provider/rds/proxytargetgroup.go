@@ -52,7 +52,7 @@ func proxyTargetGroup() kind {
 				err = deregister(ctx, c, live.among(declaredTargets(c.Previous)))
 			}
 			if direct.Says(err, "DELETING") {
-				return direct.ErrWait // The group is deleted with its proxy.
+				return direct.ErrWait // The proxy is being deleted, which also deletes the target group.
 			}
 			return err
 		},
@@ -148,7 +148,7 @@ func findTargetGroup(ctx context.Context, c *call) (direct.Found, error) {
 	if err != nil || live.among(declaredTargets(c.Properties)).empty() {
 		return direct.Found{}, err
 	}
-	// The other properties are set after the create, so there are none to compare.
+	// Return no properties to compare with the template, because the remaining properties are set only after the create.
 	return direct.Found{ID: aws.ToString(group.TargetGroupArn), Properties: map[string]any{}}, nil
 }
 
@@ -211,8 +211,8 @@ func putConnectionPool(ctx context.Context, c *call) error {
 	return direct.Err(direct.Submit(ctx, c.Client.ModifyDBProxyTargetGroup, &in, map[string]any{"ConnectionPoolConfig": pool}, nil))
 }
 
-// targetHealth waits until the proxy can connect to newly registered databases. A cluster has no health of its own, and a reader
-// that no endpoint uses is UNUSED.
+// targetHealth waits until the proxy can connect to newly registered databases. RDS reports no health for a cluster target itself. It
+// reports UNUSED for a reader instance that no proxy endpoint uses.
 func targetHealth(ctx context.Context, c *call) (direct.Level, error) {
 	if !c.Changed(targetClusters) && !c.Changed(targetInstances) {
 		return direct.Settled, nil

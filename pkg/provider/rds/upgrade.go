@@ -7,7 +7,7 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/provider/direct"
 )
 
-// The keys of the notes that track an engine upgrade.
+// Keys for Call.Note, which track the progress of an engine upgrade.
 const (
 	former = "former" // the version before the upgrade
 	idle   = "idle"   // when the database became idle while still on the old version
@@ -43,8 +43,8 @@ func keepUpgradedGroups(c *call, values map[string]any, live string) {
 	}
 }
 
-// upgraded returns the level of a database that is idle after a modification. It checks the version, because an upgrade that fails its
-// prechecks also leaves the database available.
+// upgraded returns the readiness level of a database that is idle after a modification. It checks the engine version, because a database
+// also becomes available again after an upgrade fails its prechecks.
 // https://docs.aws.amazon.com/AmazonRDS/latest/UserGuide/USER_UpgradeDBInstance.PostgreSQL.MajorVersion.Process.html
 func upgraded(c *call, live string) (direct.Level, error) {
 	switch {

@@ -73,7 +73,7 @@ func keyOf(ctx context.Context, c *call, properties map[string]any) (k key, err 
 	}
 	switch p := strings.SplitN(c.PhysicalID, "|", 4); len(p) {
 	case 1:
-		k.name = p[0] // CloudFormation's physical ID
+		k.name = p[0] // CloudFormation uses the record name alone as the physical ID.
 	case 3:
 		k = key{p[0], p[1], p[2], ""}
 	case 4:

@@ -207,7 +207,7 @@ func putGroup(ctx context.Context, c *call) error {
 	return b.send(ctx, c)
 }
 
-// batchSent is the key of the note that is set once an update has sent its batch.
+// batchSent is a key for Call.Note. The note is set once an update has sent its change batch to Route 53.
 const batchSent = "batch sent"
 
 func indexOf(members []member, k key) int {

@@ -42,8 +42,8 @@ type configuration struct {
 	get func(ctx context.Context, c *call) (any, error)
 }
 
-// configurations returns the properties that don't depend on other properties, in the order in which they are applied. Replication needs
-// versioning, so the facets function handles its order.
+// configurations returns the bucket properties that don't depend on other properties, in the order in which they are applied. Replication
+// depends on versioning, so facets() decides when to apply it.
 func configurations() []configuration {
 	return []configuration{
 		{
@@ -158,8 +158,8 @@ func putAccess(ctx context.Context, c *call) error {
 	return nil
 }
 
-// lockedAsWanted reports whether a denied request would have changed nothing. Organizations often forbid changes to the public access
-// block.
+// lockedAsWanted reports whether PutPublicAccessBlock was denied but the bucket already has the desired settings. Organizations often
+// forbid changes to the public access block.
 func lockedAsWanted(ctx context.Context, c *call, in s3.PutPublicAccessBlockInput, failure error) bool {
 	if !awscall.Denied(failure) {
 		return false

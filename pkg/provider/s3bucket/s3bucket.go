@@ -48,7 +48,8 @@ func absent(err error, codes ...string) error {
 	return err
 }
 
-// busy wraps a step so that OperationAborted counts as a concurrent change. S3 uses the same code for a name that can't be reused yet.
+// busy wraps a step so that OperationAborted is classified as a conflict with a concurrent change. The code alone is ambiguous: S3 also
+// returns it for a bucket name that can't be reused yet.
 func busy(put func(ctx context.Context, c *call) error) func(ctx context.Context, c *call) error {
 	return func(ctx context.Context, c *call) error {
 		err := put(ctx, c)

@@ -190,7 +190,8 @@ func websiteModel(site map[string]any) map[string]any {
 	return site
 }
 
-// notified has, for each kind of notification destination, the names of its list and ARN field in CloudFormation and in the API.
+// notified has one entry for each kind of notification destination. `list` and `field` are CloudFormation's names for the list of
+// configurations and for the destination's ARN field. `theirList` and `theirField` are the S3 API's names.
 var notified = []struct{ list, field, theirList, theirField string }{
 	{"LambdaConfigurations", "Function", "LambdaFunctionConfigurations", "LambdaFunctionArn"},
 	{"QueueConfigurations", "Queue", "QueueConfigurations", "QueueArn"},

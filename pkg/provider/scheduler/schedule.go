@@ -74,7 +74,8 @@ func group(properties map[string]any) *string {
 	return &name
 }
 
-// knownGroup is the group of a schedule that exists.
+// knownGroup returns the group of an existing schedule. It uses the desired properties if the request has any, and otherwise the previous
+// properties.
 func knownGroup(c *call) *string {
 	if len(c.Properties) > 0 {
 		return group(c.Properties)
@@ -89,7 +90,7 @@ func createSchedule(ctx context.Context, c *call, name string) error {
 	}
 	in.Description = aws.String(c.Marked(c.Text("Description"), maxDescription))
 	_, err := c.Client.CreateSchedule(ctx, &in)
-	if taken, ok := errors.AsType[*types.ConflictException](err); ok { // In a create, this means that the name is taken.
+	if taken, ok := errors.AsType[*types.ConflictException](err); ok { // In a create, ConflictException means that the name is taken.
 		return &provider.Error{Kind: provider.KindAlreadyExists, Code: taken.ErrorCode(), Message: taken.ErrorMessage(), Err: err}
 	}
 	return err
@@ -104,8 +105,9 @@ func updateSchedule(ctx context.Context, c *call) error {
 	return err
 }
 
-// moveSchedule creates the schedule in its new group and deletes it from the old group, because the API can't move a schedule. If the new
-// group already has a schedule with that name, the mark shows whether an earlier call of this operation created that schedule.
+// moveSchedule creates the schedule in its new group and deletes it from the old group, because the API can't move a schedule. The new
+// group may already have a schedule with that name. The ownership mark in its Description then shows whether an earlier call of this
+// operation created it.
 func moveSchedule(ctx context.Context, c *call) error {
 	if text := c.Text("Description"); direct.Unmarked(c.Marked(text, maxDescription)) != text {
 		return &provider.Error{
@@ -137,7 +139,7 @@ func scheduleModel(c *call, out *scheduler.GetScheduleOutput) map[string]any {
 	for name, live := range map[string]*time.Time{"StartDate": out.StartDate, "EndDate": out.EndDate} {
 		recorded, err := time.Parse(time.RFC3339, direct.Text(c.Known(name)))
 		if err == nil && live != nil && live.Equal(recorded) {
-			properties[name] = c.Known(name) // as it is written in the template
+			properties[name] = c.Known(name) // The times are equal, so keep the template's format.
 		}
 	}
 	return properties

@@ -16,7 +16,7 @@ func TestEveryFieldOfATargetIsSentAndReadBack(t *testing.T) {
 	typ, _ := schema.Lookup("AWS::Scheduler::Schedule")
 	for _, name := range []string{"Target", "FlexibleTimeWindow"} {
 		given := map[string]any{name: providertest.Sample(typ, name)}
-		for _, path := range resourcetype.Of(typ.Name).Unsent { // A schedule with such a field goes through Cloud Control.
+		for _, path := range resourcetype.Of(typ.Name).Unsent { // Skip the fields that only Cloud Control can send.
 			delete(given[name].(map[string]any), strings.TrimPrefix(path, name+"."))
 		}
 		var in scheduler.CreateScheduleInput

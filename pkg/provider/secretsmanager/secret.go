@@ -48,8 +48,8 @@ func secret() direct.Kind[*secretsmanager.Client] {
 func tag(k, v *string) types.Tag      { return types.Tag{Key: k, Value: v} }
 func pair(t types.Tag) (k, v *string) { return t.Key, t.Value }
 
-// createSecret uses the operation's mark as the ID of the secret's first version. Each retry generates a different secret value. The first
-// request to arrive wins, because the name is taken from then on.
+// createSecret uses the operation's unique ID (Call.Mark) as the ID of the secret's first version. Each retry generates a different secret
+// value. The first request to arrive wins, because the name is taken from then on.
 func createSecret(ctx context.Context, c *call) (string, error) {
 	value, err := value(ctx, c)
 	if err != nil {
@@ -108,8 +108,9 @@ func describe(ctx context.Context, c *call, id string) (*secretsmanager.Describe
 	return out, nil
 }
 
-// putSecret creates a new version if SecretString or GenerateSecretString has changed. The version ID is the operation's mark, so an
-// existing version with that ID comes from an earlier call. That version's value is kept, even if this call generated a different value.
+// putSecret creates a new version if SecretString or GenerateSecretString has changed. The version ID is unique to the operation
+// (Call.Mark), so an existing version with that ID comes from an earlier call. That version's value is kept, even if this call generated a
+// different value.
 func putSecret(ctx context.Context, c *call) error {
 	in := secretsmanager.UpdateSecretInput{SecretId: &c.PhysicalID}
 	if c.Changed("Description") {
@@ -156,7 +157,8 @@ func replicas(v any) map[string]string {
 	return out
 }
 
-// putReplicas compares with the live replicas, because the service rejects adding an existing replica or removing a missing one.
+// putReplicas compares the desired replicas with the live ones, because the service rejects adding an existing replica or removing a
+// missing one.
 func putReplicas(ctx context.Context, c *call) error {
 	before := replicas(c.Previous["ReplicaRegions"])
 	now := replicas(c.Properties["ReplicaRegions"])

@@ -76,7 +76,8 @@ func TestDeletingAnAutoScalingGroup(t *testing.T) {
 	none := exchange{"Describe*", "", ""}
 	// Recorded check: delete-nonexistent-group-fails
 	converse(t, req, "", group(""), exchange{"Delete*", "ForceDelete=true", xmlRefusal("ValidationError AutoScalingGroup name not found - AutoScalingGroup 'g' not found")}, none)
-	// Recorded check: deep-autoscaling-2-asg-enforce-terminate-hook-abandon-retain-rejects-force-delete, and its neighbours
+	// Recorded check: deep-autoscaling-2-asg-enforce-terminate-hook-abandon-retain-rejects-force-delete, and the adjacent checks in
+	// aws/aws-emulator-evaluation-suite
 	const retains = "<InstanceLifecyclePolicy><RetentionTriggers><TerminateHookAbandon>retain</TerminateHookAbandon></RetentionTriggers></InstanceLifecyclePolicy>"
 	plain := exchange{"Delete*", "ForceDelete=false", ""}
 	converse(t, req, "", group(retains), plain, none)
@@ -127,7 +128,7 @@ func TestUpgradesOfADatabase(t *testing.T) {
 		{"DBCluster", "aurora-postgresql", "16.8", "17.4", "16.8", "version group", "still has version 16.8"},
 		{"DBInstance", "postgres", "14.20", "15", "14.20", "version", "still has version 14.20"},
 		{"DBInstance", "postgres", "14.2", "14.20", "14.20", "version", ""},
-		{"DBInstance", "postgres", "14.20", "14", "", "", ""}, // modify-instance-engine-version-downgrade-rejected
+		{"DBInstance", "postgres", "14.20", "14", "", "", ""}, // Recorded check: modify-instance-engine-version-downgrade-rejected
 	} {
 		const group = `{"DBInstanceParameterGroupName": "p", "EngineVersion": "`
 		req := updating("AWS::RDS::"+c.kind, "d", group+`1"}`, group+c.want+`"}`)

@@ -104,8 +104,8 @@ func TestADeletedResourceThatIsStillDescribedIsNotFound(t *testing.T) {
 	for typeName, answer := range map[string]string{
 		// Recorded check: deploy-ec2-instance-read-back-and-removed
 		"AWS::EC2::Instance": `<R><reservationSet><item><instancesSet><item><instanceState><name>terminated</name></instanceState></item></instancesSet></item></reservationSet></R>`,
-		"AWS::ECS::Cluster":  `{"clusters": [{"status": "INACTIVE"}]}`, // concurrent-cluster-delete-race
-		"AWS::ECS::Service":  `{"services": [{"status": "INACTIVE"}]}`, // service-delete-with-force-succeeds
+		"AWS::ECS::Cluster":  `{"clusters": [{"status": "INACTIVE"}]}`, // Recorded check: concurrent-cluster-delete-race
+		"AWS::ECS::Service":  `{"services": [{"status": "INACTIVE"}]}`, // Recorded check: service-delete-with-force-succeeds
 		// Recorded check: deploy-ecs-task-definition-read-back-and-deregistered
 		"AWS::ECS::TaskDefinition": `{"taskDefinition": {"status": "INACTIVE"}}`,
 	} {

@@ -8,7 +8,8 @@ import (
 )
 
 func TestIAMGrantsBeforeItRevokes(t *testing.T) {
-	// Each script ends with a rejected request, so that it need not include the final read.
+	// Each scripted exchange with IAM ends in an error response. The provider then stops early, so the test need not script the read that
+	// follows a successful write.
 	stop := xmlRefusal("UnmodifiableEntity")
 	managed := updating("AWS::IAM::Role", "r", `{"ManagedPolicyArns": ["old"]}`, `{"ManagedPolicyArns": ["new"]}`)
 	converse(t, managed, "Unmodifiable", exchange{"AttachRolePolicy", "new", ""}, exchange{"DetachRolePolicy", "old", stop})

@@ -11,7 +11,8 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/provider/direct/directtest"
 )
 
-// Most scripts end with a rejected request, so that they need not include the final read.
+// Most scripts in this file end with this error response. The provider then stops early, so the test need not script the read that follows
+// a successful write.
 const rejected = "<Error><Code>ValidationError</Code></Error>"
 
 func TestABucketIsSentWhatS3Accepts(t *testing.T) {

@@ -33,7 +33,8 @@ func TestEachAttemptAtANATGatewayHasItsOwnToken(t *testing.T) {
 	}
 }
 
-// Each request is rejected, so that the script need not include the final read.
+// The fake service rejects each update. The provider then stops early, so the test need not script the read that follows a successful
+// update.
 func TestAnUpdateSendsWhatTheServiceNeeds(t *testing.T) {
 	t.Run("an empty environment clears the variables", func(t *testing.T) {
 		req := updating("AWS::Lambda::Function", "f", `{"Environment":{"Variables":{"A":"b"}}}`, `{"Environment":{}}`)

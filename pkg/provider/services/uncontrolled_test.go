@@ -34,7 +34,7 @@ func TestAMembershipThatExistedBeforeIsNotAdopted(t *testing.T) {
 				}
 				return directtest.Result(call, groupUsers("eve", "Bob").answer)
 			}}.Follow(t)
-			// Without NoEffect, a rollback would remove the user from the group.
+			// The error must have NoEffect set, or a rollback would remove the user from the group.
 			if failure, ok := errors.AsType[*provider.Error](err); !ok || !provider.IsAlreadyExists(err) || !failure.NoEffect || failure.PhysicalID != "" {
 				t.Errorf("it ends with %#v", err)
 			}
@@ -46,7 +46,7 @@ func TestAttachmentsAreAddedBeforeTheOldOnesAreRemoved(t *testing.T) {
 	before := groupUsers("ann", "other")
 	converse(t, updating("AWS::IAM::UserToGroupAddition", "M", `{"GroupName": "g", "Users": ["ann"]}`, `{"GroupName": "g", "Users": ["bob"]}`), "",
 		before, before, exchange{"AddUserToGroup", "bob", ""}, exchange{"RemoveUserFromGroup", "ann", ""},
-		before, // IAM is eventually consistent.
+		before, // This read is stale, because IAM is eventually consistent.
 		groupUsers("bob", "other"), groupUsers("bob", "other"))
 }
 

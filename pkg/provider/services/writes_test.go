@@ -110,7 +110,8 @@ func TestARouteKeepsItsAuthorizerUntilItsTypeIsNone(t *testing.T) {
 	converse(t, updating(route, "r", guarded, `{"ApiId":"a","AuthorizationType":"NONE"}`), "", exchange{"UpdateRoute", `NONE "authorizerId":""`, "{}"}, read)
 }
 
-// The permissions of a handler show whether CloudFormation changes anything when it deletes a resource.
+// If a type's CloudFormation delete handler has no write permissions, CloudFormation changes nothing when it deletes the resource. The SDK
+// provider must then change nothing either.
 func TestADeleteWritesNothingWhereTheHandlerMayOnlyRead(t *testing.T) {
 	permitted, err := os.ReadFile("../../schema/permissions/testdata/writes.txt")
 	if err != nil {

@@ -80,7 +80,7 @@ func (c *Custom) invoke(ctx context.Context, req provider.Request, requestType s
 	}
 	response, err := c.Client(req.Account, req.Region).InvokeCustomResource(attended, event)
 	if err != nil && ctx.Err() == nil && attended.Err() != nil {
-		// The handler keeps running.
+		// The step was asked to return early. The handler keeps running, and a later poll gets its response.
 		response = sandbox.CustomResourceResponse{}
 		err = nil
 	}

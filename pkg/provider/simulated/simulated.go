@@ -64,7 +64,7 @@ func (d *Direct) Update(ctx context.Context, req provider.Request) (provider.Pro
 // Delete implements provider.Provider.
 func (d *Direct) Delete(ctx context.Context, req provider.Request) (provider.Progress, error) {
 	if req.FinalSnapshot != "" {
-		return provider.Progress{}, provider.NoFinalSnapshot(req, "the direct API") // see Snapshots
+		return provider.Progress{}, provider.NoFinalSnapshot(req, "the direct API") // The Snapshots wrapper takes final snapshots.
 	}
 	ev, err := d.Client(req.Account, req.Region).Delete(ctx, req.Type, req.PhysicalID, cloudcontrol.Coerce(req.Type, req.Previous), req.Token)
 	if provider.IsNotFound(wrap(err)) {

@@ -22,7 +22,7 @@ var subscriptionAttributes = map[string]string{
 	"FilterPolicy":        "{}",
 	"FilterPolicyScope":   "MessageAttributes",
 	"RawMessageDelivery":  "false",
-	"RedrivePolicy":       "", // sent as no value at all
+	"RedrivePolicy":       "", // An empty RedrivePolicy is sent as a nil AttributeValue.
 	"ReplayPolicy":        "{}",
 	"SubscriptionRoleArn": "",
 }
@@ -68,7 +68,7 @@ func createSubscription(ctx context.Context, c *call) (string, error) {
 	}
 	in := sns.SubscribeInput{
 		TopicArn: aws.String(c.Text("TopicArn")), Protocol: aws.String(c.Text("Protocol")), Attributes: attributes,
-		ReturnSubscriptionArn: true, // even if it is pending confirmation
+		ReturnSubscriptionArn: true, // Return the ARN even if the subscription is pending confirmation.
 	}
 	if c.Has("Endpoint") {
 		in.Endpoint = aws.String(c.Text("Endpoint"))

@@ -219,7 +219,7 @@ func subscribed(ctx context.Context, c *call, topicARN string, options ...func(*
 		}
 		for _, s := range page.Subscriptions {
 			arn := aws.ToString(s.SubscriptionArn)
-			if !strings.HasPrefix(arn, "arn:") { // PendingConfirmation
+			if !strings.HasPrefix(arn, "arn:") { // SNS lists "PendingConfirmation" instead of an unconfirmed subscription's ARN.
 				arn = ""
 			}
 			out[endpoint{aws.ToString(s.Protocol), aws.ToString(s.Endpoint)}] = arn
@@ -228,8 +228,8 @@ func subscribed(ctx context.Context, c *call, topicARN string, options ...func(*
 	return out, nil
 }
 
-// readTopic reads the data protection policy only if Call.Asks says so, because it costs a call. It reads only the subscriptions that the
-// template or the state has, because other resources also subscribe to the topic.
+// readTopic reads the data protection policy only if the request needs it (see Call.Asks), because that takes an extra API call. It reads
+// only the subscriptions that the template or the state has, because other resources also subscribe to the topic.
 func readTopic(ctx context.Context, c *call) (direct.Live, error) {
 	out, err := c.Client.GetTopicAttributes(ctx, &sns.GetTopicAttributesInput{TopicArn: &c.PhysicalID})
 	if err != nil {

@@ -12,8 +12,8 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/provider/direct"
 )
 
-// settings lists the properties that PutParameter sets, and settingDefaults has their values after a removal.
-// https://docs.aws.amazon.com/systems-manager/latest/APIReference/API_PutParameter.html
+// settings lists the properties that PutParameter sets. settingDefaults has the value to send when one of those properties is removed from
+// the template. https://docs.aws.amazon.com/systems-manager/latest/APIReference/API_PutParameter.html
 // https://docs.aws.amazon.com/systems-manager/latest/userguide/parameter-store-policies.html
 var (
 	settings        = []string{"AllowedPattern", "DataType", "Description", "Policies", "Tier", "Type", "Value"}
