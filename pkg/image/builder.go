@@ -126,7 +126,7 @@ func (b *Builder) build(ctx context.Context, a assembly.Asset, tag, archive stri
 		switch {
 		case err == nil:
 			return nil
-		case !errors.As(err, &exit) || exit.ExitCode() != 1 && exit.ExitCode() != 125: // podman exits with 125
+		case !errors.As(err, &exit) || exit.ExitCode() != 1 && exit.ExitCode() != 125: // for a missing image, docker exits with 1 and podman with 125
 			return err
 		}
 	}

@@ -68,7 +68,8 @@ type Plane struct {
 	// Glances is true if the engine's store briefly caches a stack's files. In that case Submit prefetches the files while it searches for
 	// runs whose process has died.
 	Glances bool
-	// Transient, if set, is called with the ID of a transient run before that run is created. See run.Submission for transient runs.
+	// Transient, if set, is called with the ID of a transient run before that run is created. A transient run is a plan run that only the
+	// submitting process uses (see run.Submission).
 	Transient func(runID string)
 	// Executions keeps the executions of the state machines.
 	Executions asl.Store
@@ -177,8 +178,8 @@ func (p *Plane) Submit(ctx context.Context, asm *assembly.Assembly, stacks []*as
 	if p.Glances {
 		for _, s := range stacks {
 			before.Go(func() error {
-				// This only guesses where the stack's state is stored. If an earlier release stored the state elsewhere, it is read later, during
-				// planning.
+				// Prefetch the stack's state from its most likely location. If an earlier release stored the state elsewhere, the planner reads it from
+				// there later.
 				at := runlog.StateAddress{StackRef: submitter.Place(s)}
 				at.AccountPrefix = at.Account != p.Account
 				files := stackstate.New(p.States(), p.Log()).Of(at)

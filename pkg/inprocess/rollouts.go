@@ -78,7 +78,7 @@ func (r rollouts) Begin(ctx context.Context, o *spec.Order, secrets spec.Secrets
 		err = r.Engine.Begin(ctx, o, secrets)
 	}
 	if err != nil {
-		_ = r.site.Release(o.ID) // the earlier error matters more
+		_ = r.site.Release(o.ID) // ignore a cleanup error, and return the original error
 	}
 	return err
 }

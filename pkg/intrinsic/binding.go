@@ -14,8 +14,8 @@ type bindings struct {
 	values map[string]string
 	// longest is the length of the longest identifier.
 	longest int
-	// resource is true if the value is a resource, and properties is true if it is inside a resource's properties. Within a resource,
-	// loops are allowed only in the properties.
+	// resource is true if the value being expanded is a resource definition. The field "properties" is true if that value is inside a
+	// resource's Properties, which is the only part of a resource that may contain loops.
 	resource, properties bool
 }
 

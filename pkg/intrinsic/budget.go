@@ -14,12 +14,13 @@ import (
 // its arguments: it must call evaluation.admit before allocating the result.
 
 const (
-	// longPath is the maximum length of an expression's path for which budget.PerValue covers the cost of building the path.
+	// longPath is the length above which an expression's path counts as long. Up to this length, the fixed charge budget.PerValue covers the
+	// cost of building the path.
 	longPath = 256
 	// perDiagnostic is the work that is charged for each reported problem, in bytes. The charge keeps the list of problems short enough to
 	// print.
 	perDiagnostic = 4 << 10
-	// keptDiagnostics is how many other problems are reported together with an exceeded limit.
+	// keptDiagnostics is the maximum number of other diagnostics that are reported along with the error for an exceeded limit.
 	keptDiagnostics = 3
 )
 

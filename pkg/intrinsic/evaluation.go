@@ -28,7 +28,7 @@ const (
 // failed is the placeholder for a value whose error has been reported. It propagates like an Unknown and causes no further errors.
 type failed struct{}
 
-// evaluation is one walk over one value.
+// evaluation holds the state of evaluating one template value, including all expressions nested in it.
 type evaluation struct {
 	scope *Scope
 	place place
@@ -37,8 +37,8 @@ type evaluation struct {
 	condition func(name, path string) any
 	// facts has the values for Fn::ValueOf. It is set only in Rules.
 	facts map[string]any
-	// document is true inside Fn::ToJsonString, where key order and the JSON type of a Number parameter affect the result. Elsewhere the
-	// property's schema determines that type.
+	// document is true inside Fn::ToJsonString. There, the result depends on the order of keys and on whether a Number parameter is a JSON
+	// number or a string. Elsewhere, the property's schema determines the JSON type.
 	document bool
 	// statedDepth is the recursion depth of evaluation.stated. The field "known" caches that method's results.
 	statedDepth int
@@ -47,7 +47,7 @@ type evaluation struct {
 	statedBefore *sync.Map
 	// marking, if set, marks the values that derive from secrets.
 	marking *marking
-	// needs, if set, collects the missing external values, such as imports. They are then not reported as errors.
+	// needs, if set, collects missing external values, such as imports, which would otherwise be reported as errors.
 	needs *collector
 	// work counts the work of the whole pass over the template, of which this evaluation is a part.
 	work *budget.Work
@@ -126,7 +126,7 @@ func (e *evaluation) value(v any, path string) any {
 		return e.list(v, path)
 	}
 	e.size = budget.Measure(v)
-	// Charge only an eighth of the size. Measuring only reads a string, which is much faster than building a string.
+	// Charge only an eighth of the size to the work budget, because measuring a string is much faster than building one.
 	if !e.admit(e.size, path) || !e.spend(e.size.Bytes/8, path) {
 		return failed{}
 	}

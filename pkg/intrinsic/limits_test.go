@@ -12,8 +12,8 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/template"
 )
 
-// foreign is text that must come out as it went in: several scripts, combining marks, an emoji of several code points,
-// a right-to-left mark, U+2028, U+FFFD, an escaped NUL and an escaped surrogate pair.
+// foreign is Unicode text that must be preserved exactly. It contains several scripts, combining marks, an emoji of several code points, a
+// right-to-left mark, U+2028, U+FFFD, an escaped NUL and an escaped surrogate pair.
 const (
 	foreign        = "Größe 日本語 кириллица e\u0301 👩‍👩‍👧‍👦 \u200f \u2028 \ufffd <&> \x00 😀"
 	foreignEscaped = `Größe 日本語 кириллица e\u0301 👩‍👩‍👧‍👦 \u200f \u2028 \ufffd <&> \u0000 \ud83d\ude00`
@@ -131,7 +131,7 @@ func TestDeepFunctionsResolveUpToTheLimitOfTheTemplate(t *testing.T) {
 	parse := func(depth int) (*template.Template, error) {
 		return template.Parse([]byte(`{"Transform": "AWS::LanguageExtensions", "Resources": {"R": {"Type": "T", "Properties": {"P": ` + nested(depth) + `}}}}`))
 	}
-	// Each Join nests three levels: its object, its arguments, its list.
+	// Each Fn::Join adds three levels of nesting: the function's object, the argument list and the list of items.
 	deepest := (limits.Depth - 5) / 3
 	tmpl, err := parse(deepest)
 	if err != nil {

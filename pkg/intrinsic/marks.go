@@ -15,19 +15,19 @@ import (
 type Mark struct {
 	// Path is the position in the resolved value. Each element is an object key or a decimal list index.
 	Path []string
-	// Secrets are the names of the secrets (NameOf), sorted.
+	// Secrets are the sorted names of the secrets that the value derives from, in the format of NameOf.
 	Secrets []string
 	// Origin is the expression with everything but the secrets resolved. The value is unchanged if Origin and the secrets are
 	// unchanged.
 	Origin any
-	// Waits lists, sorted, the unknown references that the value depends on.
+	// Waits is the sorted list of references that the value depends on and that can't be resolved yet.
 	Waits []string
 	// Past is true if the value is not secret now, but an unselected branch of an Fn::If is secret. The previously deployed value may
 	// therefore have been secret. If Past is true, the fields that describe the secret are empty.
 	Past bool
 }
 
-// marking returns a new marking for one evaluation, or nil if the scope has no secrets.
+// marking returns a new tracker of the secrets that one evaluation reads, or nil if the scope has no secrets.
 func (r *Resolver) marking() *marking {
 	if r.scope.Secret == nil {
 		return nil
@@ -71,13 +71,13 @@ func mayImport(v any) bool {
 	return false
 }
 
-// marking records which functions have read a secret. Its recording methods do nothing on a nil receiver.
+// marking tracks which intrinsic functions have read a secret during an evaluation. Its recording methods do nothing on a nil receiver.
 type marking struct {
 	origins Origins
 	marks   []Mark
 	at      []string // the position in the resolved value
-	inside  bool     // the evaluation is inside a function
-	read    bool     // that function has read a secret
+	inside  bool     // true while an intrinsic function is being evaluated
+	read    bool     // true if the current intrinsic function has read a secret
 }
 
 // reads records that the named reference is being evaluated.
@@ -117,7 +117,8 @@ func (m *marking) mark(expression any) Mark {
 	mark := m.origins.Of(expression)
 	for _, name := range mark.Secrets {
 		if id, _, attribute := strings.Cut(name, "."); attribute && !Foreign(name) {
-			// Replacing the resource may change the secret.
+			// The secret is a resource's attribute, so replacing that resource may change it. Resolve a Ref to the resource, so that a pending
+			// replacement is added to mark.Waits.
 			m.origins.resolved(map[string]any{"Ref": id}, &mark.Waits)
 		}
 	}
@@ -146,8 +147,8 @@ func (e *evaluation) marked(expression any, name string, arg any, path string) a
 	out := e.function(name, arg, path)
 	m.inside = false
 	if m.read {
-		// Check the origin against the limits, because it is serialized to compute its digest and can contain all mappings. The check also reports
-		// any limit that was exceeded while resolving the origin.
+		// Check the size of Mark.Origin against the limits. It can contain the whole Mappings section, and it is serialized to compute its digest.
+		// This check also reports any limit that was exceeded while Origin was being resolved.
 		if size := budget.Measure(m.mark(expression).Origin); !e.admit(size, path) || !e.spend(size.Total(), path) {
 			return failed{}
 		}

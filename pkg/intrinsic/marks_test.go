@@ -73,7 +73,7 @@ func TestAValueCarriesItsMarkThroughFunctions(t *testing.T) {
 	}
 }
 
-// Digests of the origin are stored, so its format must not change.
+// The format of Mark.Origin must not change, because digests of it are stored.
 func TestTheOriginOfASecretValue(t *testing.T) {
 	for expression, want := range map[string]string{
 		`{"Ref":"Password"}`: `[{"Ref":"Password"},["Password"]]`,

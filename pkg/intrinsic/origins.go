@@ -9,7 +9,7 @@ import (
 
 // Origins resolves the parts of an expression that are not secret, and leaves the references to secrets in place.
 type Origins struct {
-	// Secret reports whether a parameter or attribute, named by NameOf, is secret.
+	// Secret reports whether a parameter or attribute is secret. The name has the format that NameOf returns.
 	Secret func(name string) bool
 	// Conditions are the evaluated conditions: only the chosen branch of an Fn::If counts.
 	Conditions map[string]bool
@@ -141,7 +141,7 @@ func (o Origins) function(v any, name string, arg any, waits *[]string) any {
 	return []any{name, o.origin(arg, waits)}
 }
 
-// sub returns the origin of Fn::Sub: the body and the values of its placeholders.
+// sub returns the Mark.Origin of an Fn::Sub, which consists of the template string and the values of its placeholders.
 func (o Origins) sub(body string, vars map[string]any, waits *[]string) any {
 	values := map[string]any{}
 	for _, k := range template.Keys(vars) {

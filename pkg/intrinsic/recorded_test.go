@@ -19,14 +19,14 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/schema"
 )
 
-// refIsNotThePhysicalID lists the types whose recorded physical ID differs from the Ref value in CloudFormation's template reference.
-// Slipway follows the documentation for these types, because the recordings don't include the actual Ref value, and changing the value
-// would change deployed stacks.
+// refIsNotThePhysicalID lists the types for which the physical ID in the recorded test data differs from the Ref value that
+// CloudFormation's template reference documents. Slipway follows the documentation for these types, for two reasons: the recordings don't
+// include the actual Ref value, and changing the value would change deployed stacks.
 var refIsNotThePhysicalID = []string{
 	"AWS::Backup::BackupSelection",
 	"AWS::Cognito::UserPoolRiskConfigurationAttachment",
 	"AWS::Cognito::UserPoolUICustomizationAttachment",
-	"AWS::EC2::SecurityGroup", // differs only without a VpcId: the physical ID is then the group's name, but Slipway returns the group's ID
+	"AWS::EC2::SecurityGroup", // if the group has no VpcId, its physical ID is its name, but Slipway's Ref returns the group ID
 	"AWS::EC2::TransitGatewayRouteTablePropagation",
 	"AWS::EKS::AccessEntry",
 	"AWS::ElasticLoadBalancingV2::TrustStoreRevocation",

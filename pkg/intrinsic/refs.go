@@ -143,7 +143,7 @@ func (e *evaluation) attribute(name, attr, path string) any {
 	return v
 }
 
-// maxStated is the maximum length of a chain of references between resources' properties that evaluation.stated follows.
+// maxStated limits how many references the method evaluation.stated follows in a row, from one resource's property to the next.
 const maxStated = 8
 
 // stated predicts an attribute of a resource that does not exist yet. It uses the resource's property of the same name in the template. If
@@ -168,7 +168,7 @@ func (e *evaluation) stated(name, attr string, fallback any) any {
 	}
 	e.known[key] = fallback // ends the recursion if the references form a cycle
 	inner := *e
-	inner.diags = nil // errors are reported when that resource is resolved
+	inner.diags = nil // discard errors here; they are reported when the referenced resource itself is resolved
 	inner.statedDepth = e.statedDepth + 1
 	if v := inner.value(declared.Properties[attr], ""); v != (NoValue{}) {
 		if _, stop := blocked(v); !stop {

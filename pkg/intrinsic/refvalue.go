@@ -41,8 +41,8 @@ func refValue(scope *Scope, r Resource) (v any, problem string) {
 	return schemaRef(scope, r)
 }
 
-// refFromAttribute returns the attribute that serves as the type's Ref value. If the state lacks the attribute, it falls back to the
-// physical ID. For a composite ID, it uses only the first part, and fails if the attribute is an ARN.
+// refFromAttribute returns the attribute that serves as the type's Ref value. If the state lacks the attribute, the function falls back to
+// the physical ID. If that ID is composite, the fallback is its first part, or an error if the attribute should be an ARN.
 func refFromAttribute(r Resource, attribute string) (any, string) {
 	if v, ok := r.Attributes[attribute]; ok && v != nil {
 		return v, ""

@@ -71,8 +71,8 @@ type Scope struct {
 	PendingStackOutputs map[string]bool
 	// Zones lists the availability zones of each region, sorted.
 	Zones map[string][]string
-	// Secret reports whether a parameter or attribute (NameOf), or a value of another stack (Foreign), is secret. ResolveMarked uses
-	// it. Nil means that nothing is secret.
+	// Secret reports whether the named value is secret. The name identifies a parameter or attribute (see NameOf), or a value of another stack
+	// (see Foreign). ResolveMarked calls this function. If it is nil, nothing is secret.
 	Secret func(name string) bool
 	// Schema returns a type's schema, which says what Ref returns and which attributes are parts of the identifier. The default is
 	// schema.Lookup.

@@ -14,7 +14,8 @@ import (
 // returnsFile lists the Ref value of each type, with its documentation page.
 const returnsFile = "../../internal/tools/schemagen/returns.tsv"
 
-// Every value of a resource is distinct here, so the expected Ref follows from the table alone.
+// The test gives each of a resource's properties and attributes a different value, so the table in returns.tsv is enough to determine the
+// expected Ref.
 func TestRefAndGetAttGiveWhatTheTableSays(t *testing.T) {
 	body, err := os.ReadFile(returnsFile)
 	if err != nil {

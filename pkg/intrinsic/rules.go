@@ -92,7 +92,7 @@ func (e *evaluation) texts(v any, path string) ([]string, any) {
 	}
 	var out []string
 	for i, x := range list {
-		if inner, isList := x.([]any); isList { // a list parameter among the values of Fn::RefAll
+		if inner, isList := x.([]any); isList { // flatten nested lists, which Fn::RefAll returns for list parameters
 			for _, y := range inner {
 				s, _ := scalar.Format(y)
 				out = append(out, s)

@@ -14,7 +14,7 @@ func TestRefGivesWhatTheTypeDocuments(t *testing.T) {
 	cases := []struct {
 		typ, id string
 		attrs   map[string]any
-		want    any // nil: no value
+		want    any // nil if no value is expected
 	}{
 		{typ: "AWS::S3::Bucket", id: "b", want: "b"},
 		{typ: "AWS::ApiGateway::Stage", id: "api1|prod", want: "prod"},
@@ -75,7 +75,7 @@ func TestAttributesAreDerivedFromThePhysicalID(t *testing.T) {
 	cases := []struct {
 		region, typ, id, name string
 		props                 map[string]any
-		want                  any // nil: no such attribute
+		want                  any // nil if the attribute is not expected to exist
 	}{
 		{typ: "AWS::S3::Bucket", id: "b", name: "DomainName", want: "b.s3.amazonaws.com"},
 		{typ: "AWS::S3::Bucket", id: "b", name: "RegionalDomainName", want: "b.s3.eu-west-1.amazonaws.com"},

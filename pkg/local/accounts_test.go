@@ -25,7 +25,7 @@ const (
 	usRegion, euRegion                  = "us-east-1", "eu-west-1"
 )
 
-// placed is a stack of an app with several environments. Its template may use the nested template "inner".
+// placed is a test stack together with its account and region. Its template may use the nested template "inner".
 type placed struct {
 	name, account, region string
 	template              object

@@ -205,7 +205,8 @@ func stackFiles(t *testing.T, p *Plane, stack string) map[string]string {
 	return out
 }
 
-// A service may support a new enum value before its schema lists the value. The warning predicts the error that the service will return.
+// An unknown enum value is sent anyway, because a service may support a new value before its schema lists it. If the value really is
+// invalid, the run warns about it and the service then rejects it.
 func TestWithoutValidationTheServiceChecksValues(t *testing.T) {
 	p := openPlane(t, Options{Dir: t.TempDir()})
 	template := plainTemplate()

@@ -234,7 +234,7 @@ func liveDiffers(t *testing.T, p *Plane) string {
 	for _, r := range live {
 		region := r.Region
 		if region == sandbox.GlobalRegion {
-			for _, ref := range refs { // recorded under the region of its stack
+			for _, ref := range refs { // the state lists a global resource under its stack's region
 				if recorded[ref.Region+" "+r.Type+" "+r.Identifier] > 0 {
 					region = ref.Region
 				}

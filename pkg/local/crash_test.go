@@ -474,7 +474,7 @@ func sandboxWork(t *testing.T, dir string) map[string]int {
 	if err != nil {
 		t.Fatal(err)
 	}
-	defer rows.Close() //nolint:errcheck // Err returns the error
+	defer rows.Close() //nolint:errcheck // rows.Err reports any error
 	for rows.Next() {
 		var what string
 		var n int

@@ -21,7 +21,7 @@ type deployCheck struct {
 	template map[string]any
 	record   *state.Record
 	live     map[string]sandbox.Resource // by logical id
-	checked  int                         // positions that were compared
+	checked  int                         // the number of template values that were compared
 	problems []string
 }
 

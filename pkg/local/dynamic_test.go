@@ -111,8 +111,8 @@ func TestDynamicReferencesAreResolvedForTheCallAlone(t *testing.T) {
 	}
 }
 
-// A resource keeps the resolved value of a dynamic reference until another property is updated. It then gets the latest value, with both
-// kinds of provider.
+// A resource keeps the resolved value of a dynamic reference until another property is updated. That update resolves the reference again,
+// with both SDK providers and Cloud Control.
 func TestAnUpdateFollowsItsReferences(t *testing.T) {
 	p := openPlane(t, Options{Dir: t.TempDir()})
 	source := func(value string) *assembly.Assembly {

@@ -101,7 +101,7 @@ func worldOf(t *testing.T, p *Plane, stack string) world {
 			t.Fatal(err)
 		}
 		delete(w.Record, "lastModified")
-		// A rollback never makes a used name available again.
+		// Ignore the list of retired names, which a rollback does not restore: a name that has been used never becomes available again.
 		delete(w.Record, "retiredNameGenerations")
 		resources, _ := w.Record["resources"].(map[string]any)
 		for _, r := range resources {

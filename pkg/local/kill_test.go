@@ -80,7 +80,7 @@ func query(t *testing.T, dir, text string, into *int) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	defer db.Close() //nolint:errcheck // nothing was written
+	defer db.Close() //nolint:errcheck // the database is only read, so a Close error does not matter
 	if err := db.QueryRow(text).Scan(into); err != nil && !strings.Contains(err.Error(), "no such table") {
 		t.Fatal(err)
 	}
@@ -137,7 +137,7 @@ func TestADeployThatIsKilledAtAnyMomentIsFinishedByTheNext(t *testing.T) {
 	t.Logf("%s=%d %s=%d", killsVariable, kills, killSeedVariable, seed)
 
 	binary := buildProgram(t)
-	phases := crashPhases(t)[:2] // the first deploy, and a change
+	phases := crashPhases(t)[:2] // the first deploy and an update
 	last := map[string]int{}
 	for _, ph := range phases {
 		v := victim{binary: binary, dir: t.TempDir(), asm: ph.asm}

@@ -19,7 +19,7 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/sandbox"
 )
 
-// tables deploys stacks with DynamoDB tables, which are replaced when their key changes.
+// tables is a test fixture that deploys stacks with DynamoDB tables. Changing a table's key replaces the table.
 type tables struct {
 	*testing.T
 	plane *Plane
@@ -151,8 +151,8 @@ func TestAPolicySeesAPendingDeletion(t *testing.T) {
 func TestADeleteThatWasNotShownIsNotSent(t *testing.T) {
 	w := newTables(t)
 	old, current := w.replaced()
-	// Only the sidecar file lists the old table. Hiding that entry during the plan adds an unplanned deletion to the deploy, although the
-	// state itself has not changed.
+	// The pending deletion of the old table is listed only in the stack's sidecar file. Hide that entry during planning. The deploy then finds
+	// a deletion that was not in the plan, although the state file has not changed.
 	states := w.plane.States()
 	app := w.app(keyedTable("b", ""), nil)
 	sidecar, etag, err := states.LoadSidecar(t.Context(), "S", sandbox.DefaultRegion)

@@ -371,7 +371,7 @@ func TestASecretOfTheParentIsNotShownInANestedStack(t *testing.T) {
 			"Parameters": object{"Secret": object{"Type": "String", "NoEcho": true}},
 			"Resources":  object{"Kid": nestedIn("Child", object{"P": object{"Fn::Sub": "is ${Secret}"}, "Q": "open"})},
 		},
-		// The nested template does not say that P is a secret.
+		// The nested template does not declare its parameter P as NoEcho.
 		"Child": {
 			"Parameters": object{"P": object{"Type": "String"}, "Q": object{"Type": "String"}},
 			"Resources":  object{"T": topicNamed(ref("P")), "U": topicNamed(ref("Q"))},

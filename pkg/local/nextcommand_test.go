@@ -47,7 +47,7 @@ func TestAnyCommandAfterAKillLeavesAConsistentState(t *testing.T) {
 	chance := rand.New(rand.NewPCG(uint64(seed), 2))
 	t.Logf("%s=%d %s=%d", killsVariable, kills, killSeedVariable, seed)
 	binary := buildProgram(t)
-	phases := crashPhases(t)[:2] // the first deploy, and a change
+	phases := crashPhases(t)[:2] // the first deploy and an update
 	for n := 0; n < kills; {
 		ph := phases[chance.IntN(len(phases))]
 		next := nextCommands(ph.asm)
@@ -79,7 +79,7 @@ func TestCancelRecoversADeployThatDiedBeforeItsStacksBegan(t *testing.T) {
 			v := victim{binary: binary, dir: t.TempDir(), asm: ph.asm}
 			copyPlane(t, ph.base, v.dir)
 			p := openPlane(t, Options{Dir: v.dir})
-			// This plane can't detach, so the run is created and never started.
+			// This Plane can't start background processes, so a detached run is created but never started.
 			runID, err := p.Submit(t.Context(), ph.asm, ph.asm.Stacks, run.Submission{Command: runlog.CommandDeploy, Caller: "test", Detach: true})
 			if runID == "" || err == nil {
 				t.Fatalf("Submit returned %q and %v, want a run that was not started", runID, err)
@@ -97,7 +97,7 @@ func TestCancelRecoversADeadRunThatHasNothingLeftToCancel(t *testing.T) {
 	asm := crashPhases(t)[0].asm
 	dir := t.TempDir()
 	p := openPlane(t, Options{Dir: dir})
-	// This plane can't detach, so the run has no execution.
+	// This Plane can't start background processes, so a detached run never gets an execution.
 	runID, err := p.Submit(t.Context(), asm, asm.Stacks, run.Submission{Command: runlog.CommandDeploy, Caller: "test", Detach: true})
 	if runID == "" || err == nil {
 		t.Fatalf("Submit returned %q and %v, want a run that was not started", runID, err)
@@ -173,7 +173,7 @@ func TestTheRecoveryOfADeadRunIsAnnounced(t *testing.T) {
 	asm := crashPhases(t)[0].asm
 	dir := t.TempDir()
 	p := openPlane(t, Options{Dir: dir})
-	// This plane can't detach, so the run is created and never started.
+	// This Plane can't start background processes, so a detached run is created but never started.
 	runID, _ := p.Submit(t.Context(), asm, asm.Stacks, run.Submission{Command: runlog.CommandDeploy, Caller: "test", Detach: true})
 	if err := p.Close(); err != nil {
 		t.Fatal(err)

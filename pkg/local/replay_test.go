@@ -58,7 +58,7 @@ func install(t *testing.T, p *Plane, dir, stack string, record, journal []byte) 
 	put(p.States().StateKey(stack, sampleRegion), record)
 	put(p.States().JournalKey(stack, sampleRegion), journal)
 	db := must(sql.Open("sqlite", filepath.Join(dir, sandbox.DatabaseName)))(t)
-	defer db.Close() //nolint:errcheck // what it wrote is read below
+	defer db.Close() //nolint:errcheck // the test reads these rows later, so it would notice a lost write
 	rec := must(state.Decode(record))(t)
 	for _, r := range rec.Resources {
 		model := map[string]any{}
@@ -111,7 +111,7 @@ func jsonText(t *testing.T, v any) string {
 	return string(body)
 }
 
-// The files are those of a failed deploy in cdkd's format, which has no sidecar and no run.
+// The test starts from the files of a failed deploy in cdkd's format. Unlike Slipway, cdkd writes no sidecar file and no run log.
 func TestAJournalWithoutARunIsRolledBack(t *testing.T) {
 	checkRollback(t, "../state/testdata/formats", "failed", "rolled-back", "Shop")
 }

@@ -232,7 +232,7 @@ func rawRows(t *testing.T, dir, file string, columns map[string]string) map[stri
 	if err != nil {
 		t.Fatal(err)
 	}
-	defer db.Close() //nolint:errcheck // it was only read
+	defer db.Close() //nolint:errcheck // the database is only read, so a Close error does not matter
 	seen := map[string]int{}
 	for table, column := range columns {
 		rows, err := db.Query("SELECT CAST(" + column + " AS BLOB) FROM " + table)
@@ -276,7 +276,7 @@ func rawObjects(t *testing.T, p *Plane, kind string) int {
 	return n
 }
 
-// lossyLog loses the first event of a resource.
+// lossyLog is a run log that fails to write the first OpStarted event.
 type lossyLog struct {
 	runlog.Store
 	once sync.Once

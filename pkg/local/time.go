@@ -13,7 +13,8 @@ import (
 // The clock of a --local folder never goes backwards, even if the system clock does. Every recorded timestamp therefore stays in the past:
 // runs stay in order, locks and leases keep their duration, and resources that were created in the sandbox still exist.
 
-// folderClock is the engine's clock. It returns the folder's time, and shortens waits by the sandbox's speed.
+// folderClock is the engine's clock for --local. It returns the time of the --local directory, which never goes backwards, and divides
+// each wait by the sandbox's speed.
 type folderClock struct {
 	clock.Scaled
 	time *clock.Steady

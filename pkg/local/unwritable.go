@@ -18,8 +18,8 @@ func (p *Plane) unwritable(err error) bool {
 	return errors.As(p.Explain(err), &explained)
 }
 
-// bucket adds advice to the error when an asset can't be written. The advice can't be added later, because the run keeps only the error's
-// text.
+// bucket wraps an asset bucket, and adds advice to the error if an asset can't be written. The advice can't be added later, because the
+// run keeps only the error's text.
 type bucket struct {
 	asset.LocalBucket
 	dir string

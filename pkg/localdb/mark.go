@@ -23,8 +23,8 @@ type Mark struct {
 	Application int32
 	// Newest is the version that is written, and the highest that is read.
 	Newest int
-	// Tables is used to recognize files from early releases, which have no application ID. Only files of this kind contain all of these
-	// tables, and they always do.
+	// Tables lists the tables that identify a file from an early release, which has no application ID. Every file of this kind contains all of
+	// these tables, and no other kind of file does.
 	Tables []string
 }
 

@@ -72,7 +72,7 @@ var schema = [...]string{
 }
 
 var mark = Mark{
-	Application: 0x536c7770, // "Slwp"
+	Application: 0x536c7770, // "Slwp" in ASCII
 	Newest:      len(schema),
 	Tables:      []string{"objects", "runs", "heads", "ops", "events"},
 }

@@ -13,7 +13,7 @@ import (
 	"github.com/gofrs/flock"
 )
 
-// Names in the folder.
+// These are the names of the files and subdirectories in the --local directory.
 const (
 	// Database is the file that contains the stacks' state and the run log.
 	Database = "slipway.db"

@@ -17,7 +17,7 @@ var everything = []string{
 	"slipway.db", "slipway.db-wal", "slipway.db-shm", "sandbox.db", "sandbox.db-wal", "vault.key", "assets/bucket/key", "logs/run.log",
 }
 
-// left returns those of the write helper's files that still exist under dir.
+// left returns the files under dir that the helper function "write" created and that still exist.
 func left(t *testing.T, dir string) []string {
 	t.Helper()
 	var names []string

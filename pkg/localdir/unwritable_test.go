@@ -68,7 +68,7 @@ func fullDatabase(t *testing.T) error {
 	if err != nil {
 		t.Fatal(err)
 	}
-	defer db.Close() //nolint:errcheck // nothing is kept
+	defer db.Close() //nolint:errcheck // the database is discarded, so a Close error does not matter
 	_, err = db.Exec("CREATE TABLE t (body BLOB); INSERT INTO t VALUES (zeroblob(1000000))")
 	if err == nil {
 		t.Fatal("the database has grown beyond its limit")

@@ -30,7 +30,7 @@ var _ Templates = Bucket{}
 func (b Bucket) URL(ctx context.Context, key string) (string, error) {
 	presign := s3.NewPresignClient(b.Client, s3.WithPresignExpires(urlValidity), func(o *s3.PresignOptions) {
 		o.ClientOptions = append(o.ClientOptions, func(o *s3.Options) {
-			// Otherwise the URL requires a header that CloudFormation does not send.
+			// With the default checksum setting, the presigned URL would require a header that CloudFormation does not send.
 			o.ResponseChecksumValidation = aws.ResponseChecksumValidationWhenRequired
 		})
 	})

@@ -13,13 +13,13 @@ import (
 )
 
 func TestATemplateURLIsPresigned(t *testing.T) {
-	// The token of a function's session has about 1,000 characters.
+	// The session token of a Lambda function has about 1,000 characters.
 	client := s3.New(s3.Options{Region: "cn-north-1", Credentials: credentials.NewStaticCredentialsProvider("AKID", "secret", strings.Repeat("t/+", 400))})
 	address, err := macro.Bucket{Client: client, Name: "state.bucket"}.URL(context.Background(), "slipway/templates/x.json")
 	if err != nil {
 		t.Fatal(err)
 	}
-	// CloudFormation's bound on TemplateURL.
+	// CloudFormation limits TemplateURL to 5,120 characters.
 	if len(address) > 5120 {
 		t.Errorf("it has %d characters", len(address))
 	}

@@ -60,7 +60,7 @@ type world struct {
 	// plane is the engine with full permissions, which the tests use to read state.
 	plane    *controlplane.Plane
 	machines *sfn.Client
-	// caller is the control plane's client. If it is nil, requests are written directly.
+	// caller is the control plane's client. If it is nil, the fixture submits runs through the engine and starts their executions itself.
 	caller *remote.Plane
 	prefix string
 }
@@ -288,7 +288,7 @@ func (w *world) forget() {
 
 func (w *world) ask(method, path string, into any) {
 	w.Helper()
-	// The last request is sent after the test has ended.
+	// Ignore the cancellation of the test's context, because this method is also called after the test has ended.
 	r, err := http.NewRequestWithContext(context.WithoutCancel(w.Context()), method, need(w.T, bridgeVariable)+path, nil)
 	if err != nil {
 		w.Fatal(err)

@@ -30,7 +30,7 @@ func (h handler) RoundTrip(req *http.Request) (*http.Response, error) {
 		return nil, err
 	}
 	if event.ResponseURL == "" {
-		return answer(req, http.StatusOK, "null"), nil // a rollout's smoke test
+		return answer(req, http.StatusOK, "null"), nil // an event without a response URL comes from a rollout's smoke test
 	}
 	response := map[string]any{
 		"Status": "SUCCESS", "RequestId": event.RequestId, "StackId": event.StackId, "LogicalResourceId": event.LogicalResourceId, "PhysicalResourceId": "thing",

@@ -42,8 +42,8 @@ func Versions(ctx context.Context, bucket Bucket, key string) error {
 // Store is a store whose Delete also deletes the object's versions. It is not safe for concurrent use.
 type Store struct {
 	objectstore.Store
-	// Failure is the error that prevented deleting the versions. The objects still get an ordinary delete, which even older roles have
-	// permission for.
+	// Failure is the error that prevented the deletion of an object's versions. After such an error, the store falls back to an ordinary
+	// delete, which older roles also have permission for.
 	Failure error
 }
 

@@ -11,7 +11,7 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/runlog/carried"
 )
 
-// Mode is Local, Direct or ControlPlane.
+// Mode holds the mode-specific settings of an engine. It is implemented by Local, Direct and ControlPlane.
 type Mode interface {
 	configure(*run.Engine)
 }

@@ -23,7 +23,7 @@ type Config struct {
 	// Objects and Log are the underlying stores, without read caches. New wraps them in the caches that the mode uses.
 	Objects objectstore.Store
 	Log     runlog.Store
-	// Sealer encrypts the vault. If it is nil, the engine refuses stacks that have NoEcho values.
+	// Sealer encrypts the vault, in which secret values are stored. If Sealer is nil, the engine rejects stacks that have NoEcho values.
 	Sealer secret.Sealer
 	Clock  clock.Clock
 	Logger *slog.Logger

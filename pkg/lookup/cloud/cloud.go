@@ -17,7 +17,7 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/lookup"
 )
 
-// Options has the credentials for lookups and the receiver of notices.
+// Options configures the credentials for lookups and the callback that receives messages for the user.
 type Options struct {
 	// Config returns the caller's configuration. Its first successful result is cached.
 	Config func(context.Context) (aws.Config, error)

@@ -14,7 +14,7 @@ type NotFoundError struct{ What string }
 // Error implements error.
 func (e *NotFoundError) Error() string { return "there is no " + e.What }
 
-// Next says what to do.
+// Next returns advice on how to fix the error.
 func (e *NotFoundError) Next() string {
 	return "Check the lookup in the app, and the account and region of its stack, or create the missing resource."
 }
@@ -36,7 +36,7 @@ func (e *AmbiguousError) Error() string {
 	return fmt.Sprintf("%s%d match where one is wanted: %s", least, e.Count, e.What)
 }
 
-// Next says what to do.
+// Next returns advice on how to fix the error.
 func (e *AmbiguousError) Next() string { return "Narrow the lookup so that only one matches." }
 
 // DeniedError reports that AWS denied access.
@@ -50,7 +50,7 @@ type DeniedError struct {
 // Error implements error. It omits the message from AWS, because EC2's message contains an encoded document.
 func (e *DeniedError) Error() string { return fmt.Sprintf("%s is not allowed (%s)", e.Action, e.Code) }
 
-// Next says what to do.
+// Next returns advice on how to fix the error.
 func (e *DeniedError) Next() string {
 	return "Allow " + e.Action + " for the lookup, use other credentials (--profile), or copy a cdk.context.json that has the value."
 }
@@ -76,7 +76,7 @@ func (e *CredentialsError) Error() string {
 	return "no valid AWS credentials could be loaded: " + e.Err.Error()
 }
 
-// Next says what to do.
+// Next returns advice on how to fix the error.
 func (e *CredentialsError) Next() string {
 	return "Configure AWS credentials (`aws sts get-caller-identity` must work; --profile names others), or copy a cdk.context.json that has the value."
 }
@@ -92,7 +92,7 @@ func (e *AccountError) Error() string {
 	return fmt.Sprintf("the lookup is for account %s, but the AWS credentials here are of account %s and the app names no lookup role", e.Account, e.Own)
 }
 
-// Next says what to do.
+// Next returns advice on how to fix the error.
 func (e *AccountError) Next() string {
 	return "Use credentials of account " + e.Account + " (--profile), give the stack's synthesizer a lookupRoleArn, or copy a cdk.context.json that has the value."
 }
@@ -110,7 +110,7 @@ func (e *RoleError) Error() string {
 	return fmt.Sprintf("lookup role %s, for account %s, can't be assumed with the credentials of account %s (%s)", e.Role, e.Account, e.Own, reason(e.Err))
 }
 
-// Next says what to do.
+// Next returns advice on how to fix the error.
 func (e *RoleError) Next() string {
 	if isExpired(e.Err) {
 		return "Renew the AWS credentials."

@@ -22,7 +22,7 @@ func (e *SecureStringError) Error() string {
 	return "SSM parameter " + e.Name + " is a SecureString, and a lookup's result is written into cdk.context.json and the template"
 }
 
-// Next says what to do.
+// Next returns advice on how to fix the error.
 func (e *SecureStringError) Next() string {
 	return "Use a dynamic reference, SecretValue.ssmSecure or {{resolve:ssm-secure:…}}: the deploy resolves it and writes it down nowhere."
 }

@@ -19,7 +19,7 @@ func TestAParameterIsItsText(t *testing.T) {
 
 func TestASecretParameterIsRefusedWithoutItsValue(t *testing.T) {
 	w := newWorld(t, map[string]func(call) (string, error){"GetParameter": says(`{"Parameter": {"Type": "SecureString", "Value": "ciphertext"}}`)})
-	// The dummy value is not used either, because the parameter exists.
+	// The lookup must not fall back to the dummy value, because the parameter exists.
 	got, err := w.ask(t, "ssm", `{"parameterName": "/p", "ignoreErrorOnMissingContext": true, "dummyValue": "d"}`)
 	refuses(t, got, err, "/p is a SecureString")
 	if strings.Contains(err.Error(), "ciphertext") {

@@ -14,7 +14,7 @@ func (e *PluginError) Error() string {
 	return "the app asks plugin " + e.Name + ", which is JavaScript for the CDK CLI and can't be loaded here"
 }
 
-// Next says what to do.
+// Next returns advice on how to fix the error.
 func (e *PluginError) Next() string {
 	return "Run `cdk synth --plugin` once, which writes the result into cdk.context.json, and commit that file."
 }

@@ -23,9 +23,9 @@ type vpcQuery struct {
 	ReturnVpnGateways *bool `json:"returnVpnGateways"`
 }
 
-// vpc implements the vpc-provider lookup (Vpc.fromLookup). It returns a VPC with its subnet groups. With returnAsymmetricSubnets, which the
-// current construct sets, the groups are in subnetGroups. Otherwise there are lists for each subnet type, and all groups must be in the
-// same zones.
+// vpc implements the vpc-provider lookup (Vpc.fromLookup). It returns a VPC with its subnet groups. If the query sets
+// returnAsymmetricSubnets, as the current construct does, the groups are returned in the field subnetGroups. If not, the result has
+// separate lists for each subnet type, and all groups must span the same zones.
 func vpc(ctx context.Context, in *environment, q lookup.Query) (any, error) {
 	var query vpcQuery
 	if err := decode(q, &query); err != nil {
@@ -178,7 +178,7 @@ func (e *AsymmetricError) Error() string {
 	return "the groups of subnets of " + e.VPC + " are not in the same zones: " + strings.Join(e.Zones[0], ", ") + " and " + strings.Join(e.Zones[1], ", ")
 }
 
-// Next says what to do.
+// Next returns advice on how to fix the error.
 func (e *AsymmetricError) Next() string {
 	return "Use an aws-cdk-lib that asks for asymmetric subnets (Vpc.fromLookup does), or tag the subnets with aws-cdk:subnet-name."
 }

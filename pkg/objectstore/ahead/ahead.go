@@ -1,7 +1,7 @@
 // Package ahead prefetches objects concurrently from a remote store, for a step that would otherwise read them one by one.
 //
-// A prefetched result is used only once, and reflects the object at the time of the prefetch. This is no less safe than if the step had
-// read the object itself and then been delayed, because the step's writes are conditional on the version that it read.
+// A prefetched result is used only once, and may be out of date by then. This is as safe as an ordinary read followed by a delay, because
+// the step's writes are conditional on the object version that the step read.
 package ahead
 
 import (
@@ -174,7 +174,7 @@ func (one *prefetch) result(ctx context.Context) (objectstore.Object, error) {
 		}
 	}
 	if !one.returned {
-		runtime.Goexit() // the prefetch's goroutine exited without returning, so do the same here
+		runtime.Goexit() // the prefetch's goroutine exited before its read returned, so exit this goroutine too
 	}
 	return one.object, one.err
 }

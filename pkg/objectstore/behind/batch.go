@@ -8,9 +8,9 @@ import (
 // Batch buffers all subsequent writes of all runs in memory. It is meant for a deploy that expects to change nothing. As soon as a caller
 // waits for a buffered write, for example in order to take a lock, all buffered writes are stored in their usual order.
 //
-// Call the returned function when the runs have ended. It writes the last version of each object, all at once. A crash during these writes
-// can leave any subset of the closed runs' objects, just as an interrupted `slipway gc` or a lifecycle rule can. No recovery is needed
-// after such a crash.
+// Call the returned function when the runs have ended. It writes the last version of each object, all at once. After a crash during these
+// writes, any of the finished runs' objects may be missing. No recovery is needed, because an interrupted `slipway gc` or a lifecycle rule
+// can have the same effect.
 func (s *writer) Batch() (commit func(context.Context)) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
@@ -32,8 +32,8 @@ func (s *writer) Batch() (commit func(context.Context)) {
 	}
 }
 
-// holdOf returns the hold that delays a run's new writes, or nil if they are not delayed. This method and the methods below must be called
-// with mu locked.
+// holdOf returns the in-memory buffer for a run's new writes, or nil if those writes are not buffered. This method and the methods below
+// must be called with mu locked.
 func (s *writer) holdOf(run string) *hold {
 	if h := s.held[run]; h != nil || run == "" {
 		return h

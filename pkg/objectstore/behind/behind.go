@@ -1,5 +1,6 @@
-// Package behind is a write-behind cache for a remote object store. It is meant for the records of this process's own runs. Only this
-// process writes those objects, and no other process relies on them until this process has made a later write.
+// Package behind is a write-behind cache for a remote object store. It is meant for the objects that record this process's own runs.
+// Delaying their writes is safe for two reasons: only this process writes them, and other processes rely on them only after a subsequent
+// write by this process.
 //
 // The package preserves the order of writes. Each run has one root object, called its head. Readers find all of the run's other objects
 // through the head.
@@ -54,7 +55,8 @@ const (
 )
 
 const (
-	// linger is how long the write of a head is delayed to collect more changes, if no caller is waiting for the write.
+	// linger is how long the write of a run's head (its root object) is delayed so that more changes can be merged into it. There is no delay
+	// if a caller is waiting for the write.
 	linger = time.Second
 	// maxConcurrentWrites limits concurrent writes. It is enough for the records and events of a whole wave.
 	maxConcurrentWrites = 128
@@ -77,15 +79,16 @@ type writer struct {
 	capacity chan struct{}
 
 	mu sync.Mutex
-	// order counts the writes whose content is final. The slice "open" has the final writes that are not stored yet, and the map "latest" has
-	// the last such write for each key. The slice "heads" has the head writes that are still collecting changes.
+	// order counts the writes whose content can no longer change. The slice "open" lists those of them that are not stored yet, and the map
+	// "latest" has the last such write for each key. The slice "heads" lists the pending writes of Head objects, into which more changes can
+	// still be merged.
 	order       int
 	open, heads []*write
 	latest      map[string]*write
 	// objects counts the calls of newObject.
 	objects int
-	// ours has the objects that this process created and will write again. The set "made" has the documents and notes that this process has
-	// written once.
+	// ours has the objects that this process created and will write again. The set "made" has the keys of the Document and Note objects that
+	// this process has already written.
 	ours map[string]*object
 	made map[string]bool
 	// carried has the creation time of each run whose head this process created. The set "lost" has the runs that another process has written
@@ -96,7 +99,7 @@ type writer struct {
 	held map[string]*hold
 	// batch delays the writes of all runs that are not in the "held" map. It may be nil.
 	batch *hold
-	// private are the runs that have private files.
+	// private is the set of runs that have files of kind Private.
 	private map[string]bool
 	// failed holds the error of a background write until that error is returned to a caller.
 	failed error
@@ -120,7 +123,7 @@ type writer struct {
 // object is an object that this process has created and will write again.
 type object struct {
 	etag string // the ETag in the store
-	next *write // for a head, the write that is collecting changes
+	next *write // for a Head object, the pending write into which new changes are merged
 	// tag is the ETag that callers see. It represents this process's latest write, even if that write is not stored yet.
 	tag string
 }
@@ -226,9 +229,9 @@ func (s *Store) putNow(ctx context.Context, kind Kind, group, key string, body [
 
 // before blocks until all pending writes that must precede a synchronous write are stored.
 //
-// A process that finds a lock or a private file must also be able to find the corresponding run and the run's request. Neither that
-// process nor a reader of a guarded file needs the run's latest progress, because the run records each operation that it starts, and
-// recovery rechecks those operations.
+// A process that finds a Lock or a Private file must also be able to find the corresponding run and the run's request. Readers of Lock,
+// Private and Guarded files don't need the run's latest progress, though. The run records each operation that it starts, and recovery
+// rechecks those operations.
 func (s *writer) before(ctx context.Context, kind Kind, key string) error {
 	earlier := func(w *write) bool {
 		switch kind {
@@ -282,12 +285,12 @@ func (s *Store) Delete(ctx context.Context, key string, cond objectstore.Conditi
 	}
 	s.mu.Unlock()
 	if kind == Lock {
-		kind = Shared // The lock's next holder relies on the run log.
+		kind = Shared // Store the run log before releasing the lock, because the next holder relies on the log.
 	}
 	order := kind
 	if kind == Guarded && layout.Lookup(key) == layout.State {
-		// The run log must first show that the destroy has done its work. Otherwise a recovery would fail the run, and the parent of a
-		// nested stack would keep an entry for a stack without state.
+		// Before a stack's state is deleted, the stored run log must show that the destroy has finished its work. If it did not, recovery after a
+		// crash would mark the run as failed. The parent of a nested stack would then keep an entry for a stack that has no state.
 		order = Shared
 	}
 	if err := s.before(ctx, order, key); err != nil {
@@ -340,7 +343,8 @@ func (s *writer) Failure(run string) error {
 	return s.failures[run]
 }
 
-// FlushAll is like Flush, but includes the runs that were passed to Apart. Only cleanup writes remain afterwards.
+// FlushAll is like Flush, but also waits for the runs that the Apart method has excluded. When it returns, only cleanup writes may still
+// be pending.
 func (s *writer) FlushAll(ctx context.Context) error {
 	return s.wait(ctx, func(w *write) bool { return !w.trails() })
 }
@@ -416,7 +420,8 @@ func (s *writer) Leave(ctx context.Context, run string) error {
 	return nil
 }
 
-// Apart stops the process's other writes from waiting for the writes of a run. Use it for a finished run that nothing depends on.
+// Apart excludes a run from write ordering, so that other writes no longer wait for the run's writes. Use it for a finished run that
+// nothing depends on.
 func (s *writer) Apart(run string) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
