@@ -52,7 +52,7 @@ func (f *flowFlags) order(ctx context.Context, flow string) (o *spec.Order, err 
 	}
 	environments := map[string]any{}
 	for name := range spec.Members(o.Flow, "environments") {
-		environments[name] = map[string]any{} // uses the default account and region
+		environments[name] = map[string]any{} // an empty environment uses the default account and region
 	}
 	o.Environments = environments
 	if err := errors.Join(readDocument(ctx, f.Environments, &o.Environments), readDocument(ctx, f.VersionSet, &o.VersionSet)); err != nil {

@@ -33,7 +33,7 @@ func releaseExample(t *testing.T) *example {
 	return e
 }
 
-// document runs a command with --json, and returns the rollout that it prints, whatever its exit code is.
+// document runs a command with --json, and returns the rollout document that the command prints. It ignores the exit code.
 func (e *example) document(args ...string) (r views.RolloutDocument) {
 	e.Helper()
 	out, _ := e.slipway(append(args, "--json")...).Output()

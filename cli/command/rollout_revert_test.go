@@ -11,7 +11,8 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/objectstore"
 )
 
-// replacedTable rolls out two versions. The second one replaces a retained table, and drops a topic with a custom name.
+// replacedTable is a test fixture that rolls out two versions of an app. The second version replaces a retained table, and removes a topic
+// that has a custom name.
 type replacedTable struct {
 	*revertWalk
 	at            walkPlace
@@ -74,7 +75,7 @@ func TestARevertIsStaleIfItsRetainedTableIsTakenAfterThePlan(t *testing.T) {
 
 func TestARevertToAVersionWithoutItsFactsAsks(t *testing.T) {
 	w := newReplacedTable(t)
-	// Release 0.3.0 wrote the same record without these keys.
+	// Rewrite the stack's version history in the format of release 0.3.0, by deleting the JSON keys that were added later.
 	objects, key := w.plane.States().Objects, layout.RolloutVersions.Key(w.at.account, "us-east-1", "B")
 	stored, err := objects.Get(w.Context(), key)
 	w.must(err)

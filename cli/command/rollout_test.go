@@ -56,7 +56,7 @@ func (e *example) slipway(args ...string) *exec.Cmd {
 	return cmd
 }
 
-// edit replaces a text in a file.
+// edit replaces old with new in one of the example's files.
 func (e *example) edit(file, old, new string) {
 	text, err := os.ReadFile(filepath.Join(e.dir, file))
 	e.must(errors.Join(err, os.WriteFile(filepath.Join(e.dir, file), bytes.ReplaceAll(text, []byte(old), []byte(new)), 0o700)))
@@ -155,9 +155,9 @@ func TestARolloutKilledThirtyTimesFinishes(t *testing.T) {
 	}
 }
 
-// killed is a scenario that rolls out the guestbook app, with a function call after each deploy, and kills the process at random moments.
-// It returns the number of kills. It returns 0 if a kill interrupted the function call, because the rollout then fails rather than call
-// the function twice.
+// killed runs a test scenario: it rolls out the guestbook app, with a function call after each deploy, and kills the process at random
+// moments. It returns the number of kills. If a kill interrupts the function call, the rollout fails to avoid calling the function twice,
+// and the result is 0.
 func (e *example) killed(app string, most int, draw func(time.Duration) time.Duration) (kills int) {
 	ctx := e.Context()
 	for _, in := range []string{"staging", "production"} {
@@ -166,7 +166,7 @@ func (e *example) killed(app string, most int, draw func(time.Duration) time.Dur
 	}
 	p, err := local.Open(ctx, local.Options{Dir: filepath.Join(e.dir, "state")})
 	e.must(err)
-	defer p.Close() //nolint:errcheck // it has only looked and decided
+	defer p.Close() //nolint:errcheck // the test uses this plane only to read and to approve, so a close error is harmless
 	args := append([]string{"rollout", "run", "flow.yaml", "--environments", "environments.yaml", "--app", app, "--function", "f=canary/traffic.sh"}, e.reports...)
 	r := &views.RolloutDocument{}
 	for life := 50 * time.Millisecond; !r.Over(); args = []string{"rollout", "watch", "latest"} {
@@ -176,7 +176,7 @@ func (e *example) killed(app string, most int, draw func(time.Duration) time.Dur
 		before := len(r.Events)
 		r.ID, err = findRollout(ctx, p, "latest")
 		e.must(errors.Join(err, (&environment{clock: clock.Real{}}).readOn(ctx, p, r)))
-		// Each process runs just long enough to make some progress on this machine.
+		// Adapt the time before the next kill to this machine's speed, so that each process runs just long enough to make some progress.
 		life = life * 5 / 4
 		if len(r.Events) > before {
 			life /= 3
@@ -201,7 +201,8 @@ func (e *example) killed(app string, most int, draw func(time.Duration) time.Dur
 	return kills
 }
 
-// live lets a command run for a while after its first output, and reports whether it then had to be killed.
+// live runs a command. If mortal is true, it kills the command when d has passed since the command's first output. It reports whether the
+// command was killed.
 func (e *example) live(cmd *exec.Cmd, d time.Duration, mortal bool) bool {
 	said, err := cmd.StderrPipe()
 	e.must(errors.Join(err, cmd.Start()))
@@ -216,7 +217,8 @@ func (e *example) live(cmd *exec.Cmd, d time.Duration, mortal bool) bool {
 	return !cmd.ProcessState.Exited()
 }
 
-// deployedOnce checks that two deployments have succeeded, and that both accounts have exactly the resources in their state.
+// deployedOnce checks that two deployments have succeeded, and that each of the two accounts contains exactly the resources that its state
+// lists.
 func (e *example) deployedOnce(p *local.Plane) {
 	runs, err := p.Log().ListRuns(e.Context(), runlog.Filter{})
 	e.must(err)

@@ -68,16 +68,16 @@ func (env *environment) followRollout(ctx context.Context, p Plane, r *views.Rol
 	return exitOf(runlog.Result(r.Status))
 }
 
-// offerPlans calls readPlans for a command in which the plans are optional. It prints an error as a warning.
+// offerPlans calls readPlans for a command that can continue without the plans. If the read fails, it only prints a warning.
 func (env *environment) offerPlans(ctx context.Context, p Plane, r *views.RolloutDocument) {
 	if err := readPlans(ctx, p, r); err != nil {
 		env.streams.Diagnostics(diag.Diagnostics{{Severity: diag.Warning, Summary: "the plans of the approval can't be read", Detail: err.Error()}})
 	}
 }
 
-// leaveRollout prints "Rollout ID <done>." and detaches the rollout from this process. The answered argument identifies an approval
-// request that the user has just approved or rejected. leaveRollout waits up to 30 seconds for that request to close, so that the next
-// command does not see it as pending.
+// leaveRollout prints "Rollout <ID> <done>." and lets the rollout continue without this process. If the user has just approved or rejected
+// an approval request, the answered argument identifies that request. leaveRollout then waits up to 30 seconds for the request to close,
+// so that the next command does not see it as pending.
 func (env *environment) leaveRollout(ctx context.Context, p Plane, r *views.RolloutDocument, done, answered string) error {
 	if !env.json {
 		env.streams.Text("Rollout %s %s.", r.ID, done)

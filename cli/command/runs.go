@@ -38,7 +38,7 @@ run of its own.`,
 // listedRuns is the number of recent runs that are read to resolve a partial ID, or to find the stacks of listed runs.
 const listedRuns = 500
 
-// withRun opens the Plane, looks up the run given by the word argument, and calls f with both.
+// withRun opens the Plane, looks up the run that a command-line argument (word) identifies, and calls f with the Plane and the run.
 func (env *environment) withRun(ctx context.Context, global *globalFlags, word string, f func(Plane, runlog.Header) error) error {
 	return env.withPlane(ctx, global, func(plane Plane) error {
 		h, err := env.findRun(ctx, plane, word)
@@ -88,7 +88,7 @@ func (s scope) resolveRun(ctx context.Context, log runlog.Store, word string) (r
 			found = append(found, h)
 		}
 	}
-	// The IDs of a deployment's stack runs have the same prefix as the deployment's own ID.
+	// A deployment's ID shares its prefix with the run IDs of its stacks, so one prefix can match them all. Prefer the deployment.
 	if roots := slices.DeleteFunc(slices.Clone(found), func(h runlog.Header) bool { return h.Kind != runlog.KindDeployment }); len(roots) == 1 {
 		if !slices.ContainsFunc(found, func(h runlog.Header) bool { return h.Root != roots[0].RunID }) {
 			found = roots
@@ -119,7 +119,7 @@ func changes(list []runlog.Header) []runlog.Header {
 	return slices.DeleteFunc(slices.Clone(list), changesNothing)
 }
 
-// readingCommands are the commands whose runs only plan or read, or act on another run.
+// readingCommands lists the commands that don't change a stack directly. They only plan, read, or act on another run.
 var readingCommands = []runlog.Command{
 	runlog.CommandPlan, runlog.CommandCancel, tasks.Drift, tasks.StatePull, tasks.StateVersions, tasks.Approve, tasks.StateList, tasks.StackView, tasks.Audit,
 }
@@ -186,7 +186,7 @@ func withNested(ctx context.Context, log runlog.Store, h runlog.Header) ([]runlo
 	return out, nil
 }
 
-// runEntry describes a run in a list. children are the runs of its stacks.
+// runEntry builds a run's entry for a list of runs. The children argument holds the runs of the individual stacks.
 func runEntry(h runlog.Header, children []runlog.Header) views.RunEntry {
 	e := views.NewRunEntry(h)
 	firstBegunFirst(children)

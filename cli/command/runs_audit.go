@@ -21,7 +21,7 @@ import (
 // defaultAuditPeriod is how far back a search of the audit trail goes without --since.
 const defaultAuditPeriod = 30 * oneDay
 
-// auditFlags are the flags that make runs list search the audit trail.
+// auditFlags are the flags that make `slipway runs list` search the audit trail.
 type auditFlags struct {
 	filter       audit.Filter
 	since, until time.Duration
@@ -42,7 +42,7 @@ func (f *auditFlags) given() bool {
 	return f.since != 0 || f.until != 0 || !reflect.ValueOf(f.filter).IsZero()
 }
 
-// auditedRuns returns the open runs and the records of the audit trail that match the flags of runs list.
+// auditedRuns returns the unfinished runs and the audit records, both filtered by the flags of `slipway runs list`.
 func (env *environment) auditedRuns(ctx context.Context, plane Plane, f *runsListFlags, stack runlog.StackRef) ([]views.RunEntry, error) {
 	if f.audit.until < 0 || f.audit.since < 0 || f.audit.since != 0 && f.audit.since <= f.audit.until {
 		return nil, usage("--since must be longer ago than --until, and neither can be negative", "")
@@ -91,7 +91,8 @@ func (env *environment) searchAudit(ctx context.Context, plane Plane, filter aud
 	return audit.Search(ctx, plane.States().Objects, filter, env.clock.Now())
 }
 
-// expiredRun returns the audit record of a run that the run log no longer has. notFound is returned if there is none.
+// expiredRun returns the audit record of a run that has expired from the run log. If there is no audit record either, it returns the
+// notFound error.
 func (env *environment) expiredRun(ctx context.Context, plane Plane, word string, notFound error) (runlog.Header, error) {
 	if can := plane.Capabilities(); !run.ValidRunID(word) || can.Reports != nil && can.Queries == nil {
 		return runlog.Header{}, notFound

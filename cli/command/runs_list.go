@@ -12,7 +12,7 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/runlog"
 )
 
-// runsListFlags are the flags of runs list.
+// runsListFlags are the flags of `slipway runs list`.
 type runsListFlags struct {
 	Stack string
 	All   bool

@@ -16,7 +16,7 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/runlog"
 )
 
-// newRunsReview is `slipway runs approve` and `slipway runs reject`.
+// newRunsReview returns the command for `slipway runs approve` or `slipway runs reject`.
 func newRunsReview(env *environment, global *globalFlags, verdict string) *cobra.Command {
 	f := &taskFlags{}
 	decision := approval.Decision{Verdict: verdict}
@@ -104,7 +104,7 @@ func (env *environment) review(ctx context.Context, plane Plane, h runlog.Header
 }
 
 // runToReview returns the run to approve or reject, with its deployment's audit record attached. If h is a deployment that has already
-// started, the result is the stack run that is waiting for approval.
+// started, the result is the run of the stack that is waiting for approval.
 func runToReview(ctx context.Context, log runlog.Store, h runlog.Header) (runlog.Header, error) {
 	if h.Kind == runlog.KindDeployment && h.Status == runlog.StatusOpen {
 		stacks, err := log.ListRuns(ctx, runlog.Filter{Root: h.RunID})

@@ -26,7 +26,7 @@ func (u *upgrade) refused(line, reason string) {
 // waitingRun returns the ID of the newest run, and checks that the run is waiting for approval.
 func (u *upgrade) waitingRun() string {
 	u.Helper()
-	time.Sleep(time.Minute) // The time is virtual.
+	time.Sleep(time.Minute) // The test runs in virtual time, so this returns at once.
 	var runs []views.RunEntry
 	u.check(json.Unmarshal([]byte(u.run("runs list --json --limit 1")), &runs))
 	if runs[0].Waiting == nil {
@@ -35,7 +35,8 @@ func (u *upgrade) waitingRun() string {
 	return runs[0].RunID
 }
 
-// inBackground runs a command as a caller, and returns a function that waits for its exit code and standard error.
+// inBackground starts a command under the given caller identity. The returned function waits for the command, and returns its exit code
+// and standard error.
 func (u *upgrade) inBackground(who, line string) func() (int, string) {
 	other := &upgrade{T: u.T, mode: u.mode, clock: u.clock, cloud: u.cloud, who: who}
 	var code int

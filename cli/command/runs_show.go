@@ -99,7 +99,7 @@ func describeRun(ctx context.Context, log runlog.Store, h runlog.Header, home di
 	return doc, nil
 }
 
-// nextStep returns the advice for a run. stacks are the runs of its stacks.
+// nextStep returns the suggested next step for a run. The stacks argument holds the runs of the individual stacks.
 func nextStep(h runlog.Header, stacks []runlog.Header) string {
 	command := string(h.Command)
 	waiter := timeline.WaitingRun(h, stacks)

@@ -12,7 +12,7 @@ func TestARefusedDeployIsNotSaidToContinue(t *testing.T) {
 	if next := nextStep(h, nil); !strings.HasPrefix(next, "Nothing was deployed.") {
 		t.Errorf("the advice for a deploy without stack runs is %q", next)
 	}
-	h.Waves = 1 // the list of the deployment's stack runs may be out of date
+	h.Waves = 1 // a listing of the deployment's child runs may be out of date
 	if next := nextStep(h, nil); !strings.Contains(next, "continues from the saved state") {
 		t.Errorf("the advice for a deploy that has begun is %q", next)
 	}

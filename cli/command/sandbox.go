@@ -37,7 +37,7 @@ func newSandbox(env *environment, global *globalFlags) *cobra.Command {
 	return cmd
 }
 
-// withSimulation opens the sandbox for f. It implies --local.
+// withSimulation opens the sandbox and calls f with it, even if --local was not given.
 func (env *environment) withSimulation(ctx context.Context, global *globalFlags, f func(Plane, *plane.Simulation) error) error {
 	g := *global
 	g.Local = true

@@ -10,7 +10,7 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/sandbox"
 )
 
-// removedDocument is what sandbox reset prints with --json.
+// removedDocument is the JSON output of `slipway sandbox reset`.
 type removedDocument struct {
 	Removed int `json:"removed"`
 }

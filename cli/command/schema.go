@@ -13,7 +13,7 @@ import (
 )
 
 func newSchema(env *environment) *cobra.Command {
-	names, _ := fs.Glob(schemas.Files, "*.json") // The pattern is valid.
+	names, _ := fs.Glob(schemas.Files, "*.json") // Glob fails only for a malformed pattern.
 	for i := range names {
 		names[i] = strings.TrimSuffix(names[i], ".json")
 	}

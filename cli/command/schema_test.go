@@ -23,7 +23,8 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/clock"
 )
 
-// occasions overrides the schema title of a JSON document when the names of the commands that print it are not a full description.
+// occasions holds custom titles for the schemas of some JSON documents. The default title only lists the commands that print the document,
+// which is not always enough.
 var occasions = map[string]string{
 	"check": "migrate --check; the file of --share",
 	"plan":  "plan, show; the file of deploy --plan", "deployed": "rollout list --versions",
@@ -153,7 +154,7 @@ func documentOf(args []string, code int, stdout []byte) (name string, err error)
 	return "", err
 }
 
-// tour lists commands that print each kind of document when they are run in this order in the sandbox.
+// tour is a sequence of commands for the sandbox. When they run in this order, they print each kind of JSON document.
 var tour = []struct{ document, line string }{
 	{"version", "version"}, {"schemas", "schema"}, {"failure", "schema none"}, {"checks", "doctor --local=false"},
 	{"policy", "policy check"}, {"explained", "policy explain AIDA deploy line"},
@@ -220,7 +221,7 @@ func TestEveryDocumentThatIsPrintedFitsItsSchema(t *testing.T) {
 	}
 }
 
-// onWrite is called for every write.
+// onWrite is an io.Writer that calls the function on every write.
 type onWrite func()
 
 func (f onWrite) Write(p []byte) (int, error) { f(); return len(p), nil }

@@ -90,7 +90,8 @@ func (s scope) locks(ctx context.Context, states stackstate.Bucket, name string)
 	return s.list(ctx, states, func(ctx context.Context) ([]runlog.StateAddress, error) { return states.ListLocks(ctx, name) }, name)
 }
 
-// oneAccount returns an error if the found stacks and the deployed stacks with this name span several accounts.
+// oneAccount returns an error if the stack name is used in more than one account. It considers both the stacks that the caller has found
+// and the deployed stacks.
 func (s scope) oneAccount(ctx context.Context, states stackstate.Bucket, name string, found []runlog.StateAddress) error {
 	deployed, err := s.deployed(ctx, states, name)
 	if all := identities(slices.Concat(found, deployed)); err != nil || addrs.Of(all...).SeveralAccounts() {
@@ -133,9 +134,9 @@ func (s scope) noState(ctx context.Context, states stackstate.Bucket, name strin
 	return fmt.Errorf("%w: %w", errNoState, diag.Diagnostics{d})
 }
 
-// guess resolves a stack name when a control plane is used, in which case the CLI can't list state. It assumes the control plane's
-// account, unless the scope specifies an account. If the run log shows a stack of that name in another account, the user must choose. The
-// run log alone can't determine the account, because old runs expire from it.
+// guess resolves a stack name when a control plane is used, because the CLI can't list state in that mode. It assumes that the stack is in
+// the control plane's account, unless the scope specifies an account. If the run log shows a stack of that name in another account, the
+// user must specify the account. The run log alone can't determine the account, because old runs expire.
 func (s scope) guess(ctx context.Context, plane Plane, name string) (runlog.StackRef, error) {
 	own, region, err := plane.Identity(ctx)
 	ref := runlog.StackRef{Account: cmp.Or(s.account, own), Region: cmp.Or(s.region, region), Name: name}

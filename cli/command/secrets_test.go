@@ -29,14 +29,15 @@ import (
 
 type object = map[string]any
 
-// marker appears in both halves of every secret, next to characters that JSON, URLs and Go escape differently.
+// marker is the text that the tests search for to detect a leaked secret. Every secret contains it twice, next to characters that JSON,
+// URLs and Go escape differently.
 const marker = "mArKeRx7Qz"
 
 func secretOf(kind string, round int) string {
 	return fmt.Sprintf(`%s"%s"/&é%d-%s<%[2]s+%[3]d`, marker, kind, round, marker)
 }
 
-// secretKinds are the sources of secrets, as a template refers to them.
+// secretKinds maps each source of secrets to the template expression that reads such a secret.
 var secretKinds = map[string]any{
 	"Given":   object{"Ref": "Given"},
 	"Default": object{"Ref": "Default"},
@@ -57,8 +58,8 @@ func secretForms(v any) object {
 	}
 }
 
-// sentForms returns the values that AWS must receive for secretForms. Intrinsic functions operate on a dynamic reference's text, and not on
-// its resolved value.
+// sentForms returns the values that AWS must receive for the expressions of secretForms. Note that an intrinsic function operates on the
+// text of a dynamic reference, not on its resolved value.
 func sentForms(kind string, round int) map[string]string {
 	v := secretOf(kind, round)
 	encoded, part := v, strings.Split(v, "&")[0]
@@ -86,7 +87,8 @@ func secretsApp(round int) object {
 			outputs[kind+"Named"] = object{"Value": object{"Ref": "Round"}, "Export": object{"Name": object{"Fn::Join": []any{"", []any{kind, v}}}}}
 		}
 		for form, v := range secretForms(v) {
-			// Each workgroup has only one form, so that the text quoted in an error can't match another value of the request.
+			// Give each workgroup the secret in only one form. If an error quotes that value, the text then can't be confused with another value in
+			// the same request.
 			resources[kind+form+"Group"] = object{"Type": "AWS::Athena::WorkGroup", "DependsOn": []any{kind + "Function", kind + "Custom"}, "Properties": object{
 				"Name": kind + form, "Description": v, "State": object{"Ref": "State"},
 				"Tags": []any{object{"Key": "round", "Value": object{"Ref": "Round"}}, object{"Key": "secret", "Value": v}},
@@ -101,8 +103,8 @@ func secretsApp(round int) object {
 	}}
 }
 
-// answering is a provider in which the custom resource Handler returns a secret. If the refuses field is set, operations on workgroups
-// fail. The error quotes the request in every encoding that a service may use.
+// answering is a test provider in which the custom resource named Handler returns a secret. If its "refuses" field is true, operations on
+// Athena workgroups fail. The error then quotes the request in every encoding that a service may use.
 type answering struct {
 	provider.Provider
 	refuses bool
@@ -161,7 +163,7 @@ func (o executionRecorder) AppendHistory(_ context.Context, _ string, events []a
 	return json.NewEncoder(o).Encode(events)
 }
 
-// searched is a test scenario that searches all output and stored data for the marker.
+// searched is a test fixture that searches all output and stored data for leaked secrets, which it recognizes by the marker constant.
 type searched struct {
 	inside
 	step  string
@@ -178,8 +180,8 @@ func (s *searched) search(where string, text []byte) {
 	}
 }
 
-// files searches the local directory, except for the sandbox's own files. It also queries every database column, because the database file
-// splits long values.
+// files searches the local directory for leaked secrets, and skips the sandbox's own files. It also queries every database column, because
+// a long value is not stored contiguously in the database file.
 func (s *searched) files(db *sql.DB) {
 	s.Helper()
 	err := filepath.WalkDir(filepath.Join(s.dir, "local"), func(path string, d fs.DirEntry, err error) error {
@@ -209,7 +211,7 @@ func (s *searched) query(db *sql.DB, text string) (cells []string) {
 	if err != nil {
 		s.Fatal(err)
 	}
-	defer rows.Close() //nolint:errcheck // rows.Err tells
+	defer rows.Close() //nolint:errcheck // rows.Err reports any error
 	for rows.Next() {
 		var cell string
 		if err := rows.Scan(&cell); err != nil {
@@ -231,7 +233,7 @@ func (s *searched) live(round int) {
 	if err != nil {
 		s.Fatal(err)
 	}
-	defer p.Close() //nolint:errcheck // it was only read
+	defer p.Close() //nolint:errcheck // the test only reads from the plane, so a close error loses nothing
 	list, err := p.Sandbox().List(s.Context(), sandbox.Filter{})
 	if err != nil {
 		s.Fatal(err)
@@ -279,7 +281,7 @@ func TestASecretIsFoundNowhereButInTheCallToAWS(t *testing.T) {
 	}
 	var db *sql.DB
 	for i, c := range []struct {
-		round   int // the version of the secrets to put in VALUES and the template
+		round   int // the version of the secrets to use in the template and for the VALUES placeholder in the command line
 		refuses bool
 		command string
 		code    int
@@ -291,7 +293,7 @@ func TestASecretIsFoundNowhereButInTheCallToAWS(t *testing.T) {
 		{1, false, "deploy App --yes VALUES EVENTS", exitDone, "SUCCEEDED", 1},
 		{1, false, "deploy App --yes --json VALUES EVENTS", exitDone, `"unchanged": 43`, 0},
 		{1, false, "diff App --json", exitDone, `"differences": false`, 0},
-		{1, false, "deploy App --yes --json --parameters State=DISABLED", exitDone, `"updated": 30`, 1}, // without the secrets
+		{1, false, "deploy App --yes --json --parameters State=DISABLED", exitDone, `"updated": 30`, 1}, // the secrets are not passed again
 		{1, false, "deploy App --yes --parameters Given=x" + marker, exitFailed, "AllowedPattern", 0},
 		{2, false, "deploy Source --yes VALUES", exitDone, "SUCCEEDED", 0},
 		{2, false, "diff App --json VALUES", exitDone, `"differences": true`, 0},
@@ -365,7 +367,7 @@ func TestASecretIsFoundNowhereButInTheCallToAWS(t *testing.T) {
 			if db, err = localdb.Open(filepath.Join(s.dir, "local", localdir.Database)); err != nil {
 				t.Fatal(err)
 			}
-			defer db.Close() //nolint:errcheck // it was only read
+			defer db.Close() //nolint:errcheck // the test only reads from the database, so a close error loses nothing
 		}
 		s.files(db)
 		heard.text.Reset()

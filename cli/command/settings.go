@@ -20,7 +20,8 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/synth"
 )
 
-// appliedSettings says which settings of cdk.json are in effect. Each string describes its setting, or is empty.
+// appliedSettings records which cdk.json settings are in effect. Each string field describes its setting, and is empty if the setting is
+// not in effect.
 type appliedSettings struct {
 	profile, region, requireApproval string
 	// tags holds the stack tags from cdk.json. They are used by commands that have no --tags flag but compare the app with the deployed
@@ -194,7 +195,7 @@ func (env *environment) checkNotMoved(ctx context.Context, plane Plane, g global
 		if unusable != nil {
 			return ctx.Err()
 		}
-		defer former.Close() //nolint:errcheck // it has only been read
+		defer former.Close() //nolint:errcheck // this plane is used only for reading, so a close error loses nothing
 		if before, err = homeOf(ctx, former, &g); err == nil {
 			deployed, err = env.deployedWithNames(ctx, former, fresh)
 		}
@@ -207,7 +208,7 @@ func (env *environment) checkNotMoved(ctx context.Context, plane Plane, g global
 	}
 	var moved diag.Diagnostics
 	for _, s := range fresh {
-		// An app may pass CDK_DEFAULT_ACCOUNT and CDK_DEFAULT_REGION to a stack, so even a stack with an env may have moved.
+		// Even a stack with an explicit env may have moved, because the app may take that env from CDK_DEFAULT_ACCOUNT and CDK_DEFAULT_REGION.
 		now := targetOf(s, env.home)
 		for _, was := range deployed {
 			sameStack := was.Name == now.Name &&

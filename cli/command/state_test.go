@@ -17,7 +17,8 @@ import (
 
 const appRecord = "cdkd/App/us-east-1/state.json"
 
-// attended runs a command on a terminal with the typed input, and with the clock advanced by the given days.
+// attended runs a command as if on a terminal, with the typed argument as the user's input. The clock is advanced by the given number of
+// days.
 func (k kept) attended(days int, typed, command string, says ...string) {
 	k.Helper()
 	var out bytes.Buffer

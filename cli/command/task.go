@@ -56,7 +56,7 @@ type taskCall struct {
 	options    run.Options
 	dryRun     bool
 	seen       map[string]string
-	// outcome is printed after the task has changed something.
+	// outcome is the message to print after the task has changed something.
 	outcome string
 }
 

@@ -23,7 +23,7 @@ const keptApp = `{"Resources":{
 	"Hook":{"Type":"Custom::Hook","Properties":{"ServiceToken":"arn:aws:lambda:us-east-1:000000000000:function:f"}}},
 	"Outputs":{"Jobs":{"Value":{"Ref":"Jobs"},"Export":{"Name":"jobs"}}}}`
 
-// kept is a test project whose stack App is already deployed.
+// kept is a test project in which the stack named App is already deployed.
 type kept struct{ inside }
 
 func newKept(t *testing.T, source string) kept {

@@ -66,7 +66,7 @@ func (u *upgrade) uploadsAreReadable() {
 		u.wantSameJSON(info.Key, object.Body, document)
 	}
 
-	// Callers get plans and outputs from reports.
+	// Callers of a control plane read plans and outputs from the runs' reports.
 	caller := remote.Connect(fakeplane.Config(u.cloud), d, fakeaws.UserID)
 	network := runlog.StackRef{Account: fakeaws.Account, Region: fakeaws.Region, Name: "network"}
 	runs, err := u.plane.Engine.Log.ListRuns(u.Context(), runlog.Filter{})
@@ -88,7 +88,7 @@ func (u *upgrade) openRunsFinish() {
 	open, err := u.plane.Engine.Log.ListRuns(u.Context(), runlog.Filter{Open: true})
 	u.check(err)
 	open = slices.DeleteFunc(open, func(h runlog.Header) bool { return h.Waiting != nil }) // Skip the runs that are waiting for approval.
-	if len(open) != 6 {                                                                    // Each command has a run of its own and a run for its stack.
+	if len(open) != 6 {                                                                    // Each of the three commands has one top-level run and one run for its stack.
 		u.Fatalf("%d runs are open, want 6: %+v", len(open), open)
 	}
 	u.check(u.plane.Resume(u.Context()))
@@ -114,9 +114,9 @@ func (u *upgrade) olderInboxUploadIsSkipped() {
 	}
 }
 
-// uploadedImagesArePublished checks that an image can be published from the old release's uploads. It empties the registry twice. The
-// first time, the image must come from the archive in the inbox, and the second time from the layers that the caller uploaded. The test
-// has no image builder.
+// uploadedImagesArePublished checks that a container image can be published from the old release's uploads, without an image builder. It
+// empties the registry and publishes the image twice: first from the archive in the inbox, and then from the layers that the caller
+// uploaded.
 func (u *upgrade) uploadedImagesArePublished() {
 	registry := filepath.Join(u.dir, "registry")
 	u.check(os.RemoveAll(registry))
@@ -144,7 +144,7 @@ func (u *upgrade) notifyInbox(sequencer string) runlog.Header {
 		Bucket: fakeplane.UploadsBucket, Account: fakeaws.Account, Machine: fakeplane.RunMachine,
 	}).Handle(u.Context(), payload)
 	u.check(err)
-	time.Sleep(time.Minute) // The time is virtual.
+	time.Sleep(time.Minute) // The test runs in virtual time, so this returns at once.
 	h, err := u.plane.Engine.Log.Header(u.Context(), started.RunID)
 	u.check(err)
 	return h

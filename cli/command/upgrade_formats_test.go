@@ -90,7 +90,7 @@ func (u *upgrade) waitingRunsAreApproved() {
 	u.run("destroy reviewed throttled --yes")
 	u.wantResource(releasedHome + "throttled small") // The state command has removed this resource from its stack.
 
-	time.Sleep(time.Minute) // The time is virtual.
+	time.Sleep(time.Minute) // The test runs in virtual time, so this returns at once.
 	if queue := string(u.onlyObject(u.plane.Engine.Objects, "slipway/queues/")); strings.Contains(queue, `"runId"`) {
 		u.Errorf("the queue is %s, want no runs in it", queue)
 	}

@@ -29,7 +29,7 @@ import (
 
 const (
 	releasedPassword = " --parameters Password=" + releases.Password
-	// releasedHome is the prefix of each line of upgrade.resources that describes a resource in the caller's own account and region.
+	// releasedHome is the caller's own account and region, formatted as at the start of a line from upgrade.resources.
 	releasedHome = fakeaws.Account + " " + fakeaws.Region + " "
 )
 
@@ -86,7 +86,8 @@ func TestUpgradeOfARolloutWithDirect(t *testing.T) {
 	})
 }
 
-// Release 0.2.0 stored no baseline for its rollouts. Whether such a rollout is stale therefore depends on when the stack was changed.
+// A rollout is stale if its stack has been changed by something else. Release 0.2.0 stored no baseline to compare the stack with, so the
+// check of its rollouts relies on the time of the change.
 func TestUpgradeOfAStaleRollout(t *testing.T) {
 	const production = releases.PartnerAccount + " eu-central-1 service "
 	for name, destroyed := range map[string]bool{"deployed": false, "destroyed": true} {
@@ -104,7 +105,8 @@ func TestUpgradeOfAStaleRollout(t *testing.T) {
 				u.destroyService(releases.PartnerAccount, "eu-central-1")
 			}
 			if destroyed && u.since("0.3.0") {
-				// The stack no longer exists, which matches the baseline, so the rollout does not detect the change. See docs/known-bugs.md.
+				// The stack was created and then destroyed, so it matches the rollout's baseline again and the rollout does not detect the change. See
+				// docs/known-bugs.md.
 				u.backgroundExit = exitDone
 				u.waitingRolloutFinishes()
 				return
@@ -255,7 +257,8 @@ func (u *upgrade) interruptedRunIsRecovered() {
 	u.interruptedStackIsComplete()
 }
 
-// interruptedStackIsComplete also checks that no resource that was in flight has been created a second time.
+// interruptedStackIsComplete checks that the interrupted stack has all its resources, and that no resource that was in flight was created
+// twice.
 func (u *upgrade) interruptedStackIsComplete() {
 	u.wantResource(releasedHome + "interrupted-last " + releases.Password)
 	if u.mode == releases.Local {
@@ -287,8 +290,8 @@ func (u *upgrade) deployedStacksHaveNoChanges() {
 	}
 }
 
-// ownAccountGetsTheKeyOfAnother deploys a stack named "partner" to the caller's own account. Release 0.2.0 used that stack's state key for
-// the stack of the same name in the partner account.
+// ownAccountGetsTheKeyOfAnother deploys a stack named "partner" to the caller's own account. The new stack's state key is already in use:
+// release 0.2.0 stored the partner account's stack of the same name under that key.
 func (u *upgrade) ownAccountGetsTheKeyOfAnother() {
 	app := u.appWith("partner", "service", fakeaws.Account, fakeaws.Region)
 	u.change("deploy partner --app "+app+releasedPassword, runlog.Counts{Created: 1})
@@ -304,7 +307,7 @@ func (u *upgrade) failedDeployRollsBack() {
 
 func (u *upgrade) savedPlanDeploys() {
 	rehearsals := filepath.Join(processDir(), "rehearsals", "*.json")
-	before, _ := filepath.Glob(rehearsals) // The pattern is valid.
+	before, _ := filepath.Glob(rehearsals) // Glob fails only for a malformed pattern.
 	u.change("deploy --plan plan.json", runlog.Counts{Updated: 1})
 	u.wantResource(releasedHome + "planned large")
 	// A deploy deletes the saved rehearsal of its plan after reading it.

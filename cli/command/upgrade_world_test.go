@@ -49,7 +49,8 @@ type upgrade struct {
 	cloud   *fakeaws.Cloud
 	sandbox *sandbox.Sandbox
 	plane   *fakeplane.Plane
-	// who is an optional identity with which to call the control plane. If it is set, the control plane's descriptor is upgraded too.
+	// who optionally sets the caller identity for requests to the control plane. Setting it also upgrades the descriptor, which is the SSM
+	// parameter that describes the control plane.
 	who string
 	// background counts the commands that stand in for detached processes.
 	background sync.WaitGroup
@@ -75,7 +76,7 @@ func afterUpgrade(t *testing.T, mode releases.Mode, test func(*upgrade)) {
 	})
 }
 
-// forEachRelease runs a subtest in a fresh copy of each release's data, with the machine's clock and without a cloud.
+// forEachRelease runs a subtest in a fresh copy of each release's data. It uses the real clock, and does not start the fake AWS.
 func forEachRelease(t *testing.T, mode releases.Mode, test func(u *upgrade, written time.Time)) {
 	const data = "../../internal/testsupport/releases/testdata"
 	versions, err := releases.Versions(data)
@@ -164,7 +165,7 @@ func (u *upgrade) open(ctx context.Context, g globalFlags) (Plane, error) {
 	}
 }
 
-// carry runs the command of a detached process in a goroutine.
+// carry simulates a detached process by running its command in a goroutine.
 func (u *upgrade) carry(_ context.Context, id string) (<-chan struct{}, error) {
 	ended := make(chan struct{})
 	u.background.Go(func() {

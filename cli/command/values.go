@@ -17,8 +17,8 @@ import (
 // maxShown is the maximum number of characters of a value that a diagnostic shows.
 const maxShown = 100
 
-// withValues adds the property name and the offending value to diagnostics about invalid values. Runs don't record values, so they come
-// from the local template, unevaluated, and from the given parameters. NoEcho values are never shown.
+// withValues adds the property name and the offending value to diagnostics about invalid values. The run log does not record values, so
+// withValues takes them from the unevaluated local template and from the given parameters. NoEcho values are never shown.
 func withValues(list diag.Diagnostics, stacks []*assembly.Stack, given map[string]map[string]string) diag.Diagnostics {
 	templates := map[string]*template.Template{}
 	for i, d := range list {
@@ -55,7 +55,7 @@ func withValues(list diag.Diagnostics, stacks []*assembly.Stack, given map[strin
 	return list
 }
 
-// mayBeIn reports whether s could be the stack of its name in the given account. An empty account matches every stack.
+// mayBeIn reports whether the name of s, combined with the given account, could refer to s. An empty account matches every stack.
 func mayBeIn(s *assembly.Stack, account string, all []*assembly.Stack) bool {
 	named := func(other *assembly.Stack) bool { return other.Name == s.Name && other.Account == account }
 	return account == "" || named(s) || s.Account == "" && !slices.ContainsFunc(all, named)

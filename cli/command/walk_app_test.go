@@ -68,7 +68,7 @@ func (a *walkApp) reads(r *walkResource) *walkResource {
 	return nil
 }
 
-// literal returns the value of a resource that has neither a source nor the secret.
+// literal returns the constant property value that a resource uses if it refers neither to another resource nor to the secret parameter.
 func (r *walkResource) literal() any {
 	switch r.walkKind {
 	case walkQueue:

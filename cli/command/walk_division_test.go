@@ -12,7 +12,8 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/state"
 )
 
-// dividedWalk deploys successive versions of a resource graph, with one way of dividing it into stacks.
+// dividedWalk is a random walk that deploys successive versions of a resource graph. Each walk uses one particular division of the graph
+// into stacks.
 type dividedWalk struct {
 	*walkWorld
 	graph    *division.Graph
@@ -72,7 +73,8 @@ func (w *dividedWalk) deployAll() {
 	}
 }
 
-// command runs a command on the current version, in which one stack may fail. It returns the exit code.
+// command runs a command on the current version of the graph, and returns the exit code. The first argument optionally selects a stack
+// that is made to fail.
 func (w *dividedWalk) command(failing string, args ...string) int {
 	app := w.division.Synthesize(w.graph, failing)
 	for _, template := range app.Templates {

@@ -41,7 +41,7 @@ func TestRandomWalksOfReverts(t *testing.T) {
 	}
 }
 
-// revertResource is a resource of the walk's app. Its key in the app stays the same when it is renamed.
+// revertResource is a resource of the random walk's app. Renaming the resource does not change its key in the app.
 type revertResource struct {
 	stack, id     string
 	table, retain bool

@@ -67,7 +67,8 @@ type walk struct {
 	*walkWorld
 	app walkApp
 	rng *rand.Rand
-	// kept has the physical IDs, by account, of the resources that no edit has replaced since the last successful deploy.
+	// kept holds the physical IDs that must not change, by resource and account. It covers the resources that no edit has replaced since the
+	// last successful deploy.
 	kept map[*walkResource]map[string]string
 }
 
@@ -208,7 +209,7 @@ func (w *walk) withApp(failing string, args ...string) []string {
 	return append(args, "--parameters-file", filepath.Join(w.dir, "password.json"))
 }
 
-// deploying returns the arguments of a deploy of everything, or of one account.
+// deploying returns the command-line arguments for deploying either all stacks or the stacks of one account.
 func (w *walk) deploying(failing string, whole bool) []string {
 	args := w.withApp(failing, "deploy", "--all", "--force-stateful-recreation")
 	if !whole && w.chance(50) {

@@ -28,7 +28,8 @@ import (
 // walkFailing is the logical ID of the resource whose create always fails.
 const walkFailing = "Failing"
 
-// walkPlace is a logical or physical ID in an account. stack is empty for a physical ID.
+// walkPlace identifies a resource in an account, either by stack and logical ID, or by physical ID. In the second case, the stack field is
+// empty.
 type walkPlace struct{ account, stack, id string }
 
 type walkWorld struct {
@@ -36,10 +37,10 @@ type walkWorld struct {
 	dir   string
 	plane Plane
 	log   []string
-	// live holds the properties of the sandbox's resources. The current field holds the physical IDs in the state.
+	// live holds the properties of the sandbox's resources. The next field, current, holds the physical IDs that the state records.
 	live    map[walkPlace]jsonObject
 	current map[walkPlace]string
-	// held is like the current field, but also includes the old resources that await deletion.
+	// held lists each resource's physical IDs in the state, including those of replaced resources that await deletion.
 	held map[walkPlace][]string
 	// released is the set of resources that may exist without belonging to a stack, because a retention policy or a command removed them from
 	// the state.
@@ -77,7 +78,7 @@ func (w *walkWorld) must(err error) {
 	}
 }
 
-// broken ends the walk and prints its steps.
+// broken fails the test and prints the steps that the random walk has taken.
 func (w *walkWorld) broken(format string, args ...any) {
 	w.Helper()
 	w.Fatalf("%s\n\n%s", fmt.Sprintf(format, args...), strings.Join(w.log, "\n"))
@@ -165,8 +166,8 @@ func planDeletes(views []plan.StackView, req provider.Request, isCurrent bool) b
 	})
 }
 
-// checkOwners reads the sandbox and the state. Every resource in the state must exist and have one owner. Every other resource
-// must await deletion or have been released. A resource whose policy was always Retain must still exist.
+// checkOwners compares the sandbox with the state. Every resource in the state must exist and have exactly one owner. Every other resource
+// in the sandbox must await deletion or be listed in w.released. A resource whose policy was always Retain must still exist.
 func (w *walkWorld) checkOwners() {
 	list, err := w.plane.Capabilities().Simulation.List(w.Context(), sandbox.Filter{})
 	w.must(err)
@@ -223,7 +224,7 @@ func (w *walkWorld) readState(files stackstate.Files, owners map[walkPlace]strin
 	for _, old := range sidecar.Cleanup {
 		at := walkPlace{account: files.Account, id: old.Resource.PhysicalID}
 		if owners[at] == files.Name+"/"+old.LogicalID {
-			continue // the old resource is in use again, and the next save drops its cleanup entry
+			continue // the replaced resource is in use again; its pending deletion is dropped when the state is next saved
 		}
 		if owners[at] != "" {
 			w.broken("%s in account %s belongs to %s, and awaits deletion in %s", at.id, at.account, owners[at], files.Name)

@@ -51,7 +51,7 @@ func (env *environment) redeploy(ctx context.Context, f deployFlags, global glob
 			Next: `Name fewer of them in cdk.json: {"watch": {"include": ["lib/**"]}}.`,
 		}}
 	}
-	defer changes.Close() //nolint:errcheck // the watcher has no data to lose
+	defer changes.Close() //nolint:errcheck // a failure to close the file watcher loses no data
 	own := newOwnOutput(changes.Pending, env.streams)
 	if !ready {
 		env.ownOutput = own

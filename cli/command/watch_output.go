@@ -31,7 +31,8 @@ func newOwnOutput(pending func(context.Context) ([]string, error), streams *view
 // time.
 const maxSyntheses = 3
 
-// synthesize reruns the app until a run completes during which only the app's own output files changed. It returns the result of that run.
+// synthesize runs the app, and repeats that run if any file other than the app's own output changed in the meantime. It returns the result
+// of the last run.
 func (o *ownOutput) synthesize(ctx context.Context, run func() (*assembly.Assembly, error)) (*assembly.Assembly, error) {
 	for attempt := 1; ; attempt++ {
 		asm, failure := run()

@@ -30,8 +30,8 @@ import (
 
 const region = "us-east-1"
 
-// account is an emulator account that belongs to one test. Slipway's calls are served one at a time. Each call passes through the
-// invariant checks (type laws), the stand-ins for unsupported APIs, and package slow.
+// account is an emulator account that belongs to one test. It serves Slipway's AWS calls one at a time. Each call passes through three
+// layers: the invariant checks (see the laws type), fakes for the APIs that the emulator lacks, and the simulated delays of package slow.
 type account struct {
 	t            *testing.T
 	id, dir, url string
@@ -55,10 +55,10 @@ type account struct {
 func newAccount(t *testing.T, emulator string) *account {
 	t.Helper()
 	proxy := must(faultproxy.Start(emulator))
-	t.Cleanup(func() { _ = proxy.Close() }) // nothing is in flight
+	t.Cleanup(func() { _ = proxy.Close() }) // no request is in flight by then, so the error can be ignored
 	a := &account{
 		t: t, id: fmt.Sprintf("10%010d", crc32.ChecksumIEEE([]byte(t.Name()))), dir: t.TempDir(), emulator: emulator,
-		clock: clock.NewFake(time.Now().UTC().Add(time.Hour).Truncate(time.Second)), // later than the signing time of the test's own requests
+		clock: clock.NewFake(time.Now().UTC().Add(time.Hour).Truncate(time.Second)), // start an hour ahead, so that the test's own requests, signed in real time, never advance this clock
 		log:   must(os.Create(filepath.Join(logs(t), filepath.Base(t.Name())+".log"))),
 	}
 	t.Cleanup(func() { a.log.Close() })
@@ -100,7 +100,8 @@ func (a *account) s3() *s3.Client {
 	return s3.NewFromConfig(a.plain, func(o *s3.Options) { o.UsePathStyle = true })
 }
 
-// client returns a configuration whose calls take the same path as the program's. They don't advance the account's clock.
+// client returns an AWS configuration whose calls pass through the same checks and delays as Slipway's calls. These calls don't advance
+// the account's clock.
 func (a *account) client() aws.Config {
 	cfg := a.plain.Copy()
 	cfg.BaseEndpoint = &a.url

@@ -75,7 +75,7 @@ func writeAssets(dir, bucket string) error {
 	return errors.Join(errs...)
 }
 
-// publishedAssets describes each object of a bucket, and each entry of the archive.
+// publishedAssets returns a description of each object in a bucket, and of each file inside a zipped asset.
 func publishedAssets(a *account, bucket string) map[string]string {
 	found := map[string]string{}
 	for _, name := range comparedAssets {

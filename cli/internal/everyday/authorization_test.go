@@ -28,7 +28,8 @@ import (
 // This file maps a request to its IAM action and resource. It shares nothing with the code that prints policies: operations come from
 // botocore's models, and their resource types from cfn-lint's copy of the service authorization reference.
 
-// pythonFile returns the last file of the emulators' Python packages that matches a pattern.
+// pythonFile returns the content of a file from the emulators' Python packages. If several files match the pattern, it uses the last
+// match.
 func pythonFile(pattern string) []byte {
 	found := must(filepath.Glob("../../../pkg/emulators/.venv/lib/python*/site-packages/" + pattern))
 	return must(os.ReadFile(found[len(found)-1]))
@@ -86,7 +87,7 @@ func routesOf(service string) []restRoute {
 	return routes
 }
 
-// restOperation returns the operation of a request to a REST API, and the labels in its path.
+// restOperation returns the operation that a REST API request calls, and the values of the request's path parameters.
 func restOperation(service string, r *http.Request) (operation, labels string) {
 	query := r.URL.Query()
 	for _, route := range routesOf(service) {
@@ -147,7 +148,7 @@ func fieldOf(c slow.Call, name string) string {
 		return cmp.Or(jsonvalue.Texts(value)...)
 	}
 	if _, rest, found := bytes.Cut(c.Body, append([]byte{byte(0x60 + len(name))}, name...)); found && c.Service == "monitoring" {
-		rest = bytes.TrimPrefix(bytes.TrimPrefix(rest, []byte{0x81}), []byte{0x9f}) // CBOR: a list, and a string of up to 255 bytes
+		rest = bytes.TrimPrefix(bytes.TrimPrefix(rest, []byte{0x81}), []byte{0x9f}) // in CBOR, skip a list header, and then read a string of up to 255 bytes
 		if rest[0] == 0x78 {
 			return string(rest[2 : 2+int(rest[1])])
 		}

@@ -16,7 +16,7 @@ import (
 // code with the providers.
 type listing struct {
 	service string
-	// request is a path, a form, or the target of a JSON call with an optional body.
+	// request depends on the service's protocol. It is a URL path, a form-encoded query, or the target of a JSON call with an optional body.
 	request string
 	// id is the response field that identifies a resource.
 	id string

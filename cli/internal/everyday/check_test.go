@@ -153,7 +153,7 @@ func checkStack(t *testing.T, a *account, name, dir string) {
 		terminal{a}.slipway(t, "publish-assets --direct --all --app "+dir).mustSucceed(t)
 	}
 	for _, file := range must(filepath.Glob(filepath.Join(dir, "*.nested.template.json"))) { // Slipway does not publish nested stack templates.
-		inner := bytes.TrimSpace(must(jsonvalue.Encode(json.RawMessage(must(os.ReadFile(file))), ""))) // The CDK hashes the compact form.
+		inner := bytes.TrimSpace(must(jsonvalue.Encode(json.RawMessage(must(os.ReadFile(file))), ""))) // The CDK derives the S3 key from a hash of the compact JSON.
 		key := fmt.Sprintf("%x.json", sha256.Sum256(inner))
 		must(a.s3().PutObject(t.Context(), &s3.PutObjectInput{Bucket: new("cdk-hnb659fds-assets-" + a.id + "-" + region), Key: &key, Body: bytes.NewReader(inner)}))
 	}
@@ -162,7 +162,7 @@ func checkStack(t *testing.T, a *account, name, dir string) {
 		return
 	}
 	parameters, _ := document["Parameters"].(object)
-	// For a parameter of an SSM type, MiniStack returns the value where AWS returns the name and a ResolvedValue.
+	// For a parameter of an SSM type, AWS returns the SSM parameter's name and a separate ResolvedValue. MiniStack returns only the value.
 	asOnAWS := func(_ slow.Call, body string) string {
 		for key, p := range parameters {
 			value := regexp.MustCompile(`(<ParameterKey>` + key + `</ParameterKey>\s*<ParameterValue>)([^<]*)</ParameterValue>`)

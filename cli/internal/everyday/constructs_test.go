@@ -17,7 +17,7 @@ import (
 // nodeProject is the Node.js project in which the CDK is installed.
 const nodeProject = "../../../examples/orders"
 
-// terminal runs programs in real time, in the directory of an account, and lets them reach only the account's emulator.
+// terminal runs programs with the real clock in a test account's directory. The programs can reach only that account's emulator.
 type terminal struct{ account *account }
 
 func (term terminal) run(t *testing.T, program *exec.Cmd) outcome {

@@ -58,13 +58,13 @@ func (e *emulators) url(t *testing.T, name string) string {
 	e.t.Cleanup(func() {
 		_ = server.Process.Kill() // the server may already have exited
 		<-ended
-		if found, _ := os.ReadFile(violations); len(found) > 0 { // the first violation creates the file
+		if found, _ := os.ReadFile(violations); len(found) > 0 { // the file does not exist unless there was a violation
 			e.t.Errorf("these requests to %s violate the API models; docs/testing.md#api-constraints says what to do:\n%s", name, found)
 		}
 	})
 	for {
 		if c, err := net.Dial("tcp", address); err == nil {
-			_ = c.Close() // nothing was sent
+			_ = c.Close() // the connection only tested that the server is listening
 			e.urls[name] = "http://" + address
 			return e.urls[name]
 		}

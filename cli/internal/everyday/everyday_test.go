@@ -35,7 +35,7 @@ const (
 type result struct {
 	// Emulator is chosen by hand: "ministack", which is faster, or "moto".
 	Emulator string `json:"emulator"`
-	// Resources is the number of resources in the first version, without those of nested stacks.
+	// Resources is the number of resources in the app's first version, not counting nested stacks' resources.
 	Resources int `json:"resources"`
 	// StandIns are the resource types that were handled by a stand-in instead of an emulator.
 	StandIns []string `json:"standIns,omitempty"`
@@ -52,7 +52,7 @@ func readResults(t *testing.T) (results map[string]result) {
 	return results
 }
 
-// TestApps deploys, updates and destroys each sampled app, and compares the result with the committed one.
+// TestApps deploys, updates and destroys each app in the sample, and compares the results with those checked into the repository.
 func TestApps(t *testing.T) {
 	results := readResults(t)
 	all := slices.Sorted(maps.Keys(results))
@@ -114,8 +114,8 @@ type life struct {
 	resources        int
 }
 
-// live runs the lifecycle steps. It returns the steps that failed or violated an invariant for a known reason. Any other failure fails the
-// test.
+// live runs the steps of the app's lifecycle. It returns the steps whose failure or invariant violation has a known cause. Any other
+// failure fails the test.
 func (l *life) live() (fails []string) {
 	var judgeAccess func()
 	for _, step := range []struct {
@@ -188,7 +188,7 @@ func (l *life) create() (err error) {
 	return nil
 }
 
-// quiet checks that a deployed version has no changes and no drift ten minutes later.
+// quiet checks that, ten minutes after a version was deployed, there are no changes to deploy and there is no drift.
 func (l *life) quiet(version string) error {
 	l.clock.Advance(10 * time.Minute)
 	// This deploy may deregister a task definition that the previous deploy kept because its tasks were still draining.

@@ -23,7 +23,7 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/iampolicy"
 )
 
-// Laws are invariants that are checked after every mutating call. Each constant describes a violation.
+// These constants describe violations of the invariants ("laws") that are checked after every mutating call.
 const (
 	lawInUse   = "deletes what a live or draining revision uses"
 	lawAccess  = "interrupts access that both templates grant"
@@ -112,7 +112,8 @@ var deletes = map[string]string{
 	"sqs DeleteQueue": "QueueUrl", "ssm DeleteParameter": "Name",
 }
 
-// deletedBy returns the last part of the name or ID of the resource that a call deletes. A bucket's policy counts as the bucket.
+// deletedBy identifies the resource that a call deletes. It returns the last segment of the resource's name or ID. Deleting a bucket's
+// policy counts as deleting the bucket.
 func deletedBy(c slow.Call) string {
 	if field, ok := deletes[c.String()]; ok {
 		return path.Base(c.Field(field))
@@ -159,7 +160,8 @@ func (l *laws) watchAccess() (judge func()) {
 	}
 }
 
-// roleGrants returns each action on each resource that a role's own policies allow, and the ARNs of its AWS managed policies.
+// roleGrants lists a role's permissions: each pair of action and resource that its own policies allow, and the ARNs of its AWS managed
+// policies.
 func (l *laws) roleGrants(role string) []string {
 	ctx, client := l.t.Context(), iam.NewFromConfig(l.plain)
 	inline, err := client.ListRolePolicies(ctx, &iam.ListRolePoliciesInput{RoleName: &role})

@@ -77,7 +77,7 @@ func (l *life) underPolicy(command, version string) outcome {
 
 var lacking = regexp.MustCompile(`the role ` + deployer + ` (?:lacks|may lack) (.*) on `)
 
-// missingAction removes one action that the deploy needs from the first version's policy, and gives the result to a role. A rehearsal must
+// missingAction creates a role whose policy lacks one of the actions needed to deploy the app's first version. `slipway rehearse` must
 // then report that action, and no other, as missing.
 func (l *life) missingAction() error {
 	called := collections.SortUnique(l.enforcer.creating)

@@ -31,11 +31,11 @@ const (
 func TestProgram(t *testing.T) {
 	arguments := os.Getenv(argumentsVariable)
 	if arguments == "" {
-		return // this is not a process that a test has started
+		return // this test does nothing unless another test started it as a child process
 	}
 	os.Args = append([]string{"slipway"}, strings.Fields(arguments)...)
 	if os.Getenv(timeVariable) == "" {
-		os.Exit(command.Main()) // in real time
+		os.Exit(command.Main()) // no virtual time was requested, so use the real clock
 	}
 	start, err := time.Parse(time.RFC3339, os.Getenv(timeVariable))
 	if err != nil {

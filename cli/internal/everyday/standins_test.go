@@ -52,7 +52,8 @@ func (s *standIns) serve(w http.ResponseWriter, r *http.Request, c slow.Call) bo
 	case part == "invocations":
 		s.handle(w, c, function)
 	case c.String() == "ssm GetParameter" && c.Field("Name") == foreignParameter && len(s.writes) == 0:
-		// Hide the existing parameter from the plan's name check, so that the apps' failing versions hit the name conflict during the deploy.
+		// Hide the existing SSM parameter from the planner's check for name conflicts. The app versions that are meant to fail then hit the
+		// conflict during the deploy.
 		faultproxy.Refuse(w, r, c.Body, http.StatusBadRequest, "ParameterNotFound", "")
 	case c.String() == "sts GetCallerIdentity":
 		fmt.Fprintf(w, `<GetCallerIdentityResponse><GetCallerIdentityResult><Account>%s</Account><UserId>AROA:test</UserId>

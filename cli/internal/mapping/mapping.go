@@ -35,7 +35,7 @@ func entries(text []byte, visit func(key string, value json.RawMessage) error) e
 	return nil
 }
 
-// Resources is the mapping of an import, by logical ID or construct path.
+// Resources specifies the existing AWS resource to import for each logical ID or construct path.
 type Resources map[string]tasks.Selector
 
 // AddFile adds the entries of a mapping file: {"ID": "physical ID, name or ARN"}, or {"ID": {"identifier property": "value"}}.
@@ -105,7 +105,8 @@ func Move(pair string) (tasks.Move, error) {
 	return m, nil
 }
 
-// Moves parses {"STACK.ID": "STACK.ID"}, alone or as the resources of {"environments": [{"account", "region", "resources"}]}.
+// Moves parses a mapping of the form {"STACK.ID": "STACK.ID"}. The mapping is either the whole document, or the value of "resources" in
+// {"environments": [{"account", "region", "resources"}]}.
 func Moves(body []byte) (moves []tasks.Move, err error) {
 	text, err := input.JSON(body)
 	if err != nil {

@@ -15,7 +15,7 @@ const CommentMarker = "<!-- slipway -->"
 // commentLimit is below the 65,536 characters that GitHub allows in a comment.
 const commentLimit = 60_000
 
-// A resource shows at most shownValues properties, each with at most valueBytes of its old and its new value.
+// At most shownValues properties are shown for a resource. Each old or new value is truncated to valueBytes bytes.
 const (
 	shownValues = 12
 	valueBytes  = 120
@@ -27,7 +27,8 @@ func (r *Report) Comment(values bool) string {
 	return CommentMarker + "\n" + r.markdown(commentLimit, style{comment: true, values: values})
 }
 
-// style says which kind of Markdown is written.
+// style controls the Markdown output: whether it is a pull request comment instead of a job summary, and whether it includes property
+// values.
 type style struct{ comment, values bool }
 
 // hidesValues reports whether the text must leave out the details that may quote a value.

@@ -36,7 +36,7 @@ var checkout = fstest.MapFS{"lib/shop.ts": {}}
 
 func at(second int64) time.Time { return time.Unix(1e9+second, 0) }
 
-// failedDeploy returns the report of a failed deploy, with text in every field that a user controls.
+// failedDeploy returns the report of a failed deploy. Every field that a user controls contains the given text.
 func failedDeploy(text string) *Report {
 	origin := construct.Origin{ConstructPath: "Shop/" + text + "/Resource", Source: "/build/lib/shop.ts:12"}
 	root := runlog.Header{RunID: "d", Root: "d", Command: "deploy", Result: runlog.ResultFailed, StartedAt: at(0), FinishedAt: at(9), Failure: &runlog.Failure{Summary: text}}

@@ -142,7 +142,7 @@ func messageOf(e runlog.Event) string {
 	return views.Clean(e.Message)
 }
 
-// run is a header with its steps.
+// run holds a run's header and its operations.
 type run struct {
 	runlog.Header
 	steps []*step
@@ -150,7 +150,7 @@ type run struct {
 	label string
 }
 
-// runs returns the followed run, and then the runs of its stacks.
+// runs returns the run that the command followed, and then the runs of its stacks.
 func (r *Report) runs() []run {
 	if r.Run.RunID == "" {
 		return nil

@@ -20,7 +20,7 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/diag"
 )
 
-// getAPackage is the alternative that every build error suggests.
+// getAPackage is the advice that is added to every build error.
 const getAPackage = "install a package, which includes the assembly: https://" + version.Module + "/releases"
 
 // Builder builds the control plane's assembly for a specific version of Slipway.
@@ -28,7 +28,7 @@ type Builder struct {
 	Program version.Build
 	// Release is the name that the control plane reports as its version.
 	Release string
-	// Clones are directories that may be inside a Git repository with the program's commit.
+	// Clones lists the directories in which to look for a Git repository that contains the commit from which the program was built.
 	Clones []string
 	// Cache is the directory that keeps built assemblies, one for each version.
 	Cache string
@@ -72,7 +72,7 @@ func (b Builder) Assembly(ctx context.Context) (string, error) {
 	if !complete(dir) {
 		_ = os.RemoveAll(dir) // A cache cleaner may have left a partial assembly. If removing it fails, Rename fails too.
 	}
-	// Rename fails if another process finished first. Its assembly is the same.
+	// Rename fails if another process finished first. That is harmless, because both processes built the same assembly.
 	if err := os.Rename(out, dir); err != nil && !complete(dir) {
 		return "", fmt.Errorf("storing the control plane's assembly: %w", err)
 	}

@@ -55,7 +55,7 @@ func newWorld(t *testing.T) *world {
 	} {
 		t.Setenv(name, value)
 	}
-	t.Cleanup(func() { w.must(exec.Command("go", "clean", "-modcache").Run()) }) // The files in the module cache are read-only.
+	t.Cleanup(func() { w.must(exec.Command("go", "clean", "-modcache").Run()) }) // The go command must delete the module cache, because its files are read-only.
 	for name, text := range miniature {
 		w.write(filepath.Join(w.clone, name), text)
 	}

@@ -84,7 +84,7 @@ func (b Builder) fromClone(ctx context.Context, work, clone string) (archive, er
 		return archive{}, err
 	}
 	a := archive{filepath.Join(work, "source.zip"), "v0.0.0"}
-	// Replacement refs and line-end conversion would change what the commit contains.
+	// Disable Git's replace refs and line-ending conversion, because both could alter the exported files.
 	_, err = run(ctx, strings.TrimSpace(root), nil, "git", "--no-replace-objects", "-c", "core.autocrlf=false", "-c", "core.eol=lf",
 		"archive", "--format=zip", "--prefix="+version.Module+"@"+a.version+"/", "--output="+a.file, b.Program.Commit+"^{commit}")
 	return a, err

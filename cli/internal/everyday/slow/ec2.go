@@ -20,9 +20,9 @@ const (
 type interfaces struct{ users map[string]user }
 
 type user struct {
-	request  string // contains the IDs of the subnets and security groups
+	request  string // the request that created the resource, with the IDs of its subnets and security groups
 	public   bool
-	released time.Time // zero until the resource is deleted
+	released time.Time // when the interfaces are released; zero until the resource is deleted
 }
 
 func (n *interfaces) refuse(c Call, now time.Time) *refusal {

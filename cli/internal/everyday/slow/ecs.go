@@ -33,7 +33,7 @@ type service struct {
 	described         object // the service as the emulator last described it
 	breaker, rollback bool
 	deployments       []deployment // oldest first
-	drained           time.Time    // zero until the service is deleted
+	drained           time.Time    // when the service finishes draining; zero until the service is deleted
 }
 
 type deployment struct {
@@ -183,8 +183,8 @@ func (e *containers) serving(now time.Time) []Revision {
 			if s.gone(now) || strings.Contains(d.text, FailsLate) {
 				continue
 			}
-			// ECS never rolls back to a deployment that was superseded before it completed. Its tasks still use their resources, but its task
-			// definition is no longer needed.
+			// ECS never rolls back to a deployment that was superseded before it completed. The tasks of such a deployment still use their resources,
+			// but the task definition is no longer needed.
 			if d.state == inProgress && i < len(s.deployments)-1 {
 				d.text = strings.Replace(d.text, d.definition, "", 1)
 			}

@@ -21,7 +21,7 @@ type functions map[string]function
 
 type function struct {
 	role  string
-	ready time.Time // zero outside a VPC
+	ready time.Time // when the function stops being Pending; zero for a function outside a VPC
 	fails bool
 }
 

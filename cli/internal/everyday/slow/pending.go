@@ -13,7 +13,8 @@ type creation struct {
 	// id returns the name or ID of the new resource.
 	id   func(c Call, r *response) string
 	time time.Duration
-	// ready matches the ready status in a response. Until the resource is ready, the match is replaced with the pending field.
+	// ready matches the status text with which a response reports the resource as ready. Until the resource is ready, that text is replaced
+	// with the value of the "pending" field.
 	ready   *regexp.Regexp
 	pending string
 	// refused lists the calls that fail until the resource is ready, and refusal is their error.

@@ -86,13 +86,13 @@ func (a *Account) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 		w.Header().Del("Content-Length")
 	}
 	if !bytes.Equal(answer.body, recorded.Body.Bytes()) {
-		w.Header().Del("X-Amz-Crc32") // DynamoDB's checksum of the body
+		w.Header().Del("X-Amz-Crc32") // DynamoDB's checksum no longer matches the modified body
 	}
 	w.WriteHeader(answer.status)
 	_, _ = w.Write(answer.body) // the client may have disconnected
 }
 
-// Revision is a configuration that serves traffic.
+// Revision is one version of the configuration of an ECS service or CloudFront distribution that is serving traffic.
 type Revision struct {
 	// Of identifies the ECS service or CloudFront distribution that the revision belongs to.
 	Of string
@@ -122,7 +122,7 @@ type Call struct {
 	Body               []byte
 }
 
-// Read returns the call that a request makes. The request's body can be read again afterwards.
+// Read parses an HTTP request into a Call. The request's body can be read again afterwards.
 func Read(r *http.Request) Call {
 	body, err := io.ReadAll(r.Body)
 	if err != nil {
