@@ -88,7 +88,7 @@ func (f facts) AssumeRole(ctx context.Context, account, role, region string) (de
 	return "", err
 }
 
-// notAssumed says why a stack may not assume a role.
+// notAssumed is the reason why a stack may not assume a role.
 type notAssumed string
 
 func (e notAssumed) Error() string { return string(e) }

@@ -77,7 +77,7 @@ func (f facts) TypeSchema(ctx context.Context, account, region, typeName string)
 	return []byte(*out.Schema), nil
 }
 
-// Connect sets the fields through which an engine reads from AWS. The other arguments are those of Macros.
+// Connect sets the fields through which an engine reads from AWS. See Macros for the remaining arguments.
 func (a *Accounts) Connect(e *run.Engine, templates macro.Templates, clk clock.Clock, denied string) {
 	f := facts{aws: a}
 	m := macros{aws: a, templates: templates, clock: clk, denied: denied}

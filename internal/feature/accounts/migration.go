@@ -37,7 +37,7 @@ func (m macros) CloudFormation(ctx context.Context, keep func(context.Context, [
 // Identifiers lists the resources of a type, for an import by name or tag.
 func (f facts) Identifiers(ctx context.Context, account, region, typeName string) ([]string, error) {
 	cfg := f.aws.Config(account, region)
-	if resourcetype.Of(typeName).Identity.IsQueueURL { // SQS's own API needs no Cloud Control permission.
+	if resourcetype.Of(typeName).Identity.IsQueueURL { // List queues with the SQS API, so that no Cloud Control permission is needed.
 		urls, err := awscall.All(ctx, sqs.NewListQueuesPaginator(sqs.NewFromConfig(cfg), &sqs.ListQueuesInput{MaxResults: aws.Int32(1000)}),
 			func(page *sqs.ListQueuesOutput) []string { return page.QueueUrls })
 		return urls, client.WrapError("sqs:ListQueues", err)

@@ -58,7 +58,7 @@ func (e *ProfileError) ErrorMessage() string { return e.Error() + ". " + e.Next(
 // ErrorFault implements smithy.APIError.
 func (e *ProfileError) ErrorFault() smithy.ErrorFault { return smithy.FaultClient }
 
-// retrieve returns the profile's credentials if they belong to the account.
+// retrieve returns the profile's credentials, after checking that they are for the given account.
 func (p *Profile) retrieve(ctx context.Context, account string) (aws.Credentials, error) {
 	provider, actual, err := p.identify(ctx)
 	switch {

@@ -132,7 +132,7 @@ type session struct {
 	until  time.Time
 }
 
-// retrieve returns the credentials of a's role.
+// retrieve returns credentials for the role in the given Acting.
 func (s *sessions) retrieve(ctx context.Context, a run.Acting) (aws.Credentials, error) {
 	c, err := s.session(a).retrieve(ctx, s.clock)
 	if isDenied(err) {

@@ -22,7 +22,7 @@ import (
 
 const storageAccount, storageRegion = "111122223333", "eu-west-1"
 
-// respondingStorage returns storage whose requests all get one response, and the number of those requests.
+// respondingStorage returns an AssetStorage that gets the same response to every request. It also returns a request counter.
 func respondingStorage(t *testing.T, status int, code string, clk clock.Clock) (*AssetStorage, *atomic.Int32) {
 	var requests atomic.Int32
 	server := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
@@ -70,7 +70,7 @@ func TestAMissingTargetIsDistinguishedFromADeniedCheck(t *testing.T) {
 		}
 	}
 
-	// publish-assets does not check the storage first.
+	// Exists must also report a missing bucket, because the publish-assets command does not check the storage first.
 	storage, _ := respondingStorage(t, http.StatusNotFound, "", nil)
 	var missing *asset.MissingTargetError
 	if _, err := storage.Exists(ctx, bucket.Bucket, "a.zip"); !errors.As(err, &missing) || missing.Target != bucket {

@@ -22,14 +22,14 @@ const concurrentReads = 32
 type activity struct {
 	log     runlog.Store
 	headers map[string]runlog.Header
-	// absent has the IDs that the run log does not have: runs of cdkd, and runs that have expired.
+	// absent is the set of run IDs that were not found in the run log. These are cdkd's runs and expired runs.
 	absent map[string]bool
 	// findings has the results of closed drift checks, by the ID of the stack's run.
 	findings map[string]findings
 	// abandoned has the open runs whose process has died, and examined is the time of the last search for them.
 	abandoned map[string]bool
 	examined  int64
-	// changes counts the closed runs seen so far that changed a stack.
+	// changes is the number of finished runs that are known to have changed a stack.
 	changes int
 }
 
@@ -57,7 +57,7 @@ func (a *activity) list(ctx context.Context, f runlog.Filter) ([]runlog.Header, 
 	return list, nil
 }
 
-// fetch reads the headers with these IDs and those of their deployments, unless they are known to be closed or absent.
+// fetch reads the headers of the given runs and of their parent deployments. It skips runs that are already known to be closed or absent.
 func (a *activity) fetch(ctx context.Context, ids []string) error {
 	if err := a.read(ctx, ids); err != nil {
 		return err

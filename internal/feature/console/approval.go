@@ -29,8 +29,8 @@ type runApproval struct {
 
 var errNoApprovals = clientError{http.StatusNotFound, "Only a control plane newer than release 0.2.0 demands approvals."}
 
-// approval returns the plan of a run that waits for approval. Each call starts an execution, so the page doesn't poll
-// it.
+// approval returns the plan of a run that is waiting for approval. Each call starts a Step Functions execution, so the page doesn't poll
+// this endpoint.
 func (s *Server) approval(ctx context.Context, r *http.Request) (any, error) {
 	return s.review(ctx, r.PathValue("id"), approval.Decision{})
 }

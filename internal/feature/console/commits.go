@@ -26,7 +26,7 @@ type commits struct {
 	dir string
 
 	mu sync.Mutex
-	// subjects has "" for a commit that the checkout does not have.
+	// subjects maps commit hashes to subject lines. The value is "" for a commit that is not in the checkout.
 	subjects map[string]string
 }
 
@@ -57,7 +57,7 @@ func (c *commits) read(ctx context.Context, hashes []string) {
 	defer cancel()
 	git := exec.CommandContext(ctx, "git", "--no-optional-locks", "log", "--no-walk", "--ignore-missing", "--no-show-signature", "--format=%H %s", "--stdin")
 	git.Dir, git.Stdin = c.dir, strings.NewReader(strings.Join(hashes, "\n")+"\n")
-	git.Env = append(os.Environ(), "GIT_NO_LAZY_FETCH=1") // a partial clone would ask its remote for each missing commit
+	git.Env = append(os.Environ(), "GIT_NO_LAZY_FETCH=1") // without this setting, a partial clone would fetch each missing commit from its remote
 	out, _ := git.Output()                                // without git or a repository, the page shows only the hashes
 	lines := strings.Split(string(out), "\n")
 	if c.subjects == nil {

@@ -18,7 +18,7 @@ type drift struct {
 	Status string `json:"status"`
 	// Count is the number of drifted resources.
 	Count int `json:"count,omitempty"`
-	// Run is the deployment that made the check.
+	// Run is the ID of the top-level run that performed the drift check.
 	Run     string `json:"run"`
 	At      int64  `json:"at"`
 	Problem string `json:"problem,omitempty"`

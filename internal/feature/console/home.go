@@ -18,8 +18,8 @@ import (
 )
 
 const (
-	// newestAtFirst is how many of the newest headers are read for the first response, and newestPerPoll is the number
-	// for each later response.
+	// newestAtFirst is the number of recent run headers to read for the first response. newestPerPoll is the number to read for each later
+	// response.
 	newestAtFirst = 100
 	newestPerPoll = 20
 	// Drift checks can be found only by listing runs. The listing reads headersPerStack headers for each stack, but no fewer than
@@ -30,7 +30,7 @@ const (
 	stacksPerStep = 500
 	// mostKept is the maximum number of cached headers. A cache that grows larger is discarded to free memory.
 	mostKept = 50_000
-	// recentFailure is how long the list shows a failure that left no state behind.
+	// recentFailure is how long a failure stays in the list of stacks if the failed run saved no state.
 	recentFailure = 24 * time.Hour
 )
 
@@ -56,7 +56,7 @@ type overview struct {
 	// Digest is a hash of the content. If the page already has content with this digest, the response omits the stacks and the runs.
 	Digest string `json:"digest"`
 	Stacks []row  `json:"stacks,omitempty"`
-	// Runs are the deployments that wait, and those that have recently failed before they reached a stack.
+	// Runs lists the deployments that are waiting, and those that recently failed before starting on a stack.
 	Runs []heading `json:"runs,omitempty"`
 	// Partial is true if the page should repeat the request at once for further details.
 	Partial bool `json:"partial,omitempty"`
@@ -136,7 +136,8 @@ func (h *home) poll(ctx context.Context) error {
 		if stillOpen[run.RunID] {
 			continue
 		}
-		// The per-stack runs of a task inherit the task's creation time, so a listing of the newest runs may never include them.
+		// A task, such as a drift check, starts one run for each stack. Those runs inherit the task's creation time, so a listing of the newest
+		// runs may miss them. List them explicitly once the task has ended.
 		ended = append(ended, run.RunID)
 		if run.Kind == runlog.KindDeployment && run.Command != runlog.CommandPlan && purposeOf(run) != query {
 			family, err := h.list(ctx, runlog.Filter{Root: run.RunID})
@@ -176,7 +177,7 @@ func (s *Server) list(ctx context.Context, h *home, forced bool) {
 		h.checked = false
 	}
 	for _, ref := range named {
-		h.named[ref] = true // Set this even after an error. Otherwise the query would be retried constantly, and each retry starts an execution.
+		h.named[ref] = true // Mark the stack as checked even after an error. Without the mark, the query would be retried constantly, and each retry starts an execution.
 	}
 }
 
@@ -217,8 +218,8 @@ func (s *Server) step(ctx context.Context, h *home) (more bool, err error) {
 	return false, s.checkStates(ctx, h, histories)
 }
 
-// checkStates looks for damaged state files. A file is known to be intact if it still has the ETag that the run which saved it recorded.
-// Among the remaining files, checkStates reads the ones that were written most recently.
+// checkStates looks for damaged state files. A run records the ETag of the state file that it saves, so a file that still has that ETag is
+// known to be intact. Of the remaining files, checkStates reads the most recently written.
 func (s *Server) checkStates(ctx context.Context, h *home, histories map[runlog.StackRef]*history) error {
 	if h.checked {
 		return nil
@@ -231,7 +232,7 @@ func (s *Server) checkStates(ctx context.Context, h *home, histories map[runlog.
 	slices.SortStableFunc(unverified, func(a, b stackview.Entry) int { return b.Modified.Compare(a.Modified) })
 	unverified = slices.DeleteFunc(unverified[:min(len(unverified), stackview.MaxReads)], func(e stackview.Entry) bool {
 		last := h.checks[e.StackRef]
-		return last.ETag == e.ETag && (last.Problem == nil || last.Problem.Damaged) // if the last request failed, check the state again
+		return last.ETag == e.ETag && (last.Problem == nil || last.Problem.Damaged) // skip an unchanged state file, unless the last attempt to read it failed
 	})
 	if len(unverified) == 0 {
 		return nil

@@ -62,8 +62,8 @@ type permission struct {
 	diff.Broadening
 }
 
-// plans returns the plans of the approval that a rollout waits for. Each call starts an execution in a control plane, so the page doesn't
-// poll it.
+// plans returns the plans for a rollout's pending approval. On a control plane, each call starts a Step Functions execution, so the page
+// doesn't poll this endpoint.
 func (s *Server) plans(ctx context.Context, r *http.Request) (any, error) {
 	if s.can.RolloutQueries == nil {
 		return nil, errNoQueries

@@ -18,8 +18,8 @@ type row struct {
 	Group  string `json:"group,omitempty"`
 	// Problem says why the stack's files can't be used.
 	Problem string `json:"problem,omitempty"`
-	// Last is the last deploy, destroy or rollback. Modified is the fallback if that run is not in the run log: it is the time of the run, or
-	// of the last write to the state.
+	// Last is the stack's last deploy, destroy or rollback. If that run is not in the run log, the page shows Modified instead. Modified is
+	// the time of the run, or the time at which the state was last written.
 	Last     *heading `json:"last,omitempty"`
 	Modified int64    `json:"modified,omitempty"`
 	Drift    *drift   `json:"drift,omitempty"`

@@ -15,11 +15,11 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/runlog"
 )
 
-// causesSent limits the failures that are shown at the top of the page. The page's table has all of them.
+// causesSent is the maximum number of failures shown at the top of the page. The page's table lists all failures.
 const causesSent = 20
 
-// routineAttempts is how many attempts an operation may make before it is reported as a problem. Most new roles are rejected at first,
-// because IAM is eventually consistent.
+// routineAttempts is how many attempts an operation may make before the retries are reported as a problem. A few retries are normal: IAM
+// is eventually consistent, so AWS usually rejects the first use of a new role.
 const routineAttempts = 3
 
 // examineEvery is the interval between checks for abandoned runs, in milliseconds.
@@ -53,7 +53,7 @@ type update struct {
 	Runs    []heading         `json:"runs,omitempty"`
 	Ops     []timeline.Op     `json:"ops,omitempty"`
 	Report  *diagnosis.Report `json:"report,omitempty"`
-	// Events is set only if the request says how many events the page already has.
+	// Events holds the run's new events. It is set only if the request says how many events the page already has.
 	Events []line `json:"events,omitempty"`
 }
 

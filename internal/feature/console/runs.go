@@ -36,7 +36,7 @@ type heading struct {
 	End     int64           `json:"end,omitempty"`
 	Counts  runlog.Counts   `json:"counts"`
 	Failure *runlog.Failure `json:"failure,omitempty"`
-	// Stacks and Accounts are those of a deployment. They are set only in lists.
+	// Stacks and Accounts list the stacks and accounts that a deployment covers. They are set only in lists of runs.
 	Stacks   []string `json:"stacks,omitempty"`
 	Accounts []string `json:"accounts,omitempty"`
 	Purpose  purpose  `json:"purpose,omitempty"`
@@ -55,13 +55,13 @@ type heading struct {
 	Absent bool `json:"absent,omitempty"`
 }
 
-// The values of heading.Standing for a run that has not begun, besides WAITING.
+// These are values of heading.Standing for a run that has not begun. Such a run can also be WAITING.
 const (
 	needsApproval = "NEEDS APPROVAL"
 	queued        = "QUEUED"
 )
 
-// purpose says why a run changes no stack. The page shows it as a label.
+// purpose classifies a run that changes no stack, such as a dry run. The page shows it as a label.
 type purpose string
 
 const (
@@ -100,7 +100,7 @@ func headingOf(h *timeline.Run, root runlog.Header) heading {
 		out.Rollout = a.Rollout
 		out.Reviews = a.Reviews
 		if a.Name != "" && a.Principal != "" && strings.HasPrefix(h.Owner, a.Principal+":") {
-			out.Owner = a.Name + " as " + h.Owner // the same format that the deployment's per-stack runs use
+			out.Owner = a.Name + " as " + h.Owner // show the owner in the same format as the deployment's per-stack runs
 		}
 	}
 	out.describeWait(h.Header)
@@ -163,7 +163,7 @@ func (s *Server) runsAmong(ctx context.Context, limit int, all bool) (any, error
 		list = append(list, &entry)
 	}
 	more := len(headers) == limit && limit < mostListed
-	if more && len(list) == 0 { // Every header that was read belongs to a hidden run or to a stack of one deployment, so read more headers.
+	if more && len(list) == 0 { // The headers read so far belong only to hidden runs or per-stack runs. The list is still empty, so read more.
 		return s.runsAmong(ctx, 4*limit, all)
 	}
 	s.commits.describe(ctx, list)

@@ -97,8 +97,8 @@ func (s *Server) diff(ctx context.Context, r *http.Request) (any, error) {
 	return out, nil
 }
 
-// askForChanges requests from a control plane the changes that are missing from byRun. It sends one request for each stack run that
-// changes properties.
+// askForChanges fetches from the control plane any property changes that are missing from byRun. It sends one request for each per-stack
+// run that changes properties.
 func (s *Server) askForChanges(ctx context.Context, id string, byRun map[string][]diff.Change) error {
 	w, release := s.runs.hold(id)
 	defer release()
@@ -148,8 +148,8 @@ func (s *Server) changesOf(ctx context.Context, run timeline.Run, planRun string
 	return nil, nil
 }
 
-// stateRow is a resource or an output of a stack, or a note in their place. Properties are not shown, because another tool may have
-// stored secrets in them.
+// stateRow is one row in the table of a stack's state: a resource, an output or an explanatory note. Properties are not shown, because
+// another tool may have stored secrets in them.
 type stateRow struct {
 	Stack string `json:"stack"`
 	Name  string `json:"name"`

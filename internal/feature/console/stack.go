@@ -27,7 +27,7 @@ const (
 	mostNested = 50
 )
 
-// watchedStack is what the server knows of a stack whose page is open.
+// watchedStack is the server's cached data about a stack whose page is open.
 type watchedStack struct {
 	*activity
 	query   cachedQuery
@@ -61,7 +61,7 @@ type driftedResource struct {
 	LogicalID string `json:"logicalId"`
 	Type      string `json:"type"`
 	Status    string `json:"status"`
-	// Properties has values only if the caller can read the check's report.
+	// Properties lists the drifted properties. Their values are included only if the caller can read the drift check's report.
 	Properties []difference `json:"properties,omitempty"`
 }
 
@@ -85,7 +85,7 @@ func (s *Server) stack(ctx context.Context, r *http.Request) (any, error) {
 		if response, err := s.ask(ctx, &w.query, w.changes, stackview.Query{Subject: stackview.Details, Stacks: []runlog.StackRef{ref}}); err == nil {
 			w.details = response.Details
 		} else if s.can.Queries != nil {
-			w.details = nil // the caller may have lost access to the stack
+			w.details = nil // drop the cached details, because the caller may have lost access to the stack
 		}
 	}
 	if w.details == nil && s.can.Queries != nil {
@@ -115,7 +115,7 @@ func (s *Server) stack(ctx context.Context, r *http.Request) (any, error) {
 	return out, err
 }
 
-// poll reads the stack's newest runs, and those that were open.
+// poll reads the stack's newest runs, and rereads the runs that had not ended at the last poll.
 func (w *watchedStack) poll(ctx context.Context, ref runlog.StackRef, depth int) error {
 	ids := collections.Map(w.open(), func(h runlog.Header) string { return h.RunID })
 	newest, err := w.list(ctx, runlog.Filter{Stack: ref, Limit: newestOfStack})
@@ -218,7 +218,7 @@ func (s *Server) pageOf(w *watchedStack, ref runlog.StackRef) stackPage {
 			if _, known := w.headers[past.RunID]; known {
 				continue
 			}
-			start, _ := time.Parse(time.RFC3339, past.StartedAt) // both are the zero time if they are not valid
+			start, _ := time.Parse(time.RFC3339, past.StartedAt) // an invalid timestamp parses as the zero time
 			end, _ := time.Parse(time.RFC3339, past.FinishedAt)
 			out.History = append(out.History, heading{
 				ID: past.RunID, Command: runlog.Command(past.Command), Standing: past.Result, Stack: ref, Start: millis(start), End: millis(end), Absent: true,

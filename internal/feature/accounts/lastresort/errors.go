@@ -10,7 +10,7 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/provider/cloudcontrol"
 )
 
-// permanent reports whether an error of the service or the driver would recur if the step were retried.
+// permanent reports whether an error from cfn.Service or cfn.Driver would recur if the step were retried.
 func permanent(err error) bool {
 	_, ok := errors.AsType[diag.Diagnostics](err)
 	return ok

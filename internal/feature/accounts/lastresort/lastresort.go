@@ -4,8 +4,9 @@
 // UpdateReplacePolicy are therefore Retain, except while the resource is being deleted, and a stack policy forbids replacing it. To
 // replace the resource, the engine creates a new resource in a new stack.
 //
-// An operation goes through the phases of phases.go, and takes one step in each call. Every step first reads the stack, so it can be
-// repeated with an older handle or with none. template.go writes the stack's template, and result.go reads the outcome.
+// An operation goes through the phases that phases.go defines, and takes one step in each call. Every step first reads the CloudFormation
+// stack, so repeating a step is safe even if the operation's polling handle is stale or lost. template.go writes the stack's template, and
+// result.go reads the outcome.
 package lastresort
 
 import (
@@ -29,7 +30,7 @@ type Service interface {
 	ForbidReplacement(ctx context.Context, stack string) error
 }
 
-// Provider implements provider.Provider. Its requests must have an OwnStack.
+// Provider implements provider.Provider. Every request must have its OwnStack field set.
 type Provider struct {
 	// Connect returns the service. If the boolean argument is true, rolling back a failed change set deletes the resources that the change set
 	// created.

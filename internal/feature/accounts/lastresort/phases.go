@@ -96,7 +96,7 @@ func (o *operation) create(ctx context.Context) error {
 	}
 	stack, readErr := o.service.Stack(ctx, o.Stack)
 	if readErr != nil || stack != nil && stack.Status != "REVIEW_IN_PROGRESS" {
-		return readErr // The change set was executed, so the next step decides from the stack's status.
+		return readErr // The change set was executed, so the next step can determine the outcome from the stack's status.
 	}
 	o.removeEmpty(ctx)
 	return err
@@ -172,7 +172,7 @@ func (o *operation) importName() string {
 	return stackName(o.req, o.req.Type, fmt.Sprint(o.req.OwnStack.Identifier))
 }
 
-// proceed begins the update or the delete, in a stack that has the resource.
+// proceed begins the update or the delete once the resource is in a CloudFormation stack.
 func (o *operation) proceed() error {
 	if err := o.checkResource(); err != nil {
 		return err

@@ -13,7 +13,7 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/provider"
 )
 
-// maxReads limits the reads of a resource that is not readable yet.
+// maxReads is the maximum number of attempts to read a resource that is not readable yet.
 const maxReads = 5
 
 // readResult ends a create or an update. The stack's outputs supply every value that the user's template needs. If the resource can't be
@@ -68,7 +68,7 @@ func (o *operation) attribute(name string) any {
 	text := o.stack.Outputs[outputName(name)]
 	switch {
 	case o.echoesSecret(name):
-		return jsonvalue.Attribute(o.req.Properties, name) // The engine redacts the returned value.
+		return jsonvalue.Attribute(o.req.Properties, name) // The attribute repeats a secret property, so return the property's value. The engine redacts it.
 	case !o.isList(name):
 		return text
 	case text == "":

@@ -45,7 +45,7 @@ type resource struct {
 	Properties          object `json:",omitempty"`
 }
 
-// deployed returns the resource as the stack's current template has it.
+// deployed returns the resource's definition from the stack's current template.
 func (o *operation) deployed(ctx context.Context) (resource, error) {
 	body, err := o.service.Template(ctx, o.Stack)
 	if err != nil {
@@ -141,11 +141,12 @@ func (o *operation) change(properties, redacted, outputs object) (cfn.Change, er
 type writer struct {
 	// secrets has the values of the NoEcho parameters, by name.
 	secrets map[string]string
-	// function is the path of a key that has the name of an intrinsic function.
+	// function is set if a key in the properties has the same name as an intrinsic function. It holds the path of that key.
 	function string
 }
 
-// value returns v with a parameter in place of each leaf that differs from its redacted form. A parameter is named after its path.
+// value returns v with each secret replaced by a reference to a NoEcho parameter. A leaf value is a secret if it differs from its redacted
+// form. The parameter's name is derived from the leaf's path.
 func (w *writer) value(path string, v, redacted any) any {
 	switch v := v.(type) {
 	case object:
@@ -174,7 +175,7 @@ func (w *writer) value(path string, v, redacted any) any {
 		}
 		return out
 	}
-	// The redacted form is nil only for a generated name.
+	// Only a generated resource name has no redacted form, and such a name is not a secret.
 	if redacted == nil || jsonvalue.Equal(v, redacted) {
 		return v
 	}

@@ -59,7 +59,8 @@ type standin struct {
 	versions   atomic.Pointer[[]versions.Deployed]
 }
 
-// Capabilities returns only the queries, because the local plane's capabilities would report the test's runs as abandoned.
+// Capabilities returns only RolloutQueries. With the local plane's other capabilities, the console would report the test's fake runs as
+// abandoned.
 func (s *standin) Capabilities() plane.Capabilities { return plane.Capabilities{RolloutQueries: s} }
 
 func (s *standin) Plans(context.Context, string) (review.Request, error) {
