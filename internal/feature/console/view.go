@@ -21,7 +21,7 @@ const (
 
 var errOldPlane = clientError{http.StatusNotFound, "This control plane is of release 0.2.0, so the console knows its stacks only from their runs. `slipway bootstrap` upgrades it."}
 
-// listsStacks is false for a control plane of release 0.2.0.
+// listsStacks reports whether the plane can list stacks. A control plane of release 0.2.0 can't.
 func (s *Server) listsStacks() bool { return s.can.Queries != nil || s.can.Reports == nil }
 
 // view responds to a query about stacks. A control plane decides what the caller may see. In the other modes the console reads the bucket.
@@ -36,7 +36,7 @@ func (s *Server) view(ctx context.Context, q stackview.Query) (stackview.Respons
 	return stackview.Reader{States: states, Log: s.plane.Log(), Objects: states.Objects, Plans: s.plane.PlanViews, Accounts: &s.accounts}.Read(ctx, q)
 }
 
-// cachedQuery says when a query was last sent, how many changes had been seen by then, and how it failed.
+// cachedQuery records when a query was last sent, the value of activity.changes at that time, and the query's error, if any.
 type cachedQuery struct {
 	at      time.Time
 	changes int

@@ -31,7 +31,7 @@ const (
 	inboxTarget = "deploy"
 )
 
-// function returns the ARN of one of the functions.
+// function returns the ARN of the control plane's Lambda function that has the given role.
 func (p Plane) function(role layout.Role) string {
 	return strings.TrimSuffix(p.Descriptor.Janitor, string(layout.Janitor)) + string(role)
 }

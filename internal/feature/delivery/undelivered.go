@@ -53,7 +53,7 @@ func parse(m types.Message) message {
 		RequestPayload  json.RawMessage
 		ResponsePayload struct{ ErrorType string }
 	}
-	_ = json.Unmarshal(body, &record) // A message without a target is listed, and is not retried.
+	_ = json.Unmarshal(body, &record) // If decoding fails, the message has no target. It is then listed but never retried.
 	return message{
 		receipt: m.ReceiptHandle, target: strings.TrimSuffix(record.RequestContext.FunctionARN, ":$LATEST"), payload: record.RequestPayload,
 		cause: cmp.Or(record.ResponsePayload.ErrorType, record.RequestContext.Condition),
@@ -76,7 +76,7 @@ func (m message) String() string {
 type queue struct {
 	client *sqs.Client
 	url    *string
-	// total is SQS's estimate of all messages.
+	// total is SQS's estimate of the number of messages in the queue.
 	total int
 	held  []message
 }
@@ -190,7 +190,8 @@ func (p Plane) Retry(ctx context.Context, confirm func([]string) error) ([]findi
 func (p Plane) deliver(ctx context.Context, m message, sent map[string]bool) error {
 	switch {
 	case m.target == strings.TrimSuffix(p.Descriptor.StateMachine, "run")+"died":
-		// A sweep recovers every run whose execution has died.
+		// The event reports an interrupted execution. Start a sweep instead of redelivering the event, because a sweep recovers every interrupted
+		// run.
 		m = message{target: p.Descriptor.Janitor, payload: []byte(`{"action":"sweep"}`)}
 	case !slices.Contains([]string{p.function(layout.Trigger), p.function(layout.Janitor), p.function(layout.Rollout)}, m.target):
 		return errors.New("it is not for this control plane")

@@ -29,8 +29,8 @@ func assetStorage(message string) (finding, bool) {
 	return f, storageNotFound.MatchString(message)
 }
 
-// commandsIn returns the command that is quoted in advice, without adding the user's flags. It returns nil if the
-// advice says that the command needs other credentials.
+// commandsIn extracts the quoted command from an advice message, without adding the user's flags. It returns nil if the message says that
+// the command needs other credentials.
 func commandsIn(advice string) []string {
 	m := quotedCommand.FindStringSubmatch(advice)
 	if m == nil || strings.Contains(advice, "with credentials of") {

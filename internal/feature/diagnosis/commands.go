@@ -64,7 +64,7 @@ func (rd Reader) command(args, stackFlags []string) string {
 	return commandLine(slices.Concat([]string{"slipway"}, args, kept, stackFlags))
 }
 
-// aws returns an AWS CLI command, or nil with simulated AWS.
+// aws returns an AWS CLI command. It returns nil if AWS is simulated.
 func (rd Reader) aws(region string, args ...string) []string {
 	if rd.Simulated {
 		return nil

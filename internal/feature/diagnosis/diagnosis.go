@@ -41,7 +41,7 @@ type Cause struct {
 	RunID     string `json:"runId"`
 	Operation string `json:"operation,omitempty"`
 	Stack     string `json:"stack,omitempty"`
-	// Account is the stack's account, if the run has stacks in several.
+	// Account is the stack's account. It is set only if the run spans several accounts.
 	Account   string `json:"account,omitempty"`
 	LogicalID string `json:"logicalId,omitempty"`
 	Type      string `json:"type,omitempty"`
@@ -57,7 +57,7 @@ type Cause struct {
 	// Advice says what to do. Commands are the matching commands for a POSIX shell.
 	Advice   string   `json:"advice"`
 	Commands []string `json:"commands"`
-	// Evidence has the logs and other details that the reader's credentials could fetch.
+	// Evidence has the logs and other details that could be fetched with the user's credentials.
 	Evidence []Evidence `json:"evidence,omitempty"`
 
 	lead *Lead
@@ -78,7 +78,7 @@ type Reader struct {
 	// Profile is the user's AWS profile. Simulated is true with simulated AWS, for which no AWS CLI commands are suggested.
 	Profile   string
 	Simulated bool
-	// Checkout has the app's source files, if the reader has them.
+	// Checkout holds the app's source files, if the user has them locally.
 	Checkout fs.FS
 	// Home is the account and region in which a command looks for a stack when it is run with Flags.
 	Home Home
@@ -88,7 +88,7 @@ type Reader struct {
 	// Fetch fetches evidence with the user's own credentials. It may be nil.
 	Fetch Fetcher
 
-	// stacks are those of the run that is being diagnosed.
+	// stacks holds the stacks of the run that is being diagnosed.
 	stacks addrs.Set
 }
 
@@ -215,7 +215,7 @@ func (rd Reader) ending(r *timeline.Run) []Cause {
 	}
 	if r.Cancelled() {
 		c.Kind = "cancelled"
-	} else if r.Abandoned || r.Epoch > 1 { // another process has to recover the run, or has done so
+	} else if r.Abandoned || r.Epoch > 1 { // the run was interrupted, and either awaits recovery or has been recovered by another process
 		c.Kind = "interrupted"
 	}
 	if r.Command == runlog.CommandDeploy && r.Kind == runlog.KindStack && c.Kind != "failed" && len(r.Ops) > 0 {

@@ -26,7 +26,7 @@ const manifest = `{"version": "48.0.0", "artifacts": {"Shop": {
 		"/Shop/In.NestedStack/In.NestedStackResource": [{"type": "aws:cdk:logicalId", "data": "In"}],
 		"/Shop/In/Jobs/Resource": [{"type": "aws:cdk:logicalId", "data": "Jobs1", "trace": ["new In (/ci/lib/shop.ts:40:5)"]}]}}}}`
 
-// The resources of the cases. Jobs1 is the one that fails.
+// These are the resources that the test cases deploy. Jobs1 is the resource that fails.
 const (
 	queue  = `"First": {"Type": "AWS::SNS::Topic"}, "Jobs1": {"Type": "AWS::SQS::Queue", "DependsOn": "First"}, "Last": {"Type": "AWS::SNS::Topic", "DependsOn": "Jobs1"}`
 	twins  = `"First": {"Type": "AWS::SQS::Queue", "Properties": {"QueueName": "jobs"}}, "Jobs1": {"Type": "AWS::SQS::Queue", "Properties": {"QueueName": {"Fn::GetAtt": ["First", "QueueName"]}}}`

@@ -16,10 +16,10 @@ import (
 // Evidence is additional information from AWS about a cause, beyond the error message. It may contain secrets, so it is fetched with the
 // user's own credentials and never stored.
 type Evidence struct {
-	// Title describes the evidence, for example as the log of a function.
+	// Title says what the evidence is, such as a function's log.
 	Title string   `json:"title"`
 	Lines []string `json:"lines,omitempty"`
-	// Problem says why there are no lines.
+	// Problem is the reason why no lines of evidence could be fetched.
 	Problem string `json:"problem,omitempty"`
 }
 
@@ -100,7 +100,7 @@ const (
 	fetchTimeout = 15 * time.Second
 )
 
-// AddEvidence fetches the evidence for the first causes that have a lead.
+// AddEvidence fetches evidence, such as logs, for the first mostLeads causes that have a Lead.
 func (rd Reader) AddEvidence(ctx context.Context, causes []Cause) {
 	if rd.Fetch == nil || rd.Simulated {
 		return
@@ -121,7 +121,7 @@ func (fetch Fetcher) Remembering(clk clock.Clock) Fetcher {
 	if fetch == nil {
 		return nil
 	}
-	const lifetime = 10 * time.Second // Logs arrive with a delay.
+	const lifetime = 10 * time.Second // Cache only briefly, because more log lines may still arrive.
 	var mu sync.Mutex
 	var expires time.Time
 	known := map[Lead][]Evidence{}

@@ -8,8 +8,8 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/state"
 )
 
-// Home is the default account and region of the user's commands. A suggested command gets extra flags if its stack is
-// elsewhere. The zero value adds none.
+// Home is the default account and region of the user's commands. A suggested command gets extra flags if its stack is in another account
+// or region. With the zero Home, no flags are added.
 type Home struct {
 	Account, Region string
 	// PlaneRegion is the region of the control plane, or "" without one.
@@ -19,9 +19,9 @@ type Home struct {
 // AppFlags returns the flags for a command that reads the stack from the app, such as deploy. The second argument holds all stacks of the
 // same run.
 //
-// If all of those stacks are in the same non-default region, that region may have come from --region, so the command needs that flag too.
-// The flag must not move the stacks' dependencies to that region. If a stack was deployed alone, the command therefore excludes its
-// dependencies.
+// If all stacks of the run are in the same non-default region, the user may have passed --region, so the suggested command includes that
+// flag. The flag could also redirect a stack's dependencies to that region. To prevent this, the command excludes the dependencies of a
+// stack that was deployed alone.
 func (h Home) AppFlags(stack runlog.StackRef, among *addrs.Set) []string {
 	flags := h.accountFlags(stack, among)
 	all := addrs.All(among)

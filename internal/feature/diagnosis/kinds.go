@@ -109,7 +109,8 @@ func permission(message string) finding {
 	return f
 }
 
-// handlerLog returns the commands that read the log of a custom resource's function, if the run shows which function that is.
+// handlerLog returns the commands that read the log of a custom resource's handler, if the handler's Lambda function can be identified
+// from the run.
 func (rd Reader) handlerLog(r *timeline.Run, op *timeline.Op) []string {
 	var commands []string
 	for _, id := range op.After {

@@ -59,7 +59,7 @@ func (w *watcher) log(group, message string, age time.Duration) {
 	w.events[group] = append(w.events[group], Event{ID: message, Message: message, Time: time.Now().Add(-age)})
 }
 
-// expect follows the logs for some seconds, and compares what is shown.
+// expect follows the logs for the given number of seconds, and checks that the output matches want.
 func (w *watcher) expect(t *testing.T, seconds time.Duration, want ...string) {
 	t.Helper()
 	ctx, cancel := context.WithTimeout(t.Context(), seconds*time.Second)

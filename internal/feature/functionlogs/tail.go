@@ -16,7 +16,7 @@ import (
 const (
 	// roundEvery is the minimum time between two requests for one group, as in the CDK CLI.
 	roundEvery = 2 * time.Second
-	// requestEvery keeps the requests within the lowest quota of FilterLogEvents, which is five a second
+	// requestEvery is the minimum time between any two requests. It stays within the lowest FilterLogEvents quota, five requests a second
 	// (https://docs.aws.amazon.com/AmazonCloudWatch/latest/logs/cloudwatch_limits_cwl.html).
 	requestEvery = 200 * time.Millisecond
 	// lateness is how late an event may arrive and still be shown. A function's instances deliver their events
@@ -24,7 +24,7 @@ const (
 	lateness = 30 * time.Second
 )
 
-// Event is one log event. Its message is the function's own text.
+// Event is one log event. Its message is the text that the function logged.
 type Event struct {
 	ID      string
 	Time    time.Time
@@ -56,10 +56,11 @@ type group struct {
 	stack       runlog.StackRef
 	name, label string
 	read        Reader
-	// since is the start time of the next request. seen maps event IDs to timestamps, for the events after that time that were already shown.
+	// since is the start time for the next request. seen maps event IDs to timestamps. It holds the already shown events that the next request
+	// will return again.
 	since time.Time
 	seen  map[string]time.Time
-	// denied stops the requests until the next deploy.
+	// denied is true if AWS denied access to the log group. The group is then not polled again until the next deploy.
 	denied bool
 }
 
@@ -68,7 +69,8 @@ type problem struct {
 	denied bool
 }
 
-// Set replaces a stack's log groups with a result of Groups. A newly added group is followed starting at the given time.
+// Set replaces the log groups that are followed for a stack. labels is the map that Groups returns. A newly added group is followed
+// starting at the given time.
 func (t *Tail) Set(stack runlog.StackRef, labels map[string]string, read Reader, since time.Time) {
 	t.groups = slices.DeleteFunc(t.groups, func(g *group) bool { return g.stack == stack && labels[g.name] == "" })
 	for _, name := range slices.Sorted(maps.Keys(labels)) {

@@ -23,7 +23,7 @@ type Standby struct {
 	Plane       string `json:"plane"`
 	Region      string `json:"region"`
 	StateBucket string `json:"stateBucket"`
-	// Roles has the ARNs of those function roles of the standby that assume execution roles.
+	// Roles has the role ARNs of the standby's Lambda functions. It includes only the functions that assume execution roles.
 	Roles []string `json:"roles"`
 }
 
@@ -48,7 +48,7 @@ func FindStandby(ctx context.Context, cfg aws.Config, name string) (*Standby, er
 	return s, nil
 }
 
-// Standby returns the standby of an execution role's stack, or nil.
+// Standby returns the standby control plane that is recorded in an execution role's stack, or nil if there is none.
 func (s Stack) Standby() (*Standby, error) {
 	text, ok := s.Outputs[StandbyOutput].(string)
 	if !ok {

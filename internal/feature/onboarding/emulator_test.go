@@ -132,7 +132,7 @@ func TestAssetsAreDeletedOnlyOnRequest(t *testing.T) {
 	e := newEmulated(t)
 	e.apply(e.full, createsAll)
 	client := store.NewClient(e.cfg, "")
-	// Moto ignores the conditions of the bucket's policy, and would deny everybody.
+	// Delete the bucket policy, because Moto ignores its conditions and would deny every request.
 	_, err := client.DeleteBucketPolicy(t.Context(), &s3.DeleteBucketPolicyInput{Bucket: &e.storage.Bucket})
 	e.must(err)
 	_, err = client.PutObject(t.Context(), &s3.PutObjectInput{Bucket: &e.storage.Bucket, Key: new("code.zip")})

@@ -37,7 +37,7 @@ const None = "none"
 
 // Request describes what the account should have. For a role that exists, a setting that is left empty keeps its value.
 type Request struct {
-	// Account is the account of the credentials.
+	// Account is the account to onboard. It is the account that the credentials belong to.
 	Account string
 	// Regions lists the regions that get asset storage. It must not be empty.
 	Regions []string
@@ -45,7 +45,7 @@ type Request struct {
 	Qualifier string
 	// OwnStorage creates Slipway's own asset storage in addition to the storage for Qualifier.
 	OwnStorage bool
-	// AssetsOnly leaves the role alone.
+	// AssetsOnly restricts the request to the asset storage. The execution role is not touched.
 	AssetsOnly bool
 
 	// RoleName may begin with a path: "team/deploy".
@@ -65,7 +65,7 @@ type Request struct {
 	// ExternalID is the external ID that the control plane must send to assume the role. If neither the request nor the role has an external
 	// ID, a random ID is generated.
 	ExternalID string
-	// Principals may assume the role with --direct: ARNs of roles and users, or account IDs.
+	// Principals lists who may assume the role with --direct. Each item is a role ARN, a user ARN or an account ID.
 	Principals []string
 	// Policies are the ARNs of the role's managed policies, and Boundary is the ARN of its permissions boundary.
 	Policies []string
@@ -92,7 +92,8 @@ var (
 	externalID = lazy.Regexp(`^[\w+=,.@:/-]{8,1000}$`)
 )
 
-// Check reports the first invalid value, in terms of the command's flags. It ignores Account and needs no region.
+// Check validates the request and returns an error for the first invalid value. The error refers to the corresponding command-line flag.
+// Check ignores Account and does not require a region.
 func (r Request) Check() error {
 	invalid := func(value, what, next string) error {
 		return diag.Diagnostics{{Severity: diag.Error, Summary: fmt.Sprintf("%q is not %s", value, what), Next: next}}
@@ -171,12 +172,12 @@ const (
 	Keep   Action = "keep"
 )
 
-// Step is what happens to one resource.
+// Step is the planned action for one resource.
 type Step struct {
 	Action Action
 	// Type is "role", "bucket" or "repository". A role has no Region.
 	Type, Name, Region string
-	// Details say what is set, or why the resource is kept.
+	// Details lists the settings that the step applies, or the reason why the resource is kept.
 	Details []string
 
 	apply func(context.Context) error
@@ -185,7 +186,7 @@ type Step struct {
 // Plan has a step for each resource, in the order in which they are applied.
 type Plan struct {
 	Steps []Step
-	// Role is the role as it will be; nil for a request that is AssetsOnly or Destroy.
+	// Role is the execution role as it will be after Apply. It is nil if the request sets AssetsOnly or Destroy.
 	Role *Role
 	// Warnings lists the storage settings that Apply could not set because AWS denied access.
 	Warnings diag.Diagnostics

@@ -31,7 +31,7 @@ type Trust struct {
 	Principals []string
 }
 
-// The Sids by which a later command finds the settings in the trust policy.
+// These are the Sids of the trust policy's statements. Later commands use them to read the settings back from the policy.
 const (
 	sidPlane      = "ControlPlane"
 	sidIdentity   = "ControlPlaneSourceIdentity"

@@ -29,10 +29,10 @@ import (
 type Role struct {
 	ARN string
 	Trust
-	// Policies are the ARNs of its managed policies, and Boundary is the ARN of its permissions boundary, if it has one.
+	// Policies holds the ARNs of the role's managed policies. Boundary is the ARN of the role's permissions boundary, if there is one.
 	Policies []string
 	Boundary string
-	// Base is its inline policy.
+	// Base is the role's inline policy.
 	Base iampolicy.Document
 	Tags map[string]string
 }
@@ -59,7 +59,7 @@ type existingRole struct {
 	trustPolicy iampolicy.Document
 }
 
-// roleClient works on the role of a request.
+// roleClient reads and changes the IAM role that a Request specifies.
 type roleClient struct {
 	*iam.Client
 	clock     clock.Clock
@@ -332,7 +332,7 @@ func (c roleClient) create(ctx context.Context, nameWithPath string, want *Role)
 	}
 }
 
-// longestPause ends the wait for a new role after about half a minute in total.
+// longestPause is the longest backoff delay while waiting for a new role. It limits the total wait to about half a minute.
 const longestPause = 16 * time.Second
 
 // update updates the role. It sets a new permissions boundary before all other changes, and removes an old boundary after them. An

@@ -12,7 +12,7 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/iampolicy/attached/attachedtest"
 )
 
-// wantedRole returns the role that a request leads to. have may be nil.
+// wantedRole returns the role that would result from a request. The existing role may be nil.
 func wantedRole(t *testing.T, r Request, have *existingRole) *Role {
 	t.Helper()
 	const policy = "arn:aws:iam::aws:policy/PowerUserAccess"

@@ -16,7 +16,7 @@ import (
 // These limits keep a type error short, because the error is stored in a run's header, which has a size limit.
 const (
 	mostMistakes      = 10
-	longestExpression = 4096 // bytes
+	longestExpression = 4096 // in bytes
 )
 
 // mistake is one finding of typeCheck. correction is the replacement for the wrong text, or "" if there is no obvious
@@ -56,7 +56,7 @@ func correct(source string, positions *ast.SourceInfo, mistakes []mistake) strin
 		return int(at.Start)
 	}
 	for _, m := range slices.SortedFunc(slices.Values(mistakes), func(a, b mistake) int { return cmp.Compare(start(b), start(a)) }) {
-		runes := []rune(source) // CEL counts code points
+		runes := []rune(source) // CEL's positions are in code points, not bytes
 		from := min(max(start(m), 0), len(runes))
 		head := string(runes[:from])
 		tail := string(runes[from:])

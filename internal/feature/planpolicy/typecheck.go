@@ -81,7 +81,7 @@ func (c *checker) infer(e ast.Expr, vars scope) *valueType {
 	return c.declared(e)
 }
 
-// declared is the type that CEL's checker has found.
+// declared returns the type that CEL's own checker inferred for an expression.
 func (c *checker) declared(e ast.Expr) *valueType {
 	switch c.tree.GetType(e.ID()).Kind() {
 	case types.BoolKind:
@@ -169,8 +169,8 @@ func (c *checker) index(e ast.Expr, of, key *valueType) *valueType {
 	return c.key(of, key, true)
 }
 
-// key checks each string that is used as a key of an object. If the key can be only one string, it returns the type of
-// that field.
+// key checks that every string to which an index expression can evaluate is a field of the object. If there is only one such string, it
+// returns the type of that field.
 func (c *checker) key(of, key *valueType, quoted bool) (t *valueType) {
 	if key == nil || of == nil || of.kind != kindObject {
 		return nil

@@ -9,9 +9,9 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/runlog"
 )
 
-// bypassWarnings finds the rules that require no approval and let a request bypass the approval that rule i requires. A request is
-// governed by the first rule that allows it. An earlier rule therefore applies to every request that both rules allow. A later rule
-// applies to the requests that use an option or a role that rule i does not allow.
+// bypassWarnings warns about other rules through which a request could bypass the approval that rule i requires. A request is governed by
+// the first rule that allows it. An earlier rule without approval is therefore a bypass for every request that both rules allow. A later
+// rule without approval is a bypass if it allows an option or a role that rule i does not.
 func bypassWarnings(p admission.Policy, i int, own string) (found diag.Diagnostics) {
 	strict := p.Rules[i]
 	if strict.Approval == nil {

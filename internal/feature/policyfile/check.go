@@ -63,7 +63,7 @@ func warning(summary, detail, next string) diag.Diagnostic {
 	return diag.Diagnostic{Severity: diag.Warning, Summary: summary, Detail: detail, Next: next}
 }
 
-// principalWarnings warns about each principal or approver in a rule that would not match the caller whom the author apparently meant.
+// principalWarnings warns about principals and approvers in a rule that are written in a form that won't match the intended caller.
 func principalWarnings(p admission.Policy, i int) (found diag.Diagnostics) {
 	rule := p.Rules[i]
 	name := RuleName(p, i)

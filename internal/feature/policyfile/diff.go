@@ -8,7 +8,8 @@ import (
 const (
 	// contextLines is how many unchanged lines are shown before and after a change.
 	contextLines = 3
-	// maxCells bounds the memory of a comparison. Beyond it, all lines between the first and the last change count as changed.
+	// maxCells limits the size of the table that the diff algorithm allocates. If the table would be larger, all lines between the first and
+	// the last change are treated as changed.
 	maxCells = 1 << 22
 )
 

@@ -111,7 +111,7 @@ func (d Directory) id(ctx context.Context, principal string) (string, error) {
 func (d Directory) Resolve(ctx context.Context, body []byte) ([]byte, error) {
 	root, invalid := input.Parse(body)
 	if invalid != nil {
-		return body, nil //nolint:nilerr // Check reports it
+		return body, nil //nolint:nilerr // Check reports the syntax error later
 	}
 	var problems diag.Diagnostics
 	for _, v := range slices.Concat(find(&root, "rules", "*", "principals", "*"), find(&root, "rules", "*", "approval", "by", "*")) {

@@ -26,7 +26,7 @@ type played struct {
 	outcome      string
 	done, undone []*timed
 	irreversible []plan.Irreversible
-	// start is when the stack's deploy begins, and back is when its rollback begins.
+	// start is the time at which the stack's deploy begins. The field "back" is the time at which its rollback begins.
 	start, back time.Duration
 }
 
@@ -120,7 +120,7 @@ func (p *player) rollBack(s *played) time.Duration {
 	return length(s.undone)
 }
 
-// calls is a map from each plan action to the provider operation whose latency the action has.
+// calls maps each plan action to the provider operation that determines its latency. For example, a replacement takes as long as a CREATE.
 var calls = map[plan.Action]string{plan.ActionCreate: "CREATE", plan.ActionReplace: "CREATE", plan.ActionUpdate: "UPDATE", plan.ActionDelete: "DELETE"}
 
 func (p *player) takes(s *played, op plan.Operation) time.Duration {

@@ -69,7 +69,7 @@ type Step struct {
 	LogicalID string      `json:"logicalId"`
 	Type      string      `json:"type"`
 	Action    plan.Action `json:"action"`
-	// Wave is one more than the wave of the step that this step last waited for.
+	// Wave is the step's depth in the schedule. If the last step that it waited for is in wave N, this step is in wave N+1.
 	Wave int `json:"wave"`
 	// Start is when the step starts, and Seconds is how long it takes.
 	Start   float64 `json:"start"`
