@@ -14,7 +14,8 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/runlog"
 )
 
-// latency reads the seconds from the name of the type. A deletion takes one second.
+// latency is a fake Latency that parses an operation's duration, in seconds, from the resource type's name. A deletion always takes one
+// second.
 func latency(typeName, operation, _ string, _ provider.WaitMode) (typical, slow time.Duration) {
 	n, _ := strconv.Atoi(typeName)
 	if operation == "DELETE" {

@@ -15,7 +15,7 @@ import (
 // templatesAtOnce is how many templates are kept in memory while they are deleted.
 const templatesAtOnce = 4 * concurrency
 
-// Delete deletes what Find found.
+// Delete deletes the runs and templates that Find selected.
 func (c *Collection) Delete(ctx context.Context) error {
 	for _, id := range c.Runs {
 		if err := c.deleteRun(ctx, c.expired[id], c.keys[id]); err != nil {

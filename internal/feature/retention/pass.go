@@ -44,8 +44,8 @@ type Pass struct {
 	Before time.Time `json:"before,omitzero"`
 	// TemplatesAt is when the latest search for templates began.
 	TemplatesAt time.Time `json:"templatesAt,omitzero"`
-	// Templates are the keys of the old templates that no scanned run document refers to. After is the key of the last
-	// scanned document.
+	// Templates holds the keys of old templates to which no reference has been found so far. After is the key of the last run document that
+	// was scanned for references.
 	Templates []string `json:"templates,omitempty"`
 	After     string   `json:"after,omitempty"`
 }
@@ -102,7 +102,7 @@ func (c *Collection) scanStacks(ctx context.Context) error {
 	return nil
 }
 
-// deleteRuns deletes the expired deployments of the next period.
+// deleteRuns reads the next batch of runs from the run log, and deletes the expired deployments among them.
 func (p *Pass) deleteRuns(ctx context.Context, c *Collection, now time.Time) error {
 	batch, err := c.log.ListRuns(ctx, runlog.Filter{Before: p.Before, Limit: runsPerBatch})
 	if err != nil {

@@ -40,13 +40,13 @@ var (
 	named = lazy.Regexp(runIDForm + `|[0-9a-f]{64}`)
 )
 
-// Found is what can be deleted.
+// Found lists the runs and templates that can be deleted.
 type Found struct {
 	// Runs are the IDs of the runs, oldest first.
 	Runs []string `json:"runs"`
 	// Templates are the keys of the uploaded templates.
 	Templates []string `json:"templates"`
-	// Bytes is the total size of their objects.
+	// Bytes is the total size of the objects that would be deleted.
 	Bytes int64 `json:"bytes"`
 }
 

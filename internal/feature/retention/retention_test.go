@@ -32,7 +32,7 @@ func TestOnlyOldUnreferencedDataIsDeleted(t *testing.T) {
 		status     runlog.Status
 		namedBy    string
 	}{
-		{0, 9, runlog.StatusClosed, ""}, {0, 9, runlog.StatusClosed, ""}, // these are deleted
+		{0, 9, runlog.StatusClosed, ""}, {0, 9, runlog.StatusClosed, ""}, // these two runs should be deleted
 		{2, 1, runlog.StatusClosed, ""},
 		{3, 9, runlog.StatusClosed, ""}, {3, 9, runlog.StatusOpen, ""},
 		{5, 9, runlog.StatusClosed, ""}, {5, 9, runlog.StatusClosed, "slipway/stacks/A/r/sidecar.json"},

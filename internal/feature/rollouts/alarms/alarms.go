@@ -28,12 +28,12 @@ type Alarm struct {
 	State string `json:"state"`
 	// Reason explains the state.
 	Reason string `json:"reason,omitempty"`
-	// Fired is true if the alarm is in the state ALARM, or has been at any time since the time that was passed to the Reader.
+	// Fired is true if the alarm is in the ALARM state now, or was in that state at any point after the Reader's "since" argument.
 	Fired bool `json:"-"`
-	// Raised is true if the alarm entered the state ALARM after the time that was passed to the Reader. If Fired is true and Raised is false,
-	// the alarm was already firing at that time.
+	// Raised is true if the alarm entered the ALARM state after the Reader's "since" argument. If Fired is true and Raised is false, the alarm
+	// was already firing at that time.
 	Raised bool `json:"-"`
-	// Assumed is true for a simulated alarm that nobody has set.
+	// Assumed is true for a simulated alarm whose state was never set and is assumed to be OK.
 	Assumed bool `json:"-"`
 }
 

@@ -15,19 +15,19 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/runlog"
 )
 
-// The built-in functions, each with its inputs → outputs. A function that fails returns {failure}.
+// These are the names of the built-in functions. A function that fails returns an object with the key "failure".
 const (
 	Prefix   = "builtin://slipway."
-	Check    = Prefix + "check"    // calls → failures, each with the index of a call that would be rejected
-	Services = Prefix + "services" // environment, services → the services that are stacks, dependencies first
-	Deploy   = Prefix + "deploy"   // environment, service, options → run; the driver of release 0.2.0 deploys one stack at a time
-	Destroy  = Prefix + "destroy"  // same as Deploy
-	Verify   = Prefix + "verify"   // environment, service → run
+	Check    = Prefix + "check"    // Input: calls. Output: failures, each with the index of a call that would be rejected.
+	Services = Prefix + "services" // Inputs: environment, services. Output: the services that are stacks, dependencies first.
+	Deploy   = Prefix + "deploy"   // Inputs: environment, service, options. Output: run. The driver of release 0.2.0 uses it to deploy one stack at a time.
+	Destroy  = Prefix + "destroy"  // The inputs and the output are the same as for Deploy.
+	Verify   = Prefix + "verify"   // Inputs: environment, service. Output: run.
 	Smoke    = Prefix + "smoke"    // Inputs: either function, or environment + service + output. Further inputs: payload, repeatable.
 	Probe    = Prefix + "probe"    // Inputs: either url, or environment + service + output. Further inputs: path, status, contains.
 	// DeployAll runs one deployment in each environment, all at once.
-	DeployAll = Prefix + "deploy_all" // environments, services, options → failures, by environment and service
-	Bake      = Prefix + "bake"       // environments, services, alarms, seconds, interval, allowNoData
+	DeployAll = Prefix + "deploy_all" // Inputs: environments, services, options. Output: failures, by environment and service.
+	Bake      = Prefix + "bake"       // Inputs: environments, services, alarms, seconds, interval, allowNoData.
 )
 
 // Call is a call to a built-in function.
@@ -111,7 +111,7 @@ func (c Call) Need(o *spec.Order) (Need, error) {
 	return need, nil
 }
 
-// checkAlarms rejects an alarm whose service or account is not among those of the step.
+// checkAlarms rejects an alarm that belongs to a service or account that the step does not cover.
 func checkAlarms(list []Alarm, w Work) error {
 	for _, a := range list {
 		if _, _, err := w.Locate(a); err != nil {

@@ -109,7 +109,7 @@ func (w *Work) readGroup() error {
 	return nil
 }
 
-// readMoves reads {"Service.OldId": "Service.NewId"}.
+// readMoves parses the "moves" option, which has the form {"Service.OldId": "Service.NewId"}.
 func (w *Work) readMoves(value any) error {
 	pairs, ok := value.(map[string]any)
 	if !ok {

@@ -25,11 +25,12 @@ type Work struct {
 	// that they had before.
 	Version   string
 	Returning bool
-	// Inherits has the parameters that the stacks had in the version that they revert to, by runlog.StackRef.String.
+	// Inherits holds each stack's parameter values from the version that is being restored. It is keyed by runlog.StackRef.String.
 	Inherits map[string]*request.Inherited
-	// StepOptions are the options of the step, with the settings of cdk.json.
+	// StepOptions holds the step's options, merged with the settings from cdk.json.
 	StepOptions map[string]any
-	// Moves and OnDrift are the options that need a state command before the deploy. The moves have no Resource.
+	// Moves and OnDrift are the step options that require a separate command before the deploy: a refactor and a drift check. The Resource
+	// field of each move is unset.
 	Moves   []versions.Move
 	OnDrift string
 	run.Submission
@@ -89,7 +90,7 @@ func (w Work) Preview() Work {
 	return w
 }
 
-// Readiness returns the plan that only checks the roles and the asset storage of a deploy.
+// Readiness returns a Work for a plan run that only checks the roles and the asset storage that the deploy needs.
 func (w Work) Readiness() Work {
 	w.Of = w.Command
 	w.Command = runlog.CommandPlan
@@ -97,7 +98,7 @@ func (w Work) Readiness() Work {
 	return w
 }
 
-// Task returns a state command on the stacks of a deploy.
+// Task returns a Work that runs a state command, such as a drift check, on the same stacks as w.
 func (w Work) Task(command runlog.Command, input any) Work {
 	body, _ := json.Marshal(input) // This can't fail, because the inputs contain only strings and booleans.
 	w.Command = command

@@ -25,7 +25,7 @@ import (
 // defaultBakeInterval is the interval at which a bake step reads its alarms, unless the step sets another interval.
 const defaultBakeInterval = 30 * time.Second
 
-// watched are the names of some alarms in the account and region of a target.
+// watched holds the names of the alarms to watch in one target's account and region.
 type watched struct {
 	at    spec.Target
 	names []string

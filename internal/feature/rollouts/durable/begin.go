@@ -126,8 +126,8 @@ func (e *Engine) prepareRetry(ctx context.Context, o *spec.Order) error {
 	o.Origin.FirstUpload = cmp.Or(failed.Origin.FirstUpload, failed.Origin.Upload)
 	o.Start.Version = failed.Version()
 	o.Start.FirstStep = failed.Start.FirstStep
-	// A failure of the initial checks also has a position in the flow, but the stages before that position have not run and must not be
-	// skipped.
+	// Skip earlier stages only if the failed rollout got past its initial checks. A failed check also reports a position in the flow, although
+	// no stage before that position has run.
 	if at := summary.Failure.Position; len(at) > 0 && hasBegun(j.Events) {
 		o.Start.FirstStep = max(at[0], o.Start.FirstStep)
 	}

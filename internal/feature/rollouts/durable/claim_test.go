@@ -42,7 +42,7 @@ func TestAClaimFindsARunThatIsSubmittedJustBeforeItIsWritten(t *testing.T) {
 	play(t, func(w *world) {
 		older, _ := w.claimAs("1")
 		w.engine.Runs.Objects = interpose(w.engine.Runs.Objects, func(c intercept.Call) {
-			if c.Writes { // the older rollout still finds its own claim, so it starts the run
+			if c.Writes { // simulate a race: the older rollout starts its run just before its claim on the stack is overwritten
 				_, err := w.engine.Runs.Log.CreateRun(w.t.Context(), runlog.Header{
 					RunID: older, Root: older, Kind: runlog.KindDeployment, Command: runlog.CommandDeploy, Status: runlog.StatusNew, CreatedAt: time.Now(),
 				})
@@ -61,7 +61,7 @@ func TestARunThatIsNeverSubmittedIsNotAwaitedAndIsForgotten(t *testing.T) {
 		if _, earlier := w.claimAs("2"); len(earlier) > 0 {
 			t.Errorf("the newer rollout waits for %v", earlier)
 		}
-		time.Sleep(submitTime + time.Second) // virtual time
+		time.Sleep(submitTime + time.Second) // the test runs in virtual time, so this sleep returns at once
 		last, _ := w.claimAs("3")
 		record, _, err := w.engine.recordOf(w.t.Context(), contested)
 		if err != nil || !slices.Equal(record.Runs, []string{last}) {

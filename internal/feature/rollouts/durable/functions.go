@@ -18,7 +18,7 @@ import (
 )
 
 const (
-	// callTime is the timeout of a function. leaseTime adds the time that the caller needs to record the result.
+	// callTime is the timeout of a function call. leaseTime is callTime plus the time that the caller needs to record the result.
 	callTime  = 5 * time.Minute
 	leaseTime = callTime + time.Minute
 )

@@ -13,7 +13,7 @@ import (
 )
 
 const (
-	// shortWait is the longest wait that a cancellation does not interrupt.
+	// shortWait is the threshold for interruptible waits. Cancelling a rollout interrupts only waits that are longer than this.
 	shortWait = 10 * time.Second
 	// expired is the result of an approval request that has timed out.
 	expired = "expired"

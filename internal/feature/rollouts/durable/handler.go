@@ -32,7 +32,7 @@ const (
 	kindAgain    = "AGAIN"    // start the next turn at once
 	kindRun      = "RUN"      // execute the run RunID in the execution named Execution
 	kindRuns     = "RUNS"     // execute all Runs at once
-	kindWait     = "WAIT"     // wait for Seconds, which simulated AWS shortens
+	kindWait     = "WAIT"     // wait for Seconds; the wait is shorter if AWS is simulated
 	kindPark     = "PARK"     // wait for a signal, for at most Seconds of real time
 	kindContinue = "CONTINUE" // continue in a new execution named Execution
 	kindEnded    = "ENDED"
@@ -60,7 +60,7 @@ const (
 	// turnsPerExecution is the number of turns after which a new execution continues the rollout. A turn adds at most 15 history events,
 	// not counting retries, and 10 more for each parallel run. So the history of an execution stays far below the limit of 25,000 events.
 	turnsPerExecution = 250
-	// longestPause limits the delay that a lost wake-up can cause.
+	// longestPause is the longest time that an execution waits between turns. It limits the delay if a wake-up is lost.
 	longestPause = 15 * time.Minute
 )
 

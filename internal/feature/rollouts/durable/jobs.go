@@ -19,7 +19,7 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/state"
 )
 
-// maxAttempts is how many times a job is submitted if each attempt conflicts with another run that changed the job's stacks first.
+// maxAttempts limits how many times a job is submitted. A job is resubmitted if another run changed one of its stacks first.
 const maxAttempts = 5
 
 // job is a deployment, destroy or plan that the pending call needs. Its progress is the replaylog.Job with the same key.
@@ -110,8 +110,8 @@ func (t *turn) advanceJob(ctx context.Context, j job, p *replaylog.Job) error {
 	if err != nil {
 		return err
 	}
-	// Cancel writes the stop signal and then looks for the run. This code creates the run and then looks for the signal, so at least one of
-	// the two cancels the run. The same ordering handles a race with a newer rollout that claims the stack.
+	// Check for a stop signal after creating the run. Cancel does the reverse: it writes the signal and then looks for the run. At least one
+	// side therefore sees both and cancels the run. The same ordering handles a race with a newer rollout that claims the stack.
 	stop, err := t.Stopped(ctx, t.order.ID)
 	if err == nil && stop == nil && j.work.Changes() && (h.Status == runlog.StatusNew || h.Result == runlog.ResultFailed) {
 		stop, err = t.supersededIn(ctx, j.work)
@@ -156,7 +156,7 @@ func (t *turn) advanceJob(ctx context.Context, j job, p *replaylog.Job) error {
 		return errAgain
 	case h.Failure != nil && h.Failure.Summary == request.SummaryUnexpectedState && p.Attempts < maxAttempts:
 		p.Attempts++
-		return errAgain // the next attempt checks whether the concurrent change to the stack makes the rollout stale
+		return errAgain // another run changed the stack; the next attempt checks whether the rollout may still overwrite it
 	case j.approved != nil && strings.Contains(cause(h), restore.HasChanged):
 		return t.freshness().stale(false, "%s", cause(h))
 	default:
@@ -186,7 +186,7 @@ func (t *turn) runOf(ctx context.Context, j job, p *replaylog.Job) (runlog.Heade
 			return h, err
 		}
 		if p.Execution != t.runner.Execution {
-			return h, errAgain // the run's request may already be stored, and may refer to a process that has died
+			return h, errAgain // use a new run, because an earlier execution may have stored a request that refers to a dead process
 		}
 	}
 	if stop, err := t.Stopped(ctx, t.order.ID); err != nil || stop != nil {

@@ -58,7 +58,7 @@ func TestNoStepWaitsOrFailsForTheReceiver(t *testing.T) {
 func TestTheTokenIsNeverStoredInPlainText(t *testing.T) {
 	play(t, func(w *world) {
 		ctx := w.t.Context()
-		w.status = func(*http.Request) int { return 400 } // the response contains the token
+		w.status = func(*http.Request) int { return 400 } // the receiver's error response echoes the bearer token
 		w.begin(approval)
 		synctest.Wait()
 		_, events := w.timeline()

@@ -93,7 +93,7 @@ func (t *turn) planReleased(ctx context.Context, request rollout.Data) error {
 			if w, err := builtin.NewWork(t.order, command, slices.Clone(earlier[key]), s.Options); err == nil {
 				moves[key] = append(moves[key], w.Moves...)
 				w.Moves = slices.Clone(moves[key])
-				w.Options.Outline = true // With an outline, the deploy fails if one of its input values has changed since the plan.
+				w.Options.Outline = true // Including an outline in the plan makes the later deploy fail if one of its input values has changed.
 				previews = append(previews, preview{
 					job:  job{key: planKey(s.Position, environment), work: w.Preview(), preview: true},
 					step: rollout.Data{Position: s.Position, Stage: s.Stage, StepType: s.Type, Environment: environment}, own: own,

@@ -12,8 +12,8 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/objectstore"
 )
 
-// beginPoll starts a rollout that reads an object every minute, for at most ten minutes, until a check passes. The object is the number
-// of reads so far. afterRead runs before each read returns.
+// beginPoll starts a rollout that reads an object every minute, for at most ten minutes, until a check passes. Each read returns the
+// number of reads so far. afterRead runs before each read returns.
 func (w *world) beginPoll(check string, afterRead func()) {
 	w.order.Functions["get_object"] = spec.Function{ARN: "get_object"}
 	w.function = func(string) (string, error) {
@@ -60,7 +60,7 @@ func TestACancellationEndsAPoll(t *testing.T) {
 
 func TestAnAttemptWhoseResultIsLostIsRepeated(t *testing.T) {
 	play(t, func(w *world) {
-		var cut atomic.Bool // true while the object store fails, from the first read until the next turn
+		var cut atomic.Bool // if true, the object store fails; set from the first read until the next turn
 		objects := w.engine.Runs.Objects
 		w.engine.Runs.Objects = intercept.Objects(func(c intercept.Call, do func(objectstore.Store) error) error {
 			if cut.CompareAndSwap(true, c.Writes) {

@@ -125,7 +125,7 @@ func (t *turn) driftJob(ctx context.Context, deploy job) (*job, error) {
 	return nil, nil
 }
 
-// driftReport returns the progress and the report of a job about drift. The progress is nil until the job is done.
+// driftReport returns the replay log entry and the report of a job that checks or reverts drift. The entry is nil until the job is done.
 func (t *turn) driftReport(ctx context.Context, key string) (*replaylog.Job, tasks.DriftReport, error) {
 	var report tasks.DriftReport
 	p := t.begun(key)

@@ -12,8 +12,8 @@ type counter struct {
 	Rank string `json:"rank"`
 }
 
-// takeRank returns a rank that is greater than every earlier rank, regardless of the callers' clocks. Earlier releases don't update the
-// counter, so takeRank also makes sure that the rank exceeds the ranks in the version records of the rollout's stacks.
+// takeRank assigns a rank, which orders rollouts from oldest to newest. The rank is greater than every earlier rank, regardless of the
+// callers' clocks. Earlier releases don't update the rank counter, so takeRank also checks the ranks in the stacks' version records.
 func (e *Engine) takeRank(ctx context.Context, o *spec.Order) (string, error) {
 	claimed, err := readAll(o.Targets(), func(target spec.Target) (string, error) {
 		r, _, err := e.recordOf(ctx, target.Place)
@@ -32,8 +32,8 @@ func (e *Engine) takeRank(ctx context.Context, o *spec.Order) (string, error) {
 			claimed = append(claimed, last.Rank)
 		}
 		next := &counter{Rank: o.RankAfter(claimed)}
-		// write returns a different pointer if its condition fails. Each conflict means that another rollout has made
-		// progress, so the loop ends.
+		// On a write conflict, the result is the other writer's document, and the loop retries. The loop terminates, because each conflict means
+		// that another rollout has made progress.
 		if stored, err := write(ctx, e, key, next, etag); err != nil || stored == next {
 			return next.Rank, err
 		}

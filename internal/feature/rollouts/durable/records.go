@@ -44,8 +44,8 @@ func (e *Engine) updateRecord(ctx context.Context, stack runlog.StackRef, change
 		if err != nil {
 			return err
 		}
-		// write returns a different pointer if its condition fails. Each conflict means that another rollout has made
-		// progress, so the loop ends.
+		// On a write conflict, the result is the other writer's record, and the loop retries. The loop terminates, because each conflict means
+		// that another rollout has made progress.
 		if stored, err := write(ctx, e, recordKey(stack), r, etag); err != nil || stored == r {
 			return err
 		}
@@ -111,8 +111,8 @@ func (e *Engine) forgetVersions(ctx context.Context) error {
 	if err != nil || len(old) == 0 {
 		return err
 	}
-	// Read the open rollouts before the version records. A rollout that ends between the two reads has written its records by the time they
-	// are read.
+	// Read the open rollouts before the version records. If a rollout ends between the two reads, the second read sees the records that it
+	// wrote.
 	needed, err := e.openVersions(ctx)
 	if err != nil {
 		return err
@@ -182,7 +182,7 @@ func (e *Engine) openVersions(ctx context.Context) (map[string]bool, error) {
 	return open, nil
 }
 
-// recordsIn returns the records of all stacks that the flow has in an environment.
+// recordsIn returns the version records of all the flow's stacks in an environment.
 func (t *turn) recordsIn(ctx context.Context, environment string) ([]*versions.Record, error) {
 	targets := slices.DeleteFunc(t.order.Targets(), func(target spec.Target) bool { return target.Environment != environment || target.Stack.Removed })
 	return readAll(targets, func(target spec.Target) (*versions.Record, error) {

@@ -98,7 +98,7 @@ func TestARolloutHaltsIfItsReplayDiffers(t *testing.T) {
 func TestAFunctionWhoseResponseIsLostIsRetriedOnlyIfIdempotent(t *testing.T) {
 	for calls, end := range map[int]string{1: "outcome_unknown", 2: "SUCCEEDED"} {
 		play(t, func(w *world) {
-			var cut atomic.Bool // true while the object store fails, from the function call until the next turn
+			var cut atomic.Bool // if true, the object store fails; set from the function call until the next turn
 			objects := w.engine.Runs.Objects
 			w.engine.Runs.Objects = intercept.Objects(func(c intercept.Call, do func(objectstore.Store) error) error {
 				if cut.CompareAndSwap(true, c.Writes) {
@@ -149,7 +149,7 @@ func BenchmarkReplay(b *testing.B) {
 	w := newWorld(b)
 	db, err := localdb.Open(filepath.Join(b.TempDir(), "db"))
 	w.must(err)
-	defer db.Close() //nolint:errcheck // it is temporary
+	defer db.Close() //nolint:errcheck // the database is temporary, so an error from Close doesn't matter
 	w.engine.Runs.Objects, err = local.New(db, clock.Real{})
 	w.must(err)
 	w.begin(slices.Repeat([]string{`{"type":"com.slipway.steps.smoke","function":"f"}`}, 666)...)

@@ -16,7 +16,7 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/state"
 )
 
-// family has the states of a stack and of its nested stacks, by name. Stacks without state are omitted.
+// family maps stack names to states, for one stack and its nested stacks. Stacks without state are omitted.
 type family map[string]observed
 
 // familyOf reads the states of a stack's nested stacks. The last argument is the state of the stack itself.
@@ -79,7 +79,7 @@ func placesOf(targets []spec.Target) []runlog.StackRef {
 	return collections.Map(targets, func(target spec.Target) runlog.StackRef { return target.Place })
 }
 
-// restoration returns the earlier resources and the moves that the deploy or the plan of w needs.
+// restoration returns the resources of earlier versions that w must restore, and the resource moves that w needs. w is a deploy or a plan.
 func (t *turn) restoration(ctx context.Context, w builtin.Work) (versions.Restoration, error) {
 	if w.Returning {
 		return t.restorationOfReturn(ctx, w)

@@ -93,7 +93,7 @@ func stackNames(stacks []runlog.StackRef) string {
 	return strings.Join(collections.Map(stacks, func(s runlog.StackRef) string { return s.Name }), ", ")
 }
 
-// returnWork returns the deployment for a spec.Return.
+// returnWork returns the deployment that reverts one environment to an earlier version, as r specifies.
 func (e *Engine) returnWork(ctx context.Context, o *spec.Order, r spec.Return) (builtin.Work, error) {
 	if _, err := kept.Of(e.Runs).Manifest(ctx, r.To); err != nil {
 		return builtin.Work{}, unavailable(r.To, err)
@@ -113,7 +113,7 @@ func (e *Engine) returnWork(ctx context.Context, o *spec.Order, r spec.Return) (
 		return builtin.Work{}, err
 	}
 	asVersion := *o
-	asVersion.Settings = nil // r.Options already has the version's settings.
+	asVersion.Settings = nil // r.Options already includes the settings of the version that is being restored.
 	w, err := builtin.NewWork(&asVersion, runlog.CommandDeploy, targets, r.Options)
 	w.Version = r.To
 	w.Returning = true
@@ -167,8 +167,8 @@ func (t *turn) revert(ctx context.Context) (*step, error) {
 	return nil, nil
 }
 
-// endReturn reports the result of the current spec.Return. A nil failure means success. In a revert command, the last result ends the
-// rollout.
+// endReturn reports the result of reverting one environment. A nil failure means success. If the rollout was started by a revert command,
+// the last environment's result ends the rollout.
 func (t *turn) endReturn(r spec.Return, failed *spec.Failure) {
 	e := eventlog.Event{Type: eventlog.RevertSucceeded, Data: rollout.Data{Environment: r.Environment}, Version: r.To}
 	if len(r.Left) > 0 {
@@ -191,8 +191,8 @@ func (t *turn) endReturn(r spec.Return, failed *spec.Failure) {
 	}
 }
 
-// planRevert plans every spec.Return of the revert. It requests an approval if one of them may lose data, discards a
-// change that was made outside a rollout, or can't restore its version.
+// planRevert plans the revert of each environment. It requests an approval if any of the reverts may lose data, discards a change that was
+// made outside a rollout, or can't restore the earlier version.
 func (t *turn) planRevert(ctx context.Context) error {
 	var previews []preview
 	for i, r := range t.j.Revert.Returns {
@@ -230,7 +230,7 @@ func (t *turn) planRevert(ctx context.Context) error {
 	return nil
 }
 
-// reasonsToAsk returns a sentence, without its full stop, for each reason why a spec.Return needs an approval.
+// reasonsToAsk returns the reasons why reverting an environment needs an approval. Each reason is a sentence without a final period.
 func (t *turn) reasonsToAsk(ctx context.Context, r spec.Return, made replaylog.Plan) ([]string, error) {
 	shown, err := t.show(ctx, made)
 	if err != nil {
@@ -290,7 +290,7 @@ func (t *turn) awaitRevertApproval(ctx context.Context) error {
 	return nil
 }
 
-// deployReturn deploys the plan of the next spec.Return. If the plan replaces a stateful resource, it has already been
+// deployReturn deploys the plan that reverts the next environment. Any replacement of a stateful resource in that plan has already been
 // approved.
 func (t *turn) deployReturn(ctx context.Context) error {
 	key := returnKey(t.j.Revert.Next)

@@ -38,7 +38,7 @@ type runner struct {
 	Sealed []byte   `json:"sealed,omitempty"`
 }
 
-// is reports whether the named execution is the runner's execution or a continuation of it.
+// is checks whether the named execution is assigned to the rollout, or continues the assigned execution.
 func (c *runner) is(execution string) bool {
 	return c != nil && c.Execution != "" && strings.HasPrefix(execution, c.Execution)
 }
@@ -105,9 +105,9 @@ func (e *Engine) Sweep(ctx context.Context) error {
 	return err
 }
 
-// Resume keeps a rollout running in the modes where an execution ends when its process exits. If no live process is running the rollout,
-// Resume runs the callback and, if the callback succeeds, takes over the rollout. It reports whether this process is busy with the
-// rollout. Only waiting for a decision doesn't count as busy.
+// Resume keeps a rollout running with --local and --direct, where an execution ends when its process exits. If no live process is running
+// the rollout, Resume runs the callback and, if the callback succeeds, takes over the rollout. It reports whether this process is busy
+// with the rollout. A process that is merely waiting for an approval decision is not busy.
 func (e *Engine) Resume(ctx context.Context, id string, ready func() error) (bool, error) {
 	c, etag, err := read[runner](ctx, e, openKey(id))
 	switch {
@@ -186,7 +186,8 @@ func (e *Engine) signaled(ctx context.Context, c *runner) (bool, error) {
 	return false, nil
 }
 
-// Paused reports whether the process that ran an open rollout has ended. It is for the modes in which an execution ends with its process.
+// Paused reports whether a rollout is unfinished and its process has exited. It applies to --local and --direct, where an execution ends
+// with its process.
 func (e *Engine) Paused(ctx context.Context, id string) (bool, error) {
 	c, _, err := read[runner](ctx, e, openKey(id))
 	return c != nil && c.Holder != "" && c.Holder != e.Runs.Holder && !e.Runs.Executions.HolderAlive(ctx, c.Holder), err

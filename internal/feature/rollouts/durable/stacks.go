@@ -44,7 +44,8 @@ func (t *turn) work(ctx context.Context, c builtin.Call) (any, error) {
 	return map[string]any{"run": p.Run}, nil
 }
 
-// deployAll executes a call that runs one deployment in each of several environments. Its result has the failures of their services.
+// deployAll executes a call that runs one deployment in each of several environments. The result lists the failures by environment and
+// service.
 func (t *turn) deployAll(ctx context.Context, c builtin.Call) (any, error) {
 	need, err := c.Need(t.order)
 	if err != nil {
@@ -128,7 +129,7 @@ func (t *turn) submit(ctx context.Context, j job, p *replaylog.Job, states []obs
 	case asPlanned:
 		req.PlanRun = j.approved.Run
 	case j.work.Command == runlog.CommandDeploy:
-		req.ShownIn = j.approved.Run // The rollout itself has changed a stack since the plan, so the plan only limits which resources the deploy may delete.
+		req.ShownIn = j.approved.Run // This rollout changed a stack after the plan was approved, so the deploy can't follow the plan exactly. The plan only limits which resources may be deleted.
 	}
 	if j.work.Changes() {
 		if req.After, err = t.claimAll(ctx, j.work, req, states); err != nil {
@@ -138,7 +139,7 @@ func (t *turn) submit(ctx context.Context, j job, p *replaylog.Job, states []obs
 	return t.Runs.Submit(ctx, req)
 }
 
-// request builds the request for some work, with the parameters of its version.
+// request builds the run request for w, using the parameter values of the version that w deploys.
 func (t *turn) request(ctx context.Context, w builtin.Work, runID string) (run.Request, error) {
 	secrets, err := t.parameters(ctx, w.Version)
 	if err != nil {
@@ -196,7 +197,7 @@ func (t *turn) parameters(ctx context.Context, version string) (spec.Secrets, er
 	return kept.Of(t.Runs).Parameters(ctx, version)
 }
 
-// unavailable converts the errors for a version that is gone, or encrypted with another key, to a *spec.Failure.
+// unavailable converts err to a *spec.Failure if err means that a stored version was deleted or is encrypted with another key.
 func unavailable(version string, err error) error {
 	if errors.Is(err, kept.ErrAbsent) || errors.Is(err, secret.ErrSealed) {
 		return spec.Failf("version_unavailable", "the version %s can't be deployed: %v", version, err)
@@ -327,7 +328,7 @@ func (t *turn) recordStack(ctx context.Context, w builtin.Work, stack runlog.Sta
 	}
 	left := versions.Result{Fingerprint: now.fingerprint, Content: now.Content, Parameters: now.parameters}
 	var after family
-	if err != nil { // somebody else has changed the stack already
+	if err != nil { // somebody else has changed the stack since the run, so the state that the run left is unknown
 		left = versions.Result{Fingerprint: "unknown", Content: "unknown"}
 	} else if after, err = t.familyOf(ctx, stack, now); unlessFailure(err) != nil {
 		return err
@@ -359,7 +360,7 @@ func (t *turn) recordStack(ctx context.Context, w builtin.Work, stack runlog.Sta
 // maxWarnings is how many warnings of one job become events of the rollout.
 const maxWarnings = 20
 
-// reportWarnings emits the warnings of a job's run, except for those that an earlier run of the job has had too.
+// reportWarnings emits the warnings of a job's run. It skips warnings that an earlier run of the same job already reported.
 func (t *turn) reportWarnings(ctx context.Context, p *replaylog.Job, runID string) error {
 	events, err := t.Runs.Log.Events(ctx, runID, "")
 	earlier := p.Warnings
@@ -396,7 +397,7 @@ func (t *turn) checkDependency(ctx context.Context, w builtin.Work, target spec.
 	return nil
 }
 
-// unchanged returns a failure if the plan of the run has changes.
+// unchanged checks that a run's plan has no changes, and returns a failure otherwise.
 func (t *turn) unchanged(ctx context.Context, runID string) error {
 	views, err := t.Runs.PlanViews(ctx, runID)
 	var differences []string

@@ -78,7 +78,7 @@ func (e *Engine) observe(ctx context.Context, stack runlog.StackRef) (observed, 
 }
 
 func hash(values ...any) string {
-	return fmt.Sprintf("%.16x", sha256.Sum256(fmt.Appendf(nil, "%q", values))) // fmt sorts the keys of maps
+	return fmt.Sprintf("%.16x", sha256.Sum256(fmt.Appendf(nil, "%q", values))) // the hash is deterministic, because fmt sorts map keys
 }
 
 // unlessFailure returns nil for a *spec.Failure, and any other error unchanged.
@@ -89,7 +89,8 @@ func unlessFailure(err error) error {
 	return err
 }
 
-// baseline returns spec.Start.Baseline. It ignores unreadable state, which the rollout's checks report.
+// baseline returns a digest of each stack's current state, for spec.Start.Baseline. It ignores unreadable state, because the rollout's
+// checks report that problem.
 func (e *Engine) baseline(ctx context.Context, targets []spec.Target) (map[string]string, error) {
 	states, err := readAll(targets, func(t spec.Target) (observed, error) {
 		now, err := e.observe(ctx, t.Place)
@@ -102,7 +103,7 @@ func (e *Engine) baseline(ctx context.Context, targets []spec.Target) (map[strin
 	return contents, err
 }
 
-// freshness decides whether the stacks of a rollout are stale.
+// freshness checks whether a rollout is stale, meaning that a stack has changed and the rollout must no longer overwrite it.
 type freshness struct {
 	*Engine
 	order *spec.Order
@@ -273,8 +274,8 @@ func (e *Engine) deploymentOf(ctx context.Context, runID string) (runlog.Header,
 	return h, err
 }
 
-// checkHeld fails if one of the stacks that an earlier step has deployed no longer has this rollout's version. A test
-// or a bake would then check the wrong version.
+// checkHeld checks that the stacks deployed by earlier steps still have this rollout's version. Without this check, a test or bake step
+// could examine the wrong version.
 func (t *turn) checkHeld(ctx context.Context, work []builtin.Work) error {
 	if t.order.Start == nil || t.summary.Step == nil {
 		return nil

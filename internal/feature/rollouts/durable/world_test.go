@@ -133,7 +133,8 @@ func (w *world) Function(context.Context, *spec.Order, spec.Function) (invoke.Fu
 	}, nil
 }
 
-// driver registers a handler for steps of the type com.x.own. Its body starts at line 2.
+// driver registers a handler for steps of the type com.x.own. The given lines form the handler's body, which starts at line 2 of the
+// driver.
 func (w *world) driver(lines ...string) {
 	w.order.Drivers = []rollout.Driver{{Name: "own.star", Source: "def _own(step, environment, services, version_set, report):\n  " +
 		strings.Join(lines, "\n  ") + "\ndef deploy():\n  register('com.x.own', run = _own)\n"}}
@@ -145,7 +146,7 @@ func (w *world) begin(steps ...string) {
 	w.notify(w.engine.Begin(w.t.Context(), w.order, spec.Secrets{Token: token}))
 }
 
-// notify checks the error of a user's command, and then lets the rollout react to it.
+// notify checks that a user's command succeeded, and then lets the rollout react to the command.
 func (w *world) notify(err error) {
 	w.t.Helper()
 	w.must(err)

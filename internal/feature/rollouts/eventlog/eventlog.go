@@ -13,17 +13,17 @@ import (
 // The event types that Slipway adds to those of the Starlark engine, each with the fields that it sets. They are not sent to the
 // receiver.
 const (
-	Started         = "com.slipway.rollout_started"  // By, Version; Message is the name of the flow
-	RunStarted      = "com.slipway.run_started"      // Run
-	Planned         = "com.slipway.planned"          // Data (the step), Run, Message (the number of changes)
-	PolicyDecided   = "com.slipway.policy_decided"   // Data.Resource, Data.DecisionID, Trigger, Result; By is the policy
-	ApprovalDecided = "com.slipway.approval_decided" // the request's Data, Result, By; Message is the comment
-	RevertStarted   = "com.slipway.revert_started"   // Data.Environment, Version
-	RevertSucceeded = "com.slipway.revert_succeeded" // Data.Environment, Version
-	RevertFailed    = "com.slipway.revert_failed"    // Data.Environment, Data.Reason, Data.Error, Version
-	Printed         = "com.slipway.printed"          // Message is what a driver printed
-	Warned          = "com.slipway.warning"          // Message
-	Ended           = "com.slipway.rollout_ended"    // Result; this is the last event
+	Started         = "com.slipway.rollout_started"  // Sets By, Version and Message (the name of the flow).
+	RunStarted      = "com.slipway.run_started"      // Sets Run.
+	Planned         = "com.slipway.planned"          // Sets Data (the step), Run and Message (the number of changes).
+	PolicyDecided   = "com.slipway.policy_decided"   // Sets Data.Resource, Data.DecisionID, Trigger, Result and By (the policy).
+	ApprovalDecided = "com.slipway.approval_decided" // Sets Data (from the approval request), Result, By and Message (the comment).
+	RevertStarted   = "com.slipway.revert_started"   // Sets Data.Environment and Version.
+	RevertSucceeded = "com.slipway.revert_succeeded" // Sets Data.Environment and Version.
+	RevertFailed    = "com.slipway.revert_failed"    // Sets Data.Environment, Data.Reason, Data.Error and Version.
+	Printed         = "com.slipway.printed"          // Sets Message (the text that a driver printed).
+	Warned          = "com.slipway.warning"          // Sets Message.
+	Ended           = "com.slipway.rollout_ended"    // Sets Result. This is a rollout's last event.
 )
 
 // Event is one entry in a rollout's log.
@@ -85,7 +85,7 @@ type Summary struct {
 	ApprovalUntil time.Time `json:"approvalUntil,omitzero"`
 	// Version is the ID of the rollout whose assembly this rollout deploys. For a retry it differs from ID, and for a revert it is empty.
 	Version string `json:"version,omitempty"`
-	// Commit is the git commit of that version, and Subject is the first line of its message.
+	// Commit is the git commit that the rollout deploys, and Subject is the first line of the commit message.
 	Commit  string `json:"commit,omitempty"`
 	Subject string `json:"subject,omitempty"`
 	// Paused is true if the status is RUNNING and the process that ran the rollout has ended. Only --local and --direct set it.

@@ -24,7 +24,8 @@ type finding struct {
 	// sameAs reports whether a problem that the Starlark engine reported is a duplicate of this finding. sameAs is nil if the engine can't
 	// detect this kind of problem.
 	sameAs func(engine rollout.Data) bool
-	// secret is true if the problem is a key that probably has parameter values, which would be stored in clear text with the spec.
+	// secret is true if the invalid key probably holds parameter values. Those values would be stored in clear text as part of the rollout's
+	// spec.
 	secret bool
 	// failsRollout is true if the engine does not detect the problem, but release 0.2.0 still reported it as a failed rollout.
 	failsRollout bool
@@ -35,7 +36,7 @@ func found(at rollout.Data, reason, message string) finding {
 	at.Reason = reason
 	at.Error = message
 	if at.Position == nil {
-		at.Position = []int{} // receivers require a position
+		at.Position = []int{} // event receivers require a position, even an empty one
 	}
 	return finding{Data: at}
 }
@@ -49,11 +50,11 @@ func findings(o *spec.Order) []finding {
 // account or the region of o.Origin is empty, two environments conflict only if they would conflict for every possible
 // account or region.
 //
-// The engine finds some of these problems too, and has its own reasons and messages for them. Use Merge to report both.
+// The Starlark engine finds some of the same problems, but words them differently. Use Merge to combine both lists without duplicates.
 func Problems(o *spec.Order) []rollout.Data { return Merge(o, nil) }
 
-// Merge returns the problems that the engine has found, unchanged. It appends each result of Problems that is not a duplicate of one of
-// them.
+// Merge combines the problems that the Starlark engine found with the results of Problems. The engine's problems come first, unchanged,
+// and duplicates of them are dropped.
 func Merge(o *spec.Order, engine []rollout.Data) []rollout.Data {
 	merged := slices.Clone(engine)
 	for _, f := range findings(o) {

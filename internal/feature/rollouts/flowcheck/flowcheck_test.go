@@ -51,7 +51,7 @@ func withSteps(steps string) string {
 	return `{environments: {a: {services: {web: {}}}, b: {services: {web: {}}}}, steps: [` + steps + `]}`
 }
 
-// expect compares problems with their positions and messages.
+// expect checks that the problems have the expected positions and messages.
 func expect(t *testing.T, problems []rollout.Data, want ...string) {
 	t.Helper()
 	var got []string

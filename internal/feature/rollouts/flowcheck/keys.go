@@ -44,13 +44,13 @@ func (u use) checkService(service string, settings map[string]any) []finding {
 	for _, key := range u.unknownKeys(settings, serviceKeys) {
 		f := found(at, flowInvalid, unknownKey(subject, key, serviceKeys))
 		if key == "parameters" {
-			f.sameAs = mentions(subject + " has parameters") // see spec.Order.Target
+			f.sameAs = mentions(subject + " has parameters") // spec.Order.Target reports the same problem
 		} else {
 			f.secret = nearMiss(key, "parameters") != ""
 		}
 		out = append(out, f)
 	}
-	// Built-in steps would ignore such a value, and use the stack that has the name of the service.
+	// Reject a "stack" setting that is empty or not a string. Built-in steps would ignore it and use the service's name as the stack name.
 	if stack, given := settings["stack"]; given && u.builtin {
 		if text, _ := stack.(string); text == "" {
 			out = append(out, found(at, flowInvalid, "the stack of "+subject+" must be a string that is not empty"))

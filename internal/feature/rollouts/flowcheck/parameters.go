@@ -85,7 +85,7 @@ func checkValue(t *template.Template, name, value, region string) []string {
 	for _, d := range append(diags, t.ZonesElsewhere(region, bound)...) {
 		problems = append(problems, texts.JoinNonEmpty(": ", d.Summary, d.Detail))
 	}
-	return slices.Compact(problems) // the items of a list may have the same problem
+	return slices.Compact(problems) // remove duplicates, because several items of a list may have the same problem
 }
 
 // needsValue reports whether t can't be deployed without a value for its only parameter. An unused parameter of an SSM type needs no

@@ -20,7 +20,7 @@ import (
 var flowSchema = sync.OnceValue(func() *jsonschema.Resolved {
 	var s jsonschema.Schema
 	if err := json.Unmarshal([]byte(rollout.FlowSchema()), &s); err != nil {
-		panic(err) // the schema is embedded
+		panic(err) // the schema is embedded, so an error is a bug
 	}
 	return mustResolve(&s)
 })
@@ -28,7 +28,7 @@ var flowSchema = sync.OnceValue(func() *jsonschema.Resolved {
 func mustResolve(s *jsonschema.Schema) *jsonschema.Resolved {
 	resolved, err := s.Resolve(nil)
 	if err != nil {
-		panic(err) // s is the embedded schema or a part of it
+		panic(err) // s comes from the embedded schema, so an error is a bug
 	}
 	return resolved
 }
@@ -107,7 +107,7 @@ func (e *explainer) malformed(at location, message string) {
 	e.findings = append(e.findings, f)
 }
 
-// follow returns the definition that s refers to, or else s.
+// follow resolves the $ref of s. If s has no $ref, it returns s.
 func (e *explainer) follow(s *jsonschema.Schema) *jsonschema.Schema {
 	if s != nil && s.Ref != "" {
 		return e.definitions[strings.TrimPrefix(s.Ref, "#/$defs/")]
@@ -115,7 +115,7 @@ func (e *explainer) follow(s *jsonschema.Schema) *jsonschema.Schema {
 	return s
 }
 
-// explain records how a value violates a schema, which may be nil.
+// explain records how a value violates a schema. The schema may be nil.
 func (e *explainer) explain(s *jsonschema.Schema, value any, at location) {
 	if s = e.follow(s); s == nil {
 		return

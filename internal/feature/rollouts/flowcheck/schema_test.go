@@ -12,7 +12,7 @@ import (
 	"github.com/slipway-cdk/slipway/internal/feature/rollouts/flowcheck"
 )
 
-// everyForm has the forms that release 0.2.0 documented, and those added since.
+// everyForm is a flow that uses all the syntax that release 0.2.0 documented, and all the syntax added since.
 const everyForm = `{$schema: flow.schema.json, x-shared: {any: thing},
 environments: {a: {services: {web: {}, data: {stack: db}}}, b: {services: {web: {}}}, "7": {services: {}}},
 steps: [

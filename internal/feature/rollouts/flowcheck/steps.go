@@ -30,7 +30,7 @@ func list(v any) []any {
 	return items
 }
 
-// name returns a value as the name of an environment. The engine also accepts a number as a name.
+// name converts a value from the flow to an environment name. Like the Starlark engine, it also accepts a number.
 func name(v any) (string, bool) {
 	switch v.(type) {
 	case nil, bool, []any, map[string]any:
@@ -68,7 +68,7 @@ func (s step) in(environment string) rollout.Data {
 
 // use describes the steps that work in an environment.
 type use struct {
-	// first is the location of the first such step. It has no position if no step uses the environment.
+	// first is the location of the first step that uses the environment. It has no position if there is no such step.
 	first rollout.Data
 	// builtin is true if any of the steps is built in. driver is true if any of them belongs to another driver.
 	builtin, driver bool
@@ -118,13 +118,13 @@ func checkNames(o *spec.Order, steps []step) []finding {
 	return out
 }
 
-// mentions matches the problems whose message contains a text.
+// mentions returns a predicate that matches the problems whose message contains the given text.
 func mentions(text string) func(rollout.Data) bool {
 	return func(d rollout.Data) bool { return strings.Contains(d.Error, text) }
 }
 
-// mentionsAt returns a predicate for the problems that are at the given position and whose message contains the given text. Text in a
-// step's path does not count.
+// mentionsAt returns a predicate that matches the problems at the given position whose message contains the given text. The word "steps"
+// in a path such as "steps[0]" does not count as a match.
 func mentionsAt(position []int, text string) func(rollout.Data) bool {
 	return func(d rollout.Data) bool {
 		return slices.Equal(d.Position, position) && strings.Contains(strings.ReplaceAll(d.Error, "steps[", "["), text)

@@ -24,7 +24,7 @@ import (
 )
 
 // maxSkew is how far a caller's clock may be ahead. S3 has the same limit. Without the limit, a rollout dated in the future would keep
-// appearing as the latest rollout, and users approve the latest rollout.
+// appearing as the latest, and could receive approvals that users meant for a newer rollout.
 const maxSkew = 15 * time.Minute
 
 // Admitter adds the "admit" action to a rollout engine: it checks and executes the messages that callers upload.
@@ -84,8 +84,8 @@ func (d Admitter) admit(ctx context.Context, key string) error {
 	return d.Engine.Reconcile(ctx, m.Rollout)
 }
 
-// respond stores the response to a query with the caller's reports. Plans contain property values, so the caller needs permission to plan
-// or to approve in order to see them.
+// respond executes a query, and stores the response in the same place as the caller's reports. Plans contain property values, so the
+// caller sees a plan only with permission to plan or to approve.
 func (d Admitter) respond(ctx context.Context, grant *admission.Grant, key string, m spec.Message) (err error) {
 	var response any
 	switch m.Query {

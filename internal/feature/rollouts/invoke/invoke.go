@@ -88,7 +88,7 @@ func (config Accounts) Lambda(function arn.ARN, role acting.Role, rollout string
 		}
 		if out.FunctionError != nil {
 			var failure struct{ ErrorType, ErrorMessage string }
-			_ = json.Unmarshal(out.Payload, &failure) // the call has failed even if the payload is not valid
+			_ = json.Unmarshal(out.Payload, &failure) // a decoding error is ignored, because the call is reported as failed either way
 			return nil, fmt.Errorf("%s: %s", cmp.Or(failure.ErrorType, *out.FunctionError), failure.ErrorMessage)
 		}
 		return out.Payload, nil

@@ -122,7 +122,7 @@ func Run(ctx context.Context, job Job, host rollout.Host, print func(string)) er
 	if err != nil {
 		return fmt.Errorf("finding this program, to run drivers with: %w", err)
 	}
-	var stderr strings.Builder // written only if the process crashes
+	var stderr strings.Builder // the child process writes to stderr only if it crashes
 	cmd := exec.CommandContext(ctx, self, Argument)
 	cmd.Args[0] = os.Args[0]
 	cmd.Env = []string{"GOMAXPROCS=2", "MALLOC_ARENA_MAX=1"}

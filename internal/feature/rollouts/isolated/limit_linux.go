@@ -15,6 +15,6 @@ func limitAddresses() {
 	sizes, _ := os.ReadFile("/proc/self/statm")
 	if _, err := fmt.Sscan(string(sizes), &pages); err == nil {
 		most := pages*uint64(os.Getpagesize()) + 3*Memory
-		_ = syscall.Setrlimit(syscall.RLIMIT_AS, &syscall.Rlimit{Cur: most, Max: most}) // it fails if the limit is already lower
+		_ = syscall.Setrlimit(syscall.RLIMIT_AS, &syscall.Rlimit{Cur: most, Max: most}) // the error is ignored, because Setrlimit fails if a lower limit is already in effect
 	}
 }

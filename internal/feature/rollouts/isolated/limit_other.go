@@ -2,6 +2,6 @@
 
 package isolated
 
-// limitAddresses does nothing here, so only watchMemory applies. Other kernels have no such limit, and the race detector maps more memory
-// than any limit would allow.
+// limitAddresses does nothing in this build, so only watchMemory limits memory. Kernels other than Linux have no address space limit, and
+// the race detector maps more memory than any limit would allow.
 func limitAddresses() {}

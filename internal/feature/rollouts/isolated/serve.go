@@ -25,7 +25,7 @@ func Serve() {
 	if len(os.Args) != 2 || os.Args[1] != Argument {
 		return
 	}
-	debug.SetMemoryLimit(Memory * 3 / 4) // collect garbage before it counts against the limit
+	debug.SetMemoryLimit(Memory * 3 / 4) // make the garbage collector run before the heap reaches the Memory limit
 	debug.SetMaxStack(Memory / 4)
 	limitAddresses()
 	go watchMemory()

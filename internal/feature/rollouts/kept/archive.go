@@ -14,13 +14,13 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/assembly"
 )
 
-// partSize is the size of a part before its encryption, in bytes.
+// partSize is the size in bytes of each part into which an archive is split, before encryption.
 const partSize = 8 << 20
 
 // pack builds an archive and passes each part to the flush callback. The add callback writes the archive's entries.
 func pack(add func(*tar.Writer) error, flush func(part []byte) error) error {
 	parts := &splitter{flush: flush}
-	compressed, _ := gzip.NewWriterLevel(parts, gzip.BestSpeed) // the level is valid
+	compressed, _ := gzip.NewWriterLevel(parts, gzip.BestSpeed) // NewWriterLevel fails only for an invalid compression level
 	archive := tar.NewWriter(compressed)
 	err := add(archive)
 	for _, w := range []io.Closer{archive, compressed, parts} {
@@ -81,7 +81,7 @@ func unpack(dir string, next func() ([]byte, error)) error {
 	if err != nil {
 		return err
 	}
-	defer root.Close() //nolint:errcheck // every file has been closed by then
+	defer root.Close() //nolint:errcheck // all extracted files are closed before the root, so no write error is lost
 	compressed, err := gzip.NewReader(&joiner{next: next})
 	if err != nil {
 		return err

@@ -24,7 +24,7 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/run/acting"
 )
 
-// namesPerCall is the limit of DescribeAlarms.
+// namesPerCall is the maximum number of alarm names in one DescribeAlarms request.
 const namesPerCall = 100
 
 // Unless these types are requested, DescribeAlarms and DescribeAlarmHistory return only metric alarms.
@@ -106,7 +106,7 @@ func firedSince(ctx context.Context, api API, name string, since time.Time) (fir
 		}
 		var change struct{ OldState, NewState struct{ StateValue string } }
 		if json.Unmarshal([]byte(aws.ToString(item.HistoryData)), &change) != nil || change.NewState.StateValue == "" {
-			summary := aws.ToString(item.HistorySummary) // "Alarm updated from OK to ALARM"
+			summary := aws.ToString(item.HistorySummary) // for example, "Alarm updated from OK to ALARM"
 			fired = fired || strings.Contains(summary, alarms.Firing)
 			raised = raised || strings.HasSuffix(summary, alarms.Firing)
 			continue

@@ -40,7 +40,7 @@ type account struct {
 	historyErr    error
 }
 
-// listed reports whether a request for some alarm types returns an alarm. A request without types returns metric alarms.
+// listed reports whether the named alarm matches a request's filter on alarm types. An empty filter matches only metric alarms.
 func listed(name string, wanted []types.AlarmType) bool {
 	if strings.HasPrefix(name, "composite") {
 		return slices.Contains(wanted, types.AlarmTypeCompositeAlarm)
