@@ -92,7 +92,7 @@ func (r requestRow) event(now time.Time, first bool, speed float64) ProgressEven
 			left = time.Duration(float64(left) * speed)
 		}
 		left = min(left, longestPollHint)
-		if r.route != routeDirect { // only Cloud Control needs this; most service APIs are synchronous
+		if r.route != routeDirect { // only Cloud Control has a minimum poll delay; most service APIs return as soon as they are done
 			left = max(left, shortestPollHint)
 		}
 		if r.over(now) {

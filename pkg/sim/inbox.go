@@ -24,7 +24,7 @@ const (
 	coveredBySuccessor = "every superseded upload has a newer successor with all of its stacks"
 )
 
-// The situations of inboxes that a thorough simulation must reach.
+// The inbox scenarios that a long test run must cover.
 const (
 	inboxChange      = "an upload to an inbox changes a resource"
 	lateUpload       = "an upload is announced after a newer one"
@@ -35,10 +35,10 @@ const inboxKey = "inbox/pipeline/app.zip"
 
 // inbox tracks the uploads to one key of an inbox. An upload is identified by deploymentOf(runID), which increases with each upload.
 type inbox struct {
-	// used is true if a pipeline makes some of the history's deploys.
+	// used is true if a pipeline submits some of this simulation's deploys through the inbox.
 	used bool
-	// announced has an entry for each upload for which the trigger has stored a notice. If a newer upload had already changed one of the same
-	// stacks at that time, the value is the newer upload's ID. Otherwise the value is "".
+	// announced has an entry for each upload that the trigger function has recorded by storing a notice. If a newer upload had already changed
+	// one of the same stacks at that time, the value is the newer upload's ID. Otherwise the value is "".
 	announced map[string]string
 	// uploads has all uploads, in their order.
 	uploads []*inboxUpload
@@ -49,8 +49,8 @@ type inboxUpload struct {
 	stacks []runlog.StackRef
 	// changed is true once the upload has changed a resource.
 	changed bool
-	// overwrittenBy is the run of an older upload that overwrote this upload. That means that the older upload changed a resource after this
-	// upload had changed a resource or had succeeded.
+	// overwrittenBy is set if an older upload overwrote this one, and holds the older upload's run ID. An overwrite is any resource change by
+	// the older upload after this upload has changed a resource or has succeeded.
 	overwrittenBy string
 }
 
@@ -80,7 +80,7 @@ func (w *world) uploadToInbox(id string, at time.Time, o order) {
 	event.Detail.Bucket.Name = uploadsBucket
 	event.Detail.Object.Key = inboxKey
 	event.Detail.Object.VersionID = w.uploads.Store(inboxKey, files.archive())
-	event.Detail.Object.Sequencer = fmt.Sprintf("%X", 13+w.runs) // the offset makes the sequencer grow by a digit during the simulation
+	event.Detail.Object.Sequencer = fmt.Sprintf("%X", 13+w.runs) // start near 0xF, so that S3's sequencer gains a hex digit during the simulation
 	for i := range 1 + int(hashed(w.seed, "deliveries", id)%3)/2 {
 		delay := time.Millisecond << (hashed(w.seed, "delivery", id, number(i)) % 19)
 		if hashed(w.seed, "overtaken", id)%3 == 0 {
@@ -94,7 +94,7 @@ func (w *world) uploadToInbox(id string, at time.Time, o order) {
 // then start the execution.
 func (w *world) deliver(p *process, event trigger.Event, delay time.Duration) {
 	ctx := context.Background()
-	_ = p.Sleep(ctx, delay) // the context never ends
+	_ = p.Sleep(ctx, delay) // Sleep can't fail, because the context is never cancelled
 	t := &trigger.Trigger{
 		Objects: uploadsAPI{p, w}, Executions: stepFunctions{w.plane, p}, Notices: w.objectsOf(p),
 		Bucket: uploadsBucket, Account: account, Machine: runMachine, Clock: p, Logger: cmp.Or(w.logger(), slog.New(slog.DiscardHandler)),
@@ -113,7 +113,8 @@ func (w *world) outage(service, runID string) bool {
 	return fromInbox && !w.s.faults.off && w.s.faults.limit > 0 && hashed(w.seed, "outage", service, runID)%13 == 0
 }
 
-// watchNotice is called when the trigger stores the notice of a run.
+// watchNotice is called when the trigger function stores the notice that announces an upload. It records whether a newer upload has
+// already changed a resource.
 func (w *world) watchNotice(runID string) {
 	id := deploymentOf(runID)
 	if _, repeated := w.inbox.announced[id]; repeated {
@@ -128,7 +129,8 @@ func (w *world) watchNotice(runID string) {
 	}
 }
 
-// checkUploadOrder is called when a run changes a resource.
+// checkUploadOrder is called when a run changes a resource. It reports a violation if a newer inbox upload had changed a resource before
+// this run's upload was announced.
 func (w *world) checkUploadOrder(runID string) {
 	id := deploymentOf(runID)
 	newest, fromInbox := w.inbox.announced[id]
@@ -147,7 +149,8 @@ func (w *world) checkUploadOrder(runID string) {
 	}
 }
 
-// checkInbox is called when all runs have ended and the janitor has swept.
+// checkInbox checks that each announced upload has exactly one run, and checks the run's outcome. It is called after all runs have ended
+// and the janitor has finished a sweep.
 func (w *world) checkInbox(when string) {
 	for _, id := range slices.Sorted(maps.Keys(w.inbox.announced)) {
 		runs := w.runsOf(id)

@@ -15,7 +15,7 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/state"
 )
 
-// watchObject is called whenever a process has written an object.
+// watchObject checks the invariants after each write to the object store, such as that the object contains no secret.
 func (w *world) watchObject(key string, was, body []byte, conditional bool) {
 	w.checkForSecrets(key, body)
 	if strings.HasPrefix(key, objects.Prefix) {
@@ -40,7 +40,8 @@ func (w *world) watchObject(key string, was, body []byte, conditional bool) {
 	}
 }
 
-// watchRunObject checks every write of a run's documents. Only the reviews and the task token may change.
+// watchRunObject checks that a run's stored documents are immutable. Only the approvers' reviews and the Step Functions task token may be
+// overwritten.
 func (w *world) watchRunObject(key string, was, body []byte) {
 	runID, name, _ := strings.Cut(strings.TrimPrefix(key, "slipway/runs/"), "/")
 	if was != nil && body != nil && !bytes.Equal(was, body) && name != "approval.json" && name != "parked.json" {
@@ -56,7 +57,7 @@ func (w *world) watchRunObject(key string, was, body []byte) {
 	}
 }
 
-// watchChange is called before a run creates, updates or deletes a resource.
+// watchChange checks that a run is allowed to change a resource now. It is called before every create, update and delete.
 func (w *world) watchChange(ctx context.Context) {
 	runID := run.ActingOf(ctx).RunID
 	w.checkApproved(runID)
@@ -196,7 +197,7 @@ func (w *world) checkRuns(when string) {
 	}
 }
 
-// checkLocks checks the locks at both addresses where a stack's state can be stored.
+// checkLocks checks a stack's locks in both places where its state can be stored: with and without an account prefix.
 func (w *world) checkLocks(s *stack, when string) {
 	for _, store := range []*state.Store{w.states, w.states.OfAccount(s.env.account)} {
 		if lock, err := store.ReadLock(context.Background(), s.name, s.env.region); err == nil && !w.leftByDeadProcess(lock) {

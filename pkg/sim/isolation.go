@@ -49,7 +49,7 @@ func (w *world) mayRead(p *process, f stackFile, owner string) bool {
 	case slices.Contains(r.reads, f.in(owner)):
 		return true
 	case r.inAccount(owner) && (f.stack == "" || f.name == stateName):
-		return true // a reference, or a search for exports or importers, within the account
+		return true // a process may resolve references, and search for exports or importers, within its own account
 	case r.inAccount(owner) && (f.name == sidecarName || f.name == lockName || f.name == journalName):
 		return true // the engine reads these files to find imported values, and to check whether a run's claims are still valid
 	case f.isLocking():
@@ -57,29 +57,29 @@ func (w *world) mayRead(p *process, f stackFile, owner string) bool {
 	case w.mayMove(p, r, f):
 		return true
 	case f.prefix != "" && f.name == stateName:
-		return w.mayMove(p, r, stackFile{prefix: f.prefix}) // a move rebuilds the account's exports index if there is none
+		return w.mayMove(p, r, stackFile{prefix: f.prefix}) // moving a stack's state also rebuilds the account's exports index if that is missing
 	case f.prefix != "":
 		return false
 	case f.name == sidecarName || f.name == stateName && !w.sidecarNamesAccount(p, f):
-		return true // the engine must read the sidecar to learn which account's stack is stored under the shared keys
+		return true // the key has no account ID, so the engine must read the sidecar to learn the account
 	case f.name == journalName && r.inAccount(second.account) && p.id <= w.lastTenancy(f):
-		return true // the process was checking another stack's claim, and that stack moved after the process looked up its address
+		return true // the process was checking another stack's claim, and that stack's state has moved since the lookup
 	case f.name == journalName && r.inAccount(account) && w.lastTenancy(f) == 0:
-		return true // the process is checking another stack's claim, and that stack inherited the journal of a legacy stack that had no state
+		return true // the process is checking another stack's claim; release 0.2.0 left this journal, but no state, under that stack's keys
 	case f.name == stateName && r.searching && (r.inAccount(account) || w.legacy && r.inAccount(second.account)):
-		// A process whose account uses the shared keys may search those keys or rebuild their exports index. The engine reads each state file
-		// before it checks which account owns the file.
+		// A process may search the keys without an account prefix, or rebuild their exports index, if its account stores state there. The engine
+		// reads each state file before it checks which account owns the file.
 		return true
 	}
 	if f.isHistory() {
 		return w.usesSharedKeys(r, f) && (w.tenant(f.stack, f.region) != owner || w.wasTenant(p, r, f)) // writeShared makes the same exception for history files
 	}
-	// The planner loads all files at a stack's address at once. Only then can it tell that the address belongs to another account.
+	// The planner loads all files under a stack's keys at once. Only afterwards can it tell that they belong to another account.
 	return w.usesSharedKeys(r, f) && (f.name == stateName || f.name == journalName)
 }
 
-// sidecarNamesAccount reports whether a stack's sidecar under the shared keys contains an account ID, and already did when the process
-// started.
+// sidecarNamesAccount reports whether a stack's sidecar has contained an account ID since before the process started. It applies to keys
+// without an account prefix.
 func (w *world) sidecarNamesAccount(p *process, f stackFile) bool {
 	sidecar, err := w.objects.Get(context.Background(), w.states.SidecarKey(f.stack, f.region))
 	w.access.mu.Lock()
@@ -98,15 +98,15 @@ func accountIn(sidecar []byte) string {
 	return s.Next.Account
 }
 
-// usesSharedKeys reports whether a process acts for a stack that may be stored under the shared keys of f. Two stacks qualify: the stack
-// in the bucket's own account, and the legacy stack of the same name.
+// usesSharedKeys reports whether a process acts for a stack that may own f, a file whose key has no account prefix. Two stacks qualify:
+// the stack in the bucket's own account, and a stack of the same name that release 0.2.0 deployed to another account.
 func (w *world) usesSharedKeys(r rights, f stackFile) bool {
 	legacy := f.in(second.account)
 	return slices.Contains(r.reads, f.in(account)) || w.isLegacy(legacy) && slices.Contains(r.reads, legacy)
 }
 
-// mayLock reports whether a process may use a lock or its queue. Locks and queues belong to an address, not to an account. watchLock
-// separately checks when a lock is released or taken over.
+// mayLock reports whether a process may use a lock or the queue of runs that wait for it. Both belong to a location in the bucket, not to
+// an account. watchLock separately checks when a lock is released or taken over.
 func (w *world) mayLock(p *process, r rights, f stackFile) bool {
 	switch {
 	case p.action == "sweep":
@@ -117,8 +117,8 @@ func (w *world) mayLock(p *process, r rights, f stackFile) bool {
 	return slices.Contains(r.reads, f.in(f.prefix)) || w.mayMove(p, r, f)
 }
 
-// mayMove reports whether the process may access a file in order to move a legacy stack's state. A run must have recorded the move, and
-// the process must be allowed to continue it.
+// mayMove reports whether the process may access a file in order to move state from release 0.2.0 to an account prefix. A run must have
+// recorded the move, and the process must be allowed to continue the move.
 func (w *world) mayMove(p *process, r rights, f stackFile) bool {
 	if f.prefix != "" && f.prefix != second.account || !w.legacy {
 		return false
@@ -156,7 +156,7 @@ func (w *world) watchWrite(p *process, c intercept.Call, was, body []byte) {
 	}
 	r := w.access.rightsOf(p)
 	if f.isHistory() {
-		r.writes = r.reads // a deployment also writes the history of the stack runs that it ends without starting them
+		r.writes = r.reads // if a deployment never starts a stack's run, the deployment itself writes that run's history
 	}
 	var allowed bool
 	switch {
@@ -178,7 +178,7 @@ func (w *world) watchWrite(p *process, c intercept.Call, was, body []byte) {
 	}
 }
 
-// writeShared checks a write to a stack's file under the shared keys, and records who has created the file.
+// writeShared checks a write to a stack's file whose key has no account prefix. It also records which account created the file.
 func (w *world) writeShared(p *process, r rights, f stackFile, was, body []byte) bool {
 	creator := w.creator(f.key)
 	tenant := w.tenant(f.stack, f.region)
@@ -211,7 +211,7 @@ func (w *world) writeShared(p *process, r rights, f stackFile, was, body []byte)
 		}
 	}
 	if f.isHistory() && (tenant == "" || tenant == writer || w.wasTenant(p, r, f)) {
-		return true // a destroyed stack's history stays under the shared keys, and the next stack at that address appends to it
+		return true // a destroyed stack's history remains, and the next stack with the same keys appends to it
 	}
 	if f.name == journalName && w.lastTenancy(f) == 0 {
 		creator = "" // a first deploy that fails before creating anything leaves no state, only a journal that refers to no resource
@@ -226,9 +226,10 @@ func (w *world) newestProcess() int {
 	return w.ids
 }
 
-// writerOf returns the account on whose behalf a process writes a file under the shared keys. It returns "" if none of the process's
-// stacks may be stored there. A process that recovers runs can act for both the bucket's account and the legacy account. In that case, a
-// new sidecar belongs to the account whose ID it contains, and a new history file belongs to the account of the run that it describes.
+// writerOf returns the account on whose behalf a process writes a file whose key has no account prefix. It returns "" if none of the
+// process's stacks may be stored there. A process that recovers runs can act for two accounts: the bucket's own, and the account that
+// release 0.2.0 deployed to. In that case, a new sidecar belongs to the account whose ID it contains. A new history file belongs to the
+// account of the run that it describes.
 func (w *world) writerOf(p *process, r rights, f stackFile, body []byte) string {
 	legacy := f.in(second.account)
 	forOwn := slices.Contains(r.writes, f.in(account))
@@ -250,18 +251,19 @@ var anyRunID = regexp.MustCompile(`\d{8}T\d{9}Z-[0-9a-f]{8}`)
 
 // accountOfRunIn finds the first run ID in text, and returns that run's account or "".
 func (w *world) accountOfRunIn(text string) string {
-	h, _ := w.log.Header(context.Background(), anyRunID.FindString(text)) // an unknown run has no account
+	h, _ := w.log.Header(context.Background(), anyRunID.FindString(text)) // ignore the error: for an unknown run, the result is ""
 	return h.Stack.Account
 }
 
-// wasTenant reports whether a process acts for a legacy stack that was stored under the shared keys when the process started. A run that
-// fails to acquire the lock still writes its history. The stack can therefore move after the run looks up the address and before it writes
-// the history.
+// wasTenant reports whether a process acts for a stack from release 0.2.0 whose state had not yet moved to an account prefix when the
+// process started. Such a process may write history to the old keys. A run writes its history even if it fails to acquire the lock, so the
+// state can move between the run's lookup of the keys and its write.
 func (w *world) wasTenant(p *process, r rights, f stackFile) bool {
 	return slices.Contains(r.reads, f.in(second.account)) && p.id <= w.lastTenancy(f)
 }
 
-// lastTenancy returns the entry of accessLog.vacated for a file's stack, or 0 if the legacy stack never had state.
+// lastTenancy returns when the stack that release 0.2.0 deployed was last written under f's keys, or 0 if that stack never had state. The
+// timestamp is a process ID; see accessLog.vacated.
 func (w *world) lastTenancy(f stackFile) int {
 	w.access.mu.Lock()
 	defer w.access.mu.Unlock()
@@ -281,7 +283,7 @@ func (w *world) recovers(p *process, ref runlog.StackRef) bool {
 	})
 }
 
-// isCopy reports whether a file that is written below an account's prefix is a copy of the same file under the shared keys.
+// isCopy reports whether a file that is written below an account's prefix is a copy of the corresponding file without that prefix.
 func (w *world) isCopy(f stackFile, body []byte) bool {
 	key := strings.TrimSuffix(w.states.StateKey(f.stack, f.region), stateName) + f.name
 	if f.name == sidecarName {
@@ -295,7 +297,7 @@ func (w *world) isCopy(f stackFile, body []byte) bool {
 // originMark precedes the account and region in the value of an export.
 const originMark = "from:"
 
-// checkImports checks the values that a resource is created or updated with.
+// checkImports checks that every imported value in a resource's properties comes from the resource's own account and region.
 func (c *cloud) checkImports(typ string, props map[string]any) {
 	text := textOf(typ, props)
 	for word := range strings.FieldsSeq(text) {
@@ -305,8 +307,8 @@ func (c *cloud) checkImports(typ string, props map[string]any) {
 	}
 }
 
-// checkMoved checks that no files of a legacy stack remain under the shared keys after the bucket's own account has deployed a stack
-// there.
+// checkMoved checks that state from release 0.2.0 was moved completely. Once the bucket's own account has deployed a stack under the same
+// keys, none of the old stack's files may remain there.
 func (w *world) checkMoved() {
 	w.access.mu.Lock()
 	defer w.access.mu.Unlock()

@@ -15,7 +15,7 @@ import (
 	"time"
 )
 
-// mutants is the maximum number of histories per mutant.
+// mutants is the maximum number of simulations to run for each mutant (a deliberately introduced bug).
 var mutants = flag.Int("mutants", 0, "play up to this many histories of every mutant in testdata/mutants, and fail if one keeps all invariants")
 
 // patches lists the patches for mutation testing. Each patch adds one documented bug to the product.
@@ -69,7 +69,7 @@ func TestMutants(t *testing.T) {
 		return // this takes many minutes; run make sim-mutants
 	}
 	fmt.Printf("%-26s %-10s %-8s %-62s %s\n", "mutant", "seed", "history", "invariant", "seconds")
-	tree := t.TempDir() // shared, so that unpatched packages are compiled only once
+	tree := t.TempDir() // all mutants share this directory, so that unpatched packages are compiled only once
 	for _, patch := range patches(t) {
 		name := strings.TrimSuffix(filepath.Base(patch), ".patch")
 		t.Run(name, func(t *testing.T) {

@@ -13,8 +13,8 @@ import (
 // nestedStack is the resource type of nested stacks.
 const nestedStack = "AWS::CloudFormation::Stack"
 
-// nest adds a nested stack in some histories, sometimes two levels deep. Nested stacks use their own random source, so they don't affect
-// the other choices of a seed.
+// nest adds a nested stack in some simulations, sometimes two levels deep. Nested stacks use their own random source, so they don't affect
+// the simulation's other random choices.
 func (w *world) nest(rng *rand.Rand) {
 	w.nestedRand = rng
 	if rng.IntN(3) > 0 {

@@ -54,7 +54,7 @@ func (f stackFile) in(account string) runlog.StackRef {
 	return runlog.StackRef{Account: account, Region: f.region, Name: state.OutermostStack(f.stack)}
 }
 
-// isLocking reports whether the file is a lock or a ticket of its queue.
+// isLocking reports whether the file is a lock, or an entry in the queue of runs that wait for a lock.
 func (f stackFile) isLocking() bool { return f.name == lockName || strings.HasPrefix(f.name, "queue/") }
 
 // isHistory reports whether the file is part of the deployment history, which remains after a stack is destroyed.
@@ -62,10 +62,11 @@ func (f stackFile) isHistory() bool {
 	return strings.HasPrefix(f.name, "deployments/") || f.name == "retained.json"
 }
 
-// isLegacy reports whether release 0.2.0 deploys the stack in this history, so that it may be stored under the shared keys.
+// isLegacy reports whether release 0.2.0 deploys the stack in this simulation. If so, the stack's state may be stored without an account
+// prefix.
 func (w *world) isLegacy(ref runlog.StackRef) bool { return w.legacy && environmentOf(ref) == second }
 
-// creator returns the account that created a file under the shared keys, or "" if there is no such file.
+// creator returns the account that created a file whose key has no account prefix, or "" if there is no such file.
 func (w *world) creator(key string) string {
 	w.access.mu.Lock()
 	defer w.access.mu.Unlock()
@@ -89,8 +90,8 @@ func (w *world) noteCreator(s *stack) {
 	}
 }
 
-// tenant returns the account whose state or sidecar occupies a stack's shared keys, or "" if the keys are unused. For a nested stack, it
-// checks the keys of the root stack.
+// tenant returns the account whose state or sidecar is stored for this stack name and region without an account prefix, or "" if there is
+// none. For a nested stack, it checks the keys of the root stack.
 func (w *world) tenant(name, region string) string {
 	name = state.OutermostStack(name)
 	if of := w.creator(w.states.StateKey(name, region)); of != "" {
@@ -99,7 +100,7 @@ func (w *world) tenant(name, region string) string {
 	return w.creator(w.states.SidecarKey(name, region))
 }
 
-// storeAt returns the store that an address is in.
+// storeAt returns the state store for the given location in the bucket.
 func (w *world) storeAt(at runlog.StateAddress) *state.Store {
 	if at.AccountPrefix {
 		return w.states.OfAccount(at.Account)

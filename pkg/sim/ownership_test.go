@@ -8,8 +8,8 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/state"
 )
 
-// A state move may copy only the files that the legacy stack created. The stack's earlier runs must count as such files even if no run has
-// rewritten the history before the move.
+// When state from release 0.2.0 moves to an account prefix, only the files that the stack created may be copied. The history files of the
+// stack's earlier runs must count as created by the stack, even if no run has rewritten them before the move.
 func TestTheEarlierRunsOfALegacyStackBelongToItsAccount(t *testing.T) {
 	w := &world{objects: &memory.Objects{}, access: newAccessLog(), legacy: true, stacks: []*stack{{name: "S1", env: second}}}
 	w.states = &state.Store{Objects: w.objects, Account: account}

@@ -28,7 +28,7 @@ func TestPreviews(t *testing.T) {
 	playAll(t, max(*seed, 1), cmp.Or(*seeds, sample.Count(t, 40)))
 }
 
-// previewHistory is a world whose app is deployed as a preview.
+// previewHistory is a simulation whose app is deployed as a preview.
 type previewHistory struct {
 	*world
 	app       []*stack
@@ -142,7 +142,7 @@ func (h *previewHistory) expire() {
 
 func (h *previewHistory) checkDelete(runID string, t *liveResource) {
 	ctx := context.Background()
-	req, _ := (&run.Engine{Objects: h.objects}).Request(ctx, runID) // A run has stored its request before it deletes anything.
+	req, _ := (&run.Engine{Objects: h.objects}).Request(ctx, runID) // This can't fail, because a run stores its request before it deletes anything.
 	expiry := req.Options.Group.IfExpired
 	retained := t.owner == "Permanent/Kept" && !t.remnant && t.createdBy != deploymentOf(runID)
 	if !h.disposable[t.createdBy] && t.createdBy != deploymentOf(runID) && (retained || expiry) {

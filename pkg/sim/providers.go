@@ -8,7 +8,7 @@ import (
 	cc "github.com/slipway-cdk/slipway/pkg/provider/cloudcontrol"
 )
 
-// providers connects a process to the clouds. Each request reaches only the cloud of its account and region.
+// providers returns the resource providers of a process. Each request goes to the fake cloud for its account and region.
 func (w *world) providers(p *process) *provider.Registry {
 	sdk := provider.Named{Provider: routed(func(req provider.Request) provider.Provider {
 		return &direct{p: p, c: w.cloudOf(req.Account, req.Region)}
@@ -45,13 +45,14 @@ func (w *world) mutations() (n int) {
 	return n
 }
 
-// call simulates a request to a service. It adds the environment to the detail string, because the scheduler releases identical calls
-// together.
+// call simulates a request to a service. It adds the account and region to the call's description. Without them, the scheduler would treat
+// calls to different environments as identical, and release them together.
 func (c *cloud) call(p *process, kind callKind, method, detail string, a faultResponses, do func() error) error {
 	return p.call(kind, method, c.env.qualify(detail), a, do)
 }
 
-// routed is a provider that forwards each request to the provider that the function returns.
+// routed is a function that selects a provider for a request. It implements the Provider interface by forwarding each request to the
+// selected provider.
 type routed func(provider.Request) provider.Provider
 
 var _ provider.Provider = routed(nil)

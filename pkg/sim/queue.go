@@ -34,7 +34,7 @@ func (q *queue) hasWaitingRun() bool {
 	return slices.ContainsFunc(q.runs, func(e runqueue.Entry) bool { return e.Slots == 0 })
 }
 
-// watchQueue is called for every write of the queue.
+// watchQueue checks every write of the run queue, and records which runs have been granted capacity.
 func (w *world) watchQueue(body []byte) {
 	var stored struct{ Runs []runqueue.Entry }
 	q := &w.queue
@@ -63,14 +63,14 @@ func (w *world) sweepWhileRunsWait(schedule *process) {
 	w.queue.sweeping = false
 }
 
-// checkServed is called when a run changes a resource.
+// checkServed is called when a run changes a resource. It reports a violation if the run is still waiting in the queue.
 func (w *world) checkServed(runID string) {
 	if served, joined := w.queue.served[deploymentOf(runID)]; joined && !served {
 		w.violate(waitsForSlots, "run %s changes a resource, and the queue is %+v", runID, w.queue.runs)
 	}
 }
 
-// checkQueue is called when all runs have ended.
+// checkQueue checks that the run queue is empty after all runs have ended.
 func (w *world) checkQueue(when string) {
 	if len(w.queue.runs) > 0 {
 		w.violate(slotsReturned, "%s: all runs have ended, and the queue still has %+v", when, w.queue.runs)

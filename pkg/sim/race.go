@@ -27,8 +27,8 @@ type race struct {
 	// deployments holds all requested deploys, by run ID. The field "writes" lists the changes to the stack's resources, in order.
 	deployments map[string]deployment
 	writes      []cloudWrite
-	// discarded is the number of writes up to and including the last write of an approved revert. By approving the revert, the user agreed to
-	// lose the changes that those writes made.
+	// discarded is the number of leading entries in "writes" that a user agreed to lose by approving a revert. The count extends through the
+	// revert's own last write.
 	discarded int
 	// requested has the IDs of all runs that rollouts have requested, including plans.
 	requested map[string]bool
@@ -91,7 +91,8 @@ func (w *world) playRace() {
 		newer = live
 	}
 	todo := []func(){func() { w.beginRelease("the older rollout", older) }, func() { w.beginRelease("the newer rollout", newer) }}
-	// A hotfix makes most running rollouts stale. Many simulations therefore deploy the hotfix before the rollouts start or after they end.
+	// Most rollouts fail as stale if a hotfix changes the stack while they run. Many simulations therefore deploy the hotfix before the
+	// rollouts start or after they end.
 	hotfixRound := []int{0, w.rng.IntN(8), w.rng.IntN(16), 60}[w.rng.IntN(4)]
 	w.race.requests = w.rng.IntN(3)
 	for round := 0; len(todo) > 0 || hotfix != nil || w.rolloutOpen(); round++ {
@@ -178,12 +179,12 @@ func (w *world) raceOrder(steps ...string) *rollouts.Order {
 	o.Functions = map[string]rollouts.Function{"f": {ARN: "f", Repeatable: true}}
 	flow := fmt.Appendf(nil, `{"environments":{"e":{"services":{%q:{}}}},"steps":[%s]}`, name, strings.Join(steps, ","))
 	if err := format.Unmarshal(flow, &o.Flow); err != nil {
-		panic(err) // the simulation wrote this JSON
+		panic(err) // can't happen: the simulation itself generated this JSON
 	}
 	return o
 }
 
-// beginRelease begins a rollout with a random flow. Most flows have an approval, and some deploy the stack twice.
+// beginRelease starts a rollout with randomly chosen steps. Most such rollouts have an approval step, and some deploy the stack twice.
 func (w *world) beginRelease(kind string, app *stack) {
 	const approval, wait = `{"type":"com.gitlab.cd.steps.approval"}`, `{"type":"com.gitlab.cd.steps.wait","seconds":2}`
 	failing := w.rng.IntN(4) == 0

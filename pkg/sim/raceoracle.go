@@ -36,7 +36,7 @@ type deployment struct {
 	plan      planned
 }
 
-// planned is the run of a plan, and the moment at which it was requested.
+// planned holds the run that creates a plan, and the point in the simulation at which the plan was requested.
 type planned struct {
 	runID string
 	moment
@@ -49,7 +49,7 @@ type cloudWrite struct {
 	cleanup bool
 }
 
-// moment is a point in a history: the number of writes before it, and the deployments that had ended.
+// moment is a point in a simulation. It holds the number of resource changes so far, and the deployments that have ended.
 type moment struct {
 	writes int
 	ended  map[string]bool
@@ -109,7 +109,7 @@ func (w *world) noteCommand(runID string) {
 // otherToolRun is the prefix of the IDs that the oracle gives to the deploys of another tool.
 const otherToolRun = "cdkd-"
 
-// noteOtherTool is called before another tool works on the stack.
+// noteOtherTool records that another tool is about to change the stack. The test oracle treats that change like a hotfix.
 func (w *world) noteOtherTool(p *process) {
 	if w.race != nil {
 		id := otherToolRun + number(p.id)
@@ -127,7 +127,7 @@ func (c *cloud) describe() string {
 	return b.String()
 }
 
-// judgeWrite is called before a run creates, updates or deletes a resource.
+// judgeWrite checks a resource change against the invariants for competing rollouts. It is called before every create, update and delete.
 func (w *world) judgeWrite(ctx context.Context) {
 	if w.race == nil {
 		return
@@ -173,21 +173,21 @@ func (w *world) judgeWrite(ctx context.Context) {
 	}
 }
 
-// noteCleanup marks the last write if it deletes a resource that awaits deletion.
+// noteCleanup marks the last recorded change as a cleanup if the sidecar lists the deleted resource as awaiting deletion.
 func (w *world) noteCleanup(deleted *liveResource) {
 	if w.race == nil || len(w.race.writes) == 0 {
 		return
 	}
 	name, _, _ := strings.Cut(deleted.owner, "/")
-	rec, _, _ := w.states.Load(context.Background(), name, home.region) // a new stack has neither file
+	rec, _, _ := w.states.Load(context.Background(), name, home.region) // ignore errors, because a new stack has neither state nor a sidecar
 	sidecar, _, _ := w.states.LoadSidecar(context.Background(), name, home.region)
 	w.race.writes[len(w.race.writes)-1].cleanup = slices.ContainsFunc(sidecar.Pending(rec), func(old state.OldHalf) bool {
 		return old.Resource.ResourceType == deleted.typ && old.Resource.PhysicalID == deleted.id
 	})
 }
 
-// changedBy returns a racer that satisfies the predicate and has changed the stack, or nil. It considers the writes between the given
-// index and the last write. A deployment does not count if it rolled everything back, or if it only finished an earlier cleanup.
+// changedBy returns a rollout or hotfix that satisfies the predicate and has changed the stack, or nil. It considers the writes between
+// the given index and the last write. A deployment does not count if it rolled everything back, or if it only finished an earlier cleanup.
 func (r *race) changedBy(from int, matches func(*racer) bool) *racer {
 	first := 0
 	for next, write := range r.writes {
@@ -231,12 +231,13 @@ func (w *world) judgeRace() {
 	}
 }
 
-// wrote reports whether a racer that satisfies the predicate has made a write at or after the given index.
+// wrote reports whether a rollout or hotfix that satisfies the predicate has changed a resource. It searches r.writes from the given index
+// on.
 func (r *race) wrote(matches func(*racer) bool, from int) bool {
 	return slices.ContainsFunc(r.writes[from:], func(write cloudWrite) bool { return matches(r.deployments[write.runID].by) })
 }
 
-// judgeEvent checks that a failure has a cause, and counts the scenarios.
+// judgeEvent checks that a rollout's failure event has a legitimate cause. It also records the scenarios that the event covers.
 func (w *world) judgeEvent(r *racer, e eventlog.Event) {
 	kind := r.kind
 	reason := e.Data.Reason[strings.LastIndexByte(e.Data.Reason, '.')+1:]

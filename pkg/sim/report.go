@@ -33,7 +33,7 @@ type Report struct {
 	Scenarios    map[string]int
 }
 
-// Add counts a history.
+// Add adds the result of one simulation to the report.
 func (r *Report) Add(h Result) {
 	r.Seeds++
 	r.Steps += h.Steps

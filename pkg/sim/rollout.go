@@ -30,8 +30,8 @@ type staged struct {
 	disturbed bool
 }
 
-// rolloutOrder returns a flow with a staging stage, an approval and a production stage. Each stage deploys the history's stacks and calls a
-// function.
+// rolloutOrder returns the spec of a rollout with a staging stage, an approval and a production stage. Each stage deploys the simulation's
+// stacks and calls a function.
 func (w *world) rolloutOrder() *rollouts.Order {
 	o := &rollouts.Order{
 		ID: rolloutID, Caller: "me@host", CreatedAt: start, Organization: "1", Callback: "https://receiver.test", ApprovalTimeout: 1 << 20,
@@ -48,7 +48,7 @@ func (w *world) rolloutOrder() *rollouts.Order {
 	flow := fmt.Appendf(nil, `{"environments":{"e":{"services":{%s}}},"steps":[%s,{"type":"com.gitlab.cd.steps.approval"},%s]}`,
 		strings.Join(services, ","), fmt.Sprintf(stage, "staging", 60), fmt.Sprintf(stage, "production", 5))
 	if err := format.Unmarshal(flow, &o.Flow); err != nil {
-		panic(err) // the simulation wrote this JSON
+		panic(err) // can't happen: the simulation itself generated this JSON
 	}
 	return o
 }
@@ -167,8 +167,8 @@ func (w *world) rolloutEvents(id string) (s eventlog.Summary, events []eventlog.
 	return s, events
 }
 
-// judgeRollout checks the rollout's events. They must either cover the whole flow, or cover a prefix of the flow and end with one failure
-// that has a known cause.
+// judgeRollout checks the rollout's events. Either they show that every step succeeded, or they stop early at a single failure with a
+// known cause.
 func (w *world) judgeRollout() {
 	s, events := w.rolloutEvents(rolloutID)
 	var reported []string

@@ -21,7 +21,7 @@ type scheduler struct {
 	followed time.Time
 	// choose is the random source that selects the next goroutine and how much time passes.
 	choose *rand.Rand
-	// order is the random source that selects which yielded goroutine runs next.
+	// order is the random source that selects the next goroutine to resume among those that have yielded.
 	order    *rand.Rand
 	yielded  []yielded
 	faults   *faults
@@ -32,13 +32,13 @@ type scheduler struct {
 	steps []step
 	// met is the set of scenarios that the simulation has reached.
 	met map[string]bool
-	// ending is set when the history is over. A goroutine that then reaches a gate exits.
+	// ending is set when the simulation is over. From then on, a goroutine exits instead of waiting for the scheduler.
 	ending   bool
 	coverage *Coverage
 	// between is a hook that runs before every step, while all goroutines are blocked.
 	between func()
-	// eagerSweep starts a sweep whenever a stack's run has closed and is about to release its lock. sweepDue is set when such a sweep must
-	// start.
+	// eagerSweep is true if the janitor sweeps whenever a stack's run has finished and is about to release its lock. sweepDue is set when such
+	// a sweep must start.
 	eagerSweep, sweepDue bool
 }
 
@@ -57,7 +57,8 @@ type gate struct {
 	kind   callKind
 	// idle is true if the gate is released only when nothing else can happen.
 	idle bool
-	// turn is true if the gate exists only to order goroutines. Such a gate is not a call, so it gets no faults and no line in the history.
+	// turn is true if the goroutine blocks only so that the scheduler can control the order of execution. No call is involved, so no fault is
+	// injected and nothing is logged.
 	turn bool
 	// until is the time that a delayed call waits for. The next field is the phase that it waits for.
 	until time.Time
@@ -82,7 +83,7 @@ type sleeper struct {
 	wake chan struct{}
 }
 
-// step is one line of a history.
+// step is one line in the log of a simulation.
 type step struct {
 	at             time.Time
 	who            string
@@ -132,7 +133,7 @@ func (s *scheduler) step() bool {
 	ready := s.ready()
 	soonest := s.soonest()
 	if leap := s.choose.IntN(100) == 0; leap && len(ready) > 0 && soonest != nil && soonest.due.Sub(s.now) < slowCall {
-		// Make the ready calls slow, so that a sleeper wakes first.
+		// Let a sleeping goroutine wake before the pending calls proceed. This simulates slow calls.
 		s.wakeAt(soonest.due)
 		return true
 	}
@@ -281,7 +282,8 @@ func (s *scheduler) release(chosen *gate) {
 	})
 }
 
-// sweptWhile reports whether to delay a call while a sweep runs. It selects the first call after a run has closed.
+// sweptWhile reports whether to delay a call, so that a janitor sweep can run in the meantime. That applies to the first call that a
+// process makes after it marks a run as finished.
 func (s *scheduler) sweptWhile(g *gate) bool {
 	return g.p.closing.Swap(false) && s.eagerSweep && !g.late && !g.p.steady && !g.p.prompt
 }
@@ -400,7 +402,7 @@ func (s *scheduler) note(who, what, detail string) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	s.steps = append(s.steps, step{at: s.now, who: who, method: what, detail: detail})
-	// Goroutines that one step has released run in any order, so sort their lines.
+	// Goroutines that were released together run in an unpredictable order, so sort their log lines.
 	for i := len(s.steps) - 1; i > 0; i-- {
 		if last := s.steps[i-1]; last.method != what || !last.at.Equal(s.now) || last.who <= who {
 			break

@@ -37,9 +37,9 @@ func (w *world) forceUnlock() {
 	}
 }
 
-// guardsMove reports whether a lock protects a current or imminent move of a legacy stack's state. The simulation never force-unlocks such
-// a lock. During a move, only the locks keep the two copies of the state equal. A write during the move would cause a conflict that must
-// be resolved manually.
+// guardsMove reports whether a lock protects a current or imminent move of a stack's state to an account prefix. The simulation never
+// force-unlocks such a lock. During a move, only the locks keep the two copies of the state equal. A write during the move would cause a
+// conflict that must be resolved manually.
 func (w *world) guardsMove(s *stack, held state.StandingLock) bool {
 	if !w.legacy || s.env.region != second.region {
 		return false
@@ -81,7 +81,7 @@ func (w *world) second(s *stack) {
 		if err != nil {
 			return
 		}
-		defer lock.Release(ctx) //nolint:errcheck // a lock that is gone is gone
+		defer lock.Release(ctx) //nolint:errcheck // the lock may already have been removed, which is harmless
 		if w.storeOf(s).OwnPrefix() != prefix {
 			return // cdkd is unaware of account prefixes, so its user has to notice that the state has moved
 		}
@@ -93,7 +93,7 @@ func (w *world) second(s *stack) {
 				return
 			}
 			if w.storeOf(s).OwnPrefix() != prefix {
-				return // the tool took over the lock of another account's first deploy, and that deploy has since saved this state
+				return // this state belongs to another account, whose first deploy saved it after the tool took over the lock
 			}
 			w.s.park(&gate{p: p, method: "works", detail: s.name})
 			w.s.mu.Lock()

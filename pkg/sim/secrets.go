@@ -23,7 +23,7 @@ const (
 	vaultsAreEmptied  = "the vault of a closed run is empty"
 )
 
-// The situations of secrets that a thorough simulation must reach.
+// The scenarios with secrets that a long test run must cover.
 const (
 	sentSecret   = "a secret is sent to a service"
 	quotedSecret = "an error quotes a secret"
@@ -32,7 +32,7 @@ const (
 const (
 	// secretMark is the prefix of every secret.
 	secretMark = "hunter2-"
-	// passwordParameter is the NoEcho parameter of every stack in a history with secrets.
+	// passwordParameter is the name of the NoEcho parameter that every stack has in a simulation with secrets.
 	passwordParameter = "Password"
 	// storedSecret is the name of the secret in Secrets Manager.
 	storedSecret = "database"
@@ -113,7 +113,7 @@ func (s *stack) returnsSecret(r *resource) bool {
 	return s.password > 0 && kindOf(r.typ).custom && hashed(0, "returns a secret", s.name, r.id)%4 > 0
 }
 
-// generatorOf returns the first resource that r refers to and that returns a secret, or "".
+// generatorOf returns the logical ID of the first secret-returning custom resource among r's references, or "".
 func (s *stack) generatorOf(r *resource) string {
 	for _, other := range s.resources {
 		if s.returnsSecret(other) && slices.Contains(r.refs, other.id) {
@@ -184,7 +184,7 @@ func (c *cloud) rejection(typ string, props object) string {
 	return "the service does not want it with " + value
 }
 
-// checkSentSecret checks the properties that a resource is created or updated with.
+// checkSentSecret checks that a create or update sends the real secret to the service, and not a placeholder.
 func (c *cloud) checkSentSecret(typ string, props object) {
 	value, has := props[kindOf(typ).secret]
 	if !has {
@@ -196,7 +196,7 @@ func (c *cloud) checkSentSecret(typ string, props object) {
 	}
 }
 
-// checkLiveSecret checks a resource after the last version has been deployed.
+// checkLiveSecret checks that a resource has the expected secret after the app's last version has been deployed.
 func (w *world) checkLiveSecret(s *stack, r *resource, live *liveResource, rec *state.Record) {
 	var want any
 	switch s.secretSourceOf(r) {
@@ -214,7 +214,7 @@ func (w *world) checkLiveSecret(s *stack, r *resource, live *liveResource, rec *
 	}
 }
 
-// checkForSecrets checks anything that the engine stores or emits.
+// checkForSecrets checks that data which the engine stores or emits contains no secret in plain text.
 func (w *world) checkForSecrets(where string, body []byte) {
 	if !w.secrets.used {
 		return
@@ -253,7 +253,7 @@ func (w *world) watchVault(root, key string, body []byte) {
 	}
 }
 
-// checkVaults is called when all runs have ended.
+// checkVaults checks that no secrets remain in the vaults of finished runs. It is called after all runs have ended.
 func (w *world) checkVaults(when string) {
 	for _, key := range slices.Sorted(maps.Keys(w.secrets.sealed)) {
 		if h, err := w.log.Header(context.Background(), w.secrets.sealed[key]); err == nil && h.Status == runlog.StatusClosed {

@@ -26,7 +26,7 @@ const (
 	region  = "eu-west-1"
 )
 
-// The phases of a history.
+// The phases of a simulation.
 const (
 	phaseUnsettled  = iota
 	phaseSettled    // the faults have stopped, and all runs have ended or been recovered
@@ -39,7 +39,7 @@ const (
 	refusing   = 32
 )
 
-// The situations that a thorough simulation must reach.
+// The scenarios that a long test run must cover.
 const (
 	ZombieAfterAbort = "zombie after abort"
 	DuplicateNext    = "concurrent duplicate Next"
@@ -68,7 +68,7 @@ type Options struct {
 	Rollout bool
 	// Race simulates two rollouts and a hotfix that compete for one stack.
 	Race bool
-	// scenario prepares a world for a test, and returns the users' actions.
+	// scenario lets a test customize the simulation. It returns a function that performs the users' actions.
 	scenario func(*world) func()
 }
 
@@ -104,12 +104,13 @@ type world struct {
 	executions  *asl.MemoryStore
 	plane       *plane
 	hosts       map[string]*plane
-	// states reads the current state without passing a gate.
+	// states reads the current state directly, bypassing the scheduler and fault injection.
 	states *state.Store
 	// environments lists the environments, with the home environment first. The field "clouds" holds the resources of each environment.
 	environments []environment
 	clouds       map[environment]*cloud
-	// legacy is true if release 0.2.0 runs the first command, in the second environment. oldRelease is true until that command is over.
+	// legacy is true if the simulation's first command uses release 0.2.0 to deploy to the second account. oldRelease is true until that
+	// command has finished.
 	legacy, oldRelease bool
 	access             *accessLog
 	// rng chooses the users' actions.
@@ -152,7 +153,7 @@ type world struct {
 	over      bool
 }
 
-// twin is an invocation that happens twice.
+// twin holds the two processes of a duplicated function invocation.
 type twin struct{ one, two *process }
 
 var start = time.Date(2026, 11, 29, 21, 0, 0, 0, time.UTC)
@@ -242,7 +243,7 @@ func Run(seed uint64, opts Options) Result {
 	return r
 }
 
-// draw chooses the kind of history.
+// draw randomly chooses the simulation's settings, such as the mode and whether rollbacks are manual.
 func (w *world) draw() {
 	w.local = w.rng.IntN(3) == 0
 	if w.writeBehind = w.local && hashed(w.seed, "far")%2 == 0; w.writeBehind {
@@ -267,7 +268,8 @@ func (w *world) draw() {
 	w.newPlane(w.local)
 }
 
-// chooseFeatures decides whether the history has secrets and, on a control plane, approvals, a queue and an inbox.
+// chooseFeatures decides whether the simulation uses secrets. If there is a control plane, it also decides whether to use approvals, a run
+// queue and an inbox.
 func (w *world) chooseFeatures(rng *rand.Rand) {
 	if rng.IntN(3) == 0 {
 		w.addSecrets()
@@ -288,7 +290,7 @@ func (w *world) addPastRuns(rng *rand.Rand) {
 	}
 	for _, s := range w.stacks {
 		if w.legacy && s.env == home {
-			continue // the legacy stack of the same name occupies this stack's keys
+			continue // a stack of the same name from release 0.2.0 already uses these keys
 		}
 		store := w.storeAt(runlog.StateAddress{StackRef: s.ref(), AccountPrefix: s.env.account != account && !w.isLegacy(s.ref())})
 		for i := range state.KeptDeployments {
@@ -318,7 +320,7 @@ func (w *world) skew(name string) time.Duration {
 	return time.Duration(int64(hashed(w.seed, "skew", name)%uint64(2*maxSkew.Milliseconds())))*time.Millisecond - maxSkew
 }
 
-// end stops all goroutines of the history.
+// end stops all goroutines of the simulation.
 func (w *world) end(done chan struct{}) {
 	w.s.mu.Lock()
 	for _, pl := range w.hosts {
@@ -330,7 +332,7 @@ func (w *world) end(done chan struct{}) {
 	w.s.ending = true
 	w.s.mu.Unlock()
 	for _, name := range slices.Sorted(maps.Keys(w.hosts)) {
-		go w.hosts[name].executor.Close() //nolint:errcheck // it always returns nil
+		go w.hosts[name].executor.Close() //nolint:errcheck // Close always returns nil
 	}
 	w.s.drain()
 	<-done
@@ -345,7 +347,7 @@ func (w *world) violate(what, why string, args ...any) {
 	}
 }
 
-// meet records that the history has reached a scenario.
+// meet records that the simulation has covered a scenario.
 func (w *world) meet(situation string) {
 	w.s.mu.Lock()
 	defer w.s.mu.Unlock()
@@ -427,7 +429,7 @@ func (w *world) abort() {
 		go w.submit(order{command: runlog.CommandDestroy, stacks: stacks})
 	}
 	executor := w.plane.executor
-	go executor.Stop(context.Background(), x.ARN, "Aborted", "somebody has aborted it") //nolint:errcheck // the history continues either way
+	go executor.Stop(context.Background(), x.ARN, "Aborted", "somebody has aborted it") //nolint:errcheck // the simulation continues even if Stop fails
 }
 
 // holdCall delays a call that is about to change a resource, and returns the call's execution. The delay is shorter than the call's lease.

@@ -30,7 +30,7 @@ var (
 
 func TestMain(m *testing.M) {
 	flag.Parse()
-	debug.SetGCPercent(1000) // histories are short-lived
+	debug.SetGCPercent(1000) // collect garbage less often, because simulations are short-lived
 	if err := Prepare(); err != nil {
 		fmt.Fprintln(os.Stderr, err)
 		os.Exit(1)
@@ -107,7 +107,7 @@ func playAll(t *testing.T, first uint64, n int) (*Report, *Coverage) {
 	return report, coverage
 }
 
-// explain shrinks a failing history and reports it.
+// explain reduces a failing simulation to the faults that cause the failure, and reports the result.
 func explain(t *testing.T, r Result) {
 	small, opts := Shrink(r, func(seed uint64, opts Options) Result { return play(t, seed, opts) })
 	dir := t.ArtifactDir()
@@ -163,7 +163,7 @@ func TestHistories(t *testing.T) {
 func TestOneSeedIsOneHistory(t *testing.T) {
 	n := runtime.GOMAXPROCS(0)
 	defer runtime.GOMAXPROCS(n)
-	seeds := []uint64{26, 30} // these seeds produce a legacy stack, unlike the lowest seeds
+	seeds := []uint64{26, 30} // unlike the lowest seeds, these include a stack that release 0.2.0 deploys
 	for seed := range uint64(sample.Count(t, 10)) {
 		seeds = append(seeds, seed)
 	}

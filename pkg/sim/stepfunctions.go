@@ -50,7 +50,7 @@ func (s stepFunctions) Ending(ctx context.Context, name string) (ending *run.Ref
 // Wake implements wiring.Machine.
 func (s stepFunctions) Wake(_ context.Context, token string) error {
 	return s.p.call(starts, "executions.Wake", "", storeFaults, func() error {
-		_ = s.pl.executor.SendTaskSuccess(token, []byte("{}")) // the call fails if the task is no longer waiting
+		_ = s.pl.executor.SendTaskSuccess(token, []byte("{}")) // ignore the error that occurs if the task is no longer waiting
 		return nil
 	})
 }

@@ -16,8 +16,8 @@ var errStore = errors.New("the store did not answer")
 
 var storeFaults = faultResponses{broken: errStore, throttled: errStore, refused: errStore}
 
-// callStore makes one store call through a scheduler gate. It normally runs the callback do(). To simulate a stale index, it runs stale()
-// instead.
+// callStore makes one store call under the scheduler's control. It normally runs the callback "do". To simulate a stale index, it runs the
+// callback "stale" instead.
 func (p *process) callStore(store string, c intercept.Call, stale, do func() error) error {
 	kind := reads
 	switch {

@@ -20,7 +20,8 @@ type order struct {
 	command, of runlog.Command
 	stacks      []*stack
 	options     run.Options
-	// planRun is the ID of the run that created the plan that this command is bound to. The field "shown" holds that plan.
+	// planRun identifies the plan that this command must follow, by the ID of the run that created the plan. The field "shown" holds the plan
+	// itself.
 	planRun string
 	shown   *shownPlan
 }

@@ -13,7 +13,8 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/run/execution"
 )
 
-// This file connects callers to a control plane: they upload a submission, and the real admitter turns it into a run.
+// This file simulates how callers use a control plane. A caller uploads a submission, and the production admission code turns the
+// submission into a run.
 
 const (
 	uploadsBucket = "uploads"

@@ -20,12 +20,12 @@ type AssetUse struct {
 	// Resources lists the assets of the last successful deploy and of all later failed deploys, by logical ID. The key "" holds the assets
 	// that a parameter, a mapping or an output refers to.
 	Resources map[string][]string `json:"resources,omitempty"`
-	// Previous lists the assets that a successful deploy most recently removed from Resources. They are needed as long as that deploy can be
-	// rolled back.
+	// Previous lists the assets that were most recently removed from Resources by a successful deploy. They are needed as long as that deploy
+	// can be rolled back.
 	Previous map[string][]string `json:"previous,omitempty"`
 	// Incomplete is true if the state has resources whose assets are not listed. The next successful deploy clears the flag.
 	Incomplete bool `json:"incomplete,omitempty"`
-	// Retained has the assets of resources that left the stack and still exist.
+	// Retained lists the assets of resources that were removed from the stack but still exist in AWS.
 	Retained RetainedAssets `json:"retained,omitzero"`
 }
 
@@ -43,7 +43,7 @@ type RetainedAssets struct {
 	PublishedBefore int64 `json:"publishedBefore,omitempty"`
 }
 
-// RetainedAssetsPrefix is the prefix of the files that keep the RetainedAssets of stacks whose state was removed.
+// RetainedAssetsPrefix is the key prefix under which a stack's RetainedAssets are stored after its state is deleted.
 const RetainedAssetsPrefix = layout.RetainedAssetsPrefix
 
 const retainedAssetsVersion = 1

@@ -40,8 +40,8 @@ func keysChecksum(observed map[string]any) string {
 	return fmt.Sprintf("%08x", crc32.ChecksumIEEE([]byte(strings.Join(slices.Sorted(maps.Keys(observed)), ","))))
 }
 
-// BaselineRefused reports whether the resource's live properties must be neither stored nor shown. That is the case if it is unknown which
-// of them are secret.
+// BaselineRefused reports whether the resource's live properties must be neither stored nor shown. That is the case if Slipway can't tell
+// which properties hold secrets.
 func (r *Resource) BaselineRefused() bool {
 	_, exists := r.Extra[refused]
 	return exists

@@ -163,8 +163,8 @@ func (s *Store) WriteDeployment(ctx context.Context, stack, region string, event
 	if err != nil {
 		return fail(err)
 	}
-	// Read the index before writing the events. A missing index is rebuilt from the event files, and this order saves reading the new file
-	// back.
+	// Read the index before writing the events. A missing index is rebuilt by reading every event file, and this order avoids reading the file
+	// that is about to be written.
 	x, etag, loadErr := s.LoadDeployments(ctx, stack, region)
 	if _, err := s.Objects.Put(ctx, s.eventsKey(stack, region, run.RunID), body, objectstore.Condition{}); err != nil {
 		return fail(err)
@@ -254,7 +254,7 @@ func (s *Store) deriveDeployments(ctx context.Context, stack, region string) (*D
 		}
 		events, err := s.LoadDeploymentEvents(ctx, stack, region, runID)
 		if err != nil {
-			continue // one unreadable event file does not hide the others
+			continue // skip an unreadable event file, so that the other runs are still listed
 		}
 		run := DeploymentRun{RunID: runID, Result: "UNKNOWN", EventCount: len(events)}
 		for _, e := range events {
@@ -289,8 +289,8 @@ func (s *Store) LoadDeploymentEvents(ctx context.Context, stack, region, runID s
 	return events, nil
 }
 
-// pruneDeployments deletes the events of every run whose ID sorts before the given oldest ID. While the listing of event files is still in
-// flight, it already deletes the events of the last indexed run, if that run is old enough.
+// pruneDeployments deletes the events of every run whose ID sorts before the argument "oldest". It finds these runs by listing the event
+// files. The oldest indexed run is already known, so if it qualifies, its events are deleted without waiting for the listing.
 func (s *Store) pruneDeployments(ctx context.Context, stack, region, oldest string, indexed []DeploymentRun) error {
 	base := s.eventsPrefix(stack, region)
 	ctx = ahead.List(ctx, s.Objects, base)

@@ -93,7 +93,7 @@ func TestTheNewestTwentyRunsAreKept(t *testing.T) {
 	for _, i := range order {
 		want = append(want, write(t, s, i))
 	}
-	write(t, s, 22) // the same run is closed a second time
+	write(t, s, 22) // write the events of the same run a second time
 	slices.SortFunc(want, func(a, b DeploymentRun) int { return strings.Compare(b.RunID, a.RunID) })
 	want = want[:KeptDeployments]
 	x, _, err := s.LoadDeployments(t.Context(), "App", "eu-west-1")

@@ -74,7 +74,7 @@ func (r *Record) inOrder() ([]byte, error) {
 	if err != nil || !bytes.Contains(body, []byte(`\ufffd`)) {
 		return body, err
 	}
-	// A string that is not valid UTF-8 is encoded differently after a round trip.
+	// Decode and encode again to get a stable result, because a round trip changes the encoding of invalid UTF-8.
 	var read any
 	if err := unmarshal(body, &read); err != nil {
 		return nil, err

@@ -9,7 +9,8 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/format"
 )
 
-// Sidecars contain digests from earlier releases, which hashed the whole state after encoding, decoding and encoding it again.
+// The digest must not change, because existing sidecars contain digests from earlier releases. Those releases encoded the state, decoded
+// it, and hashed a second encoding.
 func TestTheDigestOfStateWithUnknownFieldsIsStable(t *testing.T) {
 	for name, change := range map[string]func(*Record, *Resource){
 		"a path":   func(*Record, *Resource) {},

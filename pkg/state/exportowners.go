@@ -28,7 +28,7 @@ func (s *Store) ExportOwners(ctx context.Context, indexRegion string, names []st
 		}
 		rec, _, _, err := s.LoadLenient(ctx, owner.Stack, owner.Region)
 		if err != nil {
-			continue // missing or unreadable state does not block another stack
+			continue // a stack whose state is missing or unreadable does not count as owning the export
 		}
 		if !rec.surelyExports(name) {
 			continue
@@ -62,7 +62,7 @@ func (s *Store) ExportOwnersIn(ctx context.Context, scope Scope, names []string,
 		}
 		search = !ok
 		if ok && ref != self {
-			rec, _, _, _ := s.LoadLenient(ctx, ref.Stack, ref.Region) // state that is gone or unreadable does not block another stack
+			rec, _, _, _ := s.LoadLenient(ctx, ref.Stack, ref.Region) // a stack whose state is missing or unreadable does not count as owning the export
 			candidates = append(candidates, scanned{ref: ref, rec: rec})
 		}
 	}

@@ -136,7 +136,7 @@ func (s *Store) UpdateExports(ctx context.Context, indexRegion, stack, region st
 		}
 		for name, value := range exports {
 			if e, taken := x.Exports[name]; taken && Region(e.ProducerRegion) == x.Region && Region(region) != x.Region {
-				continue // the export of the index's own region wins
+				continue // on a name conflict, keep the export from the region that the index belongs to
 			}
 			x.Exports[name] = Export{Value: value, ProducerStack: stack, ProducerRegion: Region(region)}
 		}
@@ -313,7 +313,7 @@ func (s *Store) scan(ctx context.Context, scope Scope, skip Ref) ([]scanned, err
 				return err
 			}
 			if rec != nil {
-				rec.Resources = nil // the resources of a whole account may not fit in memory
+				rec.Resources = nil // drop the resources, because those of all stacks together may not fit in memory
 			}
 			all[i] = &scanned{ref: ref, rec: rec, err: err}
 			for k := range found {

@@ -200,7 +200,7 @@ func TestAnExportOfTheStacksOwnRegionGoesFirst(t *testing.T) {
 	s, _, _ := newStore(t)
 	for _, region := range []string{"ap-south-1", "eu-west-1", "us-west-2"} {
 		if err := s.UpdateExports(t.Context(), region, "Other", region, map[string]any{"X": "1"}); err != nil {
-			t.Fatal(err) // an existing index is not rebuilt
+			t.Fatal(err) // this loop creates the indexes, so that the lookups below don't rebuild them
 		}
 	}
 	for _, region := range []string{"ap-south-1", "eu-west-1", "us-west-2"} {
@@ -249,7 +249,7 @@ func TestImporters(t *testing.T) {
 			t.Errorf("%v (-want +got):\n%s", c.names, d)
 		}
 	}
-	// Damaged state matters only if the damage can hide an importer.
+	// Damaged state matters only if the damage could conceal that the stack imports a value.
 	put(t, s, s.StateKey("Broken", "eu-west-1"), stateWith("resources", `[]`))
 	got()
 	for _, data := range []string{stateWith("imports", `{}`), stateWith("imports", `[null]`), "{", stateWith("version", "99")} {

@@ -105,8 +105,8 @@ func (r *Record) eachResource(visit func(*Resource)) {
 	}
 }
 
-// cdkd uses these fields to describe the values that it last sent or read. They become wrong when Slipway sends other values, and cdkd
-// would then miss a change or report a false one.
+// These are the fields in which cdkd describes the property and output values that it last sent or read. The fields become outdated when
+// Slipway sends different values, and cdkd would then miss a change or report a false one.
 var (
 	describeSent = []string{
 		"referenceProvenance", "maskedPropertyFingerprints", "maskedPropertyInputFingerprints",
@@ -125,8 +125,8 @@ const (
 	refusedByCdkd = "incomplete-resolution"
 )
 
-// AfterUpdate copies the fields that survive an in-place update from r to the resource's new entry. These are the metadata, the name
-// generations and unknown fields. It omits the fields that described the previous values.
+// AfterUpdate copies the fields that survive an in-place update from r to the resource's new entry. These are the metadata, the counters
+// for generated names, and unknown fields. It omits the fields that described the previous values.
 func (r *Resource) AfterUpdate(next *Resource) {
 	next.Metadata = r.Metadata
 	next.NameGeneration = r.NameGeneration
@@ -140,12 +140,12 @@ func (r *Resource) AfterUpdate(next *Resource) {
 		delete(next.Extra, refusedWhy)
 		return
 	}
-	// The positions of secrets in the live properties were unknown, and an update does not change that.
+	// Don't store the live properties. It is still unknown which of them hold secrets.
 	next.ObservedProperties = nil
 }
 
-// DropOutputDetails removes two kinds of cdkd's fields: those that described the previous outputs, and those whose values only the
-// original deploy could determine.
+// DropOutputDetails removes the fields in which cdkd described the previous outputs. It also removes the fields that only cdkd's own
+// deploy could compute, such as the results of conditions.
 func (r *Record) DropOutputDetails() { r.Extra = without(r.Extra, collections.Set(describeOutputs)) }
 
 // Exports returns the outputs that other stacks may import. These are the outputs in ExportNames, or all outputs if ExportNames is nil.

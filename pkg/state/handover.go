@@ -18,12 +18,12 @@ type Handover struct {
 	Stacks []string `json:"stacks,omitempty"`
 	// Resources is a digest of the resources in the CloudFormation stack that will be deleted. It is computed when the Handover is written.
 	Resources string `json:"resources,omitempty"`
-	// Decided means that the migration can only be finished. Undoing means that it can only be rolled back.
+	// Decided is true once the migration can no longer be rolled back and must be finished. Undoing is true once it can only be rolled back.
 	Decided bool `json:"decided,omitempty"`
 	Undoing bool `json:"undoing,omitempty"`
 }
 
-// HandoverVersion is the version of the Handover marks that this release writes and can resume.
+// HandoverVersion is the format version of Handover. This release writes that version, and can resume a migration that uses it.
 const HandoverVersion = 1
 
 const (
@@ -31,7 +31,8 @@ const (
 	formerField   = "slipwayFormerly"
 )
 
-// Handover returns the migration mark, or nil if there is none or r is nil. An unreadable mark has version 0.
+// Handover returns the stack's unfinished migration from or to CloudFormation, or nil if there is none or r is nil. If the stored value is
+// unreadable, the result has version 0.
 func (r *Record) Handover() *Handover {
 	if r == nil || r.Extra[handoverField] == nil {
 		return nil
@@ -43,7 +44,7 @@ func (r *Record) Handover() *Handover {
 	return h
 }
 
-// SetHandover sets the migration mark, or removes it if h is nil.
+// SetHandover records an unfinished migration from or to CloudFormation. A nil h removes that information.
 func (r *Record) SetHandover(h *Handover) { r.Extra = withMember(r.Extra, handoverField, h, h != nil) }
 
 // Refusal returns the diagnostic that other commands report while the stack is being migrated.

@@ -50,9 +50,10 @@ func StackIDEnd(instanceID string) string {
 	return id.String()
 }
 
-// NextGeneration returns the name generation for the next resource with the given logical ID. That is 0 if the stack has never had such a
-// resource, and otherwise the highest generation so far plus one. The second argument is the resource that is being replaced, or nil. A
-// generation is skipped if its name suffix appears in that resource's physical ID.
+// NextGeneration returns the generation for the next resource with the given logical ID. A generation is a counter that gives each
+// successive resource a different generated name. The result is 0 if the stack has never had such a resource, and otherwise the highest
+// generation so far plus one. The second argument is the resource that is being replaced, or nil. A generation is skipped if its name
+// suffix appears in that resource's physical ID.
 func (r *Record) NextGeneration(logicalID string, replaced *Resource) int {
 	next := 0
 	if was, left := r.RetiredNameGenerations[logicalID]; left {

@@ -44,7 +44,7 @@ type Journal struct {
 	Extra          map[string]json.RawMessage `json:"-"`
 }
 
-// Segment is one failed attempt.
+// Segment is the part of the rollback journal that describes one failed deploy.
 type Segment struct {
 	RunID string `json:"runId,omitempty"`
 	// Timestamp is Unix milliseconds.

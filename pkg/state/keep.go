@@ -8,11 +8,11 @@ import (
 )
 
 const (
-	// renewEvery leaves time for five more attempts before the lock expires.
+	// renewEvery is the interval between lock renewals. If a renewal fails, there is time for five more attempts before the lock expires.
 	renewEvery = LockTTL / 6
 	// renewRetry is the pause before retrying a failed renewal, if the lock was not lost.
 	renewRetry = 15 * time.Second
-	// staleMargin is how long before the lock expires the caller's work is cancelled.
+	// staleMargin is a safety margin. If the lock can't be renewed, the caller's work is cancelled this long before the lock expires.
 	staleMargin = LockTTL / 6
 )
 

@@ -48,7 +48,7 @@ type Lock struct {
 	mu    sync.Mutex
 	info  LockInfo
 	etag  string
-	over  bool // released or lost
+	over  bool // true once the lock has been released or lost
 }
 
 // Info returns the lock's current content.

@@ -15,7 +15,7 @@ import (
 // as in any other field. Treating an invalid instance ID or generation as absent would rename existing resources, and therefore replace
 // them.
 
-// readable reports whether newer state declares that this release can read it.
+// readable reports whether this release can read a state file of a newer format, according to the file's minReaderVersion.
 func readable(minReaderVersion any) bool {
 	n, ok := wholeNumber(minReaderVersion)
 	return ok && n >= 1 && n <= NewestVersion

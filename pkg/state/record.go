@@ -32,7 +32,7 @@ type Record struct {
 	// is true if AWS::StackId is derived from it.
 	StackInstanceID     string
 	StackIDFromInstance bool
-	// RetiredNameGenerations are the highest generations of the resources that have left the stack, by logical ID.
+	// RetiredNameGenerations holds the highest Resource.NameGeneration of each resource that was removed from the stack, by logical ID.
 	RetiredNameGenerations map[string]int
 	// Superseded are the replaced resources that cdkd has not deleted yet.
 	Superseded []Superseded
@@ -65,8 +65,8 @@ type Resource struct {
 	UpdateReplacePolicy string
 	// ProvisionedBy is "sdk" or "cc-api"; absent means sdk.
 	ProvisionedBy string
-	// NameGeneration selects the resource's generated name. NameGenerationHigh is the highest generation used so far. It is set if a rollback
-	// has returned to an earlier generation.
+	// NameGeneration is the counter from which the suffix of the resource's generated name is derived. NameGenerationHigh is the highest value
+	// used so far, and is set if a rollback has returned to a lower value.
 	NameGeneration     int
 	NameGenerationHigh int
 	// UnsettledProperties lists the properties that a failed update may have changed in AWS. Their values in Properties may be wrong.
