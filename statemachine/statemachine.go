@@ -1,10 +1,10 @@
 // Package statemachine embeds Slipway's state machines. Step Functions and the local executor (pkg/asl) run the same definitions, which
 // refer to functions and state machines with ${Name} placeholders.
 //
-// A task whose IAM role has not propagated yet fails with States.TaskFailed. A retrier for States.TaskFailed, however, matches every error
-// except a timeout. It is therefore preceded by a retrier with zero attempts, which lists the errors that a retry can't fix. These are the
-// engine's own rejections, and the errors of a function that died or panicked. For a panic, the Lambda runtime for Go uses the type of the
-// panic value as the error name.
+// A task whose IAM role has not propagated yet fails with States.TaskFailed, and must be retried. But a retrier for States.TaskFailed
+// matches every error except a timeout. An earlier retrier with zero attempts therefore excludes the errors that a retry can't fix. These
+// are the engine's own rejections, and the errors of a function that died or panicked. For a panic, the Lambda runtime for Go uses the
+// type of the panic value as the error name.
 //
 // The first retrier of a task handles throttling. Its 240 attempts last two hours on average. Step Functions reports a throttled
 // StartExecution as StepFunctions.AWSStepFunctionsException, the name that it uses for every error that the API does not list. Each item
@@ -15,7 +15,8 @@ package statemachine
 
 import _ "embed"
 
-// Run is the state machine that opens a run, executes the run's operations in waves, and closes the run.
+// Run is the state machine that executes a run. It prepares the run, performs the operations in batches called waves, and then finalizes
+// the run.
 //
 //go:embed run.asl.json
 var Run []byte
@@ -25,7 +26,7 @@ var Run []byte
 //go:embed settle.asl.json
 var Settle []byte
 
-// Rollout is the state machine of a rollout. It alternates between replaying the rollout's program and waiting.
+// Rollout is the state machine of a rollout. In a loop, it replays the rollout's program to advance the rollout, and then waits.
 //
 //go:embed rollout.asl.json
 var Rollout []byte

@@ -34,8 +34,8 @@ func (r *Record) Moves() []Move {
 	return moves
 }
 
-// PendingMoves reads cdkd's shared file, and returns the stacks with an unfinished `cdkd refactor`. If access is denied or the file is
-// invalid, the result is empty. That is safe, because each stack's state also records its moves.
+// PendingMoves returns the stacks with an unfinished `cdkd refactor`, which cdkd lists in one file for all stacks. If access is denied or
+// the file is invalid, the result is empty. That is safe, because each stack's state also records its moves.
 func (s *Store) PendingMoves(ctx context.Context) (map[Ref]bool, error) {
 	obj, err := s.Objects.Get(ctx, s.pendingMovesKey())
 	if errors.Is(err, objectstore.ErrNotFound) || denied(err) {

@@ -20,7 +20,8 @@ func registryKey(stack, region string) string {
 	return layout.Registry.Key(Region(region), stack)
 }
 
-// PrefixOf returns the prefix that a stack is deployed under. It returns "" if the marker is missing, inaccessible or invalid.
+// PrefixOf returns the key prefix that a stack is deployed under, according to the marker object that cdkd writes for the stack. It
+// returns "" if that object is missing, inaccessible or invalid.
 func (s *Store) PrefixOf(ctx context.Context, stack, region string) (string, error) {
 	if !s.usesRegistry() {
 		return "", nil
@@ -41,10 +42,11 @@ func (s *Store) PrefixOf(ctx context.Context, stack, region string) (string, err
 	return marker.Prefix, nil
 }
 
-// OwnPrefix returns this store's prefix, in the form that a marker uses.
+// OwnPrefix returns this store's key prefix, in the same form as the result of PrefixOf.
 func (s *Store) OwnPrefix() string { return s.prefix() }
 
-// Unregister removes the marker of a deleted stack, provided that the marker contains this store's prefix.
+// Unregister deletes the marker object in which cdkd recorded the key prefix of a deleted stack. It does so only if the marker contains
+// this store's prefix.
 func (s *Store) Unregister(ctx context.Context, stack, region string) error {
 	prefix, err := s.PrefixOf(ctx, stack, region)
 	if err != nil || prefix != s.prefix() {

@@ -25,7 +25,8 @@ type Resolved struct {
 
 const resolvedField = "slipwayResolved"
 
-// SetResolved records the resolved values that were sent, replacing the previous ones.
+// SetResolved records the values that the resource's SSM references resolved to when they were sent to AWS. It replaces any earlier
+// values.
 func (r *Resource) SetResolved(list []Resolved) {
 	r.Extra = withMember(r.Extra, resolvedField, list, len(list) > 0)
 }
@@ -37,7 +38,7 @@ func (r *Record) SetResolved(list []Resolved) (changed bool) {
 	return !reflect.DeepEqual(was, resolvedAs(r.Outputs, r.Extra, true))
 }
 
-// Resolved returns what SetResolved has recorded.
+// Resolved returns the resource's non-secret SSM references with their resolved values; see SetResolved.
 func (r *Resource) Resolved() []Resolved { return resolvedIn(r.Extra) }
 
 func resolvedIn(extra map[string]json.RawMessage) []Resolved {
@@ -66,7 +67,7 @@ func withMember(fields map[string]json.RawMessage, name string, v any, present b
 		return without(fields, map[string]bool{name: true})
 	}
 	with := collections.Merge(fields)
-	with[name], _ = format.Marshal(v) // strings and booleans always encode
+	with[name], _ = format.Marshal(v) // encoding strings and booleans can't fail
 	return with
 }
 

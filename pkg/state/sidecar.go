@@ -42,7 +42,7 @@ type Sidecar struct {
 	StackName string     `json:"stackName"`
 	Region    string     `json:"region"`
 	Next      Generation `json:"next"`
-	// Previous is nil if there was no state, or the sidecar had no generation for it.
+	// Previous describes the state before the last save. It is nil if there was no state, or if the sidecar did not describe that state.
 	Previous *Generation `json:"previous,omitempty"`
 	// Cleanup lists the replaced and removed resources that still exist in AWS.
 	Cleanup []OldHalf `json:"cleanup,omitempty"`
@@ -68,9 +68,9 @@ func (v *Sidecar) UnmarshalJSON(data []byte) error {
 
 // Generation describes one version of the state.
 type Generation struct {
-	// StateDigest is the Digest of that state.
+	// StateDigest is the Digest of the state that this Generation describes.
 	StateDigest string `json:"stateDigest"`
-	// RunID is the run that saved that state.
+	// RunID is the run that saved this version of the state.
 	RunID string `json:"runId,omitempty"`
 	// Account is the account that the stack was deployed to. It is "" if an earlier release wrote the sidecar.
 	Account string `json:"account,omitempty"`

@@ -35,7 +35,8 @@ func load(t *testing.T, s *Store) pair {
 	return p
 }
 
-// saving returns the input with which run n overwrites p. The state, the parameters and a replaced resource are all tagged with n.
+// saving returns the argument for SaveWithSidecar that run n uses to overwrite p. The state, the parameters and a replaced resource all
+// contain n.
 func (p pair) saving(n string) Save {
 	sc := &Sidecar{}
 	if p.sidecar != nil {

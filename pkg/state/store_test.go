@@ -200,7 +200,7 @@ func TestADeleteDoesNotExposeVersion1State(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	f.before = f.writes + 2 // fail the write that deletes the old key
+	f.before = f.writes + 2 // make the deletion of the old key fail
 	etag := save(t, s, r, "")
 	if body(t, s, "cdkd/Old/state.json") == "" {
 		t.Fatal("the fault did not happen")
@@ -230,7 +230,7 @@ func TestListNamesEveryStack(t *testing.T) {
 	} {
 		put(t, s, key, stateWith())
 	}
-	put(t, s, "cdkd/B/state.json", stateWith("region", `"EU-WEST-1"`)) // hidden by the new key
+	put(t, s, "cdkd/B/state.json", stateWith("region", `"EU-WEST-1"`)) // this version 1 state is ignored, because state also exists under the new key
 	put(t, s, "cdkd/F/state.json", stateWith("region", ``))
 	got, err := s.List(t.Context())
 	if err != nil {

@@ -8,7 +8,7 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/diag"
 )
 
-// ownVersion is the version of the sidecar, the journal and the two indexes.
+// ownVersion is the format version of the sidecar, the rollback journal, the exports index and the deployments index.
 const ownVersion = 1
 
 // versioned decodes a file that has a version field. versionName is the name of that field. The version must be present, and must not

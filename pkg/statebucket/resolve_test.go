@@ -156,7 +156,7 @@ func TestCallsWaitForTheBucketAndAFailedSearchIsBegunAgain(t *testing.T) {
 		}
 		return &memory.Objects{}, statebucket.Found{Name: "b"}, nil
 	})
-	end() // the search outlives the context that started it
+	end() // cancelling the context must not stop the search for the bucket
 	<-begun
 	impatient, leave := context.WithCancel(t.Context())
 	leave()

@@ -15,7 +15,7 @@ import (
 
 // AccountCredentials says how --direct gets credentials for one account. Exactly one field is set.
 type AccountCredentials struct {
-	// RoleARN is a role in the account, which the caller's credentials assume.
+	// RoleARN is the role to assume in the account, using the caller's credentials.
 	RoleARN string `json:"roleArn,omitempty"`
 	// Profile is a profile of the caller's AWS configuration that has credentials of the account.
 	Profile string `json:"profile,omitempty"`

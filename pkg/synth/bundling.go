@@ -2,9 +2,9 @@ package synth
 
 import "github.com/slipway-cdk/slipway/pkg/assembly"
 
-// limitBundling guesses the stacks whose assets the app has to bundle. The app expects these stacks as construct paths, but the paths and
-// dependencies of the selected stacks are known only after synthesis. The guess therefore uses the previous assembly, and hasNeeded
-// verifies it afterwards.
+// limitBundling guesses which stacks need their assets bundled. The app must be given their construct paths, but the paths and
+// dependencies of the selected stacks are known only after synthesis. The guess is therefore based on the previous assembly, and hasNeeded
+// verifies the guess afterwards.
 func (s *session) limitBundling() {
 	if s.opts.Needed == nil {
 		return

@@ -22,8 +22,8 @@ type Setting struct {
 
 // Settings are the settings of cdk.json and ~/.cdk.json that are not about running the app.
 type Settings struct {
-	// Flags holds whichever of "profile", "region", "tags", "outputsFile", "requireApproval" and "progress" are set. The key "mode" holds the
-	// value of context.slipway.mode.
+	// Flags holds the configured settings by name. The possible names are "profile", "region", "tags", "outputsFile", "requireApproval",
+	// "progress" and "mode". The value of "mode" comes from context.slipway.mode.
 	Flags map[string]Setting
 	// Ignored describes each setting that has no effect in Slipway, such as `"roleArn" in cdk.json`.
 	Ignored []string

@@ -256,7 +256,8 @@ func fingerprint(path string) fs.FileInfo {
 	return info
 }
 
-// concurrentLookups limits the number of concurrent lookups. AWS would throttle the account at a much higher request rate.
+// concurrentLookups limits the number of concurrent context lookups. The resulting request rate is far below the rate at which AWS
+// throttles.
 const concurrentLookups = 8
 
 // failure is a lookup that has failed.
@@ -287,7 +288,7 @@ func (s *session) lookUp(ctx context.Context, missing []assembly.MissingContext)
 			return nil
 		})
 	}
-	_ = lookups.Wait() // every lookup's error is in errs
+	_ = lookups.Wait() // ignore the result, because each lookup stores its error in errs
 	found := map[string]any{}
 	var failures []failure
 	for i, m := range missing {

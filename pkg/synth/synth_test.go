@@ -445,7 +445,7 @@ func TestTheEndOfTheContextKillsTheAppAndItsChildren(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	// A process exits some time after it is killed.
+	// Poll, because a killed process does not exit immediately.
 	for deadline := time.Now().Add(10 * time.Second); alive(pid); runtime.Gosched() {
 		if time.Now().After(deadline) {
 			t.Fatalf("the child %d lives on", pid)

@@ -19,7 +19,7 @@ func TestParametersAreBoundByTheirType(t *testing.T) {
 	cases := []struct {
 		name      string
 		parameter string
-		supplied  string // "-" for none
+		supplied  string // the supplied parameter value, or "-" to supply none
 		want      any
 		fails     string
 	}{

@@ -206,7 +206,7 @@ func (c *checker) findInMap(arg any, path string) {
 	}
 }
 
-// target checks one reference.
+// target checks that the target of a reference is valid.
 func (c *checker) target(target, attribute, path string) {
 	t := c.v.t
 	if IsPseudo(target) {

@@ -102,7 +102,7 @@ func (d *decoder) value(path []string) (any, error) {
 
 func (d *decoder) object(path []string) (any, error) {
 	m := map[string]any{}
-	var keys []string // the key order, inside Fn::ToJsonString
+	var keys []string // the keys in template order, collected only inside Fn::ToJsonString
 	for d.json.More() {
 		tok, err := d.json.Token()
 		if err != nil {

@@ -98,7 +98,7 @@ func addHandlerPolicies(t *Template, edges map[string][]Reference) {
 				continue
 			}
 			edges[id] = append(edges[id], Reference{Target: policy, Kind: RefImplicit, Path: "Properties.ServiceToken"})
-			// The new edge invalidates the cached closures.
+			// The new edge invalidates the cached transitive dependencies.
 			clear(reach)
 		}
 	}

@@ -30,8 +30,8 @@ func KeepOrder(made, from map[string]any, keys []string) {
 	}
 }
 
-// isFunction reports whether an object with these keys is an intrinsic function, which must keep exactly one key. A loop is not a
-// function, because it expands to any number of keys.
+// isFunction reports whether an object with these keys is an intrinsic function. Such an object must have exactly one key, so no keyOrder
+// entry may be added to it. Fn::ForEach does not count as a function, because it expands to any number of keys.
 func isFunction(keys []string) bool {
 	return len(keys) == 1 && (keys[0] == "Ref" || strings.HasPrefix(keys[0], "Fn::") && !strings.HasPrefix(keys[0], LoopPrefix))
 }

@@ -381,7 +381,7 @@ func (p *parser) dependsOn(id string, v any) []string {
 	return nil
 }
 
-// misplacedLoop refuses a loop in a section that can't have one
+// misplacedLoop rejects an Fn::ForEach in a template section that does not allow loops
 // (https://docs.aws.amazon.com/AWSCloudFormation/latest/TemplateReference/intrinsic-function-reference-foreach.html).
 func (p *parser) misplacedLoop(section, key string) bool {
 	if !strings.HasPrefix(key, LoopPrefix) {

@@ -113,7 +113,7 @@ func TestNoEdgeIsLostWhenLogicalIDsAreRenamed(t *testing.T) {
 		var pairs []string
 		names := map[string]string{}
 		for i, id := range ids {
-			// The new names sort the other way round.
+			// The new names sort in the reverse order of the old names.
 			names[id] = fmt.Sprintf("Zz%03dNew", 999-i)
 			pairs = append(pairs, id, names[id])
 		}

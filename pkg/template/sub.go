@@ -16,8 +16,8 @@ type SubPart struct {
 	Target, Attribute string
 }
 
-// placeholder is what CloudFormation accepts between ${ and }: "variable names in Fn::Sub syntax must contain
-// only alphanumeric characters, underscores, periods, and colons".
+// placeholder matches the text that CloudFormation accepts between ${ and }: "variable names in Fn::Sub syntax must contain only
+// alphanumeric characters, underscores, periods, and colons".
 var placeholder = lazy.Regexp(`^[A-Za-z0-9_.:]+$`)
 
 // ParseSub splits the body of Fn::Sub

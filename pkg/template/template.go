@@ -77,13 +77,13 @@ const (
 	RefGetAtt    RefKind = "Fn::GetAtt"
 	RefSub       RefKind = "Fn::Sub"
 	RefDependsOn RefKind = "DependsOn"
-	RefImplicit  RefKind = "implicit" // an edge that the template does not state
+	RefImplicit  RefKind = "implicit" // a dependency that Slipway adds, and that the template does not declare
 )
 
 // Reference is one place where a resource refers to another resource or a parameter.
 type Reference struct {
 	Target    string // logical ID or parameter name; never a pseudo parameter
-	Attribute string // GetAtt and Sub with a dot: everything after the first dot
+	Attribute string // for Fn::GetAtt and Fn::Sub, the part after the first dot, such as "Endpoint.Address"
 	Kind      RefKind
 	// Path is the position of the reference: "Properties.Role", "Metadata.X", "DependsOn".
 	Path string

@@ -28,7 +28,7 @@ func Validate(t *Template) diag.Diagnostics {
 	return v.diags
 }
 
-// loops rejects unexpanded loops, because the Template lacks the entries that they would produce.
+// loops rejects every unexpanded Fn::ForEach, because the Template lacks the entries that the loop would produce.
 func (v *validator) loops() {
 	for _, section := range []string{"Conditions", "Resources", "Outputs"} {
 		m, _ := v.t.Document[section].(map[string]any)

@@ -90,7 +90,7 @@ type Trigger struct {
 type Started struct {
 	RunID     string `json:"runId,omitempty"`
 	Execution string `json:"execution,omitempty"`
-	// Ignored is why nothing was started.
+	// Ignored is the reason why the event started no run.
 	Ignored string `json:"ignored,omitempty"`
 }
 
@@ -124,11 +124,11 @@ func (t *Trigger) Handle(ctx context.Context, payload []byte) (Started, error) {
 	return Started{RunID: x.RunID, Execution: name}, nil
 }
 
-// announce stores the notice of an upload to an inbox.
+// announce stores a notice in the state bucket, which records that an archive was uploaded to an inbox.
 func (t *Trigger) announce(ctx context.Context, x execution.Upload, payload []byte) error {
 	var e Event
 	if t.Notices == nil || !strings.HasPrefix(x.Upload.Key, layout.InboxPrefix) || json.Unmarshal(payload, &e) != nil {
-		return nil //nolint:nilerr // the run reports an event that can't be read
+		return nil //nolint:nilerr // an invalid event still starts a run, and that run reports the error
 	}
 	return inboxnotice.Write(ctx, t.Notices, inboxnotice.Notice{Plane: t.Machine, Execution: x, Uploader: runlog.Uploader{
 		Requester: clip(e.Detail.Requester), SourceIP: clip(e.Detail.SourceIP), RequestID: clip(e.Detail.RequestID),

@@ -26,7 +26,7 @@ const bucket = "slipway-uploads-123456789012-eu-west-1"
 
 // fakes implements the AWS clients that the trigger function calls.
 type fakes struct {
-	modified time.Time // zero: the object is gone
+	modified time.Time // the object's timestamp, or zero if the object does not exist
 	heads    []s3.HeadObjectInput
 	err      error
 	unseen   error             // the error that HeadObject returns
@@ -116,7 +116,8 @@ func TestAnObjectThatIsGoneStillStartsARunThatSaysSo(t *testing.T) {
 	}
 }
 
-// A fallback to the event's time could start a second run.
+// If S3 fails temporarily, the trigger must not use the event's timestamp instead of the object's. The run ID would differ, so the upload
+// could start a second run.
 func TestATransientS3ErrorCausesARedelivery(t *testing.T) {
 	for _, err := range []error{errors.New("connection reset"), &smithy.GenericAPIError{Code: "SlowDown"}, &smithy.GenericAPIError{Code: "InternalError"}} {
 		f := &fakes{unseen: err}

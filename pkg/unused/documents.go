@@ -27,7 +27,8 @@ var runID = lazy.Regexp(`[0-9]{8}T[0-9]{9}Z-[0-9a-f]{8}`)
 // set.
 type document struct {
 	etag string
-	// names lists the possibly unused assets that the document mentions. The field "runs" lists the run IDs that it mentions.
+	// names lists the assets that the document mentions, among those that are candidates for deletion. The field "runs" lists the run IDs that
+	// it mentions.
 	names, runs []string
 
 	// digest is the digest of a state, or "" if the state can't be read.
@@ -38,7 +39,7 @@ type document struct {
 
 	assets   *state.AssetUse
 	retained state.RetainedAssets
-	// planned lists the stacks of a saved plan. It is set if the document is the plan's request.
+	// planned lists the stacks of a saved plan. It is set only if the document is the request of the run that created the plan.
 	planned []request.Stack
 	// written is when a state or a request was written, by the clock of its writer.
 	written time.Time

@@ -107,12 +107,14 @@ func (l listing) describesUse(key string) bool {
 	return file.Keeps.Has(layout.KeepsAssets)
 }
 
-// ofPlan reports whether a file belongs to a run that created a plan. Only such runs have a view file (layout.View).
+// ofPlan reports whether a file belongs to a run that created a plan. It recognizes such a run by the file that holds the plan for display
+// (layout.View).
 func (l listing) ofPlan(key string) bool {
 	return l.has(layout.View.Key(layout.RunFolder.Value(key, "run")))
 }
 
-// addStack checks that the assets of a stack's state are recorded. It also marks the assets that a rollback would restore as needed.
+// addStack checks that a stack's sidecar lists the assets of its current state. If a rollback would restore an asset, addStack marks that
+// asset as needed.
 func (b bucket) addStack(n *needs, all listing, key string) {
 	folder := path.Dir(key)
 	stack := path.Base(path.Dir(folder))
@@ -135,8 +137,8 @@ func (b bucket) addStack(n *needs, all listing, key string) {
 	case outermost == stack || !all.has(store.StateKey(outermost, region)) || d.digest == "":
 		n.unrecorded = append(n.unrecorded, key)
 	case d.leftovers || sidecar.leftovers:
-		// The root stack records the assets in a nested stack's template. It does not record the assets of the nested stack's orphans and old
-		// resources.
+		// The root stack's sidecar lists the assets that a nested stack's template uses, but not those of the nested stack's retained and replaced
+		// resources. Keep every asset that was published before this state was written.
 		n.publishedBefore[key] = all[key].LastModified.Add(clockSkew)
 	}
 }

@@ -55,7 +55,7 @@ type Found struct {
 	// Withheld is the number of assets that are kept only because of Unrecorded or Uncertain.
 	Withheld int
 
-	read map[string]*document // by key
+	read map[string]*document // the documents that have been read, by object key
 	from map[Asset]Storage
 }
 

@@ -185,7 +185,7 @@ func (c *Client) remembered(key string) (note, bool) {
 	}
 	body, err := os.ReadFile(c.noteFile(key))
 	if err != nil || json.Unmarshal(body, &n) != nil {
-		return note{}, false // without a note, the upload starts again
+		return note{}, false // if the incomplete upload is not recorded, start from the beginning
 	}
 	return n, true
 }

@@ -50,7 +50,7 @@ const (
 type Object struct {
 	Ref  Ref // includes the version if the bucket is versioned
 	Size int64
-	// Modified is when it was uploaded.
+	// Modified is when the object was uploaded.
 	Modified time.Time
 
 	ctx    context.Context
@@ -60,7 +60,7 @@ type Object struct {
 	etag   *string
 
 	mu     sync.Mutex
-	blocks []block // most recently used last
+	blocks []block // the cached blocks, with the most recently used one last
 	err    error
 }
 
@@ -78,7 +78,7 @@ func OpenObject(ctx context.Context, api ObjectAPI, bucket, owner string, ref Re
 		err = o.head()
 	}
 	switch {
-	case awscall.Status(err) == http.StatusNotFound, awscall.Status(err) == http.StatusMethodNotAllowed: // 405: a delete marker
+	case awscall.Status(err) == http.StatusNotFound, awscall.Status(err) == http.StatusMethodNotAllowed: // S3 returns 405 if the version is a delete marker
 		return nil, fmt.Errorf("looking for %q in the uploads: %w", ref.Key, ErrNoUpload)
 	case err != nil:
 		return nil, fmt.Errorf("looking for %q in the uploads: %w", ref.Key, err)
@@ -94,7 +94,7 @@ func (o *Object) readBeginning() error {
 		return err
 	}
 	defer out.Body.Close()
-	size := aws.ToInt64(out.ContentLength) // for a server that ignores the range
+	size := aws.ToInt64(out.ContentLength) // this is the object's size if the server ignored the Range header
 	if _, total, ranged := strings.Cut(aws.ToString(out.ContentRange), "/"); ranged {
 		if size, err = strconv.ParseInt(total, 10, 64); err != nil {
 			return fmt.Errorf("the response has no valid size: %w", err)
@@ -216,5 +216,5 @@ func (o *Object) fetch(first, last int64) (body []byte, err error) {
 		}
 	}
 	// Don't wrap io.ErrUnexpectedEOF, which would be reported as a damaged archive.
-	return nil, fmt.Errorf("the response has %d bytes of %d: %v", len(body), last-first+1, err) //nolint:errorlint // see above
+	return nil, fmt.Errorf("the response has %d bytes of %d: %v", len(body), last-first+1, err) //nolint:errorlint // wrapping the error would make the archive look damaged
 }

@@ -186,7 +186,7 @@ func notPackable(name, why string) error {
 	}}
 }
 
-// entryOf reads a file for the index.
+// entryOf hashes a file and returns its entry for the archive's index.
 func entryOf(name, path string) (Entry, error) {
 	f, err := os.Open(path)
 	if err != nil {

@@ -32,7 +32,7 @@ type Reader struct {
 	index map[string]Entry
 	// digest is the digest of the index, or "" while there is no index.
 	digest string
-	// documents counts the bytes that were read as documents.
+	// documents counts the bytes of the files that were read into memory; see Limits.Documents.
 	documents atomic.Int64
 }
 

@@ -19,7 +19,8 @@ import (
 const (
 	// IndexFile is the entry that holds the index. Package.WriteTo writes it first.
 	IndexFile = "slipway-index.json"
-	// OptionsFile is the entry that holds the deploy options of an archive that is uploaded without a submission.
+	// OptionsFile is the archive entry that holds the deploy options. It is used if the archive is uploaded on its own, without a separate
+	// submission document.
 	OptionsFile = "slipway.json"
 	// indexVersion is the version of the index that is written and read.
 	indexVersion = 1
@@ -28,7 +29,7 @@ const (
 // Entry is one file of an archive.
 type Entry struct {
 	Path   string `json:"path"`
-	Size   int64  `json:"size"` // bytes, unpacked
+	Size   int64  `json:"size"` // the uncompressed size in bytes
 	SHA256 string `json:"sha256"`
 	// Mode holds the file's permission bits, which are preserved in assets.
 	Mode fs.FileMode `json:"mode"`

@@ -5,7 +5,7 @@ package uploadtest
 import (
 	"bytes"
 	"context"
-	"crypto/md5" //nolint:gosec // S3's ETags are MD5
+	"crypto/md5" //nolint:gosec // MD5 is used only to compute ETags, as S3 does
 	"encoding/hex"
 	"errors"
 	"fmt"
@@ -63,7 +63,7 @@ func (b *Bucket) Store(key string, body []byte) string {
 
 func (b *Bucket) store(key string, body []byte) version {
 	b.sequence++
-	sum := md5.Sum(body) //nolint:gosec // as above
+	sum := md5.Sum(body) //nolint:gosec // MD5 is used only to compute the ETag, as S3 does
 	v := version{id: "v" + strconv.Itoa(b.sequence), etag: `"` + hex.EncodeToString(sum[:]) + `"`, body: slices.Clone(body)}
 	if b.objects == nil {
 		b.objects = map[string][]version{}
@@ -226,7 +226,7 @@ func (b *Bucket) UploadPart(_ context.Context, in *sdk.UploadPartInput, _ ...fun
 	return &sdk.UploadPartOutput{ETag: aws.String(fmt.Sprintf("%q", fmt.Sprint(*in.PartNumber, len(body))))}, nil
 }
 
-// ListParts implements upload.PutAPI. A page has two parts.
+// ListParts implements upload.PutAPI. It returns at most two upload parts per page.
 func (b *Bucket) ListParts(_ context.Context, in *sdk.ListPartsInput, _ ...func(*sdk.Options)) (*sdk.ListPartsOutput, error) {
 	if err := b.enter("ListParts", in.Key, in.ExpectedBucketOwner); err != nil {
 		return nil, err

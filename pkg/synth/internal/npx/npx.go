@@ -106,7 +106,7 @@ func packageCase(dir string, manifest map[string]any) string {
 		return ""
 	}
 	for name := range programs {
-		branch += `[ "$2" != ` + quote(name) + " ] || return 1\n" // npx prefers the package's own program
+		branch += `[ "$2" != ` + quote(name) + " ] || return 1\n" // fall back to npx if the package itself defines the program, because npx prefers that one
 	}
 	for name, value := range vars {
 		text, isText := value.(string)
