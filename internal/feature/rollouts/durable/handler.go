@@ -60,7 +60,7 @@ const (
 	// turnsPerExecution is the number of turns after which a new execution continues the rollout. A turn adds at most 15 history events,
 	// not counting retries, and 10 more for each parallel run. So the history of an execution stays far below the limit of 25,000 events.
 	turnsPerExecution = 250
-	// longestPause is the longest time that an execution waits between turns. It limits the delay if a wake-up is lost.
+	// longestPause is the longest single wait for a timer or a signal. It limits the delay if a wake-up is lost.
 	longestPause = 15 * time.Minute
 )
 
