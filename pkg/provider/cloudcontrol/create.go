@@ -34,7 +34,8 @@ func (p *Provider) create(ctx context.Context, req provider.Request, h handle) (
 	if err != nil {
 		return provider.Progress{}, invalid("the desired state of %s can't be written as JSON", req.LogicalID, err)
 	}
-	// Skip the check if the request has a physical ID, because provider.Named would then not pass the generated name to Poll.
+	// Check whether the identifier is in use, unless the request has a physical ID. With a physical ID, provider.Named would not pass the
+	// generated name to Poll, which sends the create after the check.
 	if id := expectedIdentifier(req); id != "" && h.Name == "" && req.PhysicalID == "" {
 		switch _, err := p.readBack(ctx, req, id); {
 		case err == nil:

@@ -135,7 +135,7 @@ func TestEveryHandlerCodeHasItsKind(t *testing.T) {
 	}
 }
 
-// An error contains text from the service only in its Message field. The caller redacts that field.
+// Text from the service must appear only in an error's Message field, because that is the field that the caller redacts.
 func TestTheTextIsCodeAndMessage(t *testing.T) {
 	err := wrap(response(400, "request-1", &types.InvalidRequestException{Message: ptr("bad size")}))
 	if got := err.Error(); got != "InvalidRequestException: bad size" {

@@ -84,7 +84,7 @@ func (p *patcher) value(at []string, was, is, live any, edited bool) {
 	was = livemodel.Sendable(p.t, was, at)
 	is = livemodel.Sendable(p.t, is, at)
 	if live == nil {
-		// Cloud Control treats a create-only value as changed if the live model lacks it.
+		// Leave create-only values out of the patch, because Cloud Control treats them as changed if the live model lacks them.
 		was = livemodel.Without(was, at, p.createOnly)
 		is = livemodel.Without(is, at, p.createOnly)
 	}
@@ -178,7 +178,7 @@ func (p *patcher) set(at []string, v any) {
 		parent[at[len(at)-1]] = format.Clone(v)
 		return
 	}
-	p.operations[len(p.operations)-1].Op = "replace" // In a list, "add" would insert an item.
+	p.operations[len(p.operations)-1].Op = "replace" // Use "replace" for a list item, because "add" would insert another item.
 	p.model = jsonvalue.ReplaceIn(p.model, at, format.Clone(v))
 }
 

@@ -36,7 +36,7 @@ func (p *patcher) satisfySchema() {
 	}
 	jsonvalue.Walk(p.model, nil, func(path []string, leaf any) {
 		if leaf == nil && p.parent(path) == nil && p.t.At(path) != nil {
-			invalid = append(invalid, slices.Clone(path)) // Validate accepts a null in a list, and Cloud Control does not.
+			invalid = append(invalid, slices.Clone(path)) // Schema validation accepts a null in a list, but Cloud Control rejects it.
 		}
 	})
 	for _, path := range invalid {

@@ -26,8 +26,8 @@ func (p *patcher) tags(name string, was, is, live any) bool {
 	// A property with a tag-like name may be a resource selector instead of the resource's own tags. In such a property, only AWS's reserved
 	// tags are preserved.
 	own := name == cmp.Or(p.t.TagProperty, "Tags")
-	// Likewise, preserve only AWS's reserved tags if a previous tag key is secret, because any live tag could then have come from the
-	// template.
+	// If a tag key in the previous template is secret, any live tag could have come from that template. Only AWS's reserved tags are then
+	// preserved.
 	for key := range previous {
 		own = own && !strings.Contains(key, secret.Mask) && !secret.HasReference(key)
 	}

@@ -49,9 +49,9 @@ func TestPatch(t *testing.T) {
 	cases := []struct {
 		name, previous, desired string
 		live                    string // the last model that was read, or "" if unknown
-		want                    string // the operations: "set A", "remove B"
-		// on is the live model that the patch is applied to, and result is the expected model afterwards. They default to
-		// previous and desired.
+		want                    string // the expected operations, such as "set A" or "remove B"
+		// on is the live model that the patch is applied to, and defaults to the "previous" field. The "result" field is the expected model
+		// afterwards, and defaults to the "desired" field.
 		on, result string
 	}{
 		{name: "nothing changed", previous: `{"A":1,"B":{"C":[1,2]}}`, desired: `{"A":1,"B":{"C":[1,2]}}`},

@@ -199,7 +199,7 @@ func TestAResourceThatCannotBeReadBack(t *testing.T) {
 		if err != nil || p.Done || p.PhysicalID != "vpc-1" || len(delays) != 3 || delays[0] != time.Second || delays[2] != 4*time.Second {
 			t.Fatalf("%+v, %v, after %v", p, err, delays)
 		}
-		s.readErr = code("ResourceNotFoundException") // not consistent yet
+		s.readErr = code("ResourceNotFoundException") // the resource is not visible yet, because of eventual consistency
 		if p, err = with(s).Poll(t.Context(), vpc, *p.Handle); err != nil || p.Done {
 			t.Fatalf("got %+v, %v; want an unfinished operation", p, err)
 		}

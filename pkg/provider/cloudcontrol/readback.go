@@ -91,8 +91,8 @@ func unread(req provider.Request, id string, attributes map[string]any, cause er
 	resource := intrinsic.Resource{Type: req.Type, PhysicalID: id, Properties: req.Properties, Attributes: attributes}
 	code := cmp.Or(codeOf(cause), string(provider.KindOf(cause)))
 	for _, name := range req.WantAttributes {
-		// A rollback requests every attribute that the state had, and the state also stores the model's properties as attributes. Only the
-		// attributes that the schema defines are required.
+		// In a rollback, require only the attributes that the schema defines. A rollback requests every attribute in the state, and the state also
+		// stores the resource's ordinary properties as attributes.
 		if _, known := intrinsic.Attribute(scope, resource, name); !known && (!req.Undoing || req.Schema().Attributes[name] != nil) {
 			return provider.Progress{}, &provider.Error{
 				Kind: provider.KindOf(cause), Code: code, Err: cause,
@@ -107,7 +107,7 @@ func unread(req provider.Request, id string, attributes map[string]any, cause er
 
 // attributesOfEvent extracts the resource's attributes from the progress event of a successful create.
 func attributesOfEvent(t *schema.Type, ev *types.ProgressEvent) map[string]any {
-	model, _ := decode(aws.ToString(ev.ResourceModel)) // Most events have no model.
+	model, _ := decode(aws.ToString(ev.ResourceModel)) // Ignore the error, because most events have no model.
 	readable, _ := livemodel.Without(model, nil, t.IsWriteOnly).(map[string]any)
 	attributes := collections.Merge(readable)
 	if parts := strings.SplitN(aws.ToString(ev.Identifier), "|", len(t.PrimaryIdentifier)); len(parts) == len(t.PrimaryIdentifier) {

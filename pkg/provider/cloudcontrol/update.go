@@ -74,7 +74,7 @@ func (p *Provider) sendPatch(ctx context.Context, req provider.Request, patch []
 		case failure.Kind == provider.KindConflict && n > 1:
 			return unfinished(req, handle{Operation: string(types.OperationUpdate), Unsent: true, Identifier: req.PhysicalID}, busyDelay)
 		default:
-			failure.NoEffect = !repeat && !failure.Undecided // Cloud Control has not started the update handler.
+			failure.NoEffect = !repeat && !failure.Undecided // This request changed nothing, because Cloud Control has not started the update handler.
 			return p.failedUpdate(ctx, req, failure)
 		}
 	}
@@ -96,8 +96,8 @@ func (p *Provider) failedUpdate(ctx context.Context, req provider.Request, failu
 	return live, nil
 }
 
-// reverted reports whether the live value reflects the change between the two given values. It returns false for a write-only value, which
-// can't be checked.
+// reverted reports whether the live value shows that a rollback's change from the value "from" to the value "to" has taken effect. It
+// returns false for a write-only value, which can't be checked.
 func reverted(t *schema.Type, at []string, from, to, live any) bool {
 	previous, wasObject := from.(map[string]any)
 	desired, isObject := to.(map[string]any)

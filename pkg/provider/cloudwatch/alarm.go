@@ -20,7 +20,8 @@ var alarmProperties = []string{
 
 const recent = "too new: its defaults are not documented"
 
-// alarm checks that the name is free before a create, because PutMetricAlarm overwrites an existing alarm.
+// alarm returns the provider for alarms. It checks that the name is unused before a create, because PutMetricAlarm overwrites an existing
+// alarm.
 func alarm() direct.Kind[*cloudwatch.Client] {
 	return direct.Kind[*cloudwatch.Client]{
 		Type: "AWS::CloudWatch::Alarm", Identity: direct.ByName, LookFirst: true,

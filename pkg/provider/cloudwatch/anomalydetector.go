@@ -18,7 +18,7 @@ import (
 const (
 	singleMetric = "SingleMetricAnomalyDetector"
 	metricMath   = "MetricMathAnomalyDetector"
-	// rangeTime is how templates write the times of an excluded range, which are in UTC.
+	// rangeTime is the time layout that templates use for the start and end of an excluded range. The times are in UTC.
 	rangeTime = "2006-01-02T15:04:05"
 )
 
@@ -131,7 +131,7 @@ func readDetector(ctx context.Context, c *call) (direct.Live, error) {
 	return direct.Live{}, direct.NotFound("anomaly detector", c.PhysicalID)
 }
 
-// watches reports whether a live detector belongs to a metric.
+// watches reports whether a live anomaly detector monitors the given metric.
 func watches(c *call, live, metric map[string]any) bool {
 	if metric[metricMath] != nil {
 		return direct.Covers(c.Type, metricMath, live[metricMath], metric[metricMath])

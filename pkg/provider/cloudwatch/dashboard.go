@@ -9,8 +9,8 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/provider/direct"
 )
 
-// dashboard checks that the name is free before a create, because PutDashboard overwrites an existing dashboard. After a lost response, the
-// dashboard is recognized by its body.
+// dashboard returns the provider for dashboards. It checks that the name is unused before a create, because PutDashboard overwrites an
+// existing dashboard. After a lost response, it recognizes the dashboard by its body.
 func dashboard() direct.Kind[*cloudwatch.Client] {
 	return direct.Kind[*cloudwatch.Client]{
 		Type: "AWS::CloudWatch::Dashboard", Identity: direct.ByName, LookFirst: true,

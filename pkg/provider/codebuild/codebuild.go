@@ -19,7 +19,7 @@ type (
 // Service returns the service's resource types.
 func Service() direct.Set {
 	return mapped.Service("codebuild", []mapped.Refusal{
-		{Code: "InvalidInputException", Saying: "not authorized to perform", Is: provider.KindPropagation}, // refers to the project's role
+		{Code: "InvalidInputException", Saying: "not authorized to perform", Is: provider.KindPropagation}, // the project's role was denied, not the caller
 		{Code: "InvalidInputException", Is: provider.KindInvalid},
 	}, project())
 }

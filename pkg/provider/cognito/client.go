@@ -21,7 +21,7 @@ func client() mapped.Kind {
 		ID: "{UserPoolId}|{.ClientId}", Key: mapped.Templates{"UserPoolId": "{0,UserPoolId}", "ClientId": "{1}", "MaxResults": page},
 		Attributes: mapped.Templates{"ClientId": "{1}", "Name": "{.ClientName}", "ClientSecret": "{.ClientSecret}"},
 		Sending: func(_ context.Context, c *call, in doc) error {
-			if c.Removed("RefreshTokenValidity") { // The service would keep the old value. The default is 30 days.
+			if c.Removed("RefreshTokenValidity") { // Send the default of 30 days, because the service would keep the old value if the field were omitted.
 				perDay := map[string]int{"hours": 24, "minutes": 24 * 60, "seconds": 24 * 3600}[mapped.Text(in, "TokenValidityUnits/RefreshToken")]
 				in["RefreshTokenValidity"] = 30 * max(perDay, 1)
 			}

@@ -53,8 +53,8 @@ func userPool() mapped.Kind {
 	)
 }
 
-// sending completes an UpdateUserPool request with the settings that other API calls manage, because UpdateUserPool resets omitted fields.
-// https://docs.aws.amazon.com/cognito-user-identity-pools/latest/APIReference/API_UpdateUserPool.html
+// sending adds to an UpdateUserPool request the settings that other API calls manage. UpdateUserPool would reset those settings if they
+// were omitted. https://docs.aws.amazon.com/cognito-user-identity-pools/latest/APIReference/API_UpdateUserPool.html
 func (r pool) sending(ctx context.Context, c *call, in doc) error {
 	mapped.Move(in, "Name", "PoolName")
 	if mapped.Creating(c) {
@@ -154,7 +154,8 @@ func (r pool) addAttributes(ctx context.Context, c *call) error {
 	return nil
 }
 
-// reading omits the user attributes that the template does not list, because every pool has twenty standard ones.
+// reading adjusts the result of a read. It omits the user attributes that the template does not list, because every pool has twenty
+// standard attributes.
 func (r pool) reading(ctx context.Context, c *call, described doc) error {
 	live := byName(mapped.List(described, "SchemaAttributes"))
 	var attributes, on []any

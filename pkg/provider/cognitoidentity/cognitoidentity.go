@@ -35,7 +35,7 @@ func identityPool() mapped.Kind {
 			return nil
 		}
 		live, err := r.Describe(ctx, c)
-		// The service accepts a different developer provider name, but ignores it.
+		// Reject a change to the developer provider name, because the service would accept the change and ignore it.
 		const developer = "DeveloperProviderName"
 		if has := mapped.Text(live, developer); has != "" && c.Has(developer) && c.Changed(developer) && has != c.Text(developer) {
 			return direct.Invalid(developer + " can't be changed once a pool has one: keep it, or give the pool another logical ID")

@@ -29,7 +29,7 @@ var onAccount = realaccount.Flags()
 // TestOnAnAccount runs the lifecycle of every case on a real AWS account. It is the first half of `make test-aws`.
 func TestOnAnAccount(t *testing.T) {
 	if onAccount.Dir == "" {
-		return // No run on an account was requested.
+		return // Testing on a real account was not requested.
 	}
 	cases, err := Cases()
 	if err != nil {

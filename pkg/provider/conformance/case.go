@@ -47,7 +47,7 @@ type Case struct {
 	Change map[string]any `json:"change"`
 	// Together lists properties that the test changes only with all the others, because the service rejects changing them alone.
 	Together []string `json:"together"`
-	// Faults is the property to update during fault injection. The default is the first one in Change.
+	// Faults is the name of the property that the fault injection tests update. It defaults to the first property in Change.
 	Faults string `json:"faults"`
 	// Removed has the expected live value of each optional property after its removal from the template. Null means that it is absent.
 	Removed map[string]any `json:"removed"`
@@ -55,15 +55,15 @@ type Case struct {
 	Unread []string `json:"unread"`
 	// Attributes lists the dotted names of the attributes that must have a value after the create.
 	Attributes []string `json:"attributes"`
-	// Unlike lists the values that no emulator returns in the format that AWS and the sandbox use. It maps an attribute name, or "id", to an
+	// Unlike lists the values that every emulator formats differently from AWS and the sandbox. It maps an attribute name, or "id", to an
 	// explanation. The test fails if a listed value does not differ.
 	Unlike map[string]string `json:"unlike"`
-	// Creates is the API call that creates a new resource each time. It is "" if the create call is idempotent.
+	// Creates is the name of the create API call, if repeating that call would create a second resource. It is "" if the call is idempotent.
 	Creates string `json:"creates"`
 	// Calls is how many calls each step may make.
 	Calls Calls `json:"calls"`
-	// Differs lists the checks in which an emulator differs from AWS. Such a check still runs, and must fail with the error recorded in the
-	// matrix. An entry therefore can't hide another failure, and has to be removed once the emulator is fixed.
+	// Differs lists the checks in which an emulator differs from AWS. Such a check still runs, and must fail with the same error as in the
+	// recorded results. An entry therefore can't hide another failure, and has to be removed once the emulator is fixed.
 	Differs []Difference `json:"differs"`
 }
 
@@ -85,8 +85,8 @@ type Calls struct {
 // Difference is a check that an emulator can't pass.
 type Difference struct {
 	Emulator string `json:"emulator"`
-	// Check is normally the name of a column of the matrix. The value "faults" moves the case's fault injection tests to another emulator. If
-	// Call is set, Check is the name of a column of the fault report.
+	// Check is normally the name of the failing check, such as "create". The special value "faults" moves the case's fault injection tests to
+	// another emulator. If Call is set, Check is instead the name of an injected fault (see faultColumns).
 	Check string `json:"check"`
 	// Call is an API call to exclude from fault injection. The check runs first with the call included, and must fail. It then runs again with
 	// the call excluded.

@@ -91,7 +91,7 @@ func computeTypes() map[string]counting {
 	}
 }
 
-// only restricts the counter to resources whose ID contains the given text.
+// only returns a counter that counts just the resources whose ID contains the given text.
 func (k counting) only(text string) counting {
 	return counting{by: k.by, list: func(ctx context.Context, cfg aws.Config, l *life) (map[string]bool, error) {
 		all, err := k.list(ctx, cfg, l)

@@ -94,7 +94,7 @@ func within[C, In, Out, O any](by, typeName string, client dial[C, O], list dire
 			for _, id := range textsAt(out, path) {
 				key := parent + " " + id
 				for all[key] {
-					key += " again" // Unconfirmed subscriptions all have the same ID.
+					key += " again" // Make the key unique, because unconfirmed subscriptions all have the same ID.
 				}
 				all[key] = true
 			}

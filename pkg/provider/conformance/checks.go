@@ -21,13 +21,13 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/provider/direct"
 )
 
-// check is one column of the matrix.
+// check is one test that runs for every case, such as "create" or "delete". Each check is a column in the table of results.
 type check struct {
 	name string
 	run  func(*life) error
 }
 
-// checks lists the columns in order. Each check creates and deletes its own resource.
+// checks lists all checks, in the order in which the table of results shows them. Each check creates and deletes its own resource.
 var checks = []check{
 	{"create", (*life).checkCreate},
 	{"create again", (*life).checkAgain},
@@ -191,7 +191,7 @@ func (l *life) checkRemove() error {
 		kept := provider.KeptWhenRemoved(l.c.Type, name, full[name])
 		known := less
 		if kept {
-			known = full // A read may skip a property that the request does not have.
+			known = full // Include the removed property in the request, because the read might skip it otherwise.
 		}
 		live, err := l.read(r.id, known)
 		if err != nil {
@@ -330,7 +330,7 @@ func (l *life) eachCall(f fault) error {
 	return nil
 }
 
-// nilFault sets *hit, which disables the fault f until the caller clears the flag.
+// nilFault returns the fault injector f in a disabled state. It sets *hit, and f injects nothing until the caller clears that flag.
 func nilFault(f func(int, string) (error, bool), hit *bool) func(int, string) (error, bool) {
 	*hit = true
 	return f

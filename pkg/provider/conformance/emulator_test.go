@@ -28,10 +28,10 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/provider/services"
 )
 
-// lifeCycle lists the checks that run for every case, even when the test runs only a sample of the matrix.
+// lifeCycle lists the checks that run for every case, even when the other checks run only for a sample of the cases.
 var lifeCycle = []string{"create", "change", "remove", "delete"}
 
-// TestMatrix runs the checks of every case against the emulator, and compares the results with the recorded matrix. The fault injection
+// TestMatrix runs the checks of every case against the emulator, and compares the results with the recorded results. The fault injection
 // checks take most of the time, so a sampled run includes them only for some cases. The provider rules in laws.go are checked for every
 // case, on one of the emulators.
 func TestMatrix(t *testing.T) {
@@ -81,9 +81,9 @@ func TestMatrix(t *testing.T) {
 	}
 }
 
-// run runs a check and returns the text of its matrix cell. If the case says that the emulator differs from AWS, the check must fail, and
-// is then run again without the affected properties. The cell includes the error, so that a different error shows up as a change in the
-// matrix.
+// run runs a check and returns the text to record as its result. If the case says that the emulator differs from AWS, the check must fail,
+// and is then run again without the affected properties. The text includes the error, so that a different error shows up as a change in
+// the recorded results.
 func run(t *testing.T, c Case, k check, emulator string) string {
 	missing, err := attempt(t, c, k)
 	because := ""
@@ -143,7 +143,7 @@ func once(t *testing.T, c Case, k check) (missing string, broken bool, err error
 		l.wire.Reset()
 		err = k.run(l)
 	} else if operation := new(smithy.OperationError); errors.As(err, &operation) && unimplemented(err) {
-		return operation.OperationName, l.broken, err // The call was for one of the case's dependencies.
+		return operation.OperationName, l.broken, err // The emulator lacks a call that is needed to create one of the case's dependencies.
 	}
 	l.wire.Lose = nil
 	missing = missingCall(l.wire.Calls())
@@ -160,7 +160,7 @@ func newLab(t *testing.T) *lab {
 	return labAt(t, cfg)
 }
 
-// account is the account ID that all labs use.
+// account is the AWS account ID that all tests use in the emulators.
 const account = "123456789012"
 
 // inAccount returns credentials for the account. MiniStack uses the access key as the account ID.
@@ -168,11 +168,11 @@ func inAccount() aws.CredentialsProvider {
 	return credentials.NewStaticCredentialsProvider(account, "testing", "")
 }
 
-// labAt returns a lab whose clients use cfg.
+// labAt returns a test fixture that creates resources with clients built from cfg.
 func labAt(t *testing.T, cfg aws.Config) *lab {
 	t.Helper()
 	var seed [4]byte
-	_, _ = rand.Read(seed[:]) // never fails
+	_, _ = rand.Read(seed[:]) // rand.Read never returns an error
 	l := &lab{
 		clock: clock.NewFake(time.Date(2026, 3, 1, 12, 0, 0, 0, time.UTC)), wire: new(direct.Recorder),
 		account: account, region: "us-east-1", seed: hex.EncodeToString(seed[:]),

@@ -14,7 +14,7 @@ type exemption struct {
 	reason          string
 }
 
-// everything is the wildcard subject, which exempts a type from a whole law.
+// everything is the wildcard for exemption.subjects. It exempts all of a type's properties and API operations from a rule.
 const everything = "*"
 
 func exempt(l law, typeName, subject string) bool {

@@ -10,7 +10,7 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/provider/internal/measured"
 )
 
-// faultColumn is one column of the fault report.
+// faultColumn is one kind of fault to inject. Each kind is a column in the report of fault injection results.
 type faultColumn struct {
 	name  string
 	fault faultproxy.Fault
@@ -43,7 +43,7 @@ type faultResults struct {
 }
 
 type faultCell struct {
-	// Create, Update and Delete are the number of calls in each step that received the fault.
+	// Create, Update and Delete count the calls into which the fault was injected during each step.
 	Create int `json:"create"`
 	Update int `json:"update"`
 	Delete int `json:"delete"`
@@ -55,8 +55,8 @@ type faultCell struct {
 
 func (c faultCell) calls() int { return c.Create + c.Update + c.Delete }
 
-// agrees reports whether two runs have the same results. It ignores exact call counts, because a slower emulator is polled more times. The
-// matrix checks those counts.
+// agrees reports whether two runs have the same results. It ignores exact call counts, because a slower emulator is polled more times.
+// TestMatrix checks those counts.
 func (r faultResults) agrees(with faultResults) bool {
 	if r.Type != with.Type || r.Emulator != with.Emulator || r.Listed != with.Listed || !slices.Equal(r.Without, with.Without) || len(r.Cells) != len(with.Cells) {
 		return false
@@ -78,7 +78,7 @@ func faultCases(cases []Case) []Case {
 	of := map[string]Case{}
 	for _, c := range cases {
 		if c.Stays || c.Once != "" {
-			continue // Either the resources can't be counted, or the create can't survive a lost response.
+			continue // Skip a type whose resources can't be counted, or whose create can't recover from a lost response.
 		}
 		if have, ok := of[c.Type]; !ok || len(c.Name) < len(have.Name) {
 			of[c.Type] = c

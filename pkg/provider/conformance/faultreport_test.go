@@ -22,7 +22,7 @@ func TestFaultReport(t *testing.T) {
 	golden.Check(t, faultFile, want)
 }
 
-// Every failure of a fault run must be fixed, or explained as a bug of the emulator.
+// Every failure in the recorded fault injection results must be fixed, or explained as a bug in the emulator.
 func TestNoFaultLeavesAFailureOnRecord(t *testing.T) {
 	cases, err := Cases()
 	if err != nil {

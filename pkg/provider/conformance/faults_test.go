@@ -65,7 +65,7 @@ func TestFaults(t *testing.T) {
 	}
 }
 
-// faultRun runs all fault columns for a case.
+// faultRun tests a case with each of the faults in faultColumns.
 func faultRun(t *testing.T, c Case, emulator string) faultResults {
 	r := faultResults{Type: c.Type, Emulator: emulator, Cells: map[string]faultCell{}}
 	for _, d := range c.Differs {
@@ -75,7 +75,7 @@ func faultRun(t *testing.T, c Case, emulator string) faultResults {
 	}
 	slices.Sort(r.Without)
 	r.Without = slices.Compact(r.Without)
-	// Properties that the create requires are kept. The case lists the ones that may be removed.
+	// Don't omit a property that the create requires. The case lists the properties that may be removed.
 	r.Without = slices.DeleteFunc(r.Without, func(name string) bool {
 		_, given := c.Properties[name]
 		return given && !c.has(name)
@@ -116,7 +116,7 @@ func faultRun(t *testing.T, c Case, emulator string) faultResults {
 	return r
 }
 
-// faultLab is a lab whose calls go through a proxy.
+// faultLab prepares a case whose API calls go through a fault injection proxy.
 func faultLab(t *testing.T, c Case) (*life, *faultproxy.Proxy, aws.Config) {
 	t.Helper()
 	proxy, err := faultproxy.Start(*emulators.Config(t).BaseEndpoint)
@@ -272,7 +272,7 @@ func (l *life) gone(r made) error {
 	return nil
 }
 
-// counted checks the number of new resources.
+// counted checks that the expected number of resources has been added since an earlier listing.
 func (l *life) counted(want int, before map[string]bool, list func() (map[string]bool, error)) error {
 	now, err := list()
 	if err != nil {

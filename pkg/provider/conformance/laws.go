@@ -27,7 +27,7 @@ const (
 	quietAfterwards     law = "Quiet afterwards"
 )
 
-// violation is one breach of a law.
+// violation records that a provider broke one of the rules that all providers must obey.
 type violation struct {
 	law law
 	// subject is the property or API operation that violated the law. Exemptions are matched against it.
@@ -36,7 +36,8 @@ type violation struct {
 
 func (v violation) Error() string { return fmt.Sprintf("%s, %s: %s", v.law, v.subject, v.detail) }
 
-// audit checks a case's resource against all laws. It continues after a violation, so that one run finds them all.
+// audit checks a case's resource against all the provider rules in this file. It continues after a violation, so that one run finds them
+// all.
 type audit struct {
 	*life
 	// entry is the resource's entry in the state, including its drift baseline.
@@ -54,14 +55,14 @@ func (a *audit) resource() made {
 	return made{id: a.entry.PhysicalID, attributes: a.entry.Attributes, properties: a.entry.Properties}
 }
 
-// checkLaws returns the violations for which the type has no exemption.
+// checkLaws checks the provider rules in this file, and returns the violations for which the type has no exemption.
 func (l *life) checkLaws() error {
 	a := &audit{life: l}
 	err := a.run()
 	for _, v := range a.violations {
 		err = errors.Join(err, v)
 	}
-	// The checks make out-of-band changes, so deleting the case's dependencies may fail.
+	// Clean up and ignore errors. The checks make out-of-band changes, which may prevent deleting the case's dependencies.
 	l.leave()
 	l.all = nil
 	l.order = nil
@@ -84,9 +85,9 @@ func (a *audit) run() error {
 	return a.checkFalseNotFound()
 }
 
-// forLaws chooses the emulator on which to check a case against the laws. It prefers the first emulator that can create and update the
-// resource, and falls back to the first that can create it. The returned case omits the properties that this emulator handles incorrectly.
-// The emulator is "" if none can create the resource.
+// forLaws chooses the emulator on which to check a case against the provider rules in this file. It prefers the first emulator that can
+// create and update the resource, and falls back to the first that can create it. The returned case omits the properties that this
+// emulator handles incorrectly. The emulator is "" if none can create the resource.
 func (c Case) forLaws(known results) (emulator string, lawful Case) {
 	for _, needed := range [][]string{{"create", "change", "delete"}, {"create", "delete"}} {
 		for _, emulator := range tried {
@@ -129,7 +130,7 @@ func (a *audit) record(p provider.Progress, to map[string]any) {
 	a.entry = a.entryOf(p, to)
 	var drifted []string
 	if drift.MayHaveSideEffects(before, to) {
-		drifted = []string{} // The engine reads the resource first, and finds no drift.
+		drifted = []string{} // Before such an update, the engine would read the resource and find no drift.
 	}
 	drift.AfterUpdate(before, a.entry, drifted, p.Unread)
 }
@@ -162,7 +163,7 @@ func (a *audit) checkQuiet(after string, p provider.Progress) error {
 	req.AlsoRead = subject.AlsoRead()
 	live, err := a.look(req)
 	if err != nil {
-		req.AlsoRead = nil // The emulator may not implement one of the extra calls that AlsoRead requires.
+		req.AlsoRead = nil // Retry without AlsoRead, because the emulator may not implement the extra calls that it requires.
 		if live, err = a.look(req); err != nil {
 			return fmt.Errorf("reading after %s: %w", after, err)
 		}

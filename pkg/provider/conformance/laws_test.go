@@ -58,7 +58,7 @@ type (
 	queueCall = direct.Call[*sqs.Client]
 )
 
-// auditOfQueue checks the real SQS queue provider against the laws. The callback modifies the provider first.
+// auditOfQueue checks the real SQS queue provider against the rules in laws.go. The callback modifies the provider first.
 func auditOfQueue(t *testing.T, plant func(*queueKind)) error {
 	t.Helper()
 	service := queues.Service().(direct.Service[*sqs.Client])

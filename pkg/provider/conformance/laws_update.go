@@ -85,7 +85,7 @@ func (a *audit) failsWhenDropped(to map[string]any, writes []write) bool {
 	return err != nil
 }
 
-// watch updates one property and checks the laws that apply to every update.
+// watch updates one property and checks the provider rules that apply to every update.
 func (a *audit) watch(name string, to map[string]any) (writes []write, err error) {
 	r := a.resource()
 	var p provider.Progress
@@ -103,8 +103,8 @@ func (a *audit) watch(name string, to map[string]any) (writes []write, err error
 	return writes, a.checkQuiet("a change of "+name, p)
 }
 
-// checkAccess checks the law "Grant before revoke" between two writes. Every grant that is in both the old and the new template must
-// exist. If both templates set a property that grants access, its live value must not be empty.
+// checkAccess checks the rule "Grant before revoke". It runs between two write requests of an update. Every grant that is in both the old
+// and the new template must exist at that moment. If both templates set a property that grants access, its live value must not be empty.
 func (a *audit) checkAccess(changed string, r made, to map[string]any, next string) {
 	if !granting.MatchString(changed) || r.properties[changed] == nil || to[changed] == nil {
 		return

@@ -17,7 +17,7 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/provider/direct"
 )
 
-// lab creates resources in an emulator.
+// lab is a test fixture that creates resources in an emulator.
 type lab struct {
 	// open returns a fresh provider for a type, as if in a new process, or nil if the type has no provider.
 	open    func(typeName string) provider.Provider
@@ -32,13 +32,13 @@ type lab struct {
 	plain map[string]func(properties map[string]any) (id string, remove func() error, err error)
 	// seed makes the tokens of this run differ from those of any other.
 	seed   string
-	broken bool // the emulator has dropped a connection
+	broken bool // true once the emulator has dropped a connection
 	tokens int
 	// waits counts the polls that only repeated the previous call. Their number depends on the emulator's speed.
 	waits int
 }
 
-// life runs the lifecycle of a case's resource.
+// life is a test fixture that creates, updates and deletes the resource of one case.
 type life struct {
 	*lab
 	c Case
@@ -53,7 +53,7 @@ type made struct {
 	id         string
 	attributes map[string]any
 	properties map[string]any
-	remove     func() error // set for resources that lab.plain created
+	remove     func() error // deletes the resource; set only if a function in lab.plain created it
 }
 
 func (l *lab) token() string {
@@ -75,8 +75,8 @@ func (l *life) change(r made, to map[string]any) provider.Request {
 	req.PhysicalID = r.id
 	req.Attributes = r.attributes
 	req.Previous = r.properties
-	// Deletion protection stays enabled when its property is removed from the template. Setting Former disables it, as in a rollback, so that
-	// the checks can delete the resource.
+	// Deletion protection stays enabled when its property is removed from the template. Set the property to false in req.Former, as a rollback
+	// would. The provider then disables the protection, so that the checks can delete the resource.
 	for _, name := range []string{"DeletionProtection", "DeletionProtectionEnabled", "DisableApiTermination"} {
 		if direct.Text(r.properties[name]) == "true" && to[name] == nil {
 			req.Former = map[string]any{name: false}
@@ -270,7 +270,7 @@ func (l *life) prepare() error {
 		l.needs[n.ID] = r
 		l.order = append(l.order, n)
 		if n.Type == "AWS::S3::Bucket" && properties["Tags"] != nil {
-			// moto's CreateBucket drops the tags, and a bucket is emptied only while it has the auto-delete tag.
+			// Set the tags again with an update, because moto's CreateBucket drops them. A bucket is emptied only if it has the auto-delete tag.
 			req := l.request(n.Type, n.ID, properties)
 			req.PhysicalID = r.id
 			req.Previous = collections.Omit(properties, "Tags")

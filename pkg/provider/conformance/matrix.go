@@ -8,7 +8,7 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/provider/internal/measured"
 )
 
-// tried lists the emulators of the matrix.
+// tried lists the emulators against which the cases run.
 var tried = []string{"ministack", "moto"}
 
 // pass is the result of a check that succeeded. Any other result is the reason why it did not: "lacks X" if the emulator does not implement
@@ -18,7 +18,7 @@ const pass = "pass"
 // results holds the results of a case's last run, by emulator and check.
 type results map[string]map[string]string
 
-// matrix renders the recorded results.
+// matrix renders the recorded results as a table, by type, emulator and check.
 func matrix(dir string, cases []Case) (string, error) {
 	var b strings.Builder
 	b.WriteString(`# What the direct providers have been seen to do

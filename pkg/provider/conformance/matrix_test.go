@@ -35,7 +35,7 @@ func TestReports(t *testing.T) {
 	}
 }
 
-// TestEveryTypeHasACaseAndEveryPropertyARoute checks the cases and kinds against the schema.
+// TestEveryTypeHasACaseAndEveryPropertyARoute checks the test cases and the providers' definitions against the resource schemas.
 func TestEveryTypeHasACaseAndEveryPropertyARoute(t *testing.T) {
 	cases, err := Cases()
 	if err != nil {
@@ -113,7 +113,7 @@ Cloud Control's. This file is generated: ` + "`SLIPWAY_TEST_UPDATE=1 go test ./p
 	return b.String()
 }
 
-// The matrix must have no empty cell, and no failure recorded as a result.
+// Every check of every case must have a recorded result for both emulators, and no result may be a failure.
 func TestEveryCaseHasRunOnBothEmulators(t *testing.T) {
 	cases, err := Cases()
 	if err != nil {

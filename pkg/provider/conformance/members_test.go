@@ -119,8 +119,8 @@ func (l *listener) hear(r *http.Request, sent string) (int, string) {
 	return http.StatusOK, ""
 }
 
-// listenTo modifies a service's Kinds so that they skip all reads and only write. Each write step reports success, even if the empty
-// response causes an error or a panic.
+// listenTo modifies a service's providers so that they skip all reads and only write. Each write step reports success, even if the fake
+// service's empty response causes an error or a panic.
 func listenTo(set direct.Set) *listener {
 	l := new(listener)
 	replace := func(step reflect.Value, call bool) {
@@ -222,7 +222,7 @@ func richest(p *schema.Property) *schema.Property {
 // sample generates values from a schema.
 type sample struct {
 	*schema.Type
-	// nth chooses one of two values for the field.
+	// nth selects which of two sample values the field under test gets.
 	nth int
 	// required has the lowercase names of additional fields to set in every object that allows them.
 	required map[string]bool

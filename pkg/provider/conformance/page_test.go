@@ -140,7 +140,7 @@ CloudFormation applies it in an update.
 	}
 }
 
-// laws lists each law with its explanation.
+// laws lists the rules that every provider must obey, each with its explanation.
 var laws = []struct {
 	law   law
 	means string

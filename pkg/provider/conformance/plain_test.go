@@ -19,9 +19,9 @@ import (
 // plain returns functions that create dependencies with plain API calls, for types that have no SDK provider.
 func plain(t *testing.T, cfg aws.Config) map[string]func(map[string]any) (string, func() error, error) {
 	cfg = cfg.Copy()
-	cfg.APIOptions = nil // these calls are not the provider's
+	cfg.APIOptions = nil // drop the middleware, which is meant only for the provider's calls
 	made := map[string]func(map[string]any) (string, func() error, error){}
-	// A new bucket with the object "code.zip", which has one file. The ID is the bucket's name.
+	// Creates a bucket with the object "code.zip", an archive of one file. The ID is the bucket's name.
 	made["Archive"] = func(properties map[string]any) (string, func() error, error) {
 		client := pathStyle(cfg)
 		bucket := direct.Text(properties["BucketName"])

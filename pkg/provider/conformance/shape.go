@@ -15,7 +15,8 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/schema"
 )
 
-// shapesFile records the result of each case's SDK provider, by case and emulator. The sandbox's results must have the same format.
+// shapesFile records the format of the IDs and attributes that the SDK providers return, by case and emulator. The sandbox's results must
+// have the same format.
 const shapesFile = "shapes.json"
 
 // shape is the format of a new resource's entry in the state. Placeholders replace everything that varies between runs: the run's names,
@@ -27,7 +28,7 @@ type shape struct {
 	Attributes map[string]any `json:"attributes"`
 }
 
-// shapes has the recorded shapes, by case and emulator.
+// shapes has the recorded formats of IDs and attributes, by case and emulator.
 type shapes map[string]map[string]shape
 
 func readShapes() (shapes, error) {
@@ -39,7 +40,7 @@ func readShapes() (shapes, error) {
 	return out, json.Unmarshal(raw, &out)
 }
 
-// write writes a line for each shape.
+// write saves the shapes to a file, one per line.
 func (s shapes) write() error {
 	var out strings.Builder
 	out.WriteString("{\n")
@@ -60,7 +61,7 @@ func (s shapes) write() error {
 	return os.WriteFile(shapesFile, []byte(out.String()), 0o644)
 }
 
-// shapeOf creates the case's resource, returns its shape and deletes it.
+// shapeOf creates the case's resource and deletes it again. It returns the format of the resource's ID and attributes.
 func (l *life) shapeOf(endpoint string) (shape, error) {
 	r, err := l.make(l.request(l.c.Type, "Resource", l.c.Properties))
 	if err != nil {
@@ -86,7 +87,7 @@ func (l *life) shapeOf(endpoint string) (shape, error) {
 	return s, l.remove(r)
 }
 
-// word is a string and its placeholder.
+// word is a string that varies between runs, and the placeholder that replaces it.
 type word struct{ text, placeholder string }
 
 type words []word

@@ -11,7 +11,8 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/provider/internal/measured"
 )
 
-// TestShapes compares the results of the SDK providers with the recorded shapes, for the cases that the emulator can create.
+// TestShapes checks that the IDs and attributes that the SDK providers return have the recorded formats. It covers the cases that the
+// emulator can create.
 func TestShapes(t *testing.T) {
 	cases, err := Cases()
 	if err != nil {

@@ -17,7 +17,7 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/schema"
 )
 
-// sandboxLab returns a lab that creates its resources in the sandbox.
+// sandboxLab returns a test fixture that creates its resources in the sandbox.
 func sandboxLab(t *testing.T) *lab {
 	t.Helper()
 	clk := clock.NewFake(time.Date(2026, 3, 1, 12, 0, 0, 0, time.UTC))
@@ -79,7 +79,7 @@ var implied = map[string]map[string]any{
 	"AWS::EC2::VPNGateway":          {"Type": "ipsec.1"},
 }
 
-// The sandbox's physical IDs, Ref values and attributes must have the shapes that were recorded from each type's SDK provider.
+// The sandbox's physical IDs, Ref values and attributes must have the formats that were recorded from each type's SDK provider.
 func TestTheSandboxMatchesTheSDKProviders(t *testing.T) {
 	cases, err := Cases()
 	if err != nil {

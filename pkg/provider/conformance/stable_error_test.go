@@ -10,7 +10,7 @@ import (
 // unstable matches the parts of an error that stableError removes. The text of the capturing group is kept.
 var unstable = regexp.MustCompile(strings.Join([]string{
 	`^(?:after )?call \d+: `, // The call number depends on how many times the provider has polled.
-	`(should be \d+): .*`,    // A list of IDs follows.
+	`(should be \d+): .*`,    // Drop the list of IDs that follows the expected count.
 	` \(the calls: .*`,
 	`, want .*`, // The test case already records the desired value.
 	`operation error |https response error `,
@@ -34,7 +34,7 @@ func stableError(err error) string {
 	return generated.ReplaceAllString(unstable.ReplaceAllString(line, "$1"), "*")
 }
 
-// expectedError is the text between the reason and the error in a cell of the matrix.
+// expectedError separates the reason from the error text in the recorded result of a check that is expected to fail.
 const expectedError = ". The expected error is "
 
 func TestAStableErrorKeepsTheCauseAndNoGeneratedValue(t *testing.T) {

@@ -18,11 +18,11 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/provider/services"
 )
 
-// standInName replaces the emulator's name as the key of a shape that was recorded from a fake service.
+// standInName is the key in shapes.json for results that were recorded from a fake service. Other results use the emulator's name.
 const standInName = "stand-in"
 
 // standInCases lists the cases that need API calls that neither emulator implements. The value is true if neither emulator can even create
-// the resource. The resource's shape is then recorded from the fake service.
+// the resource. The format of its ID and attributes is then recorded from a fake service.
 var standInCases = map[string]bool{
 	"cloudwatch-anomalydetector": true, "dms-replicationinstance": true, "ec2-clientvpnendpoint": true,
 	"ec2-clientvpntargetnetworkassociation": true, "ec2-networkinterfacepermission": true, "cloudfront-originaccessidentity": true,
@@ -30,7 +30,7 @@ var standInCases = map[string]bool{
 	"appscaling-policy-step": false, "ec2-route-endpoint": false, "logs-loggroup-policies": false, "glue-job": false, "glue-job-capacity": false,
 }
 
-// TestCasesThatNoEmulatorHas runs every check of the matrix against a fake service (sdkcalls.StandIn). The test shows that the providers
+// TestCasesThatNoEmulatorHas runs every conformance check against a fake service (sdkcalls.StandIn). The test shows that the providers
 // survive lost responses and crashes, and that they send and read back every property. It does not show that AWS behaves like the fake.
 func TestCasesThatNoEmulatorHas(t *testing.T) {
 	cases, err := Cases()

@@ -60,7 +60,7 @@ func (b *Bucket) ExpiringURL(ctx context.Context, key string) (url string, until
 	}
 	presign := s3.NewPresignClient(b.Client, s3.WithPresignExpires(urlValidity), func(o *s3.PresignOptions) {
 		o.ClientOptions = append(o.ClientOptions, func(o *s3.Options) {
-			// Otherwise the URL requires a checksum of the payload, which only the handler knows.
+			// By default, the URL would require a checksum of the payload. The payload is not known here, because the handler writes it.
 			o.RequestChecksumCalculation = aws.RequestChecksumCalculationWhenRequired
 			o.Credentials = aws.CredentialsProviderFunc(func(context.Context) (aws.Credentials, error) { return signing, nil })
 		})

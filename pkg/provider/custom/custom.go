@@ -79,8 +79,8 @@ const (
 	defaultTimeout = time.Hour
 	// readyTimeout is how long the function may take to become ready.
 	readyTimeout = 10 * time.Minute
-	// defaultAttend is longer than most handlers take. It is no longer than the shortest time that a wave allows its operations, so the wait
-	// does not delay the wave.
+	// defaultAttend is the default of Provider.Attend. Most handlers finish within this time. A wave always allows its operations at least
+	// this long, so the wait does not delay the wave.
 	defaultAttend = 5 * time.Second
 )
 
@@ -94,9 +94,9 @@ const (
 
 // handle holds the state that Poll needs. It does not store the request for the handler, because Poll can rebuild that request.
 type handle struct {
-	Request string    `json:"request"` // RequestType
+	Request string    `json:"request"` // the RequestType sent to the handler: Create, Update or Delete
 	Phase   phase     `json:"phase"`
-	Since   time.Time `json:"since"` // the beginning of the phase
+	Since   time.Time `json:"since"` // when the current phase began
 	Polls   int       `json:"polls,omitempty"`
 	// Until is when the response URL expires, or zero if that is unknown.
 	Until time.Time `json:"until,omitzero"`

@@ -428,12 +428,12 @@ func (s sent) Invoke(ctx context.Context, _ *lambda.InvokeInput, _ ...func(*lamb
 
 func TestAReleasedStepStopsWaitingForTheInvocation(t *testing.T) {
 	for name, test := range map[string]struct {
-		released time.Duration // time from the start until the step is released; 0 means never
+		released time.Duration // the time until Request.Release fires; 0 means never
 		want     time.Duration
 	}{
 		"nobody waits":               {0, 4 * time.Second},
 		"somebody does":              {3 * time.Second, 3 * time.Second},
-		"somebody did at the start":  {time.Nanosecond, time.Second}, // the step still allows a second for the request to arrive
+		"somebody did at the start":  {time.Nanosecond, time.Second}, // the step still waits a second, so that the request can reach the function
 		"somebody does when it ends": {4*time.Second + 1, 4 * time.Second},
 	} {
 		t.Run(name, func(t *testing.T) {

@@ -188,7 +188,7 @@ func returnedResponse(payload []byte, req provider.Request, requestType string) 
 		r.Status = statusSuccess
 	}
 	if r.Status != statusSuccess && r.Status != statusFailed {
-		return response{}, false // This Status field is not a custom resource status.
+		return response{}, false // The Status is neither SUCCESS nor FAILED, so the payload is not a custom resource response.
 	}
 	if r.PhysicalResourceID == "" && r.Status == statusSuccess {
 		r.PhysicalResourceID = req.PhysicalID

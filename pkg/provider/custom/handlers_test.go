@@ -83,7 +83,7 @@ func (h *handlers) Invoke(_ context.Context, in *lambda.InvokeInput, _ ...func(*
 	return out, nil
 }
 
-// lost is the payload of an invocation whose result is lost.
+// lost is a sentinel payload. A fake handler returns it to simulate an invocation whose result is lost.
 const lost = "lost"
 
 func (h *handlers) Publish(_ context.Context, in *sns.PublishInput, _ ...func(*sns.Options)) (*sns.PublishOutput, error) {

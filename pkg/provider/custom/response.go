@@ -11,8 +11,8 @@ import (
 
 // Limits of a response (https://docs.aws.amazon.com/AWSCloudFormation/latest/UserGuide/crpg-ref-responses.html).
 const (
-	maxResponse   = 4096 // bytes of the whole response
-	maxPhysicalID = 1024 // bytes
+	maxResponse   = 4096 // the maximum size of the whole response, in bytes
+	maxPhysicalID = 1024 // the maximum length of the physical ID, in bytes
 )
 
 // response is the JSON document that a handler uploads.

@@ -10,7 +10,7 @@ import (
 // Operation is a method expression of an SDK client, such as (*sqs.Client).DeleteQueue.
 type Operation[C, In, Out, O any] = func(client C, ctx context.Context, in *In, options ...func(*O)) (*Out, error)
 
-// ReadByID calls an operation with the physical ID in a field of its input.
+// ReadByID returns a function that calls an SDK operation, passing the physical ID in the named input field.
 func ReadByID[C, In, Out, O any](operation Operation[C, In, Out, O], field string) func(context.Context, *Call[C]) (*Out, error) {
 	name := inputBuilder[In](field)
 	return func(ctx context.Context, c *Call[C]) (*Out, error) {
@@ -18,8 +18,8 @@ func ReadByID[C, In, Out, O any](operation Operation[C, In, Out, O], field strin
 	}
 }
 
-// CreateNamed builds the Create of a type whose physical ID is its name. The request has the name property, the other listed
-// properties and the tags.
+// CreateNamed builds a Kind.Create function for a type whose physical ID is its name. The request contains the name property, the other
+// listed properties and the tags.
 func CreateNamed[C, In, Out, O any](operation Operation[C, In, Out, O], name string, properties ...string) func(context.Context, *Call[C]) (string, error) {
 	properties = append([]string{name}, properties...)
 	return func(ctx context.Context, c *Call[C]) (string, error) {
@@ -49,7 +49,7 @@ func CallByID[C, In, Out, O any](operation Operation[C, In, Out, O], field strin
 	}
 }
 
-// PutByID builds the Put of a facet. It is like CallByID, but also writes the listed properties into the input.
+// PutByID builds a Facet.Put function. It is like CallByID, but also writes the listed properties into the input.
 func PutByID[C, In, Out, O any](operation Operation[C, In, Out, O], field string, renames Renames, properties ...string) func(context.Context, *Call[C]) error {
 	name := inputBuilder[In](field)
 	return func(ctx context.Context, c *Call[C]) error {
@@ -62,7 +62,7 @@ func PutByID[C, In, Out, O any](operation Operation[C, In, Out, O], field string
 	}
 }
 
-// PutOrRemove builds the Put of a property that one API call sets and another removes.
+// PutOrRemove builds a Facet.Put function for a property that one API call sets and another removes.
 func PutOrRemove[C any](property string, put, remove func(context.Context, *Call[C]) error) func(context.Context, *Call[C]) error {
 	return func(ctx context.Context, c *Call[C]) error {
 		if c.Has(property) {

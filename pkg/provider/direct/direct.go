@@ -23,7 +23,7 @@ import (
 // Identity says how the provider finds out whether a create with an unknown outcome took effect.
 type Identity int
 
-// The identities.
+// These are the values of Identity.
 const (
 	// ByName is for types whose name comes from the template or from provider.Named. Find reads the resource with that name. The resource
 	// belongs to this operation if its tags include the ownership mark. For a type without tags, its properties must match instead.
@@ -40,7 +40,7 @@ const (
 // Level is how far a resource has stabilized.
 type Level int
 
-// The levels.
+// These are the values of Level, from least to most stable.
 const (
 	// NotYet means that other calls on the resource may still fail.
 	NotYet Level = iota
@@ -119,8 +119,8 @@ type Facet[C any] struct {
 	AfterCreate bool
 	// Defaults has the values for properties that are removed from the template. Put sees them as if the template had set them. For a property
 	// without a default, Put uses Call.Removed. If provider.KeptWhenRemoved is true for a property, its default applies only in a rollback,
-	// and only if the property was unset before the failed deploy. Any other non-empty default must have a documented source in the Removals
-	// of package resourcetype.
+	// and only if the property was unset before the failed deploy. The source of every other non-empty default must be documented under
+	// Removals in package resourcetype.
 	Defaults map[string]any
 	// Put applies the facet's values from c.Properties. It must be idempotent. Some facets need several API calls, with a wait after each. Put
 	// then makes one call at a time, and returns ErrAgain until no calls remain.
@@ -147,7 +147,7 @@ type Live struct {
 	Properties map[string]any
 	// Attributes are what Fn::GetAtt reads.
 	Attributes map[string]any
-	// unread are the properties for which Call.Asks returned false.
+	// unread lists the properties that the read skipped because Call.Asks returned false.
 	unread []string
 }
 
@@ -158,7 +158,7 @@ type Call[C any] struct {
 	Client C
 	// Doubt is true if an earlier call of this operation has an unknown outcome, and may already have created the resource.
 	Doubt bool
-	// unmarked is a copy of position.Unmarked.
+	// unmarked is true if the create is sent without the ownership mark. It is copied from position.Unmarked.
 	unmarked bool
 	pos      *position
 	now      time.Time

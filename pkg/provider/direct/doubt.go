@@ -19,8 +19,8 @@ func (m *machine[C]) findCreated(ctx context.Context, c *Call[C], pos *position)
 		switch found, err = m.kind.Find(ctx, c); {
 		case err == nil, m.errors.IsKind(err, provider.KindNotFound):
 		case pos.Unsent && !m.kind.LookFirst && m.errors.IsKind(err, provider.KindAccessDenied):
-			// The create can proceed without the lookup, because the service itself rejects a duplicate name. The provider only loses the ability to
-			// recover from a lost response.
+			// The lookup was denied. The create can proceed without it, because the service itself rejects a duplicate name. The provider only loses
+			// the ability to recover from a lost response.
 			found = Found{}
 			pos.Unchecked = true
 		default:
@@ -40,7 +40,7 @@ func (m *machine[C]) findCreated(ctx context.Context, c *Call[C], pos *position)
 		pos.Phase = phaseCreate
 		pos.Unsent = false
 		if pos.Tries > 0 {
-			return time.Second, nil // The stored handle still has Unsent set. Returning a wait stores an updated handle before the create is sent.
+			return time.Second, nil // The stored handle still has Unsent set. Pause, so that an updated handle is stored before the create is sent.
 		}
 		return 0, nil
 	case pos.Taken && pos.Tries < maxTries:

@@ -8,7 +8,7 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/provider"
 )
 
-// unmarkable is a type without tags.
+// unmarkable returns a Kind for a resource type that has no tags.
 func unmarkable() Kind[*store] {
 	k := kind(ByName)
 	k.Unmarkable = true
@@ -41,7 +41,7 @@ func hadNoEffect(err error) bool {
 	return ok && failure.NoEffect
 }
 
-// failing makes the first n requests of a call fail before they have an effect.
+// failing makes the first n requests to the named API call fail before they have an effect.
 func failing(call string, n int, err error) func(string, bool) error {
 	return func(c string, after bool) error {
 		if c != call || after || n == 0 {

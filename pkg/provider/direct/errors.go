@@ -100,7 +100,7 @@ func (e Errors) wrap(err error) *provider.Error {
 		failure.Kind = provider.KindThrottled
 	case status == http.StatusForbidden:
 		failure.Kind = provider.KindAccessDenied
-	case strings.HasSuffix(failure.Code, ".NotFound"): // EC2 uses this suffix for all types.
+	case strings.HasSuffix(failure.Code, ".NotFound"): // EC2's not-found codes end in this suffix for all resource types.
 		failure.Kind = provider.KindNotFound
 	}
 	return provider.Refined(failure)

@@ -47,7 +47,7 @@ func (o Operation) Follow(t *testing.T) (provider.Progress, error) {
 	for err == nil && !progress.Done {
 		clk.Advance(progress.RetryAfter)
 		if o.Crashing {
-			_, _ = p.Poll(t.Context(), req, *progress.Handle) // The crash loses this result.
+			_, _ = p.Poll(t.Context(), req, *progress.Handle) // Discard the result, as if the process had crashed.
 		}
 		progress, err = p.Poll(t.Context(), req, *progress.Handle)
 	}
@@ -56,7 +56,7 @@ func (o Operation) Follow(t *testing.T) (provider.Progress, error) {
 
 // Field returns a parameter from the body of a query protocol request.
 func Field(sent, name string) string {
-	form, _ := url.ParseQuery(sent) // A body in another protocol has no parameters.
+	form, _ := url.ParseQuery(sent) // Ignore the error. A body in another protocol simply has no parameters.
 	return form.Get(name)
 }
 
