@@ -79,7 +79,8 @@ func (h handedOver) result(ctx context.Context, req Request, progress Progress, 
 	return Progress{Done: true, PhysicalID: req.PhysicalID, Attributes: found.Attributes, Observed: found.Properties, Unread: found.Unread}, nil
 }
 
-// beforeRequest classifies a failure of the read that precedes a request. If the step is a retry, the request may already be in progress.
+// beforeRequest classifies an error from the read that precedes a Cloud Control request. It sets NoEffect unless the step is a retry, in
+// which case an earlier request may already be in progress.
 func beforeRequest(req Request, err error) error {
 	failure, ok := errors.AsType[*Error](err)
 	if !ok {

@@ -32,7 +32,7 @@ func (m *machine[C]) deleteOrConfirm(ctx context.Context, c *Call[C]) (gone bool
 	case err != nil && !errors.Is(err, ErrWait):
 		return false, err
 	case m.kind.Gone != nil, c.Since("still exists") < goneTimeout:
-		return false, ErrWait // An asynchronous delete may take until the operation's deadline.
+		return false, ErrWait // Keep waiting. For an asynchronous delete, only the operation's deadline limits the wait.
 	}
 	failure := m.errors.wrap(notFound)
 	return false, &provider.Error{

@@ -81,14 +81,14 @@ func (m *machine[C]) Poll(ctx context.Context, req provider.Request, h provider.
 }
 
 // peek checks once whether a resource is stable or gone, without running the next phase. It does not increment pos.Tries, so the handle
-// stays the same while the service is still working.
+// stays the same while the AWS operation is in progress.
 func (m *machine[C]) peek(ctx context.Context, req provider.Request, pos position) (provider.Progress, error) {
 	_, wait, err := m.step(ctx, m.call(req, &pos), &pos)
 	if err != nil {
 		return provider.Progress{}, m.errors.wrap(err)
 	}
 	if m.clock.Now().Add(wait).Sub(pos.Begun) > orElse(m.kind.Deadline, defaultDeadline) {
-		return provider.Progress{}, nil // machine.run reports the timeout
+		return provider.Progress{}, nil // the deadline would pass; leave it to machine.run to report the timeout
 	}
 	h, err := pos.handle()
 	return provider.Progress{PhysicalID: pos.ID, Handle: h, RetryAfter: wait}, err
@@ -126,7 +126,7 @@ func (m *machine[C]) call(req provider.Request, pos *position) *Call[C] {
 	return &Call[C]{Request: req, Client: m.client(req.Account, req.Region), Doubt: unknown, unmarked: pos.Unmarked, pos: pos, now: m.clock.Now()}
 }
 
-// run continues from a position until the operation ends or has to wait.
+// run resumes an operation from its saved progress, and continues until the operation ends or has to wait.
 func (m *machine[C]) run(ctx context.Context, req provider.Request, pos position) (provider.Progress, error) {
 	if pos.Begun.IsZero() {
 		pos.Begun = m.clock.Now()
@@ -208,7 +208,7 @@ func (m *machine[C]) step(ctx context.Context, c *Call[C], pos *position) (live 
 		}
 		pos.Phase = phaseFacets
 		if level >= needed(c.Wait) && !m.pending(c, *pos) {
-			pos.Phase = phaseRead // The resource is stable enough, and no facet remains.
+			pos.Phase = phaseRead // The resource has stabilized as far as required, and no facet is left to apply.
 		}
 	case phaseFacets:
 		return live, 0, m.facets(ctx, c, pos)
@@ -368,7 +368,7 @@ func (m *machine[C]) afterFailure(ctx context.Context, c *Call[C], pos *position
 	case phasePrepare, phaseGone:
 		if failure.Kind == provider.KindNotFound {
 			if pos.Phase == phasePrepare {
-				pos.Phase = phaseDelete // The NotFound may refer to something else. The delete will show whether the resource itself is gone.
+				pos.Phase = phaseDelete // The NotFound error may refer to another resource. The delete will show whether this resource is gone.
 			} else {
 				pos.Phase = phaseDone
 			}

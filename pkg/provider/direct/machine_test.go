@@ -25,7 +25,7 @@ type store struct {
 	calls  []string
 	// fail can inject an error before and after each call takes effect.
 	fail func(call string, after bool) error
-	// looks is how many polls a resource takes to reach the next level.
+	// looks is the number of polls that a resource takes to reach the next stability Level.
 	looks int
 }
 

@@ -35,9 +35,9 @@ func MarkOf(text string) map[string]string {
 	return tags
 }
 
-// Whole builds a facet for a string that was too long to be sent together with the ownership mark (see Marked). The facet sets the string
-// after the create, overwriting the mark. If the result of the create is then never recorded, a later attempt treats the resource as
-// somebody else's. Updates of the string need a separate facet.
+// Whole builds a facet for a string property, such as a description, that is too long to be sent together with the ownership mark (see
+// Marked). The create sends only the mark, and the facet then overwrites the mark with the string. If the result of the create is never
+// recorded after that, a later attempt treats the resource as somebody else's. Updates of the string need a separate facet.
 func Whole[C any](property string, longest int, put func(ctx context.Context, c *Call[C]) error) Facet[C] {
 	return Facet[C]{Properties: []string{property}, Put: func(ctx context.Context, c *Call[C]) error {
 		if c.Previous != nil || Unmarked(c.Marked(c.Text(property), longest)) != "" {

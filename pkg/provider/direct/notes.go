@@ -26,7 +26,7 @@ func (c *Call[C]) Note(key, text string) {
 // Noted returns the string that Note saved, or "".
 func (c *Call[C]) Noted(key string) string { return c.pos.Notes[key] }
 
-// Since returns the time elapsed since it was first called with this key. Note(key, "") restarts the timer.
+// Since returns the time elapsed since the first call of this method with the same key. Note(key, "") restarts the timer.
 func (c *Call[C]) Since(key string) time.Duration {
 	first, err := time.Parse(time.RFC3339Nano, c.Noted(key))
 	if err != nil {

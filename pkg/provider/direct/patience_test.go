@@ -88,7 +88,7 @@ func TestAResponseCanBeReadAfterTheCallHasReturned(t *testing.T) {
 			t.Errorf("the answer reads %q, %v", text, err)
 		}
 		late := get()
-		time.Sleep(callTimeout) // This uses the test's fake clock.
+		time.Sleep(callTimeout) // The sleep takes no real time, because synctest fakes the clock.
 		synctest.Wait()
 		if _, err := io.ReadAll(late); !errors.Is(err, context.DeadlineExceeded) {
 			t.Errorf("an answer that is not read in time ends with %v", err)

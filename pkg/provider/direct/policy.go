@@ -49,7 +49,7 @@ func (p PolicyOn[C]) Kind() Kind[C] {
 					on = Without(on, before)
 				}
 				if c.Previous == nil {
-					on = on[1:] // Create has set the policy on the first resource.
+					on = on[1:] // Skip the first target, because Create has already set its policy.
 				}
 				if err := p.put(ctx, c, on); err != nil {
 					return err

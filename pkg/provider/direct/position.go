@@ -13,7 +13,7 @@ const (
 	providerName  = "direct"
 )
 
-// The operations and phases of a position. These values are stored in handles and must not change.
+// These are the values of position.Operation and position.Phase. They are stored in handles and must not change.
 const (
 	opCreate = "create"
 	opUpdate = "update"
@@ -21,10 +21,10 @@ const (
 
 	phaseCreate  = "create"
 	phaseDoubt   = "doubt"
-	phaseUnmark  = "unmark" // checking the name before a create without the ownership mark
+	phaseUnmark  = "unmark" // checking that the name is unused, before a create that omits the ownership mark
 	phaseStable  = "stable" // waiting until the next facet can be applied
 	phaseFacets  = "facets"
-	phaseAwait   = "await" // waiting as long as the wait mode requires
+	phaseAwait   = "await" // waiting until the resource is as stable as the wait mode (such as --full-wait) requires
 	phaseRead    = "read"
 	phasePrepare = "prepare"
 	phaseDelete  = "delete"
@@ -49,7 +49,7 @@ type position struct {
 	// UnknownCreates counts the create calls with an unknown outcome. UnknownSince is the time of the last one.
 	UnknownCreates int       `json:"doubts,omitempty"`
 	UnknownSince   time.Time `json:"doubtSince,omitzero"`
-	// Unsent is true until the lookup before the first create has ended. No create request of the operation has been sent until then.
+	// Unsent is true while the provider is still checking that the name is unused. The operation has not sent any create request yet.
 	Unsent bool `json:"unsent,omitempty"`
 	// Unchecked is true if access was denied for the lookup before the first create. A resource with the same name may then have existed
 	// already.

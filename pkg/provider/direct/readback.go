@@ -14,7 +14,7 @@ import (
 )
 
 const (
-	// CodeNotApplied is the code of an update that the service accepted and did not apply.
+	// CodeNotApplied is the error code for an update that the service accepted but did not apply.
 	CodeNotApplied = "NotApplied"
 
 	// readBackTimeout is how long reads of a stable resource may still return its previous values.
@@ -111,7 +111,7 @@ func scalarsDiffer(was, is string) bool {
 	b := " " + strings.Join(words(is), " ") + " "
 	switch {
 	case strings.HasPrefix(was, "arn:") != strings.HasPrefix(is, "arn:"), strings.Contains(a, b), strings.Contains(b, a):
-		return false // the values may be an ARN and a name, or a version and its prefix
+		return false // both values may mean the same thing, such as an ARN and a name, or a version and its prefix
 	case len(words(is)) == 0, strings.ReplaceAll(a, " ", "") == strings.ReplaceAll(b, " ", ""):
 		return false
 	}

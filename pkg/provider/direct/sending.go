@@ -30,7 +30,8 @@ func (c *Call[C]) Emptied(property string) bool {
 	return len(Texts(c.Previous[property])) > 0 && len(Texts(c.Properties[property])) == 0
 }
 
-// Members compares a list property with the live list, and returns the items to add and to remove. Items that someone else added are kept.
+// Members compares a list property with the live list, and returns the items to add and to remove. It never removes items that were added
+// outside the template.
 func (c *Call[C]) Members(property string, live []string) (add, drop []string) {
 	want := Texts(c.Properties[property])
 	gone := Without(Texts(c.Previous[property]), want)

@@ -10,7 +10,7 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/provider"
 )
 
-// untagged is a Kind whose caller may create resources but not tag them.
+// untagged returns a Kind that simulates a role that may create resources but not tag them.
 func untagged(identity Identity) Kind[*store] {
 	k := kind(identity)
 	create := k.Create

@@ -13,7 +13,7 @@ import (
 func (m *machine[C]) checkUpdate(c *Call[C]) error {
 	for _, name := range changed(c) {
 		if !slices.ContainsFunc(m.kind.Facets, func(f Facet[C]) bool { return slices.Contains(f.Properties, name) }) {
-			code := "NotUpdatable" // Both codes delegate the update to Cloud Control. Each type keeps its code, because released versions report it in events.
+			code := "NotUpdatable" // This code and CodeHandOver both delegate the update to Cloud Control. Both remain, because released versions report them in events.
 			if provider.SharesID(c.Type) {
 				code = provider.CodeHandOver
 			}

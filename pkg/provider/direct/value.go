@@ -25,7 +25,7 @@ func Text(v any) string {
 		}
 		return text
 	}
-	return fmt.Sprint(v) // bool and json.Number
+	return fmt.Sprint(v) // v is a bool or a json.Number
 }
 
 // Texts converts a list of scalars, or a single scalar, to strings.

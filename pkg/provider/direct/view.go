@@ -111,7 +111,7 @@ func (c *Call[C]) AsksAny(properties ...string) bool {
 }
 
 // AsksAll reports whether a Read should return a property in full, including list items that are not in the template. It returns true if
-// the request lists the property in AlsoRead, or if the request has no properties at all.
+// Request.AlsoRead lists the property, or if the request has no properties at all.
 func (c *Call[C]) AsksAll(property string) bool {
 	return slices.Contains(c.AlsoRead, property) || len(c.Properties)+len(c.Previous) == 0
 }

@@ -21,9 +21,9 @@ type Recorder struct {
 	calls []WireCall
 }
 
-// WireCall is one call.
+// WireCall is one API call that a Recorder has recorded.
 type WireCall struct {
-	Operation string // "CreateQueue"
+	Operation string // the API operation, such as "CreateQueue"
 	// Sent is true if the service received the request.
 	Sent bool
 	// Err is the error that the caller got, and Answer is the error that the service returned.

@@ -22,7 +22,7 @@ func Service() direct.Set {
 }
 
 // errorKinds classifies the service's own codes. ResourceInUseException means that the table is being changed. In a create, it means that
-// the table exists; the taken function handles that case. LimitExceededException usually refers to the number of concurrent operations.
+// the table exists, and taken() handles that case. LimitExceededException usually refers to the number of concurrent operations.
 // https://docs.aws.amazon.com/amazondynamodb/latest/APIReference/API_UpdateTable.html#API_UpdateTable_Errors
 var errorKinds = direct.Codes(map[provider.Kind]string{
 	provider.KindConflict:  "ResourceInUseException TableInUseException ContinuousBackupsUnavailableException ReplicatedWriteConflictException",

@@ -61,7 +61,7 @@ func globalTable() direct.Kind[*dynamodb.Client] {
 	return k
 }
 
-// putChanged applies a table's facet if one of its properties has changed.
+// putChanged applies a group of table properties (a facet) if any property in the group has changed.
 func putChanged(ctx context.Context, t *call, f direct.Facet[*dynamodb.Client]) error {
 	if !slices.ContainsFunc(f.Properties, t.Changed) {
 		return nil

@@ -102,6 +102,6 @@ func enableDestination(ctx context.Context, c *call, arn string, precision types
 	if _, err := c.Client.EnableKinesisStreamingDestination(ctx, &in); err != nil {
 		return err
 	}
-	c.Since(note) // The first call starts the timer.
+	c.Since(note) // The first call of Since starts the timer.
 	return direct.ErrWait
 }

@@ -91,7 +91,7 @@ func tableModel(c *call, t *types.TableDescription) map[string]any {
 		if key := aws.ToString(t.SSEDescription.KMSMasterKeyArn); key != "" {
 			sse["KMSMasterKeyId"] = key
 			if id := direct.Text(object(c.Known("SSESpecification"))["KMSMasterKeyId"]); id != "" && strings.HasSuffix(key, "/"+id) {
-				sse["KMSMasterKeyId"] = id // Keep the template's form of the ID.
+				sse["KMSMasterKeyId"] = id // The template gives the key ID, so report the ID instead of the ARN.
 			}
 		}
 		properties["SSESpecification"] = sse

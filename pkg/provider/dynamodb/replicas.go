@@ -18,8 +18,8 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/provider/direct"
 )
 
-// Replicas are added and removed one at a time. Every wait mode waits for them, because their settings can be applied only once they exist.
-// https://docs.aws.amazon.com/amazondynamodb/latest/developerguide/V2globaltables.tutorial.html
+// Replicas are added and removed one at a time. The provider waits for them even with --no-wait, because a replica's settings can be
+// applied only once it exists. https://docs.aws.amazon.com/amazondynamodb/latest/developerguide/V2globaltables.tutorial.html
 
 // otherRegions returns the regions of the replicas, except the stack's own.
 func otherRegions(c *call, global map[string]any) []string {

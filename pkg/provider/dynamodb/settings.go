@@ -80,7 +80,7 @@ func putRecovery(ctx context.Context, c *call) error {
 			return err
 		}
 	} else if c.Previous == nil {
-		return nil // The setting is already disabled on a new table.
+		return nil // Point-in-time recovery is already disabled on a new table.
 	}
 	_, err := c.Client.UpdateContinuousBackups(ctx, &dynamodb.UpdateContinuousBackupsInput{TableName: &c.PhysicalID, PointInTimeRecoverySpecification: &spec})
 	return err

@@ -94,7 +94,7 @@ func createTable(ctx context.Context, c *call) (string, error) {
 
 func findTable(ctx context.Context, c *call) (direct.Found, error) {
 	c.PhysicalID = c.Text("TableName")
-	if _, err := describe(ctx, c); err != nil { // DescribeTable reports a missing table most reliably.
+	if _, err := describe(ctx, c); err != nil { // Call DescribeTable first, because it is the most reliable way to detect a missing table.
 		return direct.Found{}, err
 	}
 	tags, err := tableTags(ctx, c)
@@ -130,7 +130,8 @@ func describe(ctx context.Context, c *call) (*types.TableDescription, error) {
 }
 
 // stableTable waits for a table and its indexes, because no index can be changed while another is being built. Time spent on a backfill
-// doesn't count toward the deadline, because it depends on the table's size, and a timeout would make the rollback delete the index.
+// doesn't count toward the deadline. A backfill's duration depends on the table's size, and a timeout would make the rollback delete the
+// index.
 func stableTable(ctx context.Context, c *call) (direct.Level, error) {
 	t, err := describe(ctx, c)
 	if err != nil {

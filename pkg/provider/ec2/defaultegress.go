@@ -24,8 +24,8 @@ func (r rule) allowsAll() bool {
 	return ok
 }
 
-// closeDefaultEgress revokes the default rules of a group after one of its egress rules was created. In this order, the traffic that
-// the new rule allows is never interrupted.
+// closeDefaultEgress revokes the default rules of a security group. It runs after an egress rule was created, so the traffic that the new
+// rule allows is never interrupted.
 func closeDefaultEgress(ctx context.Context, c *call) error {
 	_, live, err := liveRules(ctx, c, c.Text("GroupId"))
 	if err != nil {
@@ -65,9 +65,9 @@ func revokeEgress(ctx context.Context, c *call, rules []rule) error {
 // egressWithoutInlineRules returns the rules that a group keeps when SecurityGroupEgress is removed from its template. The before argument
 // lists the group's previous inline rules.
 //
-// A group with restricted egress does not get an allow-all rule, because the CDK removes the property when it adds the first standalone
-// egress rule. A group that allowed all egress keeps its allow-all rule as the default rule, and creating the standalone rule then revokes
-// it. Only a rollback brings the default rule back.
+// The CDK removes the property when it adds the first standalone egress rule, so a group with restricted egress must not get an allow-all
+// rule. If the group allowed all egress, its allow-all rule stays and counts as the default rule. Creating the standalone rule then
+// revokes that default rule. Only a rollback brings the default rule back.
 func egressWithoutInlineRules(c *call, before, live []rule) []rule {
 	var open []rule
 	for _, r := range live {

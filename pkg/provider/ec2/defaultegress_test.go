@@ -17,7 +17,7 @@ type outbound struct {
 	rules []outboundRule
 	// unlisted is how many more list calls return an empty result.
 	unlisted int
-	// writes logs the changes, as "+" followed by the address range for an authorized rule, and likewise with "-" for a revoked rule.
+	// writes logs each change as an address range, prefixed with "+" if the rule was authorized or "-" if it was revoked.
 	writes []string
 }
 

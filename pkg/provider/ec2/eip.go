@@ -13,7 +13,8 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/provider/direct"
 )
 
-// elasticIP has the physical ID "publicIp|allocationId". An address is usable as soon as it is allocated, so the provider never waits.
+// elasticIP returns the provider for Elastic IP addresses. The physical ID is "publicIp|allocationId". An address is usable as soon as it
+// is allocated, so the provider never waits.
 func elasticIP() direct.Kind[*ec2.Client] {
 	atCreation := []string{"Address", "IpamPoolId", "NetworkBorderGroup"}
 	return direct.Kind[*ec2.Client]{
@@ -113,7 +114,7 @@ func readAddress(ctx context.Context, c *call) (direct.Live, error) {
 	if err != nil {
 		return direct.Live{}, err
 	}
-	delete(properties, "PublicIpv4Pool") // EC2 reports "amazon" for most addresses
+	delete(properties, "PublicIpv4Pool") // Don't report the pool, because EC2 returns "amazon" for most addresses.
 	if c.Known("Address") == nil {
 		delete(properties, "Address")
 	}

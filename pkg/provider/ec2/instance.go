@@ -25,8 +25,8 @@ var launchedWith = strings.Fields(`AdditionalInfo BlockDeviceMappings CpuOptions
 // placedBy lists the properties that RunInstances takes inside Placement.
 var placedBy = strings.Fields("Affinity AvailabilityZone HostId HostResourceGroupArn PlacementGroupName Tenancy")
 
-// instance waits until the instance is running, because the launch can fail, and Elastic IP addresses and target groups need a
-// running instance.
+// instance returns the provider for instances. It waits until the instance is running, because the launch can fail. Elastic IP addresses
+// and target groups also need a running instance.
 func instance() direct.Kind[*ec2.Client] {
 	return direct.Kind[*ec2.Client]{
 		Type: "AWS::EC2::Instance", Identity: direct.ByToken, NeedsMark: true,
@@ -115,7 +115,7 @@ func instanceLevel(ctx context.Context, c *call) (direct.Level, error) {
 	case !c.Creating() || !running:
 		return direct.Settled, nil
 	case c.Has("IamInstanceProfile") && i.IamInstanceProfile == nil:
-		// If the instance profile is only seconds old, the instance can launch without it.
+		// Attach the instance profile now. If a profile is only seconds old, EC2 may launch the instance without it.
 		if c.Peek {
 			return direct.NotYet, direct.ErrWait
 		}

@@ -15,7 +15,8 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/provider/direct"
 )
 
-// launchTemplate creates a new version for every change. The first version remains the default, as in CloudFormation.
+// launchTemplate returns the provider for launch templates. Every change creates a new version. The first version remains the default, as
+// in CloudFormation.
 func launchTemplate() direct.Kind[*ec2.Client] {
 	versioned := []string{"LaunchTemplateData", "VersionDescription"}
 	return direct.Kind[*ec2.Client]{
@@ -47,8 +48,8 @@ func launchTemplate() direct.Kind[*ec2.Client] {
 				if err != nil {
 					return err
 				}
-				// Save the version number, because a read may not show the new version yet. In a rollback, the new version matters only to resources that
-				// use $Latest. Other resources return to the version from before the failed update, which has the same data.
+				// Save the version number to report, because a read may not show the new version yet. A rollback reports the version from before the
+				// failed update instead, which has the same data. The version that the rollback creates matters only to resources that use $Latest.
 				c.Note("version", cmp.Or(direct.Text(c.Former["LatestVersionNumber"]), fmt.Sprint(aws.ToInt64(out.LaunchTemplateVersion.VersionNumber))))
 				return nil
 			}},
@@ -58,7 +59,7 @@ func launchTemplate() direct.Kind[*ec2.Client] {
 	}
 }
 
-// specified returns a copy of c with the tags of TagSpecifications in a Tags property.
+// specified returns a copy of c that has a Tags property, filled with the tags from TagSpecifications.
 func specified(c *call) *call {
 	flat := func(properties map[string]any) map[string]any {
 		all := map[string]string{}

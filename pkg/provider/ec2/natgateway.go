@@ -12,8 +12,8 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/provider/direct"
 )
 
-// natGateway waits by default until the gateway is available. Provisioning takes minutes and can fail. Routes can refer to a pending
-// gateway, but no traffic flows through it.
+// natGateway returns the provider for NAT gateways. By default it waits until the gateway is available. Provisioning takes minutes and can
+// fail. Routes can refer to a pending gateway, but no traffic flows through it.
 func natGateway() direct.Kind[*ec2.Client] {
 	atCreation := []string{"AllocationId", "ConnectivityType", "PrivateIpAddress", "SubnetId"}
 	return direct.Kind[*ec2.Client]{
@@ -75,7 +75,7 @@ func natGateway() direct.Kind[*ec2.Client] {
 			}
 			properties := direct.From(c.Type, g, nil)
 			properties["Tags"] = model(g.Tags)
-			delete(properties, "VpcId") // The subnet already implies the VPC.
+			delete(properties, "VpcId") // Don't report the VPC, because the subnet determines it.
 			attributes := map[string]any{"NatGatewayId": c.PhysicalID}
 			for _, a := range g.NatGatewayAddresses {
 				if a.IsPrimary != nil && !*a.IsPrimary {

@@ -44,8 +44,8 @@ func networkACL() direct.Kind[*ec2.Client] {
 	}
 }
 
-// networkACLEntry has the physical ID "acl|rule|egress". Before a create, it checks whether the entry exists, because EC2 returns no error
-// for an identical duplicate.
+// networkACLEntry returns the provider for network ACL entries. The physical ID is "acl|rule|egress". Before a create, the provider checks
+// whether the entry exists, because EC2 returns no error for an identical duplicate.
 func networkACLEntry() direct.Kind[*ec2.Client] {
 	id := func(c *call) string {
 		return c.Text("NetworkAclId") + "|" + c.Text("RuleNumber") + "|" + strings.ToLower(cmp.Or(c.Text("Egress"), "false"))
@@ -59,7 +59,7 @@ func networkACLEntry() direct.Kind[*ec2.Client] {
 			found, err := direct.LikeAt(ctx, c, id(c), readEntry)
 			for _, name := range []string{"CidrBlock", "Ipv6CidrBlock", "RuleAction"} {
 				if strings.EqualFold(direct.Text(found.Properties[name]), canonical(c.Text(name))) {
-					delete(found.Properties, name) // The live value is just EC2's normalized form of the template's value.
+					delete(found.Properties, name) // Don't compare this property, because the live value is just EC2's normalized form of the template's value.
 				}
 			}
 			return found, err

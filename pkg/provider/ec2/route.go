@@ -21,7 +21,7 @@ var routeTargets = []string{
 	"TransitGatewayId", "VpcEndpointId", "VpcPeeringConnectionId",
 }
 
-// route is an entry of a route table. Its ID is table|destination.
+// route returns the provider for the routes in a route table. The physical ID is "table|destination".
 func route() direct.Kind[*ec2.Client] {
 	return direct.Kind[*ec2.Client]{
 		Type: "AWS::EC2::Route", Identity: direct.ByName, LookFirst: true,
@@ -104,7 +104,7 @@ func replaceRoute(ctx context.Context, c *call) error {
 	}
 	_, err := c.Client.ReplaceRoute(ctx, &in)
 	if errorKinds.IsKind(err, provider.KindInvalid) {
-		// ReplaceRoute also returns this error if the route does not exist.
+		// Check whether the route exists, because ReplaceRoute reports a missing route as an invalid request.
 		table, destination, _ := strings.Cut(c.PhysicalID, "|")
 		if properties, readErr := findRoute(ctx, c, table, destination); readErr == nil && properties == nil {
 			return direct.NotFound("route", c.PhysicalID)
@@ -128,7 +128,7 @@ func findRoute(ctx context.Context, c *call, table, destination string) (map[str
 		properties["RouteTableId"] = table
 		for _, name := range destinations {
 			if c.Known(name) != nil {
-				properties[name] = c.Known(name) // keep the template's spelling
+				properties[name] = c.Known(name) // report the value as the template writes it
 			}
 		}
 		if gateway := aws.ToString(r.GatewayId); strings.HasPrefix(gateway, "vpce-") {
@@ -136,7 +136,7 @@ func findRoute(ctx context.Context, c *call, table, destination string) (map[str
 			properties["VpcEndpointId"] = gateway
 		}
 		if properties["InstanceId"] != nil && c.Known("NetworkInterfaceId") == nil {
-			delete(properties, "NetworkInterfaceId") // The instance already implies the interface.
+			delete(properties, "NetworkInterfaceId") // Don't report the network interface, because the instance determines it.
 		}
 		return properties, nil
 	}

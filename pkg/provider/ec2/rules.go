@@ -18,7 +18,7 @@ import (
 type rule struct {
 	protocol string
 	from, to *int32
-	// The peer is exactly one of these.
+	// Exactly one of these fields is set. It gives the rule's source or destination.
 	ipv4, ipv6, prefixList, group string
 	// account is the AWS account that owns the peer group.
 	account     string
@@ -193,8 +193,8 @@ func liveRule(live types.SecurityGroupRule) rule {
 	return r
 }
 
-// written converts a live rule to CloudFormation properties. If an equivalent rule is in the recorded list, the result uses that rule's
-// spelling.
+// written converts a live rule to CloudFormation properties. If the "recorded" argument has an equivalent rule, the result uses the values
+// as they are written in that rule.
 func (r rule) written(recorded []rule, egress bool) map[string]any {
 	model := map[string]any{"IpProtocol": r.protocol}
 	if i := slices.IndexFunc(recorded, func(e rule) bool { return e.key() == r.key() }); i >= 0 {

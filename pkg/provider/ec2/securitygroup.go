@@ -203,7 +203,7 @@ func readSecurityGroup(ctx context.Context, c *call) (direct.Live, error) {
 		isEgress := name == "SecurityGroupEgress"
 		declared := c.Known(name)
 		if len(c.Properties) > 0 {
-			declared = c.Properties[name] // After an update, the previous rules no longer count.
+			declared = c.Properties[name] // After an update, use only the new template's rules, without falling back to the previous ones.
 		}
 		recorded, err := parseRules(ctx, c, declared, isEgress)
 		if err != nil {

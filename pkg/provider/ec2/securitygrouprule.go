@@ -119,7 +119,7 @@ func ruleKind(typeName string, egress bool, createOnly []string, unhandled map[s
 	}
 }
 
-// securityGroupIngress has the physical ID "group|protocol|from|to|source".
+// securityGroupIngress returns the provider for standalone ingress rules. The physical ID is "group|protocol|from|to|source".
 func securityGroupIngress() direct.Kind[*ec2.Client] {
 	return ruleKind("AWS::EC2::SecurityGroupIngress", false,
 		[]string{
@@ -131,7 +131,7 @@ func securityGroupIngress() direct.Kind[*ec2.Client] {
 		})
 }
 
-// securityGroupEgress uses EC2's rule ID as its physical ID.
+// securityGroupEgress returns the provider for standalone egress rules. The physical ID is EC2's rule ID.
 func securityGroupEgress() direct.Kind[*ec2.Client] {
 	k := ruleKind("AWS::EC2::SecurityGroupEgress", true,
 		[]string{
@@ -202,7 +202,8 @@ func getRule(ctx context.Context, c *call, egress bool) (rule, string, error) {
 	return r, parts[0], nil
 }
 
-// peerProperty returns the property that the last part of a physical ID belongs to.
+// peerProperty returns the name of the property, such as CidrIp, for a rule's source or destination. The text is the last part of the
+// rule's physical ID.
 func peerProperty(text string, egress bool) string {
 	switch {
 	case strings.HasPrefix(text, "sg-"):

@@ -57,7 +57,7 @@ func subnet() direct.Kind[*ec2.Client] {
 	}
 }
 
-// subnetAttribute is the facet of one attribute.
+// subnetAttribute builds the update step (a facet) that sets one attribute of a subnet.
 func subnetAttribute(property string, defaultValue any, set func(*call, *ec2.ModifySubnetAttributeInput)) direct.Facet[*ec2.Client] {
 	return direct.Facet[*ec2.Client]{
 		Properties: []string{property}, Defaults: map[string]any{property: defaultValue},
@@ -83,7 +83,7 @@ func putDeviceIndex(ctx context.Context, c *call) error {
 	return err
 }
 
-// putDNSNames makes a call for each of the three options.
+// putDNSNames sets the subnet's three private DNS name options, with one API call each.
 func putDNSNames(ctx context.Context, c *call) error {
 	var options types.PrivateDnsNameOptionsOnLaunch
 	given, _ := c.Properties["PrivateDnsNameOptionsOnLaunch"].(map[string]any)

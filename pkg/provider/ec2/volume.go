@@ -78,7 +78,7 @@ func putVolume(ctx context.Context, c *call) error {
 	}
 	values := c.Changes(volumeSettings...)
 	if c.Undoing {
-		delete(values, "Size") // a volume never shrinks
+		delete(values, "Size") // don't send the size, because a volume can't shrink
 	}
 	maps.DeleteFunc(values, func(name string, v any) bool { return direct.Text(live[name]) == direct.Text(v) })
 	if len(values) == 0 {
@@ -86,7 +86,7 @@ func putVolume(ctx context.Context, c *call) error {
 	}
 	if c.Noted("modified") == "" {
 		if values["VolumeType"] != nil {
-			maps.Copy(values, c.Given("Iops", "Throughput")) // Otherwise EC2 would reset these to the defaults of the new volume type.
+			maps.Copy(values, c.Given("Iops", "Throughput")) // Send these too, or EC2 would reset them to the defaults of the new volume type.
 		}
 		if _, err := direct.Submit(ctx, c.Client.ModifyVolume, &ec2.ModifyVolumeInput{VolumeId: &c.PhysicalID}, values, nil); err != nil {
 			return err

@@ -13,8 +13,8 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/provider/direct"
 )
 
-// vpcEndpoint waits until the endpoint is available. Provisioning can fail, and code that runs in the VPC during the deploy needs the
-// endpoint.
+// vpcEndpoint returns the provider for VPC endpoints. It waits until the endpoint is available. Provisioning can fail, and code that runs
+// in the VPC during the deploy needs the endpoint.
 func vpcEndpoint() direct.Kind[*ec2.Client] {
 	fixed := strings.Fields("ResourceConfigurationArn ServiceName ServiceNetworkArn ServiceRegion VpcEndpointType VpcId")
 	mutable := slices.Concat(endpointSettings, endpointLists)
@@ -23,7 +23,7 @@ func vpcEndpoint() direct.Kind[*ec2.Client] {
 		Create: func(ctx context.Context, c *call) (string, error) {
 			in := ec2.CreateVpcEndpointInput{ClientToken: c.AttemptToken(), TagSpecifications: tagged(c, types.ResourceTypeVpcEndpoint)}
 			if c.Text("VpcEndpointType") == string(types.VpcEndpointTypeInterface) {
-				in.PrivateDnsEnabled = new(false) // CloudFormation's default, not the service's
+				in.PrivateDnsEnabled = new(false) // use CloudFormation's default, which differs from EC2's
 			}
 			out, err := direct.Submit(ctx, c.Client.CreateVpcEndpoint, &in, stated(c.Given(slices.Concat(fixed, mutable)...)), nil)
 			if err != nil {
@@ -65,7 +65,7 @@ var (
 	endpointLists    = []string{"RouteTableIds", "SecurityGroupIds", "SubnetIds"}
 )
 
-// inboundOnly is a boolean in the API and an enum in templates.
+// inboundOnly is the path of a property that is a boolean in the API but an enum in templates.
 const inboundOnly = "DnsOptions/PrivateDnsOnlyForInboundResolverEndpoint"
 
 // stated converts a template's enum values to the API's form, and drops the values that mean "not specified".
@@ -136,7 +136,7 @@ func putEndpoint(ctx context.Context, c *call) error {
 	for _, name := range endpointLists {
 		add, drop := c.Members(name, direct.Texts(live[name]))
 		if name == "SecurityGroupIds" && direct.Dig(c.Properties[name], "0") != nil && direct.Dig(c.Previous[name], "0") == nil {
-			drop = direct.Without(direct.Texts(live[name]), direct.Texts(c.Properties[name])) // removes the VPC's default security group
+			drop = direct.Without(direct.Texts(live[name]), direct.Texts(c.Properties[name])) // the template now lists security groups, so remove the VPC's default group
 		}
 		values["Add"+name] = direct.Models(add)
 		values["Remove"+name] = direct.Models(drop)

@@ -42,12 +42,12 @@ func repository() mapped.Kind {
 		r.Update("PutImageScanningConfiguration", "ImageScanningConfiguration", mapped.Doc{"ImageScanningConfiguration": mapped.Doc{"ScanOnPush": false}}),
 		mapped.Facet{Properties: mutability.Properties, Created: true, Put: func(ctx context.Context, c *mapped.Call) error {
 			if !c.Has("ImageTagMutability") {
-				return nil // The repository keeps its ImageTagMutability, and the exclusion filters are part of that setting.
+				return nil // If the template omits ImageTagMutability, the repository keeps that setting, including its exclusion filters.
 			}
 			return mutability.Put(ctx, c)
 		}},
 		mapped.After("LifecyclePolicy", func(ctx context.Context, c *mapped.Call) error {
-			if mapped.Text(c.Properties, "LifecyclePolicy/LifecyclePolicyText") == "" { // The property may have only a RegistryId.
+			if mapped.Text(c.Properties, "LifecyclePolicy/LifecyclePolicyText") == "" { // A LifecyclePolicy that has only a RegistryId counts as no policy.
 				delete(c.Properties, "LifecyclePolicy")
 			}
 			return lifecycle.Put(ctx, c)

@@ -20,7 +20,7 @@ func cluster() mapped.Kind {
 	}
 	providers := []string{"CapacityProviders", "DefaultCapacityProviderStrategy"}
 	r.Reading = func(ctx context.Context, c *mapped.Call, described mapped.Doc) error {
-		if !mapped.Wanted(c, strings.Join(providers, " ")) { // A ClusterCapacityProviderAssociations resource may manage the capacity providers.
+		if !mapped.Wanted(c, strings.Join(providers, " ")) { // Report capacity providers only if requested, because a ClusterCapacityProviderAssociations resource may manage them.
 			described["capacityProviders"] = nil
 			described["defaultCapacityProviderStrategy"] = nil
 		}

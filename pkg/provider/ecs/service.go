@@ -50,7 +50,7 @@ func service() mapped.Kind {
 			described["vpcLatticeConfigurations"] = primary(described)["vpcLatticeConfigurations"]
 			described["cluster"] = c.Known("Cluster")
 			if !c.Asks("DesiredCount") {
-				delete(described, "desiredCount") // Scaling is not drift.
+				delete(described, "desiredCount") // Omit the count, so that a change made by scaling is not reported as drift.
 			}
 			return alive(ctx, c, described)
 		},
@@ -62,7 +62,7 @@ func service() mapped.Kind {
 	k.Stable = r.level
 	k.Gone = direct.UntilNotFound(r.Read)
 	k.Delete = func(ctx context.Context, c *mapped.Call) error {
-		// A service that is "not active" may still be draining, which Gone checks.
+		// A "not active" error counts as success here. The service may still be draining, and k.Gone waits for that to end.
 		return mapped.Absent(r.Do(ctx, c, "DeleteService", mapped.Doc{"force": true}))
 	}
 	return k
@@ -89,7 +89,8 @@ func (r serviceCalls) find(ctx context.Context, c *mapped.Call) (direct.Found, e
 	return direct.Found{ID: mapped.Text(described, "serviceArn"), Tags: tags}, err
 }
 
-// put sends only the changes, in one call. That starts a single deployment and keeps the task count that auto scaling has set.
+// put sends only the changed properties, all in one call. ECS therefore starts a single deployment, and keeps the task count that auto
+// scaling has set.
 func (r serviceCalls) put(ctx context.Context, c *mapped.Call) error {
 	moves := c.Changed("CapacityProviderStrategy")
 	if c.Changed("LaunchType") && !moves {
@@ -142,14 +143,14 @@ func deploymentWith(service any, field, value string) mapped.Doc {
 
 func primary(service any) mapped.Doc { return deploymentWith(service, "status", "PRIMARY") }
 
-// level checks the ECS deployment that this operation started. Checking the service is not enough, because the service also reaches a
-// steady state after the circuit breaker rolls a deployment back.
+// level reports the progress of the ECS deployment that this operation started. Checking the service is not enough, because the service
+// also reaches a steady state after the circuit breaker rolls a deployment back.
 func (r serviceCalls) level(ctx context.Context, c *mapped.Call) (direct.Level, error) {
 	if c.Wait != provider.WaitFull {
 		return direct.Ready, nil
 	}
 	described, err := r.Describe(ctx, c)
-	if err = cmp.Or(err, alive(ctx, c, described)); err != nil || primary(described) == nil { // a deployment controller other than ECS deploys the service
+	if err = cmp.Or(err, alive(ctx, c, described)); err != nil || primary(described) == nil { // there is no primary deployment if the service uses a deployment controller other than ECS
 		return direct.Settled, err
 	}
 	c.Note("deployment", cmp.Or(c.Noted("deployment"), mapped.Text(primary(described), "id")))

@@ -72,8 +72,8 @@ func tagging(property string) mapped.Tagging {
 	return mapped.Tagging{Property: property, At: "Tags", Add: "TagResource", Remove: "UntagResource"}
 }
 
-// mountTarget looks up a mount target by its subnet. It waits until the target is available, because the file system can't be mounted
-// earlier.
+// mountTarget returns the provider for mount targets, which it looks up by subnet. It waits until the target is available, because the
+// file system can't be mounted earlier.
 func mountTarget() mapped.Kind {
 	r := &mapped.Resource{
 		Type: "AWS::EFS::MountTarget", Fixed: "FileSystemId IpAddress IpAddressType Ipv6Address SubnetId",

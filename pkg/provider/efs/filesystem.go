@@ -10,7 +10,8 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/provider/internal/mapped"
 )
 
-// fileSystem uses the ownership mark as its creation token. The token can be reused once the file system is deleted.
+// fileSystem returns the provider for file systems. The creation token is the ownership mark, which identifies the operation. The token
+// can be reused once the file system is deleted.
 func fileSystem() mapped.Kind {
 	r := &mapped.Resource{
 		Type: "AWS::EFS::FileSystem", Identity: direct.ByToken, Fixed: "AvailabilityZoneName Encrypted KmsKeyId PerformanceMode",
@@ -37,7 +38,7 @@ func fileSystem() mapped.Kind {
 	throughput := []string{"ProvisionedThroughputInMibps", "ThroughputMode"}
 	k := withLifecycle(r, direct.NotYet,
 		mapped.Facet{Properties: throughput, Created: true, Settle: true, Defaults: mapped.Doc{"ThroughputMode": "bursting"}, Put: func(ctx context.Context, c *mapped.Call) error {
-			// The service refuses an update that changes nothing.
+			// Read the live settings first, because the service rejects an update that changes nothing.
 			live, err := r.Describe(ctx, c)
 			if err != nil || provisioned(live) == provisioned(c.Properties) && live["ThroughputMode"] == c.Text("ThroughputMode") {
 				return err

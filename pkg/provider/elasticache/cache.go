@@ -29,7 +29,7 @@ type cache struct {
 	read func(ctx context.Context, c *call) (status string, live direct.Live, err error)
 }
 
-// sharedSettings are modified the same way in both types.
+// sharedSettings lists the properties that are updated in the same way for cache clusters and replication groups.
 var sharedSettings = strings.Fields("AutoMinorVersionUpgrade NotificationTopicArn PreferredMaintenanceWindow SnapshotRetentionLimit SnapshotWindow")
 
 // defaults has the values for removed properties. Versions and windows keep their values.
@@ -98,7 +98,7 @@ func (k cache) kind() kind {
 					return live, err
 				}
 			}
-			live.Properties["Tags"] = c.Known("Tags") // The tags can't be read now, and omitting them would look like drift.
+			live.Properties["Tags"] = c.Known("Tags") // The tags can't be read now. Report the known tags, because omitting them would look like drift.
 			return live, nil
 		},
 		Snapshots: true,

@@ -8,8 +8,8 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/provider/direct"
 )
 
-// attributes builds the facet for a list of load balancing attributes. The callback receives the list in values["Attributes"]. An
-// attribute that is removed from the template keeps its value, as in CloudFormation.
+// attributes builds the update step (a facet) for a list of load balancing attributes. The callback receives the list in
+// values["Attributes"]. An attribute that is removed from the template keeps its value, as in CloudFormation.
 func attributes(property string, put func(ctx context.Context, c *call, values map[string]any) error) facet {
 	return facet{Properties: []string{property}, Put: func(ctx context.Context, c *call) error {
 		want := direct.TagsOf(c.Properties[property])

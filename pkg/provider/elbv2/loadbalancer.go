@@ -11,7 +11,8 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/provider/direct"
 )
 
-// loadBalancer waits by default until provisioning ends, which takes minutes and can fail. Listeners can be added immediately.
+// loadBalancer returns the provider for load balancers. By default it waits until provisioning ends. Provisioning takes minutes and can
+// fail. Listeners can be added immediately.
 func loadBalancer() kind {
 	const privateLink = "EnforceSecurityGroupInboundRulesOnPrivateLinkTraffic"
 	const id = "LoadBalancerArn"
@@ -64,8 +65,8 @@ func loadBalancer() kind {
 	}
 }
 
-// declineNoGroups delegates the update to Cloud Control if it removes all security groups, because the API rejects an empty list for an
-// Application Load Balancer.
+// declineNoGroups delegates to Cloud Control an update that removes all security groups. The Elastic Load Balancing API rejects an empty
+// list for an Application Load Balancer.
 func declineNoGroups(_ context.Context, c *call) error {
 	if c.Emptied("SecurityGroups") && cmp.Or(c.Text("Type"), "application") == "application" {
 		return direct.HandOver("SecurityGroups can't be taken away: name the VPC's default group")

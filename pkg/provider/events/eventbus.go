@@ -50,7 +50,7 @@ func busARN(c *call) *string {
 func putPolicy(ctx context.Context, c *call) error {
 	if !c.Has("Policy") {
 		_, err := c.Client.RemovePermission(ctx, &eventbridge.RemovePermissionInput{EventBusName: &c.PhysicalID, RemoveAllPermissions: true})
-		if errorKinds.IsKind(err, provider.KindNotFound) { // Either the policy or the bus is missing.
+		if errorKinds.IsKind(err, provider.KindNotFound) { // NotFound may refer to the policy or to the bus itself.
 			_, err = c.Client.DescribeEventBus(ctx, &eventbridge.DescribeEventBusInput{Name: &c.PhysicalID})
 		}
 		return err

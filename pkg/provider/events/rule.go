@@ -24,7 +24,7 @@ var targetNames = direct.Renames{
 	"Targets/*/EcsParameters/TagList":             "Tags",
 }
 
-// rule uses its ARN as its physical ID.
+// rule returns the provider for rules. The physical ID is the rule's ARN.
 func rule() direct.Kind[*eventbridge.Client] {
 	return direct.Kind[*eventbridge.Client]{
 		Type: "AWS::Events::Rule", Identity: direct.ByName, LookFirst: true,
@@ -72,7 +72,7 @@ func ruleName(c *call) (bus, name *string) {
 		}
 		return bus, &id
 	}
-	if head, tail, ok := strings.Cut(id, "|"); ok { // the ID format that CloudFormation uses
+	if head, tail, ok := strings.Cut(id, "|"); ok { // CloudFormation's IDs have the form "bus|name"
 		return &head, &tail
 	}
 	if text := direct.Text(c.Known("EventBusName")); text != "" {
@@ -177,7 +177,7 @@ func deleteRule(ctx context.Context, c *call) error {
 	}
 	left, listErr := listTargets(ctx, c)
 	if listErr != nil || len(left) == 0 {
-		return err // The error has another cause.
+		return err // No remaining target was found to explain the failure, so return the original error.
 	}
 	ids = nil
 	for _, t := range left {

@@ -21,7 +21,7 @@ func Service() direct.Set {
 	return mapped.Service("firehose", []mapped.Refusal{
 		{Code: "ResourceInUseException", Of: "Create", Is: provider.KindAlreadyExists},
 		{Code: "ResourceInUseException", Is: provider.KindConflict},
-		{Code: "InvalidArgumentException", Saying: "is not authorized to", Is: provider.KindPropagation}, // refers to the stream's role
+		{Code: "InvalidArgumentException", Saying: "is not authorized to", Is: provider.KindPropagation}, // the stream's role was denied, not the caller
 		{Code: "InvalidArgumentException", Is: provider.KindInvalid},
 	}, deliveryStream())
 }
@@ -55,8 +55,8 @@ func deliveryStream() mapped.Kind {
 	return k
 }
 
-// stable waits until the stream is ready, unless --no-wait is set. Creating or encrypting a stream can fail, and creating a subscription
-// sends the stream a test message.
+// stable waits until the stream is ready, unless --no-wait is set. There are two reasons to wait. Creating or encrypting a stream can
+// fail. Also, creating a subscription to the stream sends it a test message.
 func (r stream) stable(ctx context.Context, c *call) (direct.Level, error) {
 	s, err := r.Describe(ctx, c)
 	switch state, keyed := mapped.Text(s, "DeliveryStreamStatus"), mapped.Text(s, encrypted+"/Status"); {

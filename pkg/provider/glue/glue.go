@@ -64,7 +64,7 @@ func table() mapped.Kind {
 			return nil
 		},
 	}
-	// UpdateTable accepts a top-level Name only for Iceberg tables.
+	// Omit the top-level Name from updates, because UpdateTable accepts it only for Iceberg tables.
 	updating := *r
 	updating.KeyOf = nil
 	return r.Kind(updating.Update("UpdateTable", "TableInput", nil))

@@ -16,8 +16,8 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/secret"
 )
 
-// accessKey keeps the secret access key in memory until the create ends. IAM returns the secret only in the create's response, and secrets
-// must not be stored in a handle.
+// accessKey returns the provider for access keys. It keeps the secret access key in memory until the create ends. IAM returns the secret
+// only in the create's response, and secrets must not be stored in a handle.
 func accessKey() direct.Kind[*iam.Client] {
 	var secrets sync.Map
 	return direct.Kind[*iam.Client]{

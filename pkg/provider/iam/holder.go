@@ -42,7 +42,7 @@ func (a apiCall) texts(ctx context.Context, c *call, path string) (all []string,
 	return all, err
 }
 
-// membership builds the facet for a list whose items are added and removed with one call each.
+// membership builds the update step (a facet) for a list property whose items are added and removed with one API call each.
 func membership(property, field string, add, drop apiCall) direct.Facet[*iam.Client] {
 	with := func(a apiCall) func(context.Context, *call, string) error {
 		return func(ctx context.Context, c *call, item string) error {
@@ -91,7 +91,7 @@ func (h policyCalls) read(ctx context.Context, c *call, model map[string]any) (e
 	return h.attached.into(ctx, c, model, "ManagedPolicyArns", "AttachedPolicies/*/PolicyArn")
 }
 
-// into reads a list into a property of the model, if the call requests that property.
+// into calls a list operation and stores the result in a property of the model. It does so only if the read requests that property.
 func (a apiCall) into(ctx context.Context, c *call, model map[string]any, property, path string) error {
 	if !c.Asks(property) {
 		return nil

@@ -10,8 +10,8 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/provider/direct"
 )
 
-// policy is one inline policy on several principals. Its physical ID is its original name, even after a rename, so the current name comes from
-// the template or the state.
+// policy returns the provider for AWS::IAM::Policy, which puts one inline policy on several principals. The physical ID is the policy's
+// original name, even after a rename, so the current name comes from the template or the state.
 func policy() direct.Kind[*iam.Client] {
 	return direct.Kind[*iam.Client]{
 		Type: "AWS::IAM::Policy", Identity: direct.ByPut,

@@ -53,7 +53,7 @@ func putBoundary(ctx context.Context, c *call) error {
 	if !c.Has("PermissionsBoundary") {
 		_, err := c.Client.DeleteRolePermissionsBoundary(ctx, &iam.DeleteRolePermissionsBoundaryInput{RoleName: &c.PhysicalID})
 		if _, getErr := c.Client.GetRole(ctx, &iam.GetRoleInput{RoleName: &c.PhysicalID}); getErr != nil {
-			return getErr // The role itself may be missing.
+			return getErr // A missing role is an error, whereas a missing permissions boundary is not.
 		}
 		return gone(err)
 	}

@@ -115,8 +115,8 @@ func (s Set[C]) put(ctx context.Context, c *direct.Call[C]) error {
 		if err != nil {
 			return err
 		}
-		// An update detaches last. If all old attachments are gone and all new attachments exist, an earlier attempt has therefore completed this
-		// update.
+		// An update removes the old attachments as its last step. So if all old attachments are gone and all new attachments exist, an earlier
+		// attempt has completed this update.
 		taken := s.without(live, drop)
 		if made := len(drop) > 0 && len(taken) == len(live) && len(taken) == len(add); len(taken) > 0 && !made {
 			return exists(taken[0])
@@ -183,7 +183,7 @@ func (s Set[C]) read(ctx context.Context, c *direct.Call[C]) (direct.Live, error
 	return direct.Live{Properties: known, Attributes: map[string]any{"Id": c.PhysicalID}}, nil
 }
 
-// attached returns the links that exist. A parent that is gone has none.
+// attached returns those of the given attachments that exist in AWS. A deleted parent has no attachments.
 func (s Set[C]) attached(ctx context.Context, c *direct.Call[C], links []link) ([]link, error) {
 	var parents []string
 	items := map[string][]string{}

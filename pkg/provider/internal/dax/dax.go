@@ -47,7 +47,7 @@ func cluster() direct.Kind[*dax.Client] {
 			return name(c), direct.Err(direct.Submit(ctx, c.Client.CreateCluster, &dax.CreateClusterInput{}, values, renames))
 		},
 		Find: func(ctx context.Context, c *call) (direct.Found, error) {
-			// The tags of a cluster can't be read while it is busy.
+			// Wait until the cluster is idle, because the tags of a busy cluster can't be read.
 			at := *c
 			at.PhysicalID = name(c)
 			if _, err := idle(ctx, &at); err != nil {
@@ -55,7 +55,7 @@ func cluster() direct.Kind[*dax.Client] {
 			}
 			return direct.FoundAt(ctx, c, name(c), read)
 		},
-		// The endpoint and the tags can be read only when the cluster is available, so the provider waits until then in every wait mode.
+		// The endpoint and the tags can be read only when the cluster is available, so the provider waits until then even with --no-wait.
 		Stable: func(ctx context.Context, c *call) (direct.Level, error) {
 			_, err := idle(ctx, c)
 			return direct.Settled, err
