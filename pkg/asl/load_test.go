@@ -182,7 +182,7 @@ var refusals = []struct{ name, definition string }{
 
 const f = `"FunctionName":"f","Payload":{}`
 
-// task is the body of a state that invokes a function.
+// task returns the JSON fields of a Task state that invokes a Lambda function.
 func task(parameters string, fields ...string) string {
 	return `"Type":"Task","Resource":"arn:aws:states:::lambda:invoke","Parameters":{` + parameters + `}` + more(fields)
 }

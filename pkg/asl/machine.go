@@ -36,8 +36,8 @@ type state struct {
 	kind kind
 	next string // "" for a terminal state
 
-	inputPath, outputPath *path // nil means null, which yields an empty object
-	resultPath            *path // nil means null, which discards the result
+	inputPath, outputPath *path // nil if the definition sets the path to null; the input or output is then an empty object
+	resultPath            *path // nil if ResultPath is null, in which case the result is discarded
 	parameters            *template
 	resultSelector        *template
 	retriers              []retrier
@@ -74,7 +74,7 @@ type state struct {
 
 // resource describes the service integration that a Task state calls.
 type resource struct {
-	// service and action are the resourceType and resource of the task's events.
+	// service and action appear in the task's history events, as the resourceType and resource fields.
 	service, action string
 	// fields are the keys allowed in the task's Parameters. The value is true for a required key.
 	fields map[string]bool
@@ -93,7 +93,7 @@ type retrier struct {
 // catcher is one entry of Catch.
 type catcher struct {
 	errors     []string
-	resultPath *path // nil means null, which discards the error
+	resultPath *path // nil if ResultPath is null, in which case the error is discarded
 	next       string
 }
 

@@ -37,7 +37,8 @@ func (v *visit) mapItems() (doc, error) {
 	if err := v.add(Event{Type: MapStateSucceeded}); err != nil {
 		return doc{}, err
 	}
-	// In Step Functions' histories, both MapStateExited and MapStateSucceeded have the last iteration's end as their previous event.
+	// As in Step Functions, the previousEventId of both MapStateExited and MapStateSucceeded points to the event that ended the last
+	// iteration.
 	v.last = its.last
 	return v.result(its.results)
 }
@@ -73,8 +74,8 @@ type iterations struct {
 
 // run starts the iterations and waits for all of them. It returns the first failure.
 func (its *iterations) run(items []any) error {
-	// This channel is a semaphore. Each token carries the ID of the event that released it. The next iteration uses that ID as its previous
-	// event.
+	// This channel is a semaphore that limits the concurrent iterations. A finished iteration sends the ID of its last event, and the next
+	// iteration uses that ID as its previousEventId.
 	capacity := make(chan int64, its.visit.state.concurrency)
 	for range cap(capacity) {
 		capacity <- its.visit.last
@@ -112,7 +113,7 @@ func (its *iterations) run(items []any) error {
 	return its.failed
 }
 
-// fail keeps the first failure and ends the other iterations.
+// fail records err if it is the first failure, and cancels the other iterations.
 func (its *iterations) fail(err error) {
 	its.isFirst(err)
 	its.cancel(errSibling)

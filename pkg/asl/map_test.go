@@ -163,7 +163,8 @@ func TestMapFailsWithItsFirstIteration(t *testing.T) {
 		if cancelled.Load() {
 			t.Error("the function of another iteration was cancelled")
 		}
-		// An iteration that is aborted between two states records no event for an aborted state.
+		// An iteration can be aborted between two states. In that case, no state was running, so the history has no StateAborted event for the
+		// iteration.
 		if failed, aborted, states := count(events, asl.MapIterationFailed), count(events, asl.MapIterationAborted), count(events, asl.TaskStateAborted); failed != 1 || count(events, asl.MapStateFailed) != 1 || states == 0 || states > aborted {
 			t.Errorf("history: %s", render(t, events))
 		}

@@ -44,7 +44,7 @@ func (s *MemoryStore) Create(_ context.Context, e Execution, first []Event) (Exe
 	return e, true, nil
 }
 
-// add appends events that continue the history.
+// add appends events to the history. Their IDs must directly follow the ID of the last stored event.
 func (x *memoryExecution) add(events []Event) error {
 	last := int64(len(x.events))
 	for i, e := range events {

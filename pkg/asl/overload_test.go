@@ -30,13 +30,13 @@ func TestEveryTaskOutsideAWaveOutlastsAnHourOfThrottling(t *testing.T) {
 			t.Fatal(err)
 		}
 		for name, s := range machine.States {
-			// Two tasks are exempt, because they have fallbacks. If "Wait for the end of a stack" is throttled, a Wait state runs instead. If "Poll
-			// resources" fails, the planner polls in a regular wave.
+			// Two tasks need no retry rules, because they have fallbacks. If "Wait for the end of a stack" is throttled, a Wait state runs instead. If
+			// "Poll resources" fails, the planner schedules the polls with its next batch of operations.
 			if s.Type != "Task" || name == "Wait for the end of a stack" || name == "Poll resources" {
 				continue
 			}
 			want := []string{"Lambda.TooManyRequestsException", "Slipway.Throttled"}
-			if !strings.HasSuffix(s.Resource, "waitForTaskToken") { // a waitForTaskToken task catches server errors and then waits
+			if !strings.HasSuffix(s.Resource, "waitForTaskToken") { // a waitForTaskToken task handles server errors by catching them and waiting, instead of retrying
 				want = append(want, "Lambda.ServiceException", "Lambda.SdkClientException", "Slipway.Unavailable")
 			}
 			if strings.Contains(s.Resource, "startExecution") {
@@ -45,7 +45,7 @@ func TestEveryTaskOutsideAWaveOutlastsAnHourOfThrottling(t *testing.T) {
 					"StepFunctions.SdkClientException",
 				}
 			}
-			// Full jitter halves the delays on average.
+			// The retries must last at least 100 minutes. Divide by 2, because full jitter halves the delays on average.
 			if len(s.Retry) == 0 || !slices.Equal(s.Retry[0].ErrorEquals, want) || s.Retry[0].MaxAttempts*s.Retry[0].MaxDelaySeconds/2 < 100*60 {
 				t.Errorf("the retriers of %q are %+v", name, s.Retry)
 			}

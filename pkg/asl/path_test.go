@@ -17,7 +17,7 @@ func TestAReferencePathFindsOneValueOrNone(t *testing.T) {
 		t.Fatal(err)
 	}
 	for _, test := range []struct {
-		path, want string // an empty want means no match
+		path, want string // want is "" if the path should match nothing
 	}{
 		{"$", sample},
 		{"$.n", "1.50"},
@@ -71,7 +71,7 @@ func TestAPathThatFindsNothingSaysWhereItEnds(t *testing.T) {
 }
 
 func TestAValueIsPutAtAPath(t *testing.T) {
-	for _, test := range []struct{ data, path, want string }{ // a want of "!" expects a conflict error
+	for _, test := range []struct{ data, path, want string }{ // want is "!" if setting the path should return a conflict error
 		{`{"a":1}`, "$", `"v"`},
 		{`{"a":1}`, "$.b", `{"a":1,"b":"v"}`},
 		{`{"a":1}`, "$.a", `{"a":"v"}`},

@@ -25,9 +25,9 @@ type recorder struct {
 	last           int64
 	pending        []Event
 	sealed         bool
-	outcomeUnknown bool // a write returned an error, but may have taken effect
+	outcomeUnknown bool // true if a write returned an error but may still have succeeded
 
-	wake    chan struct{} // capacity 1
+	wake    chan struct{} // signals the background writer that events are pending; has a buffer of 1
 	stopped chan struct{}
 	idle    chan struct{} // closed when the writer has returned
 }

@@ -9,7 +9,7 @@ import (
 	"time"
 )
 
-// run is an execution that this executor runs.
+// run holds the in-memory state of an execution that is running in this executor.
 type run struct {
 	e       *Executor
 	machine *Machine
@@ -25,10 +25,10 @@ type run struct {
 	// woken signals that the current or the next Wait state should end immediately.
 	woken chan struct{}
 
-	// ended is set once the execution's outcome is stored. The done channel is closed after the outcome has also been reported.
+	// ended is set once the execution's outcome is stored. The "done" channel is closed later, after the Executor.Ended callback has run.
 	ended atomic.Bool
 	done  chan struct{}
-	final Execution // valid after the done channel is closed, provided that err is nil
+	final Execution // the finished execution; valid once the "done" channel is closed, if err is nil
 	err   error
 }
 
@@ -78,7 +78,7 @@ func (r *run) drive() {
 		r.err = ErrClosed
 	}
 	if r.err == nil {
-		r.ended.Store(true) // set before the outcome is reported, so that a woken caller does not see a running execution and wait again
+		r.ended.Store(true) // Set this before calling Executor.Ended. A caller woken by that callback would otherwise see a running execution and wait again.
 		r.e.report(r.final)
 		r.e.mu.Lock()
 		delete(r.e.runs, r.record.ARN)

@@ -34,7 +34,7 @@ func (v *visit) task() (doc, error) {
 	if err := v.add(Event{Type: TaskStarted, TaskStarted: &of}); err != nil {
 		return doc{}, err
 	}
-	// The resource's fields are checked when the definition is loaded, so the arguments are an object.
+	// The type assertion is safe, because the loader has checked that the task's Parameters field is an object.
 	result, err := v.call(of, arguments.(map[string]any))
 	var out doc
 	if err == nil {

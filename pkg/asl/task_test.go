@@ -13,8 +13,8 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/asl"
 )
 
-// invoking returns a machine with one task that has the given fields. The machine succeeds, or ends in the state Caught with the caught
-// error.
+// invoking returns the definition of a machine with one Task state that has the given fields. If the task catches an error, the machine
+// ends in the state named "Caught", with that error as its output.
 func invoking(fields ...string) string {
 	return `{"StartAt":"S","States":{"S":{"Type":"Task","Resource":"arn:aws:states:::lambda:invoke","Parameters":{"FunctionName":"f","Payload.$":"$"},"OutputPath":"$.Payload","End":true` +
 		more(fields) + `}` + catchState(fields) + `}}`
@@ -220,7 +220,7 @@ func TestTheFunctionSeesPayloadAndDeadline(t *testing.T) {
 	})
 }
 
-// startingChild is a machine of one task that starts the child machine.
+// startingChild returns the definition of a machine whose only task starts a child execution.
 func startingChild(action, parameters string, fields ...string) string {
 	return `{"StartAt":"S","States":{"S":{"Type":"Task","Resource":"arn:aws:states:::states:` + action + `","Parameters":{"StateMachineArn":"` + childARN + `"` + parameters + `},"End":true` +
 		more(fields) + `}` + catchState(fields) + `}}`

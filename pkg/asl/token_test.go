@@ -18,7 +18,7 @@ func TestATaskWaitsForItsToken(t *testing.T) {
 		"Parameters":{"FunctionName":"f","Payload.$":"$$.Task.Token"},"TimeoutSecondsPath":"$.seconds","End":true}`))
 	for name, test := range map[string]struct {
 		input string
-		after time.Duration // if negative, the callback is sent before the function returns
+		after time.Duration // the delay before the callback is sent; if negative, the callback is sent before the function returns
 		want  string
 	}{
 		"answered by the function itself": {`{"seconds":60}`, -1, `SUCCEEDED {"yes":1}`},
@@ -28,7 +28,7 @@ func TestATaskWaitsForItsToken(t *testing.T) {
 	} {
 		t.Run(name, bubble(func(t *testing.T) {
 			e := &asl.Executor{Machines: map[string]*asl.Machine{arn: machine}, Store: asl.NewMemoryStore(), Clock: clock.Real{}}
-			defer e.Close() //nolint:errcheck // it always returns nil
+			defer e.Close() //nolint:errcheck // Close always returns nil
 			token := ""
 			answer := func() error { return e.SendTaskSuccess(token, []byte(`{"yes":1}`)) }
 			e.Functions = functions{"f": func(_ context.Context, payload []byte) ([]byte, error) {

@@ -22,7 +22,7 @@ type visit struct {
 	item    *item
 	entered int64 // the ID of the StateEntered event
 	since   time.Time
-	last    int64 // the last event
+	last    int64 // the ID of the most recent event
 	// timeout and token are the timeout and the task token of a task's current attempt. Each is zero if the task does not use it.
 	timeout time.Duration
 	token   string
@@ -135,7 +135,7 @@ func (v *visit) filter(p *path, data any) (any, error) {
 	return found, nil
 }
 
-// effective is the state's input after InputPath and Parameters.
+// effective returns the state's effective input, which is the input after InputPath and Parameters are applied.
 func (v *visit) effective() (any, error) {
 	data, err := v.filter(v.state.inputPath, v.raw.value)
 	if err != nil {
@@ -170,7 +170,7 @@ func (v *visit) result(result any) (doc, error) {
 	return v.output(out)
 }
 
-// put applies a ResultPath: it joins a result, or an error, with the state's raw input.
+// put inserts a result or an error into the state's raw input, at the location given by a ResultPath.
 func (v *visit) put(p *path, result any) (any, error) {
 	if p == nil {
 		return v.raw.value, nil

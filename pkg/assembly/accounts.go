@@ -19,8 +19,8 @@ func (a *Assembly) AssignAccount(account string) {
 	}
 }
 
-// DependsOnAmong returns DependsOn, adjusted for a run of the selected stacks. An unselected dependency can have the same name as a
-// selected stack in another account or region. Such a name is omitted, because the run would otherwise wait for the wrong stack.
+// DependsOnAmong returns the names in DependsOn, for a deploy that includes only the selected stacks. It omits an unselected dependency
+// that has the same name as a selected stack in another account or region. The deploy would otherwise wait for the wrong stack.
 func (s *Stack) DependsOnAmong(selected []*Stack) []string {
 	return slices.DeleteFunc(slices.Clone(s.DependsOn), func(name string) bool {
 		named := slices.DeleteFunc(slices.Clone(selected), func(other *Stack) bool { return other.Name != name })

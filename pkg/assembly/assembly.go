@@ -44,8 +44,8 @@ type Stack struct {
 	Tags                  map[string]string
 	TerminationProtection bool
 	NotificationARNs      []string
-	// DependsOn lists the Names of the stacks that this one depends on, by artifact dependency. If stacks in different environments
-	// share a name, use Dependencies to distinguish them.
+	// DependsOn lists the names of the stacks that this stack depends on, according to the manifest. If stacks in different environments share
+	// a name, use the Dependencies method to distinguish them.
 	DependsOn []string
 	Assets    []Asset
 	Messages  []Message
@@ -65,11 +65,11 @@ type Stack struct {
 	files map[string]fileSource
 	// stage is the construct path of the innermost Stage around the stack.
 	stage string
-	// unbundled has the IDs of the assets that ReadPartial has left out.
+	// unbundled holds the IDs of the assets that ReadPartial omitted because the app did not bundle them.
 	unbundled []string
 }
 
-// Dependencies returns the stacks that s depends on directly, as Read found them.
+// Dependencies returns the stacks that s depends on directly, according to the manifest.
 func (s *Stack) Dependencies() []*Stack { return append([]*Stack(nil), s.deps...) }
 
 // Env is the environment as the manifest writes it: "aws://unknown-account/eu-west-1".
@@ -100,8 +100,8 @@ type Asset struct {
 	Packaging    string
 	Executable   []string
 	Destinations []Destination
-	// Image has the manifest's build settings of an image asset. They may contain secrets, so they are left out of JSON.
-	// ReadImageBuild returns them in their original order.
+	// Image holds an image asset's build settings from the manifest. The settings may contain secrets, so they are not serialized to JSON. Use
+	// ReadImageBuild to get them in the manifest's order.
 	Image map[string]any `json:"-"`
 	// Manifest is the absolute path of the asset manifest. It is set only for images and for files that a command generates.
 	Manifest string `json:",omitempty"`

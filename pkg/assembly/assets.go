@@ -45,7 +45,7 @@ type destination struct {
 	AssumeRoleARN  string `json:"assumeRoleArn"`
 }
 
-// assets reads one asset manifest. Templates in it are left out: the engine reads them itself.
+// assets reads one asset manifest. It omits stack templates, because the engine reads those directly from the assembly.
 func (r *reader) assets(dir, file string, s *Stack) ([]Asset, error) {
 	path, err := resolve(r.root, dir, file, "the asset manifest")
 	if err != nil {
@@ -223,7 +223,7 @@ func (r *reader) annotations(dir string, s *Stack, a *artifact) error {
 		var more ordered[[]metadataEntry]
 		switch err := r.readJSON(path, &more); {
 		case errors.Is(err, fs.ErrNotExist):
-			// The deploy does not need this file, but it may contain an error annotation, so warn.
+			// A deploy can proceed without the missing metadata file. Warn anyway, because the file may have contained an error annotation.
 			s.Messages = append(s.Messages, Message{
 				Level: LevelWarning,
 				Path:  "/" + s.DisplayName,

@@ -13,7 +13,7 @@ import (
 	"github.com/slipway-cdk/slipway/internal/testsupport/outsidedata"
 )
 
-// TestCorpus reads real assemblies of several versions of CDK and shows what is in them.
+// TestCorpus reads real assemblies produced by several CDK versions, and logs their contents.
 func TestCorpus(t *testing.T) {
 	root := filepath.Join(outsidedata.Corpus(t), "assemblies")
 	dirs, err := os.ReadDir(root)

@@ -116,7 +116,7 @@ func ReadImageBuild(a Asset) (ImageBuild, error) {
 // as an argument. Earlier versions embed the path in the command string.
 var loads = lazy.Regexp(`^\S+ load -i (?:"\$1"|(\S+)) \| tail -n 1 \| sed "s/Loaded image(?:\[\^:\]\*)?: //g"$`)
 
-// archived returns the archive that an image asset's command loads, or "" for any other command.
+// archived returns the path of the image tarball that an asset's `docker load` command loads. It returns "" for any other command.
 func archived(executable []string) string {
 	if len(executable) < 3 || executable[0] != "sh" || executable[1] != "-c" {
 		return ""
@@ -133,8 +133,8 @@ func archived(executable []string) string {
 	return ""
 }
 
-// archive finds the archive of an image asset. The CDK writes the archive's path relative to the shared asset directory. For a stack in a
-// Stage, that directory is an ancestor of the Stage's directory.
+// archive locates the tarball of an image asset. The CDK writes the tarball's path relative to the shared asset directory. For a stack in
+// a Stage, that directory is an ancestor of the Stage's directory.
 func (r *reader) archive(dir, name, what string) (string, error) {
 	path, err := resolve(r.root, dir, name, what)
 	if err == nil && r.files.stat(path) != nil && dir != r.root {

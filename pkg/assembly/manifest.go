@@ -179,7 +179,7 @@ func (r *reader) readJSON(path string, into any) error {
 	return decodeJSON(path, b, into)
 }
 
-// document adds a file to the assembly's documents. It skips duplicates, because stacks can share an asset manifest.
+// document adds a file to the list that Assembly.Documents returns. It skips duplicates, because stacks can share an asset manifest.
 func (r *reader) document(path string) {
 	if r.asm != nil && !slices.Contains(r.asm.documents, path) {
 		r.asm.documents = append(r.asm.documents, path)

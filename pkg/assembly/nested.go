@@ -8,8 +8,9 @@ import (
 	"strings"
 )
 
-// Nested returns the equivalent of Stack.NestedTemplates for a nested stack of s. path is the nested stack's template, and body is its
-// content. It fails like Read when a template is missing or lies outside of the assembly.
+// Nested finds the templates of the stacks inside a nested stack of s, and returns their paths by logical ID. The path and body parameters
+// are the location and content of the nested stack's own template. Like Read, Nested fails if a template is missing or outside the
+// assembly.
 func (a *Assembly) Nested(s *Stack, path string, body []byte) (map[string]string, error) {
 	r := reader{root: a.Dir, files: a.files}
 	// At every depth, the CDK's paths are relative to the directory of the root stack's template.

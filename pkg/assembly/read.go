@@ -48,9 +48,9 @@ type reader struct {
 	files  files
 	asm    *Assembly
 	report validationReport
-	// partial accepts assets that the app has not bundled.
+	// partial is true if assets that the app has not bundled should be skipped instead of causing an error.
 	partial bool
-	// visited has the directories that were read. It detects an assembly that is nested twice, or in itself.
+	// visited is the set of directories read so far. It is used to detect a nested assembly that is included twice or that includes itself.
 	visited map[string]bool
 	// edges are the dependencies between stacks. The link method later stores them in Stack.deps.
 	edges []edge
@@ -249,7 +249,7 @@ func (r *reader) nestedTemplates(dir string, s *Stack) (map[string]string, error
 	return out, nil
 }
 
-// link turns the edges into Stack.DependsOn and deps.
+// link fills in each stack's DependsOn and deps fields from the dependencies collected in r.edges.
 func (r *reader) link() {
 	for _, e := range r.edges {
 		for _, from := range e.from {

@@ -105,7 +105,7 @@ func Select(asm *Assembly, patterns []string, opts SelectOptions) (selected, add
 	chosen := map[*Stack]bool{}
 	for _, s := range excluded {
 		delete(named, s)
-		chosen[s] = true // mark the stack, so that the search for dependencies stops there
+		chosen[s] = true // mark the excluded stack as visited, so that the search for dependencies skips it
 	}
 	if len(named) == 0 {
 		return nil, nil, diag.Diagnostics{{

@@ -59,7 +59,7 @@ func deployedTemplates(template []byte) (paths []string) {
 			}
 		}
 	}
-	_ = json.Unmarshal(template, &t) // a value of another shape, such as an intrinsic function, is skipped and the rest is decoded
+	_ = json.Unmarshal(template, &t) // Ignore type mismatches, such as an intrinsic function in place of a string. Unmarshal still decodes the other fields.
 	for _, r := range t.Resources {
 		for _, stage := range r.Properties.Stages {
 			for _, action := range stage.Actions {
