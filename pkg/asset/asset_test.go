@@ -41,7 +41,7 @@ func link(t *testing.T, target, path string) {
 	}
 }
 
-// code returns a directory asset that contains every kind of entry that affects a zip archive.
+// code returns a directory asset for tests. The directory contains every kind of file that the zip writer has to handle.
 func code(t *testing.T) assembly.Asset {
 	t.Helper()
 	dir := t.TempDir()

@@ -18,7 +18,8 @@ type Foreign struct {
 
 type foreignKey struct{}
 
-// ForeignOf returns the foreign account that a call publishes to, or the zero value for the stack's own account.
+// ForeignOf returns the cross-account destination that [To] has stored in ctx. It returns the zero value if the destination is in the
+// stack's own account.
 func ForeignOf(ctx context.Context) Foreign {
 	f, _ := ctx.Value(foreignKey{}).(Foreign)
 	return f

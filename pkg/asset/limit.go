@@ -5,7 +5,7 @@ import (
 	"io"
 )
 
-// Uploads is how many assets one process sends at once.
+// Uploads is the maximum number of assets that one process uploads concurrently.
 const Uploads = 8
 
 // AtMost limits b to n concurrent calls of Put. Exists is not limited.

@@ -49,7 +49,7 @@ func Make(ctx context.Context, a assembly.Asset) (path string, err error) {
 	}
 	return "", diag.Diagnostics{{
 		Severity: diag.Error, Summary: "the asset " + label(a) + " could not be built",
-		Detail: strings.TrimSpace(fmt.Sprintf("its command %s: %v\n%s", a.Executable[0], err, last)), // arguments may be secret
+		Detail: strings.TrimSpace(fmt.Sprintf("its command %s: %v\n%s", a.Executable[0], err, last)), // show only the program's name, because its arguments may contain secrets
 		Next:   "Run the command by hand in " + dir + ".",
 	}}
 }

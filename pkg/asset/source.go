@@ -47,7 +47,7 @@ func (p *Publisher) fetch(ctx context.Context, a assembly.Asset) (body io.ReadSe
 	}
 	f, err := os.CreateTemp(p.TempDir, "slipway-asset-*")
 	if err != nil {
-		return nil, 0, nil, fmt.Errorf("creating temporary storage for it: %v", err) //nolint:errorlint // a missing temporary directory is not a missing source
+		return nil, 0, nil, fmt.Errorf("creating temporary storage for it: %v", err) //nolint:errorlint // not wrapped, because callers would take fs.ErrNotExist to mean that the asset's source is missing
 	}
 	cleanup = func() {
 		f.Close()
@@ -68,7 +68,7 @@ func (p *Publisher) fetch(ctx context.Context, a assembly.Asset) (body io.ReadSe
 	return f, size, cleanup, nil
 }
 
-// writeZipOf is writeZip for the files of a Source.
+// writeZipOf is like writeZip, but reads the files from a Source instead of the disk.
 func writeZipOf(ctx context.Context, w io.Writer, files []File, read Copy) error {
 	z := zip.NewWriter(w)
 	for _, f := range files {
@@ -78,7 +78,7 @@ func writeZipOf(ctx context.Context, w io.Writer, files []File, read Copy) error
 		}
 		if err := read(ctx, to, f.Path); err != nil {
 			if errors.Is(err, fs.ErrNotExist) {
-				return fmt.Errorf("%v", err) //nolint:errorlint // a file that vanishes is not an asset without a source
+				return fmt.Errorf("%v", err) //nolint:errorlint // not wrapped, because callers would take fs.ErrNotExist to mean that the asset's whole source is missing
 			}
 			return err
 		}

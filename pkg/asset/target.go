@@ -21,7 +21,7 @@ func (t Target) String() string {
 	return "bucket " + t.Bucket
 }
 
-// TargetOf returns the target of a destination, and the context for requests about it (see To).
+// TargetOf returns a destination's bucket or repository, and the context to use for requests to that target (see [To]).
 func TargetOf(ctx context.Context, d assembly.Destination, env Env) (context.Context, Target, error) {
 	loc, err := Resolve(d, env)
 	if err != nil {

@@ -24,7 +24,7 @@ func zipped(ctx context.Context, source, tempDir string) (body io.ReadSeeker, si
 	f, err := os.CreateTemp(tempDir, "slipway-asset-*.zip")
 	if err != nil {
 		// Use %v, so that a missing temporary directory is not mistaken for a missing source.
-		return nil, 0, nil, fmt.Errorf("zipping it: %v", err) //nolint:errorlint // see above
+		return nil, 0, nil, fmt.Errorf("zipping it: %v", err) //nolint:errorlint // the error must not match fs.ErrNotExist
 	}
 	cleanup = func() {
 		f.Close()
@@ -37,7 +37,7 @@ func zipped(ctx context.Context, source, tempDir string) (body io.ReadSeeker, si
 		cleanup()
 		// A file that vanishes while it is archived must not be mistaken for a missing source.
 		if errors.Is(err, fs.ErrNotExist) {
-			return nil, 0, nil, fmt.Errorf("zipping it: %v", err) //nolint:errorlint // see above
+			return nil, 0, nil, fmt.Errorf("zipping it: %v", err) //nolint:errorlint // the error must not match fs.ErrNotExist
 		}
 		return nil, 0, nil, fmt.Errorf("zipping it: %w", err)
 	}
@@ -68,7 +68,7 @@ func writeZip(ctx context.Context, w io.Writer, source string) error {
 // File is one file of an asset.
 type File struct {
 	Name string // slash-separated and relative to the source, or the base name if the source is a file
-	Path string // on the disk
+	Path string // the path from which the file is read
 	Mode fs.FileMode
 }
 
@@ -142,7 +142,7 @@ func addFile(z *zip.Writer, f File) error {
 	return err
 }
 
-// entry begins one entry of an asset's archive.
+// entry adds a file header to a zip archive, and returns the writer for the file's content.
 func entry(z *zip.Writer, name string, mode fs.FileMode) (io.Writer, error) {
 	h := &zip.FileHeader{Name: name, Method: zip.Deflate, Modified: zipTime}
 	h.SetMode(PortableMode(mode))

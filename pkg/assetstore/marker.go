@@ -31,13 +31,13 @@ type marker struct {
 	CreatedAt string `json:"createdAt"`
 }
 
-// MarkerKey returns the key of a region's marker (docs/state-format.md#keys).
+// MarkerKey returns the S3 key of the marker file that records the names of a region's asset storage (docs/state-format.md#keys).
 func MarkerKey(region string) string { return layout.StorageMarker.Key(region) }
 
-// MarkerPrefix is the prefix of the markers of all regions.
+// MarkerPrefix is the S3 key prefix shared by the marker files of all regions.
 const MarkerPrefix = layout.MarkerPrefix
 
-// Read returns the storage of a region, or the zero value where there is none.
+// Read returns the asset storage recorded in a region's marker file, or the zero value if there is no such file.
 func Read(ctx context.Context, objects objectstore.Store, region string) (Storage, error) {
 	key := MarkerKey(region)
 	obj, err := objects.Get(ctx, key)
@@ -54,7 +54,8 @@ func Read(ctx context.Context, objects objectstore.Store, region string) (Storag
 	return m.Storage, nil
 }
 
-// Write records the storage of a region and returns it. If another process wrote the marker first, it returns that marker's storage.
+// Write records s in a region's marker file and returns s. If another process wrote the file first, Write returns the storage recorded
+// there instead.
 func Write(ctx context.Context, objects objectstore.Store, region string, s Storage, now time.Time) (Storage, error) {
 	body, err := json.MarshalIndent(marker{Storage: s, Version: markerVersion, CreatedAt: now.UTC().Format("2006-01-02T15:04:05.000Z")}, "", "  ")
 	if err != nil {

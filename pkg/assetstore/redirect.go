@@ -40,7 +40,7 @@ const (
 	regionSpelled  = `\$\{AWS::Region\}|"\s*,\s*\{\s*"Ref"\s*:\s*"AWS::Region"\s*\}(?:\s*,\s*")?`
 )
 
-// NewRedirect builds the table for the assets of a stack in an account and region.
+// NewRedirect returns a Redirect that sends a stack's assets to the given storage. The account and region are those of the stack.
 func NewRedirect(assets []assembly.Asset, account, region string, to Storage) Redirect {
 	r := Redirect{account: account, region: region}
 	if to == (Storage{}) {
@@ -132,7 +132,7 @@ func (r Redirect) Template(body []byte) ([]byte, error) {
 	return []byte(text), nil
 }
 
-// bounded reports whether a name is complete, and not part of a longer one.
+// bounded reports whether text[from:to] is a complete bucket or repository name, and not part of a longer name.
 func bounded(text string, from, to int) bool {
 	return begins(text, from) && (to == len(text) || !inName(text[to]))
 }
@@ -159,7 +159,7 @@ func (r rule) left(text string) string {
 	}
 }
 
-// whole matches the account and the literal region at the end of a bootstrap name.
+// whole matches the ACCOUNT-REGION suffix of a bucket or repository name from `cdk bootstrap`. The region must be a literal.
 var whole = lazy.Regexp(`^(?:[0-9]{12}|\$\{AWS::AccountId\})-[a-z]{2,8}(?:-[a-z]+)+-[0-9]+`)
 
 func unfollowed(where string) error {

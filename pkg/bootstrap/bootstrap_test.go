@@ -183,7 +183,7 @@ func TestANewControlPlaneAdoptsTheResourcesThatTheRemovedOneRetained(t *testing.
 			t.Fatal(err)
 		}
 	}
-	// While the stack has state, Recall restores nothing.
+	// Recall must do nothing if the stack already has state.
 	if err := Recall(ctx, states, "P", "eu-west-1"); err != nil {
 		t.Fatal(err)
 	}

@@ -9,7 +9,7 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/prices"
 )
 
-// Part is one kind of resource that a template creates.
+// Part is one line of a cost estimate. It covers all of a template's resources of one type.
 type Part struct {
 	Type  string `json:"type"`
 	Count int    `json:"count"`

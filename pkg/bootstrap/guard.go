@@ -71,8 +71,8 @@ func (in Installation) regional(service, resource string) string {
 	return "arn:" + asset.PartitionOf(in.Region) + ":" + service + ":" + in.Region + ":" + in.Account + ":" + resource
 }
 
-// GeneratedPrefix returns the fixed prefix of the generated name of a control plane resource. The rest of the name differs between
-// installations.
+// GeneratedPrefix returns the predictable prefix of the name that Slipway generates for a control plane resource. The rest of the name
+// differs between installations.
 func GeneratedPrefix(typeName, plane, logicalID string) string {
 	rule, _ := provider.NameRuleOf(typeName)
 	const suffix = "000000000000"

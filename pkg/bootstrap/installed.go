@@ -26,7 +26,7 @@ type Installed struct {
 	Boundary string
 }
 
-// ReadInstalled reads the state of a control plane's stack. It is not an error if there is none.
+// ReadInstalled reads the state of a control plane's stack. Missing state is not an error.
 func ReadInstalled(ctx context.Context, states *state.Store, plane, region string) (Installed, error) {
 	stack, err := installed.Read(ctx, states, StackName(plane), region)
 	in := Installed{Boundary: stack.Parameters[BoundaryParameter]}

@@ -46,7 +46,7 @@ func Remember(ctx context.Context, states *state.Store, stack, region string, no
 	return nil
 }
 
-// Retained returns the resources that Remember has noted for a stack.
+// Retained returns a stack's retained resources, as recorded by [Remember] before the stack was deleted.
 func Retained(ctx context.Context, states *state.Store, stack, region string) ([]state.Orphan, error) {
 	note, _, err := retainedStore(states).Load(ctx, stack, region)
 	if state.IsNotFound(err) {
@@ -58,8 +58,8 @@ func Retained(ctx context.Context, states *state.Store, stack, region string) ([
 	return note.Orphans, nil
 }
 
-// Recall creates state for a stack that has no state. The new state contains the resources recorded by Remember. They are listed as
-// orphans (retained resources), so the next deploy adopts them.
+// Recall lets a reinstalled stack reuse the resources that it retained when it was deleted. If the stack has no state, Recall creates
+// state that lists the resources recorded by [Remember] as orphans (retained resources). The next deploy then adopts them.
 func Recall(ctx context.Context, states *state.Store, stack, region string) error {
 	if _, _, err := states.Load(ctx, stack, region); !state.IsNotFound(err) {
 		return err

@@ -14,7 +14,7 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/assetstore"
 )
 
-// acceptingAWS accepts every call, and counts those that create a repository.
+// acceptingAWS is a fake AWS endpoint that accepts every request and counts the CreateRepository calls.
 type acceptingAWS struct {
 	repositories int
 	// deleted is true if the repository does not exist.

@@ -25,8 +25,8 @@ func (Real) Now() time.Time { return time.Now() }
 // Sleep implements Clock.
 func (Real) Sleep(ctx context.Context, d time.Duration) error { return sleep(ctx, d) }
 
-// Scaled is a clock that shortens waits. With a Speed N > 0, a wait of d takes d/N. With Speed 0 ("instant") it takes d/200, at most 25
-// ms, so it only yields and does not model latency.
+// Scaled is a clock that shortens waits. If Speed is positive, a wait of d takes d/Speed. If Speed is 0 ("instant"), the wait takes d/200,
+// up to 25 ms. Such a short wait only lets other goroutines run, and does not simulate latency.
 type Scaled struct{ Speed float64 }
 
 // Now implements Clock.
@@ -82,7 +82,7 @@ type waiter struct {
 	done  chan struct{}
 }
 
-// NewFake returns a fake clock that shows start.
+// NewFake returns a fake clock that is set to the given time.
 func NewFake(start time.Time) *Fake { return &Fake{now: start} }
 
 // Now implements Clock.

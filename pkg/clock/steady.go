@@ -12,13 +12,13 @@ type Steady struct {
 	source Clock
 
 	mu    sync.Mutex
-	read  time.Time // the last reading of source
-	shown time.Time // the last time returned
+	read  time.Time // the last time read from the underlying clock
+	shown time.Time // the last value that Now returned
 }
 
 var _ Clock = (*Steady)(nil)
 
-// NewSteady returns a steady clock that reads source.
+// NewSteady returns a Steady clock that wraps the given clock.
 func NewSteady(source Clock) *Steady { return &Steady{source: source} }
 
 // Now implements Clock.

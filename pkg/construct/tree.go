@@ -29,8 +29,8 @@ type Note struct {
 	Path, LogicalID, Source string
 }
 
-// NewTree builds a tree from the notes of a stack and its nested stacks. A construct without a source location inherits the location of
-// its nearest ancestor.
+// NewTree builds a tree from the construct metadata of a stack and its nested stacks. A construct without a source location inherits the
+// location of its nearest ancestor.
 func NewTree(notes []Note) *Tree {
 	sources := map[string]string{}
 	stacks := map[string]*Tree{}
@@ -63,7 +63,7 @@ func emptyTree() *Tree { return &Tree{Resources: map[string]Origin{}, Nested: ma
 
 // nearest returns the value for path or its nearest ancestor, or fallback.
 func nearest[T any](at map[string]T, path string, fallback T) T {
-	path = path[:min(len(path), 8*longest)] // bounds the cost, because every lookup hashes the whole path
+	path = path[:min(len(path), 8*longest)] // truncate a very long path, because the map lookup for each ancestor hashes the whole string
 	for ; path != ""; path = path[:max(0, strings.LastIndexByte(path, '/'))] {
 		if v, ok := at[path]; ok {
 			return v

@@ -77,7 +77,7 @@ func newTrial(t *testing.T) *trial {
 	clk := clock.Scaled{}
 	tr.plane.Engine.Clock = clk
 	registry := tr.plane.Engine.Providers.(*provider.Registry)
-	registry.Direct = nil // resources are deployed to the sandbox instead
+	registry.Direct = nil // disable the SDK providers, so that resources are deployed to the sandbox
 	registry.CloudControl = provider.Named{Provider: &cc.Provider{Clock: clk, Client: func(account, region string) cc.API {
 		return cloudcontrol.New(cloudcontrol.Options{
 			Region: region, BaseEndpoint: aws.String(endpoint), Credentials: credentials.NewStaticCredentialsProvider(account, "sandbox", ""),
@@ -216,6 +216,6 @@ func dynamoKey(pk, sk string) map[string]types.AttributeValue {
 }
 
 func lambdaFailure(err error) (messages.InvokeResponse_Error, bool) {
-	failure, ok := err.(messages.InvokeResponse_Error) //nolint:errorlint // Lambda's own check
+	failure, ok := err.(messages.InvokeResponse_Error) //nolint:errorlint // the Lambda runtime also uses a type assertion, and would not recognize a wrapped error
 	return failure, ok
 }

@@ -16,11 +16,11 @@ import (
 
 // The names of the Lambda functions' environment variables.
 const (
-	// StateBucketVariable names the bucket that holds the stacks' state.
+	// StateBucketVariable holds the name of the bucket that stores the stacks' state.
 	StateBucketVariable = "STATE_BUCKET"
 	// StateBucketRegionVariable is the state bucket's region. It defaults to the function's region.
 	StateBucketRegionVariable = "STATE_BUCKET_REGION"
-	// TableNameVariable names the table of the run log.
+	// TableNameVariable holds the name of the DynamoDB table that stores the run log.
 	TableNameVariable = "TABLE_NAME"
 	// RunStateMachineVariable is the ARN of the state machine that executes runs. Its account is the control plane's own.
 	RunStateMachineVariable = "RUN_STATE_MACHINE_ARN"
@@ -29,14 +29,13 @@ const (
 	// JournalDaysVariable is the number of days for which the run log keeps a closed run's events and operations. It defaults to 90, and 0
 	// means forever.
 	JournalDaysVariable = "JOURNAL_DAYS"
-	// VaultKeyVariable identifies the KMS key of the vault that holds the secrets of runs. If it is not set, stacks with NoEcho values are
-	// rejected.
+	// VaultKeyVariable identifies the KMS key that encrypts a run's secrets. If it is not set, stacks with NoEcho values are rejected.
 	VaultKeyVariable = "VAULT_KEY_ID"
-	// UploadsBucketVariable names the bucket of uploads and inboxes.
+	// UploadsBucketVariable holds the name of the bucket to which callers upload assemblies. The inboxes are in the same bucket.
 	UploadsBucketVariable = "UPLOADS_BUCKET"
-	// EventBusVariable names the EventBridge bus that receives events about runs. Without it, no events are sent.
+	// EventBusVariable holds the name of the EventBridge bus that receives events about runs. If it is not set, no events are sent.
 	EventBusVariable = "EVENT_BUS"
-	// PlaneNameVariable is the control plane's name: a dimension of its metrics.
+	// PlaneNameVariable holds the control plane's name, which is used as a CloudWatch metric dimension.
 	PlaneNameVariable = "PLANE_NAME"
 	// ResponsesRoleVariable is the ARN of the role that is used to presign the response URLs of custom resources.
 	ResponsesRoleVariable = "RESPONSES_ROLE_ARN"
@@ -58,8 +57,8 @@ type Environment struct {
 	StateBucket       string
 	StateBucketRegion string // "" means the function's region
 	TableName         string
-	VaultKey          string // "" means that there is no vault
-	UploadsBucket     string // if it is "", no upload is admitted
+	VaultKey          string // the KMS key that encrypts secrets, or "" if there is none
+	UploadsBucket     string // if empty, all uploads are rejected
 	EventBus          string // optional
 	RunStateMachine   arn.ARN
 	// RolloutStateMachine is set only for the rollout function.
@@ -131,7 +130,7 @@ func ReadEnvironment(get func(string) string) (Environment, error) {
 // Account returns the control plane's account.
 func (e Environment) Account() string { return e.RunStateMachine.AccountID }
 
-// executionARN is the ARN of an execution of the run state machine, without any version or alias.
+// executionARN returns the ARN of the named execution of the "run" state machine. The ARN includes no version or alias.
 func (e Environment) executionARN(name string) string {
 	machine, _, _ := strings.Cut(strings.TrimPrefix(e.RunStateMachine.Resource, "stateMachine:"), ":")
 	a := e.RunStateMachine

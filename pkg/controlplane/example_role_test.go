@@ -57,7 +57,7 @@ func TestTheExampleRoleTrustsTheControlPlaneForItsStacks(t *testing.T) {
 	} {
 		t.Run(name, func(t *testing.T) {
 			allowed := true
-			// A session with tags needs both actions.
+			// Assuming a role with session tags requires both of these actions.
 			for _, action := range []string{"sts:AssumeRole", "sts:TagSession"} {
 				d, err := iampolicy.Evaluate(iampolicy.Call{Action: action, Resource: "arn:aws:iam::444455556666:role/slipway-execution-web", Context: c.context}, policy)
 				if err != nil {

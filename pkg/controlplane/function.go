@@ -37,7 +37,7 @@ const maxMessage = 4096
 // Function serves the invocations of one Lambda function.
 type Function struct {
 	Handle Handler
-	// Open builds the plane; it is called by the first invocation.
+	// Open creates the Plane. It is called during the first invocation.
 	Open   func(ctx context.Context) (*Plane, error)
 	Logger *slog.Logger
 	// metrics may be nil, which disables metrics.
@@ -107,7 +107,7 @@ func (f *Function) Invoke(ctx context.Context, payload []byte) (out []byte, err 
 	return f.Handle(plane, ctx, payload)
 }
 
-// open builds the plane once. After an error, the next invocation tries again.
+// open creates the Plane on first use and caches it. If that fails, the next invocation tries again.
 func (f *Function) open(ctx context.Context) (*Plane, error) {
 	f.mu.Lock()
 	defer f.mu.Unlock()

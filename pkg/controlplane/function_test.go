@@ -48,7 +48,7 @@ func TestAFailureReachesTheStateMachineByItsName(t *testing.T) {
 		{errors.New("anything else"), run.ErrorUnavailable},
 	} {
 		_, _, err := invoke(t, `{}`, failing(c.err))
-		failure, ok := err.(messages.InvokeResponse_Error) //nolint:errorlint // Lambda's own check
+		failure, ok := err.(messages.InvokeResponse_Error) //nolint:errorlint // the Lambda runtime also uses a type assertion, and would not recognize a wrapped error
 		if !ok || failure.Type != c.name || failure.Message != c.err.Error() {
 			t.Errorf("%v became %#v", c.err, err)
 		}
@@ -61,7 +61,7 @@ func TestAFailureReachesTheStateMachineByItsName(t *testing.T) {
 
 func TestAPanicDoesNotRevealItsValue(t *testing.T) {
 	_, log, err := invoke(t, `{}`, func(*Plane, context.Context, []byte) ([]byte, error) { panic("hunter2") })
-	failure, ok := err.(messages.InvokeResponse_Error) //nolint:errorlint // Lambda's own check
+	failure, ok := err.(messages.InvokeResponse_Error) //nolint:errorlint // the Lambda runtime also uses a type assertion, and would not recognize a wrapped error
 	if !ok || failure.Type != errorPanic || !failure.ShouldExit {
 		t.Fatalf("error is %#v", err)
 	}
@@ -100,7 +100,7 @@ func TestAPlaneIsOpenedOnceAndAFailureIsNotKept(t *testing.T) {
 		},
 	}
 	_, err := f.Invoke(t.Context(), []byte(`{}`))
-	if failure, ok := err.(messages.InvokeResponse_Error); !ok || failure.Type != errorMisconfigured { //nolint:errorlint // Lambda's own check
+	if failure, ok := err.(messages.InvokeResponse_Error); !ok || failure.Type != errorMisconfigured { //nolint:errorlint // the Lambda runtime also uses a type assertion
 		t.Fatalf("error is %#v", err)
 	}
 	for range 3 {

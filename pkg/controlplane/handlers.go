@@ -59,7 +59,7 @@ func (p *Plane) expire(ctx context.Context, handle func(context.Context, []byte)
 	return out, nil
 }
 
-// endedRuns returns the runs that have ended, according to a response of the planner or the janitor.
+// endedRuns returns the IDs of the runs that a response from the Planner or Janitor handler reports as ended.
 func endedRuns(payload, answer []byte) []string {
 	var asked struct {
 		Action string `json:"action"`

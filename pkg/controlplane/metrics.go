@@ -23,10 +23,10 @@ const (
 	RunDurationMetric = "RunDuration"      // from the submission of a run to its end, in seconds
 	OperationsMetric  = "Operations"       // finished operations on resources and assets
 	SettledMetric     = "Settled"          // interrupted runs that were recovered
-	DriftedMetric     = "DriftedResources" // drifted resources of one stack, at each scheduled check
+	DriftedMetric     = "DriftedResources" // the number of drifted resources in a stack, emitted at each scheduled drift check
 
 	ThrottledMetric = "ThrottledOperations" // operation attempts that AWS throttled in a stack's account
-	QueuedMetric    = "QueuedRuns"          // runs that wait in the control plane's queue, at each sweep
+	QueuedMetric    = "QueuedRuns"          // the number of runs waiting in the control plane's queue, emitted at each periodic maintenance sweep
 )
 
 // metrics writes metrics in CloudWatch's embedded format: a line of a function's log that CloudWatch reads numbers from
@@ -37,7 +37,7 @@ type metrics struct {
 	now   func() time.Time
 }
 
-// metric is one number.
+// metric is one CloudWatch data point.
 type metric struct {
 	name, unit string
 	value      float64
@@ -121,7 +121,7 @@ func measured(payload, response []byte, now time.Time) []metric {
 		out = append(out, metric{name: OperationsMetric, unit: "Count", value: output.Before, dimension: StatusDimension, of: string(runlog.OpSucceeded)})
 	}
 	for _, status := range output.Ended {
-		if status.Ended() { // in a sweep's response, this field holds run IDs instead of statuses
+		if status.Ended() { // skip values that are not statuses, because a maintenance sweep returns run IDs in the same field
 			out = append(out, metric{name: OperationsMetric, unit: "Count", value: 1, dimension: StatusDimension, of: string(status)})
 		}
 	}

@@ -52,8 +52,8 @@ func (n notifying) Append(ctx context.Context, events ...runlog.Event) error {
 	return nil
 }
 
-// UpdateHeader implements runlog.Store. It first waits until this invocation's notifications have been sent. Otherwise a crash could lose
-// them, because a retried step does not append its events again once the header is updated.
+// UpdateHeader implements runlog.Store. It waits for this invocation's pending notifications to be sent before it updates the header. Once
+// the header is updated, a retry no longer repeats the events, so a crash would lose any unsent notifications.
 func (n notifying) UpdateHeader(ctx context.Context, h runlog.Header) (runlog.Header, error) {
 	if sent, ok := ctx.Value(sendingKey{}).(*sending); ok {
 		sent.wait()

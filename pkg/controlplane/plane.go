@@ -22,7 +22,8 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/secret"
 )
 
-// Plane is the engine on AWS. It is safe for concurrent use; a function builds it once and keeps it.
+// Plane is the deployment engine, connected to the control plane's AWS services. It is safe for concurrent use. Each Lambda function
+// creates one Plane and reuses it across invocations.
 type Plane struct {
 	Engine *run.Engine
 
@@ -31,7 +32,7 @@ type Plane struct {
 	log     *dynamo.Store
 	clock   clock.Clock
 	machine executions
-	// events is nil without an event bus.
+	// events publishes to EventBridge. It is nil if no event bus is configured.
 	events *bus
 }
 
@@ -96,6 +97,6 @@ func holder(env Environment) string {
 		return env.FunctionName + "/" + env.LogStream
 	}
 	var b [8]byte
-	_, _ = rand.Read(b[:]) // never fails
+	_, _ = rand.Read(b[:]) // crypto/rand.Read never returns an error
 	return "process/" + hex.EncodeToString(b[:])
 }
