@@ -40,7 +40,7 @@ type newSession struct {
 func (s newSession) Retrieve(ctx context.Context) (aws.Credentials, error) {
 	return stscreds.NewAssumeRoleProvider(s.client, s.role, func(o *stscreds.AssumeRoleOptions) {
 		var b [8]byte
-		_, _ = rand.Read(b[:]) // never fails
+		_, _ = rand.Read(b[:]) // crypto/rand.Read never returns an error
 		o.RoleSessionName = "response-" + hex.EncodeToString(b[:])
 		o.Duration = responseSession
 	}).Retrieve(ctx)

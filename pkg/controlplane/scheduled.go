@@ -13,7 +13,7 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/run"
 )
 
-// The janitor's scheduled actions, other than the sweep.
+// These are the scheduled actions that the Janitor handler performs, in addition to its periodic sweep for interrupted runs.
 const (
 	ActionDrift   = "drift"
 	ActionCollect = "gc"
@@ -32,7 +32,7 @@ func (p *Plane) checkDrift(ctx context.Context) ([]byte, error) {
 	return json.Marshal(schedule.Result{Started: slices.Concat(started, more)})
 }
 
-// sweep runs the engine's sweep, and then continues the scheduled jobs that are unfinished.
+// sweep finds and recovers interrupted runs, and then resumes any unfinished scheduled jobs.
 func (p *Plane) sweep(ctx context.Context, payload []byte) ([]byte, error) {
 	out, sweepErr := p.expire(ctx, p.Engine.HandleJanitor, payload)
 	out, sweepErr = p.withPreviews(ctx, out, sweepErr)
@@ -62,7 +62,7 @@ func (p *Plane) withDrift(ctx context.Context, payload, answer []byte) ([]byte, 
 	return json.Marshal(response)
 }
 
-// collect starts deleting the runs whose events have expired. It leaves the uploads bucket to that bucket's lifecycle rules.
+// collect starts deleting the runs whose events have expired. It does not clean up the uploads bucket, because S3 lifecycle rules do that.
 func (p *Plane) collect(ctx context.Context) ([]byte, error) {
 	deleted, err := schedule.Collect(ctx, p.Engine, p.env.JournalRetention)
 	if err != nil {

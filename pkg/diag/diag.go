@@ -13,13 +13,13 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/construct"
 )
 
-// Severity tells whether a diagnostic stops the work.
+// Severity says whether a diagnostic is an error or a warning.
 type Severity string
 
 const (
 	// Error stops the command before anything is changed.
 	Error Severity = "error"
-	// Warning is shown and the work goes on.
+	// Warning is shown to the user, but does not stop the command.
 	Warning Severity = "warning"
 )
 
@@ -39,7 +39,7 @@ type Diagnostic struct {
 	// ShowValue is true if the problem is the value at Path. The CLI then adds the value to the message, because only the CLI has the
 	// template.
 	ShowValue bool `json:"showValue,omitempty"`
-	// Origin is where in the app the resource comes from.
+	// Origin holds the resource's construct path and source location in the CDK app.
 	construct.Origin
 }
 
@@ -81,12 +81,12 @@ func (d Diagnostic) Where() string {
 // Diagnostics is a list of problems. It implements error, and its message includes only the entries with severity Error.
 type Diagnostics []Diagnostic
 
-// HasErrors reports whether any entry stops the work.
+// HasErrors reports whether any entry has severity Error.
 func (ds Diagnostics) HasErrors() bool {
 	return slices.ContainsFunc(ds, func(d Diagnostic) bool { return d.Severity == Error })
 }
 
-// Err returns the list as an error if it holds an error, and nil otherwise.
+// Err returns ds if any entry has severity Error, and nil otherwise.
 func (ds Diagnostics) Err() error {
 	if ds.HasErrors() {
 		return ds
@@ -105,7 +105,7 @@ func (ds Diagnostics) Error() string {
 	return strings.Join(lines, "\n")
 }
 
-// Errorf is the shorthand for a list of one error.
+// Errorf returns a list that contains a single error with the given summary and detail.
 func Errorf(summary, detail string) Diagnostics {
 	return Diagnostics{{Severity: Error, Summary: summary, Detail: detail}}
 }

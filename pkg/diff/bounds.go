@@ -13,7 +13,7 @@ import (
 // service.
 func outOfBounds(in *Input, r *template.Resource, t *schema.Type, properties map[string]any, p schema.Problem) diag.Diagnostics {
 	value, _ := jsonvalue.At(properties, p.Path)
-	if in.Closed && madeup.Is(value) { // a made-up placeholder value, passed in through a parameter or an import
+	if in.Closed && madeup.Is(value) { // don't validate a placeholder that Slipway itself generated for a parameter or an import
 		return nil
 	}
 	if was := in.recorded(r.LogicalID); was != nil && was.ResourceType == r.Type {

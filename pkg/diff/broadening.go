@@ -46,8 +46,8 @@ func Broadened(changes []Change, rec *state.Record, desired map[string]map[strin
 		}
 		if c.Action == ActionDelete {
 			// Skip retained resources, and resources left over from an earlier replacement. The state entry does not describe a leftover resource, and
-			// that resource's restrictions were already compared during the replacement. Do not skip a policy whose slot another resource takes over
-			// (HeldBy). That policy is overwritten, so its restrictions end even though nothing is deleted.
+			// its restrictions were already compared during the replacement. The exception is a retained policy that another resource overwrites
+			// (HeldBy is set). Nothing is deleted in that case, but the old policy's restrictions no longer apply.
 			if c.Retain && c.HeldBy == "" || c.Leftover != "" {
 				continue
 			}
@@ -73,8 +73,9 @@ func Broadened(changes []Change, rec *state.Record, desired map[string]map[strin
 	return out
 }
 
-// unmatched returns the entries of the first list that are missing from the second list, or that have fewer targets there. All masked
-// values look the same, so they count as equal only if none of the resource's secrets has changed.
+// unmatched returns the access entries that appear only in the first list. It also returns entries that appear in both lists but are
+// attached to additional targets in the first. All masked secrets look the same, so masked values count as equal only if none of the
+// resource's secrets has changed.
 func unmatched(entries, others []accessEntry, secretChanged bool) []Broadening {
 	comparable := func(text string) bool {
 		return !strings.Contains(text, dynamicReference) && !(secretChanged && strings.Contains(text, Mask))

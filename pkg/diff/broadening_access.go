@@ -17,7 +17,8 @@ import (
 
 // access holds the permissions and network rules found in one resource's properties.
 type access struct {
-	// Adding a grant or removing a limit broadens access.
+	// grants are the entries that allow access, and limits are those that restrict it, such as Deny statements. Adding a grant or removing a
+	// limit broadens access.
 	grants, limits []accessEntry
 	// boundaries are the permissions boundaries. Unlike other limits, they can be deleted along with their resource without broadening access.
 	boundaries []accessEntry
@@ -25,7 +26,7 @@ type access struct {
 
 // accessEntry is one statement, rule, attachment or boundary.
 type accessEntry struct {
-	// Broadening is how the entry is reported.
+	// Broadening describes the entry to the user.
 	Broadening
 	// key is used to compare entries. It includes everything that affects what the entry allows, even details that the report omits.
 	key string
@@ -125,7 +126,7 @@ func (a *access) walk(property, name string, v any, policy bool) {
 			a.unreadable(property, v)
 		}
 	case string:
-		// Some types take a policy as text.
+		// Some resource types take the policy document as a JSON string.
 		var document map[string]any
 		switch {
 		case strings.Contains(v, `"Statement"`) && json.Unmarshal([]byte(v), &document) == nil:
@@ -212,7 +213,7 @@ func (a *access) rule(direction string, v any) {
 	a.grant(Broadening{Allows: strings.TrimSpace(direction + " " + protocol + " " + ports), To: peer}, direction, collections.Omit(rule, "Description", "GroupId", "GroupName"))
 }
 
-// entryOf returns an entry whose comparison key is built from the compared values.
+// entryOf returns an access entry that is displayed as b. The remaining arguments form the key by which entries are compared.
 func entryOf(b Broadening, compared ...any) accessEntry {
 	return accessEntry{Broadening: b, key: comparisonKey(compared)}
 }

@@ -7,7 +7,8 @@ import (
 	"testing"
 )
 
-// The verdicts of the CDK are recorded in the file. `make test-diff-oracle` checks them against @aws-cdk/cloudformation-diff.
+// The test data records whether the CDK considers each change to broaden access. `make test-diff-oracle` checks those verdicts against
+// @aws-cdk/cloudformation-diff.
 func TestWhateverTheCDKCallsBroadeningSlipwayDoesToo(t *testing.T) {
 	var file struct {
 		Shared map[string]json.RawMessage

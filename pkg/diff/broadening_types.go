@@ -22,7 +22,7 @@ func (a *access) ofType(typ string, p map[string]any) {
 	}
 	switch facts.Form {
 	case resourcetype.FunctionPermission:
-		others := collections.Omit(p, "Action", "Principal", "FunctionName", "SourceArn", "SourceAccount", "EventSourceToken") // the token is a credential
+		others := collections.Omit(p, "Action", "Principal", "FunctionName", "SourceArn", "SourceAccount", "EventSourceToken") // EventSourceToken is a credential and must not be shown
 		a.grant(Broadening{
 			Allows: readable(p["Action"]), To: readable(p["Principal"]), On: readable(p["FunctionName"]),
 			If: strings.Join(strings.Fields(readable(p["SourceArn"])+" "+readable(p["SourceAccount"])+" "+readable(others)), " "),

@@ -21,7 +21,7 @@ type leaf struct {
 // comparer compares the properties of one resource.
 type comparer struct {
 	t *schema.Type // nil when the type is not known
-	// secrets are the positions whose values derive from secrets.
+	// secrets lists the property paths whose values derive from secrets.
 	secrets []secretPlace
 	leaves  []leaf
 }
@@ -144,8 +144,9 @@ func sameIdentity(a, b any) bool {
 	return false
 }
 
-// verdict returns the most severe replacement behavior of any value inside the difference. If the new value is unknown, the create-only
-// fields of the old object may stay the same, so they count as ReplaceMaybe.
+// verdict decides whether a difference requires replacing the resource. If a whole object or list differs, it returns the most severe
+// result of any nested value. If the new value is unknown, the old object's create-only fields may stay the same, so they count as
+// ReplaceMaybe.
 func (c *comparer) verdict(l leaf) schema.Replacement {
 	if c.t == nil {
 		return schema.ReplaceNever

@@ -64,7 +64,7 @@ type differ struct {
 	renewed  map[string]bool // references to attributes whose value changes with an update: "Machine.RevisionId"
 	expected map[string]bool // resources whose update may change their attributes; see mayChangeAttributes
 	changes  map[string]Change
-	secrets  map[string][]secretPlace // by resource
+	secrets  map[string][]secretPlace // the property paths that derive from secrets, by logical ID
 	// readersOf maps each resource to the resources that refer to it. It is built on first use.
 	readersOf map[string][]string
 	result    Result
@@ -103,7 +103,7 @@ func Readable(r *state.Resource) intrinsic.Resource {
 	}
 }
 
-// visit chooses the action for one resource, and updates the scope for its dependents.
+// visit chooses the action for one resource. It then updates the Ref and Fn::GetAtt values that dependent resources will see.
 func (d *differ) visit(r *template.Resource) {
 	id := r.LogicalID
 	deps := d.in.recordedDependencies(id)
@@ -170,15 +170,16 @@ func (d *differ) visit(r *template.Resource) {
 	d.changes[id] = change
 }
 
-// recordDiffers reports whether the policies or dependencies in the state differ from the template's.
+// recordDiffers reports whether a resource's DeletionPolicy, UpdateReplacePolicy or dependencies differ between the state and the
+// template.
 func recordDiffers(was *state.Resource, change Change, deps []string) bool {
 	return !samePolicy(change.Type, was.DeletionPolicy, change.DeletionPolicy) ||
 		!samePolicy(change.Type, was.UpdateReplacePolicy, change.UpdateReplacePolicy) ||
 		!sameSet(was.Dependencies, deps)
 }
 
-// samePolicy reports whether two policies are equivalent. An omitted policy equals Delete, except for RDS, where the default can be
-// Snapshot.
+// samePolicy reports whether two DeletionPolicy or UpdateReplacePolicy values are equivalent. An omitted policy equals Delete, except for
+// RDS, where the default can be Snapshot.
 func samePolicy(typ, a, b string) bool {
 	if a == b {
 		return true
@@ -313,7 +314,7 @@ func (c *comparer) decide(old, desired map[string]any, cause func(refs []string)
 	return action, changes
 }
 
-// display renders a difference.
+// display converts a difference to the PropertyChange that is shown to the user.
 func (c *comparer) display(l leaf) PropertyChange {
 	secret := c.secret(l.path)
 	pc := PropertyChange{Path: dotted(l.path), NewRefs: intrinsic.HasUnknown(l.new)}
@@ -364,7 +365,7 @@ func (d *differ) causeOf(reader string, refs []string) (string, fate) {
 	return from[updated], updated
 }
 
-// pending makes every reference to the resource unknown.
+// pending marks the resource's Ref value and attributes as unknown until the deploy.
 func (d *differ) pending(id string, f fate) {
 	d.fates[id] = f
 	r := d.scope.Resources[id]

@@ -14,7 +14,8 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/template"
 )
 
-// generated gives every parameter without a default a value of its type, or its first allowed value.
+// generated returns a value for each parameter that has no default. It uses the first of the parameter's AllowedValues, or else a value of
+// the right type.
 func generated(source []byte) map[string]string {
 	t, err := template.Parse(source)
 	if err != nil {

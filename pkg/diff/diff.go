@@ -27,7 +27,8 @@ type Change struct {
 	OldType   string           `json:"oldType,omitempty"` // set only if the resource's type has changed
 	Action    Action           `json:"action"`
 	Changes   []PropertyChange `json:"changes,omitempty"`
-	// RecordOnly is true if only the resource's policies or dependencies change. The state is updated without a call to AWS.
+	// RecordOnly is true if only the resource's DeletionPolicy, UpdateReplacePolicy or dependencies change. The state is updated without a
+	// call to AWS.
 	RecordOnly bool `json:"recordOnly,omitempty"`
 	// Speculative is true if the only reason for the change is that a referenced resource changes. If the resolved properties turn out to be
 	// the same, the deploy does not call AWS.
@@ -55,27 +56,27 @@ type Change struct {
 	RebuiltIndexes []string `json:"rebuiltIndexes,omitempty"`
 	// DeleteFirst is true if the old resource and its replacement can't coexist, so the old one is deleted first.
 	DeleteFirst bool `json:"deleteFirst,omitempty"`
-	// TakesOver and SharedWith apply to a resource that occupies a slot, which is a setting of another resource. TakesOver is the slot's
-	// previous occupant, such as the same queue policy under its old logical ID. SharedWith is a resource that continues to occupy the same
-	// slot, such as an identical security group rule. In both cases, nothing is created.
+	// TakesOver and SharedWith apply to a resource that is really a setting of another resource, such as a queue policy. Such a setting is
+	// called a slot. TakesOver is the resource that previously managed the slot, such as the same policy under its old logical ID. SharedWith
+	// is another resource that continues to manage the slot, such as an identical security group rule. In both cases, nothing is created.
 	TakesOver  string `json:"takesOver,omitempty"`
 	SharedWith string `json:"sharedWith,omitempty"`
-	// HeldBy is the resource that occupies this resource's slot (see TakesOver) after this resource is removed or replaced. If HeldBy is set,
-	// nothing is deleted and Retain is true.
+	// HeldBy applies to a resource that is a setting of another resource, such as a queue policy (see TakesOver). It identifies the resource
+	// that manages the setting after this resource is removed or replaced. If HeldBy is set, nothing is deleted and Retain is true.
 	HeldBy string `json:"heldBy,omitempty"`
 	// DeletionPolicy and UpdateReplacePolicy are the policies that apply to the change. They come from the state for a deletion, and from the
 	// template otherwise. Each is "" if it is not specified.
 	DeletionPolicy      string `json:"deletionPolicy,omitempty"`
 	UpdateReplacePolicy string `json:"updateReplacePolicy,omitempty"`
-	// Origin is where in the app the resource comes from.
+	// Origin holds the resource's construct path and source location in the CDK app.
 	construct.Origin
 }
 
 // PropertyChange describes one changed property of a resource. Old and New are for display. They show dynamic references unresolved, and
 // show values derived from a NoEcho parameter as "***".
 type PropertyChange struct {
-	// Path is dotted and starts at the property: "Tags.0.Value". An object or list that is added or removed
-	// as a whole is one change.
+	// Path is the dot-separated path within the resource's Properties, such as "Tags.0.Value". Adding or removing a whole object or list
+	// counts as one change.
 	Path string `json:"path"`
 	Old  any    `json:"old,omitempty"`
 	New  any    `json:"new,omitempty"`
@@ -88,7 +89,7 @@ type PropertyChange struct {
 	Cause string `json:"cause,omitempty"`
 }
 
-// OutputChange is one differing output.
+// OutputChange describes a stack output that is added, modified or removed.
 type OutputChange struct {
 	Name   string `json:"name"`
 	Export bool   `json:"export,omitempty"`

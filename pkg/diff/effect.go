@@ -18,7 +18,7 @@ func (r Result) Effect(refs []string) schema.Replacement {
 	return r.differ.effect("", refs)
 }
 
-// effect implements Result.Effect for the resource that reads the value.
+// effect implements Result.Effect. The reader parameter is the logical ID of the resource that uses the unknown value.
 func (d *differ) effect(reader string, refs []string) schema.Replacement {
 	effect := schema.ReplaceNever
 	for _, ref := range refs {
@@ -51,7 +51,8 @@ func (d *differ) mayDiffer(id string, pc PropertyChange) bool {
 	return len(pc.NewRefs) == 0 || d.effect(id, pc.NewRefs) != schema.ReplaceNever
 }
 
-// predictNested puts the outputs from Input.NestedOutputs into the scope.
+// predictNested makes a nested stack's predicted outputs available to the resources that refer to them. The predictions come from
+// Input.NestedOutputs.
 func (d *differ) predictNested(c Change) {
 	if !resourcetype.IsStack(c.Type) || d.in.NestedOutputs == nil {
 		return

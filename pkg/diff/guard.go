@@ -90,7 +90,7 @@ func forcing(changes []PropertyChange) []string {
 // ID has changed. The new resource would be created first, and AWS would reject the duplicate name. Resources that occupy a slot (a
 // setting of another resource) are exempt, because the planner transfers the slot to the new resource.
 func (d *differ) renames() diag.Diagnostics {
-	leaving := map[string][]string{} // by type and custom name
+	leaving := map[string][]string{} // the logical IDs of removed resources, by type and custom name
 	keys := map[string][]string{}
 	identityOf := func(typ string) []string {
 		key, known := keys[typ]
@@ -226,7 +226,7 @@ func nameProperty(t *schema.Type) string {
 	return ""
 }
 
-// nameRank sorts name properties before the properties that scope the name.
+// nameRank returns a sort key that puts a resource's name property before its other identifying properties.
 func nameRank(property string) int {
 	if strings.HasSuffix(property, "Name") {
 		return 0
@@ -269,7 +269,8 @@ func Stateful(r *state.Resource) bool {
 // Deprecated: Use [CoexistAmong].
 func Coexist(a, b *state.Resource) bool { return CoexistAmong(nil, a, b) }
 
-// CoexistAmong is like Coexist, but also knows the types in the account's registry.
+// CoexistAmong reports whether two resources with the same logical ID can exist at the same time. Their type must allow it, and they must
+// not share a custom name. The types parameter supplies the schemas from the account's CloudFormation registry.
 func CoexistAmong(types schema.Registered, a, b *state.Resource) bool {
 	if a.ResourceType != b.ResourceType {
 		return true

@@ -25,13 +25,14 @@ type Input struct {
 	// Scope holds the values that expressions may refer to. Scope.Resources is normally built from Record. If the caller sets Scope.Resources,
 	// that value is used only to evaluate outputs.
 	Scope *intrinsic.Scope
-	// Schema looks resource types up; nil means schema.Lookup.
+	// Schema returns the schema of a resource type. If it is nil, schema.Lookup is used.
 	Schema func(typ string) (*schema.Type, bool)
 	// ChangedParameters is the set of NoEcho parameters whose values have changed since the last deploy. The state stores those values as
 	// "***", so this package can't detect a change. The caller detects changes by keeping digests of the values.
 	ChangedParameters map[string]bool
-	// Kept detects changes to the secrets that Scope.Secret identifies. It is called for each property value that derives from a secret. It
-	// returns the value as stored in the state, and whether the secret is unchanged. If Kept is set, ChangedParameters is ignored.
+	// Kept is a callback that detects changed secrets. It is called for each property value that derives from a secret, as identified by
+	// Scope.Secret. It returns the value as stored in the state, and whether the secret is unchanged. If Kept is set, ChangedParameters is
+	// ignored.
 	Kept func(logicalID string, m intrinsic.Mark) (recorded any, same bool)
 	// StackTags are added to every resource that supports tags. See WithStackTags.
 	StackTags map[string]string
@@ -57,8 +58,8 @@ type Input struct {
 	Again map[string]bool
 	// Unvalidated leaves the validation of property values to AWS. A value that the schemas forbid is only a warning.
 	Unvalidated bool
-	// Closed is true if the account rejects every value that the schemas forbid. Real AWS may accept a value whose problem is marked
-	// schema.Problem.Doubtful.
+	// Closed is true if the deploy target rejects every value that the schemas forbid, as the local sandbox does. Real AWS is more lenient,
+	// and may accept a value whose violation is marked as schema.Problem.Doubtful.
 	Closed bool
 }
 
@@ -71,19 +72,19 @@ type Result struct {
 	// Desired holds the properties of every resource to deploy. Values that are not known yet are intrinsic.Unknown. The map includes secrets
 	// in plain text, so it must not be displayed.
 	Desired map[string]map[string]any
-	// Secrets are the places in Desired that derive from secrets.
+	// Secrets marks the values in Desired that derive from secrets, by logical ID.
 	Secrets map[string][]intrinsic.Mark
 	// Dependencies lists the resources that each resource depends on, as the state will store them: DependsOn first, then references,
 	// without duplicates.
 	Dependencies map[string][]string
-	// Scope is the scope after the changes, in which replaced and new resources are Pending. Pass it to Outputs to predict the
-	// outputs.
+	// Scope holds the values that expressions will see after the changes. New and replaced resources are marked Pending, because their values
+	// are not known yet. Pass it to Outputs to predict the stack's outputs.
 	Scope *intrinsic.Scope
 
 	differ *differ
 }
 
-// SecretPaths are the positions in the properties of a resource that derive from secrets.
+// SecretPaths returns the paths of a resource's property values that derive from secrets.
 func (r Result) SecretPaths(id string) []jsonvalue.Path {
 	paths := make([]jsonvalue.Path, len(r.Secrets[id]))
 	for i, m := range r.Secrets[id] {

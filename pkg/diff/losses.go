@@ -106,7 +106,7 @@ func (c Change) Losses() []Loss {
 	return losses
 }
 
-// below returns pattern without the prefix path. ok is false if path is not a prefix of pattern.
+// below strips path from the start of pattern, and returns the remaining segments. ok is false if pattern does not start with path.
 func below(pattern, path []string) (rest []string, ok bool) {
 	if len(path) > len(pattern) {
 		return nil, false

@@ -52,7 +52,8 @@ func needsStack(in *Input, r *template.Resource, properties map[string]any, stac
 			return warn("ResourceCollectionFilter", "selects its own stack, which DevOps Guru will not find", selectByTag)
 		}
 	}
-	// A tag-based selection may be intended to match other stacks. Therefore, warn only in the deploy that adds the selection.
+	// The resource selects other resources by CloudFormation's tags, and may be meant to match other stacks. Therefore, warn only in the
+	// deploy that adds the tag filter.
 	was := in.recorded(r.LogicalID)
 	for _, name := range template.Keys(properties) {
 		if usesStackTag(r.Properties[name]) && (was == nil || !usesStackTag(was.Properties[name])) {

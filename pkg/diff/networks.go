@@ -16,9 +16,9 @@ import (
 // overlap another subnet.
 type networks struct {
 	in    *Input
-	vpcs  map[string][]netip.Prefix // by VPC
-	open  map[string]bool           // VPCs with blocks that are not known
-	nets  map[string][]netip.Prefix // subnets, by VPC
+	vpcs  map[string][]netip.Prefix // the CIDR blocks of each VPC
+	open  map[string]bool           // true for a VPC that has a CIDR block whose value is not known
+	nets  map[string][]netip.Prefix // the subnets' CIDR blocks, by VPC
 	ids   map[string][]string       // the subnets' logical IDs, by VPC
 	diags diag.Diagnostics
 }
@@ -56,7 +56,8 @@ func (n *networks) add(r *template.Resource, properties map[string]any) {
 	}
 }
 
-// vpcOf returns the logical ID of the resource's VPC, the VPC ID if the VPC is not in the template, or "".
+// vpcOf identifies a resource's VPC. It returns the VPC's logical ID if the VPC is in the template, and the physical ID otherwise. It
+// returns "" if the VPC is unknown.
 func (n *networks) vpcOf(r *template.Resource, properties map[string]any) string {
 	for _, ref := range n.in.Dependencies[r.LogicalID] {
 		if place(ref.Path) == "Properties.VpcId" {

@@ -17,8 +17,8 @@ import (
 
 // OutputSet has the evaluated Outputs of a template.
 type OutputSet struct {
-	// Values has the outputs as the state stores them: by name, and again by export name. A value that derives from a NoEcho parameter
-	// is "***".
+	// Values holds the output values by output name, as in the state. An exported output has a second entry under its export name. A value
+	// that derives from a NoEcho parameter is "***".
 	Values map[string]any
 	// Exports are the keys of Values that are export names.
 	Exports map[string]bool
@@ -251,7 +251,7 @@ func noEchoValues(t *template.Template, parameters map[string]any) []string {
 	return out
 }
 
-// compare fills in Changes.
+// compare compares the evaluated outputs with those in the state, and records the differences in OutputSet.Changes.
 func (o *outputs) compare() {
 	var old map[string]any
 	if o.in.Record != nil {
@@ -276,7 +276,7 @@ func (o *outputs) compare() {
 				change.Kind = "add"
 			}
 		case slices.Contains(o.set.Failed, name), o.kept[name] && !has:
-			// The output keeps its stored value, and already has a warning.
+			// This output can't be resolved, so it keeps its stored value. A warning has already been added.
 			continue
 		case !has:
 			change.Kind = "remove"
