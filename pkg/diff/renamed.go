@@ -62,7 +62,7 @@ func (d *differ) renamed(refused diag.Diagnostics) diag.Diagnostics {
 	return diags
 }
 
-// removal says what happens to a resource that leaves the template.
+// removal describes, for a warning, what the deploy does with a resource that was removed from the template.
 func (d *differ) removal(id string) string {
 	switch was := d.in.Record.Resources[id]; {
 	case Retained(was.DeletionPolicy):
@@ -82,8 +82,8 @@ const maxWarnings = 10
 type removedResources struct {
 	comparer *comparer
 	record   *state.Record
-	// equal maps a fingerprint of the properties to logical IDs. The rest field lists all logical IDs in order. Both fields may include IDs
-	// that are already matched and marked as taken.
+	// equal groups the logical IDs by a fingerprint of the resources' properties. The "rest" field lists all logical IDs in order. Both fields
+	// may still include resources that have already been matched to a new resource.
 	equal map[string][]string
 	rest  []string
 	taken map[string]bool
@@ -99,7 +99,8 @@ func (l *removedResources) add(id string) {
 	l.rest = append(l.rest, id)
 }
 
-// find returns a removed resource that matches the desired properties and marks it as taken. It returns "" if there is none.
+// find returns the logical ID of a removed resource that has the desired properties, or "" if there is none. It returns each resource at
+// most once.
 func (l *removedResources) find(desired map[string]any) string {
 	if len(desired) == 0 {
 		return ""

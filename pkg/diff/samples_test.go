@@ -155,9 +155,9 @@ func savedAgain(t *testing.T, path string, rec *state.Record) string {
 	return "same but for empty dependencies"
 }
 
-// sampleTemplate finds the template that produced a sample state. The template belongs to the same or an earlier step of the sample. If
-// the deploy was killed, the template can belong to a later step. For a nested stack, the file name comes from the parent's template, and
-// the parameters come from the parent's state.
+// sampleTemplate finds the template that produced a sample state file. A sample is a sequence of recorded steps, and the template normally
+// comes from the state file's step or an earlier one. If the deploy was killed, the template can come from a later step. For a nested
+// stack, the file name comes from the parent's template, and the parameters come from the parent's state.
 func sampleTemplate(t *testing.T, step string, rec *state.Record) (source []byte, parameters map[string]string) {
 	t.Helper()
 	stack := rec.StackName
@@ -234,7 +234,7 @@ func loadRecord(t *testing.T, path string) *state.Record {
 	return rec
 }
 
-// exported collects the outputs of all stacks of a step.
+// exported collects the outputs from all state files in one recorded step of a sample.
 func exported(t *testing.T, root string) map[string]any {
 	t.Helper()
 	all := map[string]any{}

@@ -9,7 +9,7 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/intrinsic"
 )
 
-// Mask stands for a value that is never shown or stored.
+// Mask is the placeholder for a secret value that must never be shown or stored.
 const Mask = "***"
 
 // dynamicReference is the prefix of a dynamic reference to a secret or a parameter. Such references are resolved only during the deploy.
@@ -180,8 +180,8 @@ func resolvedBefore(recorded, desired any) bool {
 	return strings.Contains(pattern.String(), Mask) && c.matchesMask(pattern.String(), was)
 }
 
-// Redact prepares a value for display: an unknown value becomes "(known after deploy: …)", and a secret becomes "***". Dynamic
-// references are expressions, not secrets, and stay.
+// Redact prepares a value for display: an unknown value becomes "(known after deploy: …)", and a secret becomes "***". Dynamic references
+// are left unchanged, because they don't contain the secret itself.
 func Redact(v any, secret bool) any {
 	if secret {
 		if v == nil {

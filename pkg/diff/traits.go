@@ -12,7 +12,7 @@ import (
 
 // Traits returns three keys for recognizing a resource after it moves to another logical ID or stack, most reliable first. The first key
 // is the custom name. The second is the logical ID plus all properties except tags, because each stack adds its own tags. The third
-// consists of all properties. A key is "" if it is missing or unknown.
+// consists of all properties. A key is "" if the values that it needs are missing or not known yet.
 func Traits(logicalID, typeName string, properties map[string]any) [3]string {
 	var traits [3]string
 	t, known := schema.Lookup(typeName)

@@ -66,7 +66,7 @@ func removedSettings(typeName string, route provider.Route, old, desired map[str
 func shownValue(v any) string {
 	switch v.(type) {
 	case map[string]any, []any:
-		encoded, _ := json.Marshal(v) // A value that can't be encoded differs from every default.
+		encoded, _ := json.Marshal(v) // On error the result is "", which does not match any default value.
 		return string(encoded)
 	}
 	return fmt.Sprint(v)

@@ -5,7 +5,7 @@ import (
 	"testing"
 )
 
-// single is a template with the resource R.
+// single returns a template that has one resource, with the logical ID R.
 func single(typeName, properties string) string {
 	return `{"R":{"Type":"AWS::` + typeName + `","Properties":{` + properties + `}}}`
 }

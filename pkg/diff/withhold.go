@@ -61,7 +61,7 @@ func (o *outputs) withhold() withholding {
 	return w
 }
 
-// hides reports whether the recorded value of a key is not shown.
+// hides reports whether the stored value of an output or export must be hidden from the user.
 func (w withholding) hides(key string) bool {
 	return isPlaintext(w.record[key]) && (w.all || w.declared != nil && !w.declared[key])
 }

@@ -84,7 +84,7 @@ func verified(ctx context.Context, bucket *statebucket.Store, guess string, cfg 
 func guessAccount(ctx context.Context, opts Options) (guess string, remember func(account string)) {
 	var credentials aws.Credentials
 	if from := opts.Config.Credentials; from != nil {
-		credentials, _ = from.Retrieve(ctx) // the first request reports invalid credentials
+		credentials, _ = from.Retrieve(ctx) // if this fails, the first AWS request reports the error
 	}
 	file := filepath.Join(opts.Dir, "account")
 	key := fmt.Sprintf("v1 %x ", sha256.Sum256([]byte(credentials.AccessKeyID)))
@@ -99,7 +99,7 @@ func guessAccount(ctx context.Context, opts Options) (guess string, remember fun
 	}
 }
 
-// bucketOf begins to look for the state bucket of an account.
+// bucketOf starts a background lookup of an account's state bucket, and returns a store for that bucket.
 func bucketOf(ctx context.Context, account string, opts Options) *statebucket.Store {
 	cfg := opts.Config
 	return statebucket.NewStore(ctx, func(ctx context.Context) (objectstore.Store, statebucket.Found, error) {

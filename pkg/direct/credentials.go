@@ -12,7 +12,7 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/run"
 )
 
-// useCredentials gives each account its role or profile.
+// useCredentials configures the IAM role or AWS profile to use for each target account.
 //
 // A run stores the roles of its stacks, so every process that continues or recovers the run uses the same roles. A run does not store
 // profiles, because profile names are local to a machine. If a run was started with a profile, a process that takes over the run uses its

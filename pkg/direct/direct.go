@@ -48,12 +48,13 @@ type Options struct {
 	Config aws.Config
 	// Bucket has the settings that select the state bucket.
 	Bucket statebucket.Choice
-	// Dir is the directory in which the processes of this machine register, so that each can tell at once whether another is alive.
+	// Dir is a local directory in which each Slipway process keeps a lock file. The files let a process tell immediately whether another
+	// process on this machine is alive.
 	Dir string
 	// ControlPlane is the name of a control plane. If that control plane is installed, its KMS key encrypts secrets. "" means the default
 	// name.
 	ControlPlane string
-	// ControlPlaneRegion is that control plane's region; "" is the region of Config.
+	// ControlPlaneRegion is the region of the control plane given in ControlPlane. If it is empty, Config.Region is used.
 	ControlPlaneRegion string
 	// Roles maps account IDs to role ARNs. Profiles maps account IDs to the names of AWS profiles, which are loaded with LoadProfile. An entry
 	// in either map overrides Role for that account. A profile for the caller's own account is unnecessary and is ignored.
@@ -78,7 +79,7 @@ type Options struct {
 	WrapProvider func(provider.Provider) provider.Provider
 }
 
-// Plane deploys from this machine. It is safe for concurrent use.
+// Plane implements the --direct mode, which runs deploys on this machine. It is safe for concurrent use.
 type Plane struct {
 	*inprocess.Plane
 
@@ -91,8 +92,8 @@ type Plane struct {
 	presence    *presence
 	// behind wraps the state bucket with a write-behind cache for the objects of this process's runs.
 	behind *behind.Store
-	// transient holds the ID of the last plan run that was kept only in memory. The commit field is set during a deploy that expects no
-	// changes.
+	// transient holds the run ID of the last plan that was kept only in memory. The "commit" field holds the function that stores a deploy's
+	// buffered writes. That field is set only during a deploy that is expected to change nothing.
 	transient atomic.Value
 	commit    atomic.Pointer[func(context.Context)]
 }
@@ -139,7 +140,7 @@ func Open(ctx context.Context, opts Options) (*Plane, error) {
 		Commands: true,
 		Create: new(func(ctx context.Context, at asset.Location, body io.ReadSeeker, size int64) (bool, error) {
 			if p.commit.Load() != nil {
-				return false, errors.ErrUnsupported // nothing has changed, so the asset probably exists
+				return false, errors.ErrUnsupported // the plan has no changes, so the asset probably exists; make the publisher check before uploading
 			}
 			return storage.Create(ctx, at, body, size)
 		}),
@@ -185,7 +186,8 @@ func (p *Plane) inProcess(engine *run.Engine) *inprocess.Plane {
 	}
 }
 
-// handingOver wraps a Carrier, so that a run's pending writes are stored before the background process takes the run over.
+// handingOver wraps the Carrier that starts the background process for a detached run. The wrapper first flushes the run's pending writes
+// to the state bucket.
 func (p *Plane) handingOver(carrier inprocess.Carrier) inprocess.Carrier {
 	if carrier == nil {
 		return nil
@@ -244,8 +246,8 @@ func (p *Plane) Bucket(ctx context.Context) (statebucket.Found, error) { return 
 // FollowEvery returns the polling interval for following a run.
 func (p *Plane) FollowEvery() time.Duration { return followEvery }
 
-// Wait implements plane.Plane. It returns once the end of the run is stored in the bucket. For a plan run it returns earlier, because
-// nothing depends on that run's pending writes.
+// Wait implements plane.Plane. It returns once the run's result is stored in the state bucket. If the run only computes a plan, Wait does
+// not wait for the pending writes, because nothing depends on them.
 func (p *Plane) Wait(ctx context.Context, runID string) (runlog.Header, error) {
 	h, err := p.Plane.Wait(ctx, runID)
 	if err != nil {
@@ -270,7 +272,7 @@ func (p *Plane) Close() error {
 	return errors.Join(stopped, p.behind.FlushAll(ctx), p.presence.Close(ctx), p.behind.Wait(ctx))
 }
 
-// registered is an execution store that makes sure that this process has sent a heartbeat before an execution is created.
+// registered wraps an execution store. Before it creates an execution, it ensures that this process has sent its first heartbeat.
 type registered struct {
 	*executions
 	presence *presence

@@ -220,11 +220,11 @@ func (s *executions) list(ctx context.Context, q asl.Query) ([]asl.Execution, er
 			return nil, fmt.Errorf("object %q is not a valid execution: %w", info.Key, err)
 		}
 		if l, ours := s.lastWritten(arn); ours && l.execution.Status != asl.StatusRunning && file == layout.Running {
-			continue // the marker is about to be removed
+			continue // this process has finished the execution, and is about to delete its "running" marker
 		}
 		e, _, _, err := s.read(ctx, arn)
 		if errors.Is(err, asl.ErrNotFound) {
-			continue // the execution is about to be created, or the creating process has died
+			continue // only the "running" marker exists; its process is about to write the execution, or died before doing so
 		}
 		if err != nil {
 			return nil, fmt.Errorf("execution %s: %w", arn, err)
@@ -246,6 +246,6 @@ func (s *executions) list(ctx context.Context, q asl.Query) ([]asl.Execution, er
 
 func newMark() string {
 	var b [8]byte
-	_, _ = rand.Read(b[:]) // never fails
+	_, _ = rand.Read(b[:]) // crypto/rand.Read never returns an error
 	return hex.EncodeToString(b[:])
 }

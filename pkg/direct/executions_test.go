@@ -34,7 +34,8 @@ func TestExecutionsInTheBucketKeepTheContract(t *testing.T) {
 	asltest.RunStore(t, func(t *testing.T) asl.Store { return asltest.Remember(&executions{objects: bucket(t, nil)}) })
 }
 
-// forgetful loses the response to every second successful conditional write. The client's retry then fails its condition.
+// forgetful is an object store that drops the response to every second successful conditional write. The client's retry then gets a
+// precondition error.
 type forgetful struct {
 	objectstore.Store
 	n atomic.Int64

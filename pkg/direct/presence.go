@@ -70,7 +70,7 @@ var _ inprocess.Holder = (*presence)(nil)
 // Name implements inprocess.Holder.
 func (p *presence) Name() string { return p.process.Name() }
 
-// wall returns the time without the monotonic reading, which stops while a machine sleeps.
+// wall returns the wall-clock time. It strips the monotonic reading, because the monotonic clock stops while the machine sleeps.
 func (p *presence) wall() time.Time { return p.clock.Now().UTC() }
 
 // Begin sends the first heartbeat, and keeps sending heartbeats until Close. Call it before the process starts a run.
@@ -126,7 +126,7 @@ func (p *presence) beats(ctx context.Context) {
 	for p.clock.Sleep(ctx, beatEvery) == nil {
 		now := p.wall()
 		if !p.Fresh() {
-			return // An expired process must not appear alive again.
+			return // This process has missed its heartbeats for too long, and must not appear alive again.
 		}
 		if err := p.beat(ctx); err != nil {
 			if ctx.Err() == nil {
@@ -180,7 +180,7 @@ func (p *presence) Alive(ctx context.Context, name string) bool {
 		return false // The process has exited cleanly.
 	}
 	if err != nil {
-		return true // An unknown status must not count as dead.
+		return true // If the status can't be determined, assume that the process is alive.
 	}
 	// This process has to write to the bucket in order to learn S3's time.
 	if err := p.Begin(ctx); err != nil {

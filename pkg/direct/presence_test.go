@@ -109,7 +109,7 @@ func TestAKilledProcessOfThisMachineIsDeadAtOnceAndStaysDead(t *testing.T) {
 	}
 	p := &presence{process: process, objects: b, clock: server, logger: slog.New(slog.DiscardHandler)}
 	elsewhere := machine(t, b, server)
-	// A killed process leaves an unlocked file, and its last heartbeat in the bucket.
+	// A killed process leaves behind a local lock file that is no longer locked, and a heartbeat object in the bucket.
 	if err := os.WriteFile(filepath.Join(dir, "killed.lock"), nil, 0o600); err != nil {
 		t.Fatal(err)
 	}
@@ -175,7 +175,7 @@ func TestAProcessThatWasHeldUpTouchesNothingMore(t *testing.T) {
 	if next.n != 2 {
 		t.Errorf("%d requests were sent, want 2", next.n)
 	}
-	// The process stays expired.
+	// A process that has missed its heartbeats must not become alive again.
 	if err := p.Close(t.Context()); err != nil {
 		t.Fatal(err)
 	}

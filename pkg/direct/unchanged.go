@@ -25,8 +25,8 @@ func (p *Plane) Submit(ctx context.Context, asm *assembly.Assembly, stacks []*as
 	return id, err
 }
 
-// expectsNoChanges reports whether a deploy is based on an in-memory (transient) plan that found no changes. In that case, the caller
-// waits for the deploy in this process.
+// expectsNoChanges reports whether a deploy is based on an in-memory (transient) plan that found no changes. It always returns false for a
+// detached deploy.
 func (p *Plane) expectsNoChanges(ctx context.Context, sub run.Submission) bool {
 	if sub.Command != runlog.CommandDeploy || sub.Detach || p.transient.Load() != sub.PlanRun {
 		return false
@@ -35,7 +35,7 @@ func (p *Plane) expectsNoChanges(ctx context.Context, sub run.Submission) bool {
 	return err == nil && !slices.ContainsFunc(views, func(v plan.StackView) bool { return len(v.Changes) > 0 || v.Undecided != "" })
 }
 
-// holdTransient keeps a transient plan run in memory.
+// holdTransient keeps the data of a plan run in memory, instead of writing it to the state bucket.
 func (p *Plane) holdTransient(runID string) {
 	p.transient.Store(runID)
 	p.behind.Hold(runID)

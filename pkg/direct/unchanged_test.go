@@ -13,7 +13,8 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/state"
 )
 
-// planAndDeploy deploys as the command line does, and calls prompt between the plan and the deploy.
+// planAndDeploy runs a plan and then a deploy, as the CLI does. It calls the callback between the two, where the CLI would ask for
+// confirmation.
 func planAndDeploy(t *testing.T, p *Plane, stacks []*assembly.Stack, prompt func()) runlog.Header {
 	t.Helper()
 	finish := func(sub run.Submission) runlog.Header {

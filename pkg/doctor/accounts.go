@@ -25,11 +25,12 @@ import (
 type otherAccount struct {
 	id    string
 	roles []admission.Role
-	// regions are the regions where the account has stacks, plus the regions that the account's rules list without a wildcard.
+	// regions lists the regions in which the account has stacks, plus any literal region names in the admission rules for that account.
 	regions []string
 }
 
-// otherAccountsOf lists the other accounts of a policy, in the policy's order.
+// otherAccountsOf returns the accounts that contain the admission policy's roles, in the policy's order. It omits the caller's own
+// account.
 func (x *examination) otherAccountsOf(policy admission.Policy, stacks []deployedStack) []*otherAccount {
 	var all []*otherAccount
 	byID := map[string]*otherAccount{}

@@ -30,7 +30,8 @@ func (x *examination) ownStorage(ctx context.Context, objects objectstore.Store)
 	var own assetstore.Storage
 	if objects != nil {
 		var err error
-		// Callers of a control plane have no permission to read the state bucket.
+		// Ignore a read error if the control plane uses only the CDK's storage. Users of a control plane have no permission to read the state
+		// bucket.
 		if own, err = assetstore.Read(ctx, objects, region); err != nil && !x.cdkStorageOnly {
 			x.addCheck(assetStorage, Unknown, "the storage that the state bucket names is not known: "+err.Error(), "")
 			return

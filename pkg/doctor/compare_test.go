@@ -20,7 +20,7 @@ func TestALivePropertyMustContainTheTemplatesValue(t *testing.T) {
 	for _, c := range []struct {
 		what, typeName     string
 		recorded, live     string
-		differs, direct    bool // the expected result with Cloud Control, and with an SDK provider
+		differs, direct    bool // whether a difference is expected with Cloud Control ("differs") and with an SDK provider ("direct")
 		unsure, unsureThen bool
 	}{
 		{"the same", "", `{"P":"a"}`, `{"P":"a","Q":"b"}`, false, false, false, false},

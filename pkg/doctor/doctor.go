@@ -55,7 +55,7 @@ type Patient struct {
 	Plane, Release string
 	// Qualifier is the bootstrap qualifier in the names of the CDK's asset storage; "" is the default.
 	Qualifier string
-	// Providers read the control plane's resources.
+	// Providers returns the resource providers for an account. The drift check uses them to read the control plane's resources.
 	Providers func(account string) *provider.Registry
 }
 

@@ -50,7 +50,7 @@ func (x *examination) executionRoles(ctx context.Context, objects objectstore.St
 	x.otherAccounts(ctx, policy, stacks, x.plannerPolicies(ctx, states))
 }
 
-// resourcesUnder returns the resources of the stacks that the policy may deploy under a role.
+// resourcesUnder returns the resources of every stack for which the admission policy may select the given execution role.
 func resourcesUnder(policy admission.Policy, stacks []deployedStack, role string) []grants.Resource {
 	var all []grants.Resource
 	for _, s := range stacks {
@@ -90,7 +90,7 @@ func (x *examination) roleFromInside(ctx context.Context, name string, cfg aws.C
 	x.publishing(name, role, found.Grants, region)
 }
 
-// Proposal is an execution role as it will be after onboarding.
+// Proposal describes an execution role that `slipway onboard` is about to create or update.
 type Proposal struct {
 	ARN    string
 	Inline iampolicy.Document
@@ -172,7 +172,7 @@ func ExecutionPolicies(ctx context.Context, cfg aws.Config, account, role string
 	return x.checks
 }
 
-// lacks reports missing actions, if there are any.
+// lacks adds a check result that lists the IAM actions that a role is missing. It does nothing if the list is empty.
 func (x *examination) lacks(role string, v Verdict, about string, lacks []grants.Lack, next string) {
 	if len(lacks) > 0 {
 		x.addCheck(executionRole, v, about+grants.Told(lacks), next)
@@ -186,7 +186,8 @@ type deployedStack struct {
 	account string
 }
 
-// deployed reads the state of the stacks of all accounts. It leaves out the stacks of control planes, which have no execution role.
+// deployed reads the state of every stack, across all accounts. It omits the control planes' own stacks, because those are deployed
+// without an execution role.
 func deployed(ctx context.Context, bucket stackstate.Bucket) ([]deployedStack, error) {
 	refs, err := bucket.List(ctx)
 	if err != nil {

@@ -87,8 +87,8 @@ func (x *examination) unboundedIAM(role string, g iampolicy.Grants) {
 	}
 }
 
-// withoutKeyGuard removes the statement that denies access to the control plane's KMS key. No user's stack contains that key, but the
-// statement's condition would make the evaluation inconclusive for every other key.
+// withoutKeyGuard removes the statement that denies access to the control plane's KMS key. The statement is irrelevant to users' stacks.
+// If it were kept, its condition would make the permission check inconclusive for all other KMS keys.
 func withoutKeyGuard(g iampolicy.Grants) iampolicy.Grants {
 	g.Policies = collections.Map(g.Policies, func(d iampolicy.Document) iampolicy.Document {
 		d.Statement = slices.DeleteFunc(slices.Clone(d.Statement), func(s iampolicy.Statement) bool { return s.Sid == bootstrap.GuardSid+"Key" })

@@ -18,7 +18,7 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/objectstore"
 )
 
-// only asserts that exactly one check was reported, and that the check has the given verdict and text.
+// only is a test helper that asserts that exactly one check was reported, with the given verdict and text.
 func (x *examination) only(t *testing.T, verdict Verdict, says string) {
 	t.Helper()
 	if len(x.checks) != 1 || x.checks[0].Verdict != verdict || !strings.Contains(x.checks[0].Detail+x.checks[0].Next, says) {

@@ -27,7 +27,7 @@ type Check struct {
 	Role *Role `json:"role,omitempty"`
 }
 
-// Role is an execution role, and the actions that a check is about.
+// Role identifies an execution role and lists the IAM actions that it is missing.
 type Role struct {
 	ARN   string        `json:"arn"`
 	Lacks []grants.Lack `json:"lacks"`

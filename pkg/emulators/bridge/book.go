@@ -24,7 +24,7 @@ type Invocation struct {
 // Call is the record of an AWS request that a function has made.
 type Call struct {
 	Function string `json:"function"`
-	// Service is the signing name: "dynamodb".
+	// Service is the service's SigV4 signing name, such as "dynamodb".
 	Service string `json:"service"`
 	// Operation is the API operation, such as "PutItem". For REST services other than S3, it is the method and path.
 	Operation string `json:"operation"`
@@ -77,11 +77,11 @@ func (k *book) refused() {
 type Book struct {
 	Invocations []Invocation `json:"invocations"`
 	Calls       []Call       `json:"calls"`
-	// Unheard counts the calls that failed because of simulated eventual consistency, including those of the command line.
+	// Unheard counts the AWS calls that failed because of simulated eventual consistency. It includes calls made by the CLI.
 	Unheard int `json:"unheard"`
 }
 
-// Book returns the invocations and calls that have ended since New or the last Forget.
+// Book returns the invocations and AWS calls that have finished since the bridge was created, or since the last call to Forget.
 func (b *Bridge) Book() Book {
 	b.book.mu.Lock()
 	defer b.book.mu.Unlock()

@@ -31,7 +31,7 @@ const (
 	ErrorTooLarge   = "Function.ResponseSizeTooLarge"
 )
 
-// Options tune a bridge.
+// Options configures a Bridge.
 type Options struct {
 	// Dir is where code is unpacked. Required.
 	Dir string
@@ -45,7 +45,7 @@ type Options struct {
 	Concurrency int
 }
 
-// Bridge runs functions. It is safe for concurrent use.
+// Bridge runs Lambda functions as local processes. It is safe for concurrent use.
 type Bridge struct {
 	opts  Options
 	clock clock.Clock
@@ -53,7 +53,7 @@ type Bridge struct {
 	book  book
 	kills kills
 
-	base    context.Context // ends when the bridge is closed
+	base    context.Context // cancelled when the bridge is closed
 	closing context.CancelFunc
 	work    sync.WaitGroup
 
@@ -271,7 +271,7 @@ func (b *Bridge) take(f Function) *process {
 // newID generates a request ID. Like Lambda's, it is a version 4 UUID.
 func newID() string {
 	var u [16]byte
-	_, _ = rand.Read(u[:]) // never fails
+	_, _ = rand.Read(u[:]) // crypto/rand.Read never returns an error
 	u[6], u[8] = u[6]&0x0f|0x40, u[8]&0x3f|0x80
 	return fmt.Sprintf("%x-%x-%x-%x-%x", u[:4], u[4:6], u[6:8], u[8:10], u[10:])
 }

@@ -17,7 +17,7 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/clock"
 )
 
-// trial is a bridge with a fake clock, and a function whose bootstrap is the test binary.
+// trial is a test fixture: a Bridge with a fake clock, and a Lambda function that uses the test binary as its "bootstrap" executable.
 type trial struct {
 	*testing.T
 	bridge   *Bridge
@@ -313,7 +313,8 @@ func TestACallerThatLeavesDoesNotStopTheFunction(t *testing.T) {
 		t.Fatal(err)
 	}
 	close(tr.opened)
-	// The only process is either still busy or has succeeded. It was not killed.
+	// Cancelling the call must not kill the function's process. That process is now either still running the first invocation or has completed
+	// it.
 	r := tr.invoke(`{"do":"echo"}`)
 	for len(tr.bridge.Book().Invocations) < 2 {
 		r = tr.invoke(`{"do":"echo"}`)
