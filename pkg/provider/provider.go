@@ -157,8 +157,8 @@ type Progress struct {
 	// NoEcho is true if the attributes are secret. The state then stores "***". Other resources in the same run read the real values from the
 	// vault, which is the run's store for secrets.
 	NoEcho bool
-	// Skipped is the reason why a delete was skipped because the provider could not locate the resource. The resource then stays in the state,
-	// and the run ends as PARTIAL.
+	// Skipped is the reason why a delete left the resource in place, for example because a custom resource has no handler. The resource then
+	// stays in the state, and the run ends as PARTIAL.
 	Skipped string
 
 	// Warning is a message to report at the end of the run. The operation still counts as successful.

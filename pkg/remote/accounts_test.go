@@ -49,7 +49,7 @@ func valueTemplate(value string, exported bool) string {
 	return `{"Resources": {"P": {"Type": "AWS::SSM::Parameter", "Properties": {"Type": "String", "Value": ` + value + `}}}` + outputs + `}`
 }
 
-// by submits one stack on behalf of a team, and returns everything about the run that the team can read.
+// by submits a run for one stack on behalf of a team. It returns all of the run's data that the team is allowed to read.
 func (w *world) by(who team, sub run.Submission, stack, template string, want runlog.Result) string {
 	w.Helper()
 	asm := w.synthesized(map[string]string{"template.json": template, "manifest.json": fmt.Sprintf(`{"version": "48.0.0", "artifacts": {%q: {
@@ -63,7 +63,7 @@ func (w *world) by(who team, sub run.Submission, stack, template string, want ru
 	if h.Result != want {
 		w.Fatalf("%s of %s ended as %s, want %s: %v", sub.Command, stack, h.Result, want, h.Diagnostics)
 	}
-	views, _ := caller.PlanViews(w.ctx, id) // only a successful plan has views
+	views, _ := caller.PlanViews(w.ctx, id) // the error is ignored, because only a successful plan run has plans to return
 	seen := string(toJSON(w, []any{h, views, w.events(id)}))
 	if who == devTeam && (strings.Contains(seen, prodValue) || strings.Contains(seen, prodTeam.account)) {
 		w.Errorf("%s of %s shows dev something of prod: %s", sub.Command, stack, seen)
@@ -122,7 +122,8 @@ func TestAMigrationNeedsARuleForTheCloudFormationStack(t *testing.T) {
 			`{}`: false, `{"name": "db"}`: false, `{"name": "payments"}`: true,
 			`{"name": "arn:aws:cloudformation:us-east-1:111111111111:stack/payments/1"}`: true,
 		} {
-			// The sandbox has no CloudFormation, so an admitted migration fails later.
+			// Even a migration that the admission policy allows fails, because the sandbox has no CloudFormation. Only the error message shows whether
+			// the policy rejected it.
 			seen := w.by(devTeam, taskOf(tasks.Migrate, input), "web", valueTemplate(`"dev"`, false), runlog.ResultFailed)
 			if strings.Contains(seen, "is also for the CloudFormation stack payments") != refused {
 				w.Errorf("the migration with %s ended with %s", input, seen)

@@ -20,7 +20,7 @@ import (
 )
 
 const (
-	// noteVersion is the format version of the note type.
+	// noteVersion is the format version of the stored `note` struct.
 	noteVersion = 1
 	// parallelUploads is the number of layers that are uploaded concurrently.
 	parallelUploads = 8

@@ -40,7 +40,7 @@ type aRegistry struct {
 	mu sync.Mutex
 	// layers and tags count how many times each digest and each tag was written.
 	layers, tags map[string]int
-	// most is the number of further layers that are accepted before every connection drops. A negative value means no limit.
+	// most is how many more layers the registry accepts before it starts to drop every connection. A negative value means no limit.
 	most int
 }
 
@@ -58,7 +58,7 @@ func newRegistry(t *testing.T) *aRegistry {
 		r.mu.Unlock()
 		if broken {
 			_, _ = io.CopyN(io.Discard, q.Body, 100)
-			panic(http.ErrAbortHandler) // the connection is gone
+			panic(http.ErrAbortHandler) // simulate a dropped connection
 		}
 		real.ServeHTTP(w, q)
 		r.mu.Lock()

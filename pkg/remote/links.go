@@ -35,7 +35,7 @@ func logsLink(d descriptor.Descriptor, h runlog.Header) string {
 	}
 	id := h.RunID
 	if h.Kind == runlog.KindDeployment {
-		id, _, _ = strings.Cut(id, "-") // the IDs of a deployment's runs begin with the same timestamp
+		id, _, _ = strings.Cut(id, "-") // search by the timestamp prefix, which all run IDs of a deployment share
 	}
 	query := "fields @timestamp, level, msg, runId, op, @message\n| filter runId like " + strconv.Quote(id) + "\n| sort @timestamp asc"
 	end := cmp.Or(h.FinishedAt, h.CreatedAt.AddDate(0, 0, 8)) // a run can wait seven days for its approval

@@ -18,7 +18,7 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/runlog"
 )
 
-// queries submits queries. A query is a run that the control plane answers during admission.
+// queries submits queries to the control plane. Each query is a run that gets its response while the control plane admits the request.
 type queries struct{ plane *Plane }
 
 var _ plane.Queries = queries{}

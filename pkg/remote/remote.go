@@ -88,7 +88,7 @@ type Plane struct {
 
 var _ plane.Plane = (*Plane)(nil)
 
-// packed caches an assembly's package, because a plan and the deploy that follows it upload the same files.
+// packed caches the upload package of a cloud assembly, because a plan and the following deploy upload the same files.
 type packed struct {
 	stacks string
 	pack   *upload.Package
@@ -143,8 +143,8 @@ func (p *Plane) Link(runID string, command runlog.Command) string {
 	return p.Console(run.UploadExecution{RunID: runID, Command: command}.Name())
 }
 
-// Submit uploads a request and starts its execution. It returns once the control plane has created the run. The run may already have ended:
-// if it is not admitted, it is CLOSED as failed, with the reason.
+// Submit uploads a request and starts its execution. It returns once the control plane has created the run. The run may already have
+// ended: if the control plane rejects the request, it closes the run as failed and records the reason.
 func (p *Plane) Submit(ctx context.Context, asm *assembly.Assembly, stacks []*assembly.Stack, sub run.Submission) (string, error) {
 	s := admission.NewSubmission(run.NewRunID(p.Clock.Now()), sub.Command)
 	s.Of = sub.Of
@@ -172,8 +172,8 @@ func (p *Plane) Submit(ctx context.Context, asm *assembly.Assembly, stacks []*as
 				DependsOn: stack.DependsOnAmong(stacks), TerminationProtection: stack.TerminationProtection,
 			}
 		}
-		// The Account field is set even for a destroy, which does not need it. Without the field, a 0.2.0 control plane would mistake a state in
-		// its own account for this stack's state. With the field, that control plane rejects the request.
+		// Set Account even for a destroy, which does not need it, so that a 0.2.0 control plane rejects the request. Without the field, that
+		// control plane would use the state of a stack in its own account by mistake.
 		if stack.AccountAssigned && stack.Account != p.Account {
 			s.Account = stack.Account
 		}
@@ -208,7 +208,7 @@ func (p *Plane) Submit(ctx context.Context, asm *assembly.Assembly, stacks []*as
 	return s.RunID, p.admit(ctx, s)
 }
 
-// parameters adds the parameter values to a submission, and seals the secret ones.
+// parameters adds the parameter values to a submission, and encrypts the secret values.
 func (p *Plane) parameters(ctx context.Context, s *admission.Submission, stacks []*assembly.Stack, sub run.Submission) error {
 	secrets := map[string]map[string]string{}
 	for _, stack := range stacks {

@@ -246,7 +246,7 @@ func TestAnUploadOfSomebodyElseIsNotARun(t *testing.T) {
 			t.Fatal(err)
 		}
 	}
-	// Mallory's submission is used for Ann's run, and Ann's submission for a run that Mallory starts.
+	// Mallory tries to replace Ann's run with a different submission, and then to start a new run from Ann's submission. Neither may work.
 	w.bucket.Store(admission.SubmissionKey(mallory, theirs), []byte(`{"version":1,"runId":"`+theirs+`","command":"destroy","stacks":[{"id":"web","name":"web-app"}],"options":{}}`))
 	start(theirs, runlog.CommandDestroy, admission.SubmissionKey(mallory, theirs))
 	if after := w.header(theirs); after.Result != before.Result || after.Command != before.Command || after.Owner != before.Owner {
@@ -300,7 +300,7 @@ func TestAnAdmissionResumesAfterACrash(t *testing.T) {
 	if h := w.header(id); h.Result != runlog.ResultSucceeded || broken != 2 {
 		t.Errorf("after %d failures it ended as %s: %v", broken, h.Result, h.Diagnostics)
 	}
-	// A bucket that stays broken fails the run instead of losing it.
+	// If the archive can never be read from the bucket, the run must still be recorded as failed.
 	w.bucket.Fail = func(call, key string) error {
 		if call == "GetObject" && strings.HasSuffix(key, ".zip") {
 			return failing

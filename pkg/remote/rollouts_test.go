@@ -80,7 +80,7 @@ func (s *staging) Start(_ context.Context, name string, _ []byte) error { s.carr
 func (*staging) Ending(context.Context, string) (string, error)         { return "", nil }
 func (*staging) Wake(context.Context, string) error                     { return nil }
 
-// StartExecution admits a message, twice.
+// StartExecution passes the message to the admission handler twice, to simulate a retried invocation.
 func (s *staging) StartExecution(ctx context.Context, _ string, input []byte) error {
 	payload := append([]byte(`{"action":"admit",`), input[1:]...)
 	_, first := durable.Handle(ctx, payload, s.desk.Do)
@@ -235,7 +235,8 @@ func TestARunIsRepeatedOnlyAfterACrashAndNotForever(t *testing.T) {
 func TestTheSweepLeavesTheRolloutsOfOtherModesAlone(t *testing.T) {
 	s := newStaging(t, approval)
 	s.must(s.begin(ann))
-	// Both rollouts lack an execution. The first has its events in another run log, as with --direct.
+	// Neither rollout has a running execution. The sweep must start one only for the second rollout. The first rollout's events are in another
+	// run log, as with --direct.
 	for _, id := range []string{"261227095953269693", s.order.ID} {
 		s.carrier = ""
 		_, err := s.plane.Engine.Objects.Put(s.ctx, durable.Prefix+"open/"+id, []byte(`{"version":1}`), objectstore.Condition{})

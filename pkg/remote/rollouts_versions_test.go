@@ -19,8 +19,8 @@ func withRule(rule string) string {
 	return strings.Replace(rules, `"rules":[`, `"rules":[{"principals":["`+bob+`"],`+rule+`},`, 1)
 }
 
-// another switches the test to a new rollout. The new rollout reuses the previous rollout's flow, unless the previous rollout was a retry
-// or a revert.
+// another switches the test to a new rollout, whose request is a copy of the previous request with a new ID. The new rollout therefore has
+// the same flow, unless the previous rollout was a retry or a revert.
 func (s *staging) another(change func(*spec.Order)) {
 	next := *s.order
 	next.ID = spec.NewID(time.Now())
@@ -84,7 +84,8 @@ func TestPlansAreForThoseWhoMayPlanOrApprove(t *testing.T) {
 	s.refused(err, "no rule of this control plane's policy is for")
 }
 
-// Release 0.2.0 computed no plans for an approval, so an admission policy written for that release need not allow the plan command.
+// Release 0.2.0 did not compute a plan when it requested an approval. Approvals must therefore still work under an admission policy that
+// does not allow the plan command.
 func TestAnApprovalNeedsNoRuleForPlans(t *testing.T) {
 	s := newStaging(t, approval, toProduction, strings.Replace(approval, "}", `,"reason":"Remove it?"}`, 1), strings.Replace(toProduction, "deploy", "destroy", 1))
 	s.policy(`{"version":1,"rules":[{"principals":["` + ann + `"],"stacks":["web-*"],"accounts":["*"],"commands":["deploy","destroy","approve"]}]}`)
@@ -146,8 +147,8 @@ func TestAnOrderCannotClaimAnotherRolloutsVersionOrUpload(t *testing.T) {
 	_, err = s.desk.Engine.Order(s.ctx, s.order.ID)
 	s.refused(err, "there is no rollout")
 
-	// When Bob uploads his own assembly, the rollout uses his parameters. It is ranked by its start time, and the rank that he claimed is
-	// ignored.
+	// When Bob uploads his own assembly, the rollout uses his parameters. The control plane orders the rollout by its start time, and ignores
+	// the rank in Bob's request.
 	s.another(claim)
 	s.must(s.of(bob).Begin(s.ctx, s.order, spec.Secrets{}, s.synthesized(webApp())))
 	s.advanceTo("SUCCEEDED", 2)

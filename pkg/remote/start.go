@@ -51,7 +51,7 @@ func (p *Plane) start(ctx context.Context, machine Starter, name string, input [
 		}
 		if runs, err := running(steady, machine, name, input); waited > throttledFor || !runs && !awscall.Temporary(err) {
 			if ok, _ := done(steady); ok {
-				return nil // the execution has ended since the last check
+				return nil // the execution admitted the upload and ended since the last check
 			}
 			return late
 		}

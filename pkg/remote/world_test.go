@@ -187,7 +187,8 @@ func (w *world) synthesized(files map[string]string) *assembly.Assembly {
 	return asm
 }
 
-// zipped returns a zip archive of a cdk.out without an index, as another tool would create it.
+// zipped returns a plain zip archive of a cdk.out directory, as another tool would create it. It lacks the index that Slipway adds to its
+// own archives.
 func zipped(t testing.TB, files map[string]string) []byte {
 	t.Helper()
 	var b bytes.Buffer

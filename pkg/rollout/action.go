@@ -23,7 +23,7 @@ func (f *future) Type() string          { return "future" }
 func (f *future) Truth() starlark.Bool  { return true }
 func (f *future) Hash() (uint32, error) { return 0, errors.New("a future can't be a key") }
 
-// action is a function that returns a future and has no other effect.
+// action is a Starlark callable. Calling it has no effect other than returning a future, which holds the deferred work.
 type action struct {
 	*starlark.Builtin
 	captured
@@ -36,8 +36,9 @@ func (a *action) Freeze() { a.captured.Freeze() }
 // captured holds the Starlark values that a Go closure uses. They are frozen when the value that contains the closure is frozen.
 type captured struct{ values starlark.Tuple }
 
-// Freeze clears the list before it freezes the values, because they may refer back to their owner and form a cycle. If the list is already
-// empty, Freeze writes nothing, because concurrent programs share the modules' actions.
+// Freeze freezes the captured values. It clears the list first, because the values may refer back to their owner and form a cycle. It does
+// not write to a list that is already empty. That write would be a data race, because concurrent programs share the actions of the
+// built-in modules.
 func (c *captured) Freeze() {
 	if values := c.values; values != nil {
 		c.values = nil

@@ -23,9 +23,9 @@ func (e *ClashError) Error() string {
 }
 
 // Assemble combines the engine and the drivers into one program, for hosts that accept only a single program. That program has one
-// namespace, so it is an error if two parts define the same name (*ClashError), or if a driver uses a name that no part defines. Each
-// driver's deploy() function gets a new name, based on the driver's name without ".star". These functions are called when the program
-// loads.
+// namespace. Assemble therefore fails if two source files define the same name (*ClashError), or if a driver uses a name that no file
+// defines. Each driver's deploy() function gets a new name, based on the driver's name without ".star". These functions are called when
+// the program loads.
 func Assemble(drivers []Driver) (string, error) {
 	taken, err := reserved(drivers)
 	if err != nil {
@@ -64,7 +64,7 @@ func Assemble(drivers []Driver) (string, error) {
 	return strings.Join(parts, "\n"), nil
 }
 
-// reserved returns the names that exist before the first driver, and that no driver may define.
+// reserved returns the global names that are defined before any driver is loaded. Drivers may not redefine them.
 func reserved(drivers []Driver) (map[string]bool, error) {
 	engine, err := bound(engineFile, engineSource)
 	if err != nil {

@@ -9,7 +9,7 @@ import (
 	"go.starlark.net/starlark"
 )
 
-// These are the reference's examples for an assembled program.
+// The tests in this file check Assemble against the examples of the reference implementation, GitLab's CD orchestration engine.
 
 func TestADriversNameBecomesAnIdentifier(t *testing.T) {
 	seen := map[string]string{}

@@ -78,5 +78,5 @@ func (c Call) Argument(name string, into any) error {
 	return format.Unmarshal(body, into)
 }
 
-// Accepted returns the response to a report or request that was delivered.
+// Accepted returns the result that a Host gives for a successful KindReport or KindRequest call: an HTTP 202 response.
 func Accepted() any { return []any{http.StatusAccepted, map[string]any{}, "", nil} }

@@ -65,7 +65,7 @@ func (c Channel) Hash() (uint32, error) { return starlark.String(c).Hash() }
 
 // running is the state of a thread that runs a rollout.
 type running struct {
-	ctx      context.Context //nolint:containedctx // it is of the one call that the thread makes
+	ctx      context.Context //nolint:containedctx // the struct lives only for one Starlark call, and this is that call's context
 	host     Host
 	thread   *starlark.Thread
 	calls    int
@@ -104,7 +104,8 @@ func sleep(thread *starlark.Thread, b *starlark.Builtin, args starlark.Tuple, kw
 	return starlark.None, err
 }
 
-// channel creates a channel for a reply. It gets the same name in every replay.
+// channel implements the Starlark built-in that creates a reply channel. The channel's name is deterministic, so it is the same in every
+// replay.
 func channel(thread *starlark.Thread, b *starlark.Builtin, args starlark.Tuple, kwargs []starlark.Tuple) (starlark.Value, error) {
 	if err := starlark.UnpackPositionalArgs(b.Name(), args, kwargs, 0); err != nil {
 		return nil, err

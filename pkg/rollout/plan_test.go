@@ -137,7 +137,7 @@ return {"com.x.a": run, "com.x.b": run}, None`))
 	}
 }
 
-// unbuilt checks the failure for a builder that returns the given expression.
+// unbuilt checks how a rollout fails when the driver's handler builder returns the given Starlark expression.
 func unbuilt(t *testing.T, expression, reason, message string) {
 	t.Helper()
 	newWorld(t, building("return "+expression)).refused(flow(c, b), reason, message, object{"position": []any{1}, "step_type": "com.x.b", "environment": "stg"})

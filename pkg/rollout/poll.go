@@ -93,8 +93,8 @@ func (p *poller) run(r *running) (starlark.Value, error) {
 		if err != nil {
 			return nil, err
 		}
-		// Count the full wait, even if a sandbox shortened it. Use the clock if it shows more elapsed time, because it also covers the attempts
-		// and any time when no process was running.
+		// Add the full requested wait, even if a sandbox shortened the sleep. If the host's clock shows more elapsed time, use that instead. The
+		// clock also counts the time spent in attempts and any time when no process was running.
 		elapsed += wait
 		if !start.IsZero() {
 			elapsed = max(elapsed, now.Sub(start))

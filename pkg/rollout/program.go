@@ -1,8 +1,8 @@
 // Package rollout runs deploys in stages. A flow lists the steps. Drivers, which are small Starlark programs, implement the step types.
 //
 // The rollout engine is also a Starlark program (engine.star). It validates and plans the flow, submits it to validators, policies and
-// approvers, runs the steps and reports each one. Each driver is a separate module that receives only the parts of the engine that it
-// may use, so neither can shadow the other's names.
+// approvers, runs the steps and reports each one. Each driver is a separate module, and receives only the engine functions that drivers
+// may use. A driver and the engine therefore can't shadow each other's names.
 //
 // Every interaction with the outside is a Call, which a Host performs. Replay returns the recorded results of earlier calls, so that a
 // run resumes where the previous one stopped.

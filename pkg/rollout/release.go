@@ -12,9 +12,9 @@ import (
 
 // Release is a version of the engine together with its built-in driver.
 //
-// A replay log can be used only by the program that wrote it. The folder "released" therefore keeps exact copies of the programs of earlier
-// releases, so that a rollout that is open during an upgrade can finish. Never edit these copies. The calls that they make, and the results
-// of those calls, must keep their form too.
+// A replay log can be used only by the program that wrote it. The folder "released" therefore keeps exact copies of the programs of
+// earlier releases, so that a rollout in progress can finish after an upgrade. Never edit these copies. Do not change the format of the
+// host calls that they make, or of those calls' results, either.
 type Release struct {
 	// Name is the version of Slipway that released the program, such as "0.2.0". It is "" for the current program.
 	Name           string

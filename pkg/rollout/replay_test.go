@@ -9,7 +9,7 @@ import (
 	"github.com/google/go-cmp/cmp"
 )
 
-// recorded runs a rollout call by call, each time from the start, and returns the recorded calls.
+// recorded runs a rollout and returns its recorded host calls. After each new call, it replays the program from the start.
 func recorded(t *testing.T, w *world, p *Program, arguments object) []Record {
 	t.Helper()
 	var done []Record
@@ -68,7 +68,7 @@ func TestT82ARolloutResumesAfterItsLastCall(t *testing.T) {
 		}
 	}
 	for inputs, n := range called {
-		if n != 4 { // two steps in two rollouts
+		if n != 4 { // two rollouts with two steps each
 			t.Errorf("f(%s) was called %d times", inputs, n)
 		}
 	}

@@ -7,7 +7,7 @@ import (
 	"maps"
 )
 
-// ErrCalls means that a driver's check made a call that is not available during validation.
+// ErrCalls means that a driver's validator made a host call that is available only in a real rollout.
 var ErrCalls = errors.New("a check of a driver calls something, which is done in a rollout only")
 
 // errValidated stops the program once all checks have passed.

@@ -145,7 +145,8 @@ func (w *world) ends(flow string, events ...string) {
 	}
 }
 
-// refused runs a flow that is refused before anything is done, and checks the reason, a part of the message, and the data.
+// refused checks that a flow is rejected before any step runs. It checks the failure's reason code, a substring of its message, and its
+// data.
 func (w *world) refused(flow, reason, message string, data object) {
 	w.t.Helper()
 	w.ends(flow, "step_failed")

@@ -2,8 +2,8 @@ package runlog
 
 import "time"
 
-// Audit records who requested a run and what they requested. All callers of a control plane can read it, so it contains names but never
-// values.
+// Audit records who requested a run and what they requested. All callers of a control plane can read it, so it contains only names, such
+// as those of stacks and options, and no values.
 type Audit struct {
 	// Principal is the verified identity of the requester: an aws:userid, "inbox/NAME" or "schedule". It is empty with --direct and --local.
 	Principal string `json:"principal,omitempty"`
@@ -33,7 +33,7 @@ type AuditedStack struct {
 
 // Uploader has the details that S3 reports about the request that put an archive into an inbox.
 type Uploader struct {
-	// Requester is an account ID or a service principal. CloudTrail has the full identity under RequestID.
+	// Requester is an account ID or a service principal. To find the full identity, search CloudTrail for RequestID.
 	Requester string `json:"requester,omitempty"`
 	SourceIP  string `json:"sourceIp,omitempty"`
 	RequestID string `json:"requestId,omitempty"`
@@ -42,7 +42,7 @@ type Uploader struct {
 // Review is one principal's decision on a run that needs approval.
 type Review struct {
 	Approved bool `json:"approved"`
-	// Principal and Name are as in Audit.
+	// Principal is the reviewer's verified identity. Name is the reviewer's self-reported name, which is not verified.
 	Principal string    `json:"principal"`
 	Name      string    `json:"name,omitempty"`
 	At        time.Time `json:"at"`

@@ -75,7 +75,7 @@ func object(ctx context.Context, c *call, location map[string]any) (string, erro
 	if err != nil {
 		return "", err
 	}
-	defer func() { _ = out.Body.Close() }() // Only an error from reading matters.
+	defer func() { _ = out.Body.Close() }() // An error from Close doesn't affect the data that was read.
 	raw, err := io.ReadAll(io.LimitReader(out.Body, maxDefinition+1))
 	if err != nil {
 		return "", fmt.Errorf("reading the definition from S3: %w", err)

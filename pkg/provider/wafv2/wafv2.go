@@ -150,7 +150,7 @@ func association() mapped.Kind {
 		},
 	}
 	k := r.Kind()
-	// A new web ACL can't be associated for several minutes. The engine does not retry propagation errors for that long.
+	// A new web ACL can't be associated for several minutes. Retry here, because the engine does not retry propagation errors for that long.
 	associate := k.Create
 	k.Create = func(ctx context.Context, c *call) (string, error) {
 		id, err := associate(ctx, c)
