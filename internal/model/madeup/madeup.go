@@ -18,7 +18,7 @@ var (
 		for _, name := range schema.Names() {
 			words[strings.ToLower(name[strings.LastIndex(name, ":")+1:])] = true
 		}
-		delete(words, "subnet") // these words are prefixes of real IDs
+		delete(words, "subnet") // real IDs also start with "subnet" and "vpc"
 		delete(words, "vpc")
 		return words
 	})

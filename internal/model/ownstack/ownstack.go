@@ -1,8 +1,9 @@
 // Package ownstack has the rules for deploying a single resource in its own CloudFormation stack. This is the last resort among the ways
 // to provision a resource. The provider is in internal/feature/accounts/lastresort.
 //
-// Such a resource has an ordinary state entry, with the physical ID and the route of a provider that can read the resource. An extra field
-// in the entry, the Mark, identifies the CloudFormation stack. A tool that ignores the Mark therefore still addresses the right resource.
+// A resource with its own stack still has an ordinary state entry. The entry records the physical ID, and which provider can read the
+// resource. An extra field in the entry, the Mark, identifies the CloudFormation stack. A tool that ignores the Mark therefore still
+// addresses the right resource.
 package ownstack
 
 import (
@@ -29,7 +30,7 @@ const (
 	markKey = "slipwayOwnStack"
 )
 
-// Actions returns the IAM actions that the provider needs on the stacks.
+// Actions returns the IAM actions that the last-resort provider needs on the single-resource stacks.
 func Actions() []string {
 	return []string{
 		"cloudformation:CreateChangeSet", "cloudformation:DescribeChangeSet", "cloudformation:ExecuteChangeSet", "cloudformation:DescribeStacks",
@@ -41,13 +42,13 @@ func Actions() []string {
 type Mark struct {
 	// StackID is empty in the sandbox, which has no stacks.
 	StackID string `json:"stackId"`
-	// Ref is the value of Ref for the resource in that stack.
+	// Ref is the value that Ref returns for the resource in its own CloudFormation stack.
 	Ref string `json:"ref"`
 	// Digest is a hash of the entry's properties, taken when the stack was last changed.
 	Digest string `json:"digest"`
 }
 
-// Of returns the mark of an entry, or nil if it has none. r may be nil.
+// Of returns the Mark in a state entry, or nil if the entry has none. r may be nil.
 func Of(r *state.Resource) *Mark {
 	if r == nil || r.Extra[markKey] == nil {
 		return nil
@@ -63,7 +64,7 @@ func Of(r *state.Resource) *Mark {
 // earlier release.
 func (m *Mark) Stale(r *state.Resource) bool { return m.Digest != digest(r) }
 
-// Set records that a stack has deployed the entry's properties.
+// Set adds a Mark to a state entry, to record that the given CloudFormation stack has deployed the entry's current properties.
 func Set(r *state.Resource, stackID, ref string) {
 	mark, _ := json.Marshal(Mark{StackID: stackID, Ref: ref, Digest: digest(r)}) // Strings can always be encoded.
 	extra := map[string]json.RawMessage{}
@@ -78,9 +79,9 @@ func digest(r *state.Resource) string {
 	return hex.EncodeToString(sum[:8])
 }
 
-// Eligible reports whether resources of a type can be deployed in their own stack. A type is not eligible if it needs the engine to invoke
-// a handler, receive signals or take over a slot. Nor is a type with a secret attribute, because a stack output would expose the secret.
-// Every ineligible type has another provider.
+// Eligible reports whether resources of a type can be deployed in their own CloudFormation stack. A type is not eligible if it needs the
+// engine to invoke a handler, receive signals or take over a slot (a setting of another resource). A type with a secret attribute is not
+// eligible either, because a stack output would expose the secret. Every ineligible type has another provider.
 func Eligible(typeName string) bool {
 	facts := resourcetype.Of(typeName)
 	if resourcetype.IsBuiltIn(typeName) || facts.Policies.ReceivesSignals {
@@ -89,8 +90,8 @@ func Eligible(typeName string) bool {
 	return len(facts.Slots) == 0 && facts.SecretAttribute == ""
 }
 
-// ImportIdentifier returns the identifier under which CloudFormation imports a resource, or nil if it can't be imported. CloudFormation
-// imports the types that have handlers. t may be nil.
+// ImportIdentifier returns the identifier needed to import a resource into CloudFormation, or nil if the resource can't be imported. Only
+// types with registry handlers can be imported. t may be nil.
 func ImportIdentifier(t *schema.Type, r *state.Resource) map[string]string {
 	if t == nil || !t.Provisionable || len(t.PrimaryIdentifier) == 0 {
 		return nil

@@ -54,8 +54,8 @@ func Identifier(t *schema.Type, r *state.Resource) (parts map[string]string, mis
 	return parts, ""
 }
 
-// CloudControlID returns a resource's Cloud Control identifier, or "" if a part is unknown. It is the value of
-// provider.Registry.Identifier.
+// CloudControlID returns a resource's Cloud Control identifier, or "" if any part of the identifier is unknown. This function is assigned
+// to provider.Registry.Identifier.
 func CloudControlID(req provider.Request) string {
 	t := req.Schema()
 	parts, missing := Identifier(t, &state.Resource{PhysicalID: req.PhysicalID, Properties: req.Previous, Attributes: req.Attributes})
@@ -70,8 +70,8 @@ func CloudControlID(req provider.Request) string {
 }
 
 // Keys returns keys that identify a resource within its account, whichever tool or provider created it. Two state entries that share a key
-// are the same resource. A custom resource has no keys, because its handler may return the same ID for all resources. A resource that
-// occupies a shared slot has no keys either.
+// are the same resource. A custom resource has no keys, because its handler may return the same ID for all resources. There are also no
+// keys for a resource in a shared slot, which is a setting that several resources may declare.
 func Keys(region string, r *state.Resource) []string {
 	if provider.IsCustom(r.ResourceType) {
 		return nil

@@ -17,14 +17,14 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/schema"
 )
 
-// Described is a resource as its template describes it, with the properties whose values are known.
+// Described is a resource as declared in its template. It includes only the properties whose values are known.
 type Described struct {
 	Type            *schema.Type
 	Account, Region string
 	Properties      map[string]any
 }
 
-// Derived returns the physical ID if it follows from the resource's properties, and otherwise "".
+// Derived computes the physical ID from the resource's properties. It returns "" if the properties don't determine the ID.
 func (d Described) Derived() string {
 	choices := resourcetype.Of(d.Type.Name).IDFrom
 	if name := d.identity().Discriminator; name != "" && d.Properties[name] != nil {
@@ -59,8 +59,8 @@ func (d Described) Name() string {
 	return cmp.Or(d.Derived(), d.identifier(""))
 }
 
-// Guesses returns the IDs that the route's provider might use for a resource, given the resource's name or ARN. The most likely ID comes
-// first.
+// Guesses returns candidate physical IDs for a resource, given its name or ARN. The route selects the provider, which determines the ID
+// format. The most likely ID comes first.
 func (d Described) Guesses(called string, route provider.Route) []string {
 	guesses := []string{called}
 	switch {
@@ -138,8 +138,8 @@ func (d Described) Means(listed, called string) bool {
 	return (d.identity().IsQueueURL || isARN(listed) && d.arn(called) == "") && Last(listed) == called
 }
 
-// Fits checks a resource that was looked up by only part of an ARN, and reports whether the full ARN matches. It rejects a resource with
-// the same name in another account or region.
+// Fits reports whether a resource's attributes match the full ARN that the user gave. The resource was looked up by only part of that ARN,
+// so the ARN could refer to a resource with the same name in another account or region.
 func Fits(called string, attributes map[string]any) bool {
 	own := Text(attributes["Arn"])
 	return !isARN(called) || !isARN(own) || strings.TrimSuffix(own, ":*") == strings.TrimSuffix(called, ":*")
@@ -165,7 +165,7 @@ func (d Described) knownByARN() bool {
 	return len(key) == 1 && strings.HasSuffix(strings.ToLower(key[0]), "arn") || d.identity().IsRandomARN
 }
 
-// arn returns the ARN of the resource with a name, or "" if the name is not enough to build it.
+// arn builds the resource's ARN from the given name. It returns "" if the name is not enough.
 func (d Described) arn(name string) string {
 	identity := d.identity()
 	if identity.IsRandomARN {

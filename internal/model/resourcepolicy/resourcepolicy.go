@@ -27,12 +27,12 @@ const (
 	groupCreation  = "AutoScalingCreationPolicy"
 )
 
-// Launching returns the properties of an Auto Scaling group whose change triggers its UpdatePolicy.
+// Launching lists the Auto Scaling group properties that trigger the group's UpdatePolicy when they change.
 func Launching() []string {
 	return []string{"LaunchConfigurationName", "LaunchTemplate", "MixedInstancesPolicy", "PlacementGroup", "VPCZoneIdentifier"}
 }
 
-// applies reports whether the provider of a type applies a field of a policy.
+// applies reports whether a type's provider implements the given UpdatePolicy or CreationPolicy field.
 func applies(typeName, field string) bool {
 	policies := resourcetype.Of(typeName).Policies
 	switch field {
@@ -58,7 +58,7 @@ func Split(typeName string, policy map[string]any) (follow map[string]any, ignor
 			follow[name] = policy[name]
 		case name == "AutoScalingReplacingUpdate": // the planner handles this; see Replaces
 		case name == VersionUpgrade && VersionProperty(typeName) != "": // the planner handles this; see Upgrades
-		case name == "AutoScalingScheduledAction": // sizes that have not changed are never sent
+		case name == "AutoScalingScheduledAction": // nothing to do, because an update never sends unchanged group sizes
 		case fmt.Sprint(policy[name]) != "false":
 			ignored = append(ignored, name)
 		}
@@ -73,7 +73,8 @@ func Replaces(updatePolicy any) bool {
 	return strings.EqualFold(fmt.Sprint(replacing["WillReplace"]), "true")
 }
 
-// VersionUpgrade is the field of an UpdatePolicy that lets a search domain get a new version in place. Without it the domain is replaced.
+// VersionUpgrade is the UpdatePolicy field that allows an in-place version upgrade of an OpenSearch or Elasticsearch domain. Without the
+// field, a version change replaces the domain.
 const VersionUpgrade = "EnableVersionUpgrade"
 
 // VersionProperty returns the property that VersionUpgrade applies to, or "" if the type has none.
@@ -87,8 +88,8 @@ func Upgrades(updatePolicy any) bool {
 	return strings.EqualFold(fmt.Sprint(policy[VersionUpgrade]), "true")
 }
 
-// Signals describes the signals that a CreationPolicy waits for. If there is no receiver stack to accept cfn-signal calls, an instance
-// counts as successful once it has passed its health checks.
+// Signals describes the signals that a CreationPolicy waits for. Slipway receives cfn-signal calls through a small CloudFormation stack.
+// Without that stack, an instance counts as successful once it has passed its health checks.
 type Signals struct {
 	// Count is how many instances must succeed. It is 0 if there is no policy.
 	Count int

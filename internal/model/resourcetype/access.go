@@ -7,7 +7,7 @@ type Access struct {
 	Form GrantForm
 	// Grants is set if the whole resource is a single grant. The text describes the grant in a plan, such as "group membership".
 	Grants string
-	// Grantee is the property that identifies the recipient of that grant.
+	// Grantee is the property that identifies who receives the access described by Grants.
 	Grantee string
 	// Targets are the properties that identify the resources that the policy or rule is attached to.
 	Targets []string
@@ -29,8 +29,8 @@ type GrantForm int
 const (
 	FunctionPermission GrantForm = iota + 1 // The properties are a statement of a function's policy.
 	BusPermission                           // Action, Principal and Condition may be a statement of an event bus's policy.
-	JoinsGroups                             // The resource is a member of its Groups.
-	AddsToGroup                             // The Targets become members of GroupName.
+	JoinsGroups                             // The resource joins the IAM groups in its Groups property.
+	AddsToGroup                             // The users in the Access.Targets properties join the group GroupName.
 	PermissionSet                           // The resource is a set of policies in IAM Identity Center.
 	IngressRule                             // The properties are an ingress rule of a security group.
 	EgressRule                              // The properties are an egress rule of a security group.

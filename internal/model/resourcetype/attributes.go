@@ -8,14 +8,14 @@ import (
 	"github.com/slipway-cdk/slipway/internal/util/lazy"
 )
 
-// Deployed is a resource as the state has it, with the pseudo parameters of its stack.
+// Deployed is a resource as recorded in the state, together with its stack's pseudo parameters.
 type Deployed struct {
 	PhysicalID                            string
 	Properties, Attributes, Observed      map[string]any
 	Partition, Region, Account, URLSuffix string
 }
 
-// Recorded returns the first non-empty string that the resource's state has under one of the names, or "".
+// Recorded looks up the given names in the resource's state entry, and returns the first non-empty string value, or "".
 func (r Deployed) Recorded(names ...string) string {
 	for _, name := range names {
 		for _, from := range []map[string]any{r.Attributes, r.Properties, r.Observed} {
@@ -144,7 +144,7 @@ func ruleAttribute(r Deployed, name string) any {
 	if strings.HasPrefix(id, "arn:") {
 		return id
 	}
-	if bus, rule, ok := strings.Cut(id, "|"); ok { // CloudFormation's own physical ID
+	if bus, rule, ok := strings.Cut(id, "|"); ok { // CloudFormation's physical ID has the form "bus|rule"
 		return r.arn("events", "rule/"+bus+"/"+rule, bus)
 	}
 	bus, _ := r.Properties["EventBusName"].(string)
@@ -178,7 +178,7 @@ func ecsServiceAttribute(r Deployed, name string) any {
 	return nil
 }
 
-// logGroupAttribute derives an attribute that older states lack.
+// logGroupAttribute derives the LogGroupArn attribute, which older state files lack.
 func logGroupAttribute(r Deployed, name string) any {
 	if name == "LogGroupArn" {
 		return r.arn("logs", "log-group:"+r.PhysicalID, r.PhysicalID)
@@ -186,7 +186,7 @@ func logGroupAttribute(r Deployed, name string) any {
 	return nil
 }
 
-// docDBClusterAttribute derives an attribute that older states lack.
+// docDBClusterAttribute derives the PortAsString attribute, which older state files lack.
 func docDBClusterAttribute(r Deployed, name string) any {
 	if name == "PortAsString" {
 		return r.Attributes["Port"]

@@ -11,11 +11,11 @@ import (
 // (https://github.com/aws-cloudformation/cloudformation-coverage-roadmap/issues/2046).
 type DeleteOption struct {
 	Property string
-	// Default is the value that means the same as no value, or "" if there is none.
+	// Default is the value that is equivalent to omitting the property, or "" if there is no such value.
 	Default string
 	// Without describes what happens if the resource is deleted without this property.
 	Without string
-	// LosesData is true if such a delete destroys something that the property would have kept.
+	// LosesData is true if deleting the resource without this property destroys data that the property would have preserved.
 	LosesData bool
 	// Snapshot is true if the property requests a final snapshot, which the user may choose to skip.
 	Snapshot bool
@@ -55,7 +55,7 @@ func deleteSwitch(property, without string) []DeleteOption {
 	return []DeleteOption{{Property: property, Default: "false", Without: without}}
 }
 
-// deleteOptions has the write-only properties of the registry's schemas that apply to a delete.
+// deleteOptions lists, by type, the write-only properties in the registry schemas that affect how a resource is deleted.
 var deleteOptions = map[string][]DeleteOption{
 	"AWS::Athena::WorkGroup":                 deleteSwitch("RecursiveDeleteOption", "the delete fails if the workgroup has queries"),
 	"AWS::Bedrock::Agent":                    deleteSwitch("SkipResourceInUseCheckOnDelete", "the delete fails if the agent is in use"),

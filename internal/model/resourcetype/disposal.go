@@ -11,7 +11,7 @@ import (
 
 // This file has the facts that are needed to destroy a preview without leaving anything behind.
 
-// protectionSwitches are the names that the registry's schemas give to deletion protection.
+// protectionSwitches lists the property names that registry schemas use for deletion protection.
 var protectionSwitches = []string{
 	"DeleteProtection", "DeletionProtection", "DeletionProtectionEnabled", "DisableApiTermination", "TerminationProtectionEnabled",
 }
@@ -33,8 +33,8 @@ func MayProtect(typeName, property string) bool {
 	return slices.Contains(protectionSwitches, property) || protectionLists[typeName] == property
 }
 
-// Unprotected returns the value of a property for which MayProtect is true, with deletion protection turned off. It reports whether the
-// protection was on.
+// Unprotected returns a property value with deletion protection turned off, and reports whether the protection was on. MayProtect must be
+// true for the property.
 func Unprotected(value any) (_ any, wasOn bool) {
 	switch v := value.(type) {
 	case []any:

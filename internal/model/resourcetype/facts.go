@@ -1,6 +1,7 @@
 package resourcetype
 
-// Facts are the facts about one resource type. They are shared, so callers must not modify them.
+// Facts holds Slipway's knowledge about one resource type beyond its registry schema. Facts values are shared, so callers must not modify
+// them.
 type Facts struct {
 	// Type is the name of the type, such as "AWS::S3::Bucket".
 	Type string
@@ -33,11 +34,12 @@ type Facts struct {
 	// Ref derives the Ref value from a physical ID that differs from the schema's identifier. If the function is nil or returns false, the
 	// schema determines the value.
 	Ref func(Deployed) (string, bool)
-	// Attribute derives an attribute that IDAttributes, ARN and IAMResource can't describe, or returns nil. It may be nil.
+	// Attribute derives the attributes that the fields IDAttributes, ARN and IAMResource can't describe. It returns nil for any other
+	// attribute. The function is optional.
 	Attribute func(r Deployed, name string) any
-	// PropertyAttributes are the attributes that have the same value as the property with the same name.
+	// PropertyAttributes lists the attributes that simply return the property of the same name.
 	PropertyAttributes []string
-	// JoinedAttributes are the lists that older states store as comma-separated strings.
+	// JoinedAttributes are the list-valued attributes that older state files store as comma-separated strings.
 	JoinedAttributes []string
 	// HasOutputs is true if every name of the form "Outputs.Name" is an attribute.
 	HasOutputs bool
@@ -58,7 +60,7 @@ type Facts struct {
 	SecretOnlyAtCreate bool
 	// RestoredAttribute is the attribute that gets its previous value back when an update is rolled back.
 	RestoredAttribute string
-	// AttributesChangedBy lists the attributes that other resources change, by the type of those resources.
+	// AttributesChangedBy lists the attributes of this resource that other resources can change. The key is the other resource's type.
 	AttributesChangedBy map[string][]string
 
 	// Stored data and its protection.
@@ -72,7 +74,7 @@ type Facts struct {
 	SnapshotByDefault bool
 	// ClusterProperty is the property that makes a database instance part of a cluster. The data then belongs to the cluster.
 	ClusterProperty string
-	// ValueInTemplate is true if the property Value is the whole content of a resource, and the attribute Value returns it.
+	// ValueInTemplate is true if the Value property holds the resource's entire content, and the Value attribute returns that content.
 	ValueInTemplate bool
 	// ReadByName is true if templates can read the resource's content by its property Name, as dynamic references do.
 	ReadByName bool
@@ -83,18 +85,21 @@ type Facts struct {
 
 	// Updates.
 
-	// Immutable lists the properties that can't be changed at all: the schema does not replace the resource for them, the SDK provider
-	// can't update them, and Cloud Control lacks the type. A test in pkg/provider/services compares the list with the providers.
+	// Immutable lists the properties that can't be changed at all. According to the schema, changing them does not replace the resource.
+	// However, the SDK provider can't update them, and Cloud Control doesn't support the type. A test in pkg/provider/services compares the
+	// list with the providers.
 	Immutable []string
 	// ReplacedOnChange lists the paths that require a replacement according to the documentation, although the registry says nothing or is
 	// less strict. The list is applied when a schema is built, so regenerate the embedded schemas after changing it.
 	ReplacedOnChange []string
-	// UpdatedInPlace lists the paths that are documented to be updated in place, although the service specification says that they
-	// replace the resource. It is applied like ReplacedOnChange.
+	// UpdatedInPlace lists the property paths that AWS documents as updatable in place, although the CDK's service specification says that
+	// changing them replaces the resource. Regenerate the embedded schemas after editing the list.
 	UpdatedInPlace []string
-	// MayReplaceOnChange lists the paths that are documented to need a replacement in some cases. It is applied like ReplacedOnChange.
+	// MayReplaceOnChange lists the property paths that AWS documents as sometimes requiring a replacement. Regenerate the embedded schemas
+	// after editing the list.
 	MayReplaceOnChange []string
-	// ReplacedByValue lists the properties whose values decide whether a change needs a replacement, which a schema can't express.
+	// ReplacedByValue lists the properties that require a replacement only for certain old and new values. A schema can't express such a
+	// condition.
 	ReplacedByValue []ValueRule
 	// ParametersNeedReboot is true if static parameters take effect only when the databases that use the resource are rebooted.
 	ParametersNeedReboot bool
@@ -113,7 +118,7 @@ type Facts struct {
 	// ComparedWith lists the sources that the SDK provider's behavior was checked against, apart from the checks recorded in Removals.
 	ComparedWith []Source
 
-	// Corrections of the schema's sources. They are applied like ReplacedOnChange.
+	// These fields correct errors in the sources that the schemas are built from. Regenerate the embedded schemas after editing them.
 
 	// DocumentedInputs are the properties that a template may set although the registry calls them read-only.
 	DocumentedInputs []string
@@ -125,17 +130,17 @@ type Facts struct {
 
 	// Access says how a resource grants or limits access.
 	Access Access
-	// Network says what part a resource plays in a VPC.
+	// Network describes the resource's function in a VPC.
 	Network Network
 	// IsFunction is true for Lambda functions, which run under their Role, may join a VPC, and can handle custom resources.
 	IsFunction bool
-	// UpdateSwitchesCode is true if an update changes the code of something that is running.
+	// UpdateSwitchesCode is true if updating the resource changes the code that a live workload runs.
 	UpdateSwitchesCode bool
 	// IsAlarm is true if the physical ID is the name of a CloudWatch alarm. A rollout's bake step watches such resources by default.
 	IsAlarm bool
 	// CombinesAlarms is true if the AlarmRule property refers to other alarms. Those alarms can't be deleted before this resource.
 	CombinesAlarms bool
-	// StackUse says how a resource can rely on a stack in CloudFormation.
+	// StackUse says how the resource may depend on the existence of a real CloudFormation stack.
 	StackUse StackUse
 
 	// Display.
@@ -155,15 +160,16 @@ type Facts struct {
 	ServesOldConfiguration bool
 	// GrantsFirst is true if a new policy that refers to the resource must be created before the resource is updated.
 	GrantsFirst bool
-	// FreeToKeep is true if it costs nothing to keep an old resource until the next deploy. It is then not worth waiting in order to delete
+	// FreeToKeep is true if it costs nothing to keep an old resource until the next deploy. A deploy then has no reason to wait just to delete
 	// the resource.
 	FreeToKeep bool
 	// FailsLate reports whether a write can still fail after AWS has accepted it. The result of such a write is known only once the resource
 	// has stabilized. The function may be nil.
 	FailsLate func(Write) bool
-	// RunsTasks is true if the stopped ECS tasks of a resource show why it has failed.
+	// RunsTasks is true if the resource runs ECS tasks. If the resource fails, its stopped tasks show the reason.
 	RunsTasks bool
-	// DeletedAfter lists the types whose related resources must be deleted first, even without a recorded dependency.
+	// DeletedAfter lists resource types. Related resources of these types must be deleted before this resource, even if the state records no
+	// dependency.
 	DeletedAfter []string
 	// HoldsInterfaces is true if leftover network interfaces can block a delete, which is then retried for longer.
 	HoldsInterfaces bool
@@ -178,31 +184,32 @@ type Facts struct {
 	// Slots are the settings that this resource occupies on another resource, its target. The target can have only one such resource, or only
 	// one with a given name.
 	Slots []Slot
-	// InlineSlots are the list properties whose items occupy slots of the resource itself.
+	// InlineSlots lists the properties that declare inline what could also be separate resources, such as the Policies of a role. Each item
+	// occupies a slot (a setting) of this resource.
 	InlineSlots []InlineSlot
 	// ShownSlotParts is how many of a slot's identifying values may appear in messages, or 0 for all. The remaining values may be secret. For
 	// example, the endpoint of a subscription may be a URL that contains a password.
 	ShownSlotParts int
 	// RecreatedOnExport is true for policies that CloudFormation can't import, but can recreate with a put call.
 	RecreatedOnExport bool
-	// CopiedOnExport is true if CloudFormation can't put such a policy while its name is in use. An export creates a temporary copy, and
-	// then deletes the original.
+	// CopiedOnExport is true for a RecreatedOnExport policy that CloudFormation can't create while the policy's name is in use. `slipway
+	// export` creates a temporary copy of the policy, and then deletes the original.
 	CopiedOnExport bool
 
 	// Drift detection.
 
-	// InitiallyUnset lists properties that a new resource has only if its template sets them, and that take the SDK provider an extra API call
-	// to read. A deploy skips those calls and records the properties as unset. Drift detection does make the calls.
+	// InitiallyUnset lists properties that are unset on a new resource unless the template sets them. Reading them costs the SDK provider
+	// extra API calls, so a deploy skips those calls and records the properties as unset. Drift detection does make the calls.
 	InitiallyUnset []string
 	// AccessLists are the list properties that grant access and are empty by default. Adding the first item to such a list also counts as
 	// drift.
 	AccessLists []string
-	// AttachesTo lists the properties that identify the resources that this resource attaches to. This resource then appears in a list
-	// property of each of those resources.
+	// AttachesTo is set if this resource attaches itself to other resources, and then appears in one of their list properties. It lists the
+	// properties that refer to those other resources.
 	AttachesTo []string
-	// ListedAs is the property whose value represents this resource in those lists. It is set only if the lists don't use the physical ID.
+	// ListedAs is the property by which the targets of AttachesTo list this resource. It is empty if they list the physical ID.
 	ListedAs string
-	// Sets says which properties of another resource this one sets.
+	// Sets is used if this resource sets properties on another resource. It identifies that resource and the properties.
 	Sets Setter
 	// SetIndirectly lists the properties that get a value when another resource, or AWS, starts to use the resource.
 	SetIndirectly []string
@@ -216,7 +223,8 @@ type Facts struct {
 	ReadsAllProperties bool
 	// HasReplicas is true if the Replicas property holds per-region settings. A deploy reads only the settings that are in the template.
 	HasReplicas bool
-	// AllSettersListed is true if every type that changes a resource of this type says so in AttachesTo or Sets.
+	// AllSettersListed is true if all the types that can modify this resource are known. Each of them declares its effect in AttachesTo or
+	// Sets.
 	AllSettersListed bool
 	// ContentOnly is true for the CDK's custom resources that work on the contents of a resource and leave its settings alone.
 	ContentOnly bool

@@ -7,7 +7,7 @@ import (
 	"github.com/slipway-cdk/slipway/internal/util/lazy"
 )
 
-// This file has the facts that follow from a type's service or from the end of its name. They apply to new types without an entry, too.
+// This file has the facts that can be derived from a type's service or name suffix. They also apply to new types that have no Facts entry.
 
 // serviceOf returns "SQS" for "AWS::SQS::Queue". For a third party's type it returns the organization.
 func serviceOf(typeName string) string {
@@ -48,16 +48,16 @@ func ARNHasIDAfterName(typeName string) bool {
 	return strings.HasPrefix(typeName, "AWS::ElasticLoadBalancingV2::")
 }
 
-// TargetsIgnoreCase reports whether the names by which a resource refers to roles, users and groups are not case-sensitive.
+// TargetsIgnoreCase reports whether a type refers to roles, users and groups by case-insensitive names.
 func TargetsIgnoreCase(typeName string) bool { return strings.HasPrefix(typeName, "AWS::IAM::") }
 
 // UpgradesMinorVersions reports whether AWS changes the EngineVersion of a resource that has AutoMinorVersionUpgrade.
 func UpgradesMinorVersions(typeName string) bool { return strings.HasPrefix(typeName, "AWS::RDS::") }
 
-// MayDefaultToSnapshot reports whether the type's service has resources for which an omitted DeletionPolicy differs from Delete.
+// MayDefaultToSnapshot reports whether some resources of the type's service have a default DeletionPolicy of Snapshot instead of Delete.
 func MayDefaultToSnapshot(typeName string) bool { return strings.HasPrefix(typeName, "AWS::RDS::") }
 
-// StatementsMatchRequests reports whether a field named Statement is a firewall's condition, and not part of a policy.
+// StatementsMatchRequests reports whether a type's Statement fields are firewall match conditions rather than IAM policy statements.
 func StatementsMatchRequests(typeName string) bool {
 	return strings.HasPrefix(typeName, "AWS::WAFv2::")
 }
@@ -78,10 +78,10 @@ func IsAttachedGrant(typeName string) bool {
 		slices.ContainsFunc([]string{"Policy", "Permission", "Ingress", "Egress"}, func(end string) bool { return strings.HasSuffix(typeName, end) })
 }
 
-// IsScalingPolicy reports whether an alarm that refers to a resource of the type triggers auto scaling.
+// IsScalingPolicy reports whether a type is a scaling policy. An alarm that refers to such a policy triggers auto scaling.
 func IsScalingPolicy(typeName string) bool { return strings.HasSuffix(typeName, "::ScalingPolicy") }
 
-// IsGateway reports whether a resource becomes part of a VPC if a gateway attachment refers to it.
+// IsGateway reports whether a type is a gateway. A gateway becomes part of a VPC when a gateway attachment refers to it.
 func IsGateway(typeName string) bool { return strings.HasSuffix(typeName, "Gateway") }
 
 // ConsoleFindsARN reports whether the AWS Management Console can look up a resource's ARN. The ARN of a nested stack does not refer to a
@@ -90,7 +90,8 @@ func ConsoleFindsARN(typeName string) bool {
 	return strings.HasPrefix(typeName, "AWS::") && !strings.HasPrefix(typeName, "AWS::CloudFormation::")
 }
 
-// quotaServices lists the services whose code in Service Quotas is the same as in their resource types.
+// quotaServices lists the services whose Service Quotas code matches the service name in their resource types, such as "ecs" for
+// AWS::ECS::Service.
 const quotaServices = "apigateway autoscaling dynamodb ec2 ecr ecs eks events kinesis kms lambda logs rds s3 secretsmanager sns sqs ssm"
 
 // networking matches the types whose quotas belong to "vpc", not to "ec2".

@@ -34,7 +34,7 @@ type Write struct {
 // enables a protection. If Part is set, the setting lists parts of the resource that hold data. Otherwise the setting is a retention
 // period.
 type Safeguard struct {
-	// Path is dotted. "*" stands for every item of a list.
+	// Path is the setting's dot-separated property path. "*" stands for every item of a list.
 	Path string
 	// Unset is the value that the setting has if the template leaves it out.
 	Unset string
@@ -59,7 +59,7 @@ func part(path, what string) Safeguard { return Safeguard{Path: path, Part: what
 // policy of a role. Most services write such a setting with a put call. A second resource therefore overwrites the first, and deleting
 // either resource empties the slot.
 type Slot struct {
-	// Kind names the slot. Types that write the same slot have the same kind; empty means the type's own name.
+	// Kind is the name of the slot. Resource types that write the same setting have the same Kind. It defaults to the resource type's name.
 	Kind string
 	// On lists the properties that identify the slot, separated by spaces. They are the primary identifier from the registry schema or, if the
 	// service generates that identifier, the create-only properties. The first property identifies the target. A property that ends with "?"
@@ -67,11 +67,11 @@ type Slot struct {
 	On string
 	// Global is true if the target's name refers to the same resource in all regions.
 	Global bool
-	// Shared is true where resources with the same identity are interchangeable, so that several of them may occupy the slot.
+	// Shared is true if several resources may occupy the slot, because resources with the same identifying values are interchangeable.
 	Shared bool
 }
 
-// The kinds of slots that several types write.
+// These are the values of Slot.Kind that several resource types share.
 const (
 	rolePolicy  = "inline policy of a role"
 	userPolicy  = "inline policy of a user"
@@ -89,16 +89,17 @@ type InlineSlot struct {
 
 // Setter describes a resource that sets properties of another one.
 type Setter struct {
-	// Target is the property that names the other resource.
+	// Target is the property that refers to the resource being modified.
 	Target     string
 	Properties []string
 }
 
-// Network says what part a resource plays in a VPC.
+// Network describes a resource's function in a VPC.
 type Network struct {
-	// IsVPC is true if the resource is the network itself, and its CidrBlock is the network's first block.
+	// IsVPC is true if the resource is a VPC. Its CidrBlock property is the VPC's primary CIDR block.
 	IsVPC bool
-	// ExtendsVPC is true if the resource adds its CidrBlock to a VPC. DividesVPC is true if it takes that block from a VPC's blocks.
+	// ExtendsVPC is true if the resource adds its CidrBlock to a VPC. DividesVPC is true if the resource allocates its CidrBlock from a VPC's
+	// range, as a subnet does.
 	ExtendsVPC, DividesVPC bool
 	// IPv6From is the resource type that associates IPv6 blocks with this resource. IPv6Target is the property of that type that refers to
 	// this resource.
@@ -127,22 +128,24 @@ type Policies struct {
 	VersionProperty string
 }
 
-// StackUse is a way in which a resource can rely on a stack in CloudFormation. The zero value means that it can't.
+// StackUse says how a resource may depend on the existence of a real CloudFormation stack. The zero value means that the resource never
+// does.
 type StackUse int
 
 // The ways in which a resource can rely on a stack.
 const (
-	DeploysInBuildSpec StackUse = iota + 1 // Its buildspec may run `cdk deploy`.
-	DeploysInActions                       // Its Stages may have CloudFormation actions.
-	AssociatesStack                        // Its Resource may be a stack.
-	GroupsByStack                          // Its ResourceQuery may select the resources of a stack.
-	FiltersByStack                         // Its ResourceCollectionFilter may name stacks.
+	DeploysInBuildSpec StackUse = iota + 1 // The resource's buildspec may run `cdk deploy`.
+	DeploysInActions                       // The Stages property may contain CloudFormation actions.
+	AssociatesStack                        // The Resource property may refer to a stack.
+	GroupsByStack                          // The ResourceQuery property may select the resources of a stack.
+	FiltersByStack                         // The ResourceCollectionFilter property may list stacks.
 )
 
 // ConsolePage is a page of the AWS Management Console. AWS does not document these addresses, and may change them.
 type ConsolePage struct {
-	// Path follows the host. {id} stands for the URL-encoded physical ID, and {region} for the region.
+	// Path is the part of the URL after the host. {id} stands for the URL-encoded physical ID, and {region} for the region.
 	Path string
-	// Recode has pairs of old and new text to replace in the encoded ID, for a page that expects another encoding.
+	// Recode adjusts the URL-encoded physical ID for console pages that expect a nonstandard encoding. It holds the arguments for
+	// strings.NewReplacer. For example, {"%3A", ":"} leaves colons unescaped.
 	Recode []string
 }

@@ -18,15 +18,16 @@ type HandlerRules struct {
 	Refused []RefusedValue
 	// Resets has the values that clear write-only properties, by path. Any other removed write-only property keeps its value.
 	Resets map[string]any
-	// ComparesWriteOnly concerns properties that are both write-only and conditionally create-only. The live model lacks them, so a handler
-	// may mistake an unchanged value for a change. The function reports whether the handler would do so, in which case unchanged values are
-	// not resent. The function may be nil.
+	// ComparesWriteOnly reports whether the update handler would mistake an unchanged value for a change. This can happen with properties that
+	// are both write-only and conditionally create-only, because Cloud Control can't read their current values. If the function returns true,
+	// unchanged values of these properties are not resent. The function may be nil.
 	ComparesWriteOnly func(desired map[string]any) bool
 	// TextValues is a free-form JSON property whose numbers and booleans must be sent as strings.
 	TextValues string
 }
 
-// RefusedValue is a part of the live model that a patch replaces with the template's value, or removes if the template has none.
+// RefusedValue is a value that a type's read handler returns but its update handler rejects. An update patch replaces it with the
+// template's value, or removes it if the template has none.
 type RefusedValue struct {
 	// Path is slash-separated, and does not point inside a list.
 	Path string
@@ -72,7 +73,8 @@ const (
 	handlerSources     = "https://github.com/aws-cloudformation/aws-cloudformation-resource-providers-"
 )
 
-// handlerRules needs no entry for an empty value that the type's schema forbids, because every patch removes those.
+// handlerRules holds the rules by resource type. Empty values that the type's schema forbids need no rule, because every update patch
+// removes them anyway.
 var handlerRules = map[string]HandlerRules{
 	"AWS::Bedrock::Flow": {
 		Source:  updateMeasurements,

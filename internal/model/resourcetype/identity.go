@@ -2,7 +2,7 @@ package resourcetype
 
 import "strings"
 
-// Identity has a type's exceptions to the rules by which package physical translates between names, ARNs and physical IDs.
+// Identity holds type-specific exceptions for package physical, which translates between names, ARNs and physical IDs.
 type Identity struct {
 	// Discriminator is a property that distinguishes resources whose Facts.IDFrom properties are equal. If a resource sets the discriminator,
 	// its physical ID is the schema's primary identifier.
@@ -14,7 +14,7 @@ type Identity struct {
 	IsQueueURL bool
 	// IsRandomARN is true if the physical ID is an ARN with a random suffix.
 	IsRandomARN bool
-	// IsPath is true if a name with slashes begins with a slash, which the ARN omits.
+	// IsPath is true if a name that contains slashes must have a leading slash, as in "/a/b". The ARN omits that leading slash.
 	IsPath bool
 	// HasAliases is true if the service also finds the resource by identifiers that must not be stored as its physical ID.
 	HasAliases bool
@@ -26,7 +26,7 @@ type Identity struct {
 	FromRef func(r Declared, ref string) string
 	// ARNTemplate is used instead of the schema's ARN template.
 	ARNTemplate string
-	// NameInARN returns the part of the ARN that a name determines. If it is nil, that part is the name itself.
+	// NameInARN converts a resource's name to the form that appears in its ARN. If the function is nil, the name is used unchanged.
 	NameInARN func(r Declared, name string) string
 }
 

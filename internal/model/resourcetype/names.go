@@ -34,7 +34,7 @@ func IsStack(typeName string) bool { return typeName == Stack }
 // MentionsStack reports whether the text of a JSON template contains the type name of nested stacks.
 func MentionsStack(template []byte) bool { return bytes.Contains(template, []byte(Stack+`"`)) }
 
-// IsMetadata reports whether a resource has only the CDK's usage statistics. No such resource exists in AWS.
+// IsMetadata reports whether a type is AWS::CDK::Metadata, which holds only the CDK's usage statistics. Nothing is created in AWS for it.
 func IsMetadata(typeName string) bool { return typeName == "AWS::CDK::Metadata" }
 
 const customPrefix = "Custom::"
@@ -49,7 +49,7 @@ func IsValidCustom(typeName string) bool { return IsCustom(typeName) && typeName
 
 const waitCondition = "AWS::CloudFormation::WaitCondition"
 
-// IsWaitCondition reports whether the create of a resource waits for signals at the URL in its property Handle.
+// IsWaitCondition reports whether a type is a wait condition. Creating one waits for signals sent to the URL in its Handle property.
 func IsWaitCondition(typeName string) bool { return typeName == waitCondition }
 
 // IsBuiltIn reports whether the deployment engine implements a type itself, because there is no service behind it. These types are custom

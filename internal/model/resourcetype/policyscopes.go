@@ -10,13 +10,13 @@ type PolicyScope struct {
 	// ARNs have the form "SERVICE:RESOURCE". The placeholders {name} and {path} stand for the resource's name and path. An ARN without {name}
 	// refers to another resource that the same calls are authorized against.
 	ARNs []string
-	// Name is the property with the name, for a type without a NameRule.
+	// Name is the property that holds the resource's name. It is needed only if the type has no NameRule.
 	Name string
 	// NoRegion and NoAccount say which parts of the ARNs are empty.
 	NoRegion, NoAccount bool
 	// AnyRegion is true if the resource has replicas in other regions.
 	AnyRegion bool
-	// Targets are the resources that some of the actions apply to instead.
+	// Targets lists the actions that are authorized against another resource, such as the S3 bucket that holds a function's code.
 	Targets []PolicyTarget
 	// Unscoped is a space-separated list of substrings. An action whose name contains one of them has to be allowed on "*".
 	Unscoped string
@@ -24,7 +24,8 @@ type PolicyScope struct {
 
 // PolicyTarget is a resource that a property refers to, together with the actions that apply to that resource.
 type PolicyTarget struct {
-	// Actions is a substring of the names of the actions that apply to the target. Property is a dotted path.
+	// Actions is a filter: an IAM action applies to the target if its name contains this string, such as "s3:". Property is the dotted path of
+	// the property that refers to the target, such as "Code.S3Bucket".
 	Actions, Property, Type string
 }
 
@@ -95,7 +96,7 @@ var policyScopes = sync.OnceValue(func() map[string]PolicyScope {
 	}
 })
 
-// ListActions returns the actions that list the resources of a type that is FoundByListing.
+// ListActions returns the IAM actions needed to list a type's resources. It applies to types for which FoundByListing is true.
 func ListActions(typeName string) []string {
 	if Of(typeName).Identity.IsQueueURL {
 		return []string{"sqs:ListQueues"}

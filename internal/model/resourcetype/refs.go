@@ -70,7 +70,7 @@ func trailRef(r Deployed) (string, bool) {
 	return r.PhysicalID, true
 }
 
-// basePathMappingRef spells out an empty path in the ID domain|path.
+// basePathMappingRef turns the ID "domain|", which has an empty base path, into "domain|(none)".
 func basePathMappingRef(r Deployed) (string, bool) {
 	if strings.HasSuffix(r.PhysicalID, "|") {
 		return r.PhysicalID + "(none)", true

@@ -13,7 +13,7 @@ type Removal struct {
 	// Kept is a space-separated list of the settings that keep their values. A nested setting is written as a dotted path, in which * matches
 	// every entry of a list or map.
 	Kept string
-	// Resets maps each of the other settings to the value that it is reset to.
+	// Resets lists the settings that are reset when they are removed from the template, with their reset values.
 	Resets map[string]any
 }
 

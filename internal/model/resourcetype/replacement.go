@@ -5,34 +5,34 @@ import (
 	"strings"
 )
 
-// ValueRule lists top-level properties for which the old and new values determine whether a change replaces the resource.
+// ValueRule lists top-level properties that require a replacement only for certain old and new values.
 type ValueRule struct {
 	// Properties is a space-separated list of property names.
 	Properties string
 	When       Replaced
 }
 
-// Replaced says which changes of a property replace the resource. The zero value leaves that to the schema.
+// Replaced says which changes to a property replace the resource. With the zero value, the schema decides.
 type Replaced int
 
 const (
 	// IfRetyped means that an existing attribute definition gets another type: "Replacement if you edit an existing AttributeDefinition"
 	// (https://docs.aws.amazon.com/AWSCloudFormation/latest/TemplateReference/aws-resource-dynamodb-table.html).
 	IfRetyped Replaced = iota + 1
-	// IfChanged means any change. "A local secondary index can only be created when its parent table is created"
+	// IfChanged replaces the resource on any change. "A local secondary index can only be created when its parent table is created"
 	// (https://docs.aws.amazon.com/AWSCloudFormation/latest/TemplateReference/aws-properties-dynamodb-table-localsecondaryindex.html).
 	IfChanged
-	// UnlessVPC exempts the value "vpc". That is the only possible domain of an Elastic IP address, so specifying it changes nothing. A
-	// replacement would lose the address (https://docs.aws.amazon.com/AWSEC2/latest/APIReference/API_AllocateAddress.html).
+	// UnlessVPC replaces the resource unless the value is "vpc". That is the only possible domain of an Elastic IP address, so specifying it
+	// changes nothing. A replacement would lose the address (https://docs.aws.amazon.com/AWSEC2/latest/APIReference/API_AllocateAddress.html).
 	UnlessVPC
-	// UnlessEnabled exempts a change to true. Object Lock can be enabled on an existing bucket, but never disabled
-	// (https://docs.aws.amazon.com/AmazonS3/latest/userguide/object-lock-configure.html).
+	// UnlessEnabled replaces the resource unless the value changes to true. Object Lock can be enabled on an existing bucket, but never
+	// disabled (https://docs.aws.amazon.com/AmazonS3/latest/userguide/object-lock-configure.html).
 	UnlessEnabled
 	// IfSet means a change to any non-empty value. Restoring from a different source produces a different database, so CloudFormation's
 	// handler replaces the instance (ImmutabilityHelper in https://github.com/aws-cloudformation/aws-cloudformation-resource-providers-rds).
 	IfSet
-	// IfAddedOrRemoved exempts changes within the property. "You can only enable durable execution when creating a function"
-	// (https://docs.aws.amazon.com/lambda/latest/dg/durable-configuration.html).
+	// IfAddedOrRemoved replaces the resource if the property is added or removed, but not if its contents change. "You can only enable durable
+	// execution when creating a function" (https://docs.aws.amazon.com/lambda/latest/dg/durable-configuration.html).
 	IfAddedOrRemoved
 )
 

@@ -10,7 +10,8 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/schema"
 )
 
-// A second entry for a type would hide the first. The entries of a file would be ignored if the package did not list that file.
+// This test catches two mistakes: a duplicate entry for a type, which would hide the first entry, and a file whose entries were never
+// added to the index.
 func TestEveryEntryIsTheOnlyOneOfAKnownType(t *testing.T) {
 	files, err := filepath.Glob("types_*.go")
 	if err != nil || len(files) == 0 {

@@ -12,13 +12,13 @@ type SourceKind int
 
 // The kinds, from the weakest to the strongest.
 const (
-	// NoSource is the kind of a decision that has no source.
+	// NoSource means that there is no evidence for the chosen behavior.
 	NoSource SourceKind = iota
 	// Documentation is AWS's API reference or a registry schema.
 	Documentation
 	// Peer is behavior on AWS that another tool has observed, or that a user has reported publicly.
 	Peer
-	// Recording is a check that was verified on real accounts.
+	// Recording is a test whose expected behavior was verified on real AWS accounts.
 	Recording
 	// Handler is the source code of CloudFormation's own resource handler.
 	Handler
@@ -51,13 +51,14 @@ func (f *Facts) Sources() []Source {
 	return sources
 }
 
-// about returns a copy of the source, with a description of the behavior that was checked against it.
+// about returns a copy of the source with its Name set. The argument describes the behavior that was checked against the source.
 func (s Source) about(what string) Source {
 	s.Name = what
 	return s
 }
 
-// ofAPIOnly returns the source for an operation that CloudFormation's handler does not use.
+// ofAPIOnly returns a copy of the source that counts as evidence only for the service's API. Use it if CloudFormation's handler does not
+// call the operation.
 func (s Source) ofAPIOnly() Source {
 	s.OfCloudFormation = false
 	return s
@@ -79,7 +80,7 @@ const (
 	registry          = templateReference + "resource-type-schemas.html"
 )
 
-// handler is the source code of a type's handler, in a folder of its service's repository.
+// handler returns a Source that points to the code of a CloudFormation resource handler, in the given folder of the service's repository.
 func handler(service, folder string) Source {
 	return Source{Handler, "AWS's handler", github + "aws-cloudformation/aws-cloudformation-resource-providers-" + service + "/tree/HEAD/" + folder, true}
 }
@@ -91,7 +92,7 @@ func recorded(commit, check string) Source {
 	return Source{Recording, "a recording", github + "aws/aws-emulator-evaluation-suite/blob/" + commit + "/behavioral/" + file, false}
 }
 
-// recordedStack is a test of LocalStack that deploys a stack, and that was validated on AWS.
+// recordedStack returns a Source for a LocalStack test that deploys a stack. The test must have been validated on AWS.
 func recordedStack(test string) Source {
 	return Source{Recording, "a recording of CloudFormation", github + "localstack/localstack/blob/8b9a79f0/tests/aws/services/" + test, true}
 }
@@ -103,23 +104,25 @@ func compared(file string, line int) Source {
 	return Source{Peer, "cdkd's comparison with CloudFormation", url, true}
 }
 
-// reported is an issue or a pull request in which a user describes what CloudFormation has done.
+// reported returns a Source for an issue or pull request in which a user describes CloudFormation's behavior.
 func reported(thread string) Source {
 	return Source{Peer, "a report about CloudFormation", github + thread, true}
 }
 
-// documentedDefault is a page of the template reference that gives the value of an omitted property. It does not show that an update
-// applies that value.
+// documentedDefault returns a Source for a CloudFormation reference page that gives a property's default value. Such a page does not prove
+// that an update resets a removed property to that default.
 func documentedDefault(page string) Source {
 	return Source{Documentation, "the documented default", templateReference + "aws-resource-" + page + ".html", false}
 }
 
-// documentedAsKept is a page of the template reference which says that only an explicit value changes a setting.
+// documentedAsKept returns a Source for a CloudFormation reference page. The page must say that a setting changes only if the template
+// gives an explicit value.
 func documentedAsKept(page string) Source {
 	return Source{Documentation, "the template reference", documentedDefault(page).URL, true}
 }
 
-// replaces returns the source for an update API that resets every setting that the request omits.
+// replaces returns a Source for an update API that overwrites the whole configuration. Such an API resets any setting omitted from the
+// request.
 func replaces(operation, reference string) Source {
 	return Source{Documentation, operation + " resets what it is not sent", "https://docs.aws.amazon.com/" + reference + "/API_" + operation + ".html", true}
 }

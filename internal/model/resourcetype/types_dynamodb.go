@@ -11,7 +11,7 @@ var dynamodbTypes = []Facts{
 			"KeySchema", "LocalSecondaryIndexes", "LocalSecondaryIndexes/*/IndexName", "LocalSecondaryIndexes/*/KeySchema",
 			"LocalSecondaryIndexes/*/Projection",
 		},
-		// These fields configure provisioned capacity, which is scaled by another service, and replicas in other accounts.
+		// These fields configure either provisioned capacity or replicas in other accounts. Provisioned capacity is scaled by another service.
 		Unsent: []string{
 			"GlobalSecondaryIndexes.ReadProvisionedThroughputSettings", "GlobalSecondaryIndexes.WriteProvisionedThroughputSettings",
 			"Replicas.DisassociationProtectionEnabled", "Replicas.GlobalSecondaryIndexes.ReadProvisionedThroughputSettings",

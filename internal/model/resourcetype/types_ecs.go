@@ -28,7 +28,7 @@ var ecsTypes = []Facts{
 		Name:           NameRule{Property: "ServiceName", MaxLen: 255},
 		IDAttributes:   []string{"ServiceArn"},
 		UpdatedInPlace: []string{"DeploymentController", "DeploymentController/Type"},
-		// The model of the API does not have this field.
+		// The ECS API has no such field.
 		Unsent: []string{"ServiceConnectConfiguration.ContainerConfigurations"},
 		Removals: []Removal{
 			{Source: compared("ecs", 1170), Kept: "DeploymentConfiguration DeploymentConfiguration.DeploymentCircuitBreaker " +
@@ -56,7 +56,7 @@ var ecsTypes = []Facts{
 		Type:         "AWS::ECS::TaskDefinition",
 		SharesID:     true,
 		IDAttributes: []string{"TaskDefinitionArn"},
-		// The model of the API does not have this field.
+		// The ECS API has no such field.
 		Unsent: []string{"ContainerDefinitions.ResourceRequirements.SharingStrategy"},
 		ComparedWith: []Source{
 			recorded("4df2823b", "cloudformation__ecs/deploy_ecs_task_definition_read_back_and_deregistered").about("its status after a delete"),

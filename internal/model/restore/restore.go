@@ -43,7 +43,7 @@ func Take(rec *state.Record, gen *state.Generation) Snapshot {
 	return s
 }
 
-// ID identifies a resource in its account and region, whichever logical ID it has. It is "" for nil.
+// ID returns a string that identifies a resource within its account and region, regardless of its logical ID. It returns "" if r is nil.
 func ID(r *state.Resource) string {
 	if r == nil {
 		return ""
@@ -69,7 +69,8 @@ func IsSSMKey(key string) bool { return strings.HasPrefix(key, ssmPrefix) }
 // OutsideKey is the key of an Outside in state.Generation.Extra.
 const OutsideKey = "outside"
 
-// OutsideOf returns the external values stored in a sidecar. It returns nil if gen is nil or was written by an earlier release.
+// OutsideOf returns the values that a deploy read from outside its stack, as recorded in the state's sidecar file. It returns nil if gen
+// is nil or was written by an earlier release.
 func OutsideOf(gen *state.Generation) Outside {
 	var values Outside
 	if gen == nil || json.Unmarshal(gen.Extra[OutsideKey], &values) != nil {
@@ -111,7 +112,7 @@ type Arrival struct {
 // Reverts reports whether the deploy is a revert. s may be nil.
 func (s *Spec) Reverts() bool { return s != nil && s.Revert }
 
-// Of returns the part for one stack. s may be nil.
+// Of returns the part of the Spec that applies to the given stack. s may be nil.
 func (s *Spec) Of(stack string) Stack {
 	if s == nil {
 		return Stack{}

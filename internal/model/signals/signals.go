@@ -29,7 +29,7 @@ type Use struct {
 	Unsigned bool `json:"unsigned,omitempty"`
 }
 
-// Served reports whether the receiver can answer the calls.
+// Served reports whether the user data has cfn-init or cfn-signal calls that the signal receiver stack can handle.
 func (u Use) Served() bool { return (u.Init || u.Signal) && !u.Unsigned }
 
 var (
@@ -68,7 +68,7 @@ func Uses(t *template.Template, conditions map[string]bool) map[string]Use {
 	return uses
 }
 
-// Receives reports whether the receiver serves resources of a type.
+// Receives reports whether the signal receiver stack supports resources of the given type.
 func Receives(typeName string) bool {
 	return resourcetype.Of(typeName).Policies.ReceivesSignals
 }

@@ -14,13 +14,13 @@ import (
 	"github.com/slipway-cdk/slipway/internal/model/resourcetype"
 )
 
-// Slot is one place that a resource occupies.
+// Slot is a setting that a resource occupies on another resource, such as the policy of a specific queue.
 type Slot struct {
 	// Key identifies the slot within one account.
 	Key string
-	// Kind is equal for slots that differ only in their Parts.
+	// Kind is the kind of setting, such as a queue policy. Slots of the same Kind differ only in their Parts.
 	Kind string
-	// Parts are the values that identify the slot, the target first. A slot of the account itself has none.
+	// Parts are the values that identify the slot, starting with the target resource. Parts is empty for an account-level setting.
 	Parts []string
 	// Shared is true if several resources may occupy the slot.
 	Shared bool
@@ -29,14 +29,14 @@ type Slot struct {
 	// Secret is true if a part is redacted. The Key then does not identify the slot.
 	Secret bool
 
-	// list is the list property that names the target, or "".
+	// list is the name of the list property that contains the target, or "" if the target does not come from a list.
 	list string
 }
 
 // Placeholder represents a value that is not known until the deploy. Equal placeholders must resolve to equal values.
 type Placeholder string
 
-// redacted is what state has in place of a NoEcho value.
+// redacted is the text that the state stores instead of a NoEcho value.
 const redacted = "***"
 
 // Occupies reports whether resources of a type occupy slots.
@@ -120,7 +120,8 @@ func text(v any) (string, bool) {
 	return "", false
 }
 
-// protocols are the other spellings of protocols (https://docs.aws.amazon.com/AWSEC2/latest/APIReference/API_IpPermission.html).
+// protocols maps the aliases of IP protocols to their canonical forms
+// (https://docs.aws.amazon.com/AWSEC2/latest/APIReference/API_IpPermission.html).
 var protocols = map[string]string{"1": "icmp", "6": "tcp", "17": "udp", "58": "icmpv6", "all": "-1"}
 
 func protocol(name string) string {

@@ -36,7 +36,8 @@ func TestEveryRuleNamesPropertiesOfItsSchema(t *testing.T) {
 	}
 }
 
-// Updating the schemas adds new types. A policy type that has no tags is usually a setting of another resource.
+// This test catches policy types that a schema update has added. A policy type without tags is usually a setting of another resource, and
+// then needs a slot.
 func TestEveryPolicyTypeIsASlotOrHasAnIdentityOfItsOwn(t *testing.T) {
 	independent := []string{
 		"AWS::AutoScaling::ScalingPolicy", "AWS::BedrockAgentCore::Policy", "AWS::CloudFront::CachePolicy",

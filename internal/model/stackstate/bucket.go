@@ -26,7 +26,7 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/state"
 )
 
-// concurrentReads limits the requests of a search through the bucket.
+// concurrentReads limits the number of concurrent requests during a search of the bucket.
 const concurrentReads = 16
 
 // Runs reads the headers of runs. If a state does not record its account, the account is taken from the header of the run that saved the
@@ -41,13 +41,13 @@ type Bucket struct {
 	runs   Runs
 }
 
-// New returns a Bucket that uses the given store. If the store has no account, every stack uses the shared keys.
+// New returns a Bucket that uses the given store. If store.Account is empty, all stacks use the shared keys, which have no account prefix.
 func New(store *state.Store, runs Runs) Bucket { return Bucket{shared: store, runs: runs} }
 
 // Account returns the bucket's own account.
 func (b Bucket) Account() string { return b.shared.Account }
 
-// Prefix returns the prefix of the shared keys.
+// Prefix returns the state prefix of the shared keys, which are the object keys that cdkd uses too.
 func (b Bucket) Prefix() string { return b.shared.OwnPrefix() }
 
 // Through returns the same bucket with its object store wrapped.
@@ -68,7 +68,7 @@ func (b Bucket) Of(at runlog.StateAddress) Files {
 
 func (b Bucket) isOwn(account string) bool { return b.Account() == "" || account == b.Account() }
 
-// keyBase returns the prefix that precedes the stack name in the keys that the given function builds.
+// keyBase returns the part of an object key before the stack name. The key argument is the function that builds the object key.
 func keyBase(store *state.Store, key func(store *state.Store, stack, region string) string) string {
 	const placeholder = "\x00"
 	base, _, _ := strings.Cut(key(store, placeholder, ""), placeholder)
@@ -104,7 +104,8 @@ func (b Bucket) ListLocks(ctx context.Context, name string) ([]runlog.StateAddre
 	})
 }
 
-// list returns the stacks that have a file below an account's prefix, and those that listShared finds under the shared keys.
+// list returns the stacks that have the given file under an account's prefix. It also calls listShared, to add the stacks stored without
+// an account prefix.
 func (b Bucket) list(ctx context.Context, account, name, file string, listShared func(context.Context) ([]state.Ref, error)) ([]runlog.StateAddress, error) {
 	refs, err := listShared(ctx)
 	if err != nil {
@@ -129,7 +130,7 @@ func (b Bucket) list(ctx context.Context, account, name, file string, listShared
 	if err := group.Wait(); err != nil {
 		return nil, err
 	}
-	// An interrupted move leaves a stack at both addresses. The one below the account's prefix takes precedence.
+	// An interrupted move leaves a stack's files both with and without the account prefix. The copy with the prefix takes precedence.
 	all = append(prefixed, all...)
 	slices.SortStableFunc(all, func(x, y runlog.StateAddress) int {
 		return cmp.Or(cmp.Compare(x.Name, y.Name), cmp.Compare(x.Account, y.Account), cmp.Compare(x.Region, y.Region))

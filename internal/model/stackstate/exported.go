@@ -17,7 +17,7 @@ const exportedVersion = 1
 // exportedFile records that `slipway export` has handed a stack to CloudFormation. It outlives the stack's state.
 type exportedFile struct {
 	Version int `json:"version"`
-	// StackID identifies CloudFormation's stack, so the file has no effect once that stack is deleted.
+	// StackID is the ID of the CloudFormation stack. Once that stack is deleted, this file has no effect.
 	StackID string `json:"stackId"`
 }
 

@@ -20,15 +20,15 @@ func (f Files) UpdateExports(ctx context.Context, commandRegion string, exports 
 	return errors.Join(err, f.store.UpdateExports(ctx, commandRegion, f.Name, f.Region, exports))
 }
 
-// searched pairs a store with the set of its stacks that a search may consider.
+// searched is a store to search, together with a scope that limits which of its stacks are considered.
 type searched struct {
 	*state.Store
 	scope    state.Scope
 	prefixed bool
 }
 
-// accountStores returns the stores that hold the stacks of this stack's account. If sameRegion is true, a search of these stores excludes
-// other regions.
+// accountStores returns the stores that can hold stacks in f's account. If sameRegion is true, a search of these stores excludes other
+// regions.
 func (f Files) accountStores(sameRegion bool) []searched {
 	regionFits := func(ref state.Ref) bool { return !sameRegion || ref.Region == state.Region(f.Region) }
 	inRegion := func(_ context.Context, ref state.Ref) (bool, error) { return regionFits(ref), nil }
@@ -52,12 +52,12 @@ func (f Files) accountStores(sameRegion bool) []searched {
 	}
 }
 
-// LookupExport finds an export in the stack's account and region, and the address of the stack that has it. The stack's own exports do
-// not count. It returns state.ErrNotFound if there is none.
+// LookupExport finds an export in the stack's account and region. It also returns the address of the exporting stack. It ignores the
+// stack's own exports, and returns state.ErrNotFound if there is no match.
 func (f Files) LookupExport(ctx context.Context, name string) (found state.Export, at runlog.StateAddress, err error) {
 	stores := f.accountStores(true)
 	if len(stores) > 1 {
-		stores = append(stores, stores[0]) // the producer may be moved to the account's prefix during the search
+		stores = append(stores, stores[0]) // search the account's prefix again, in case the exporting stack has just moved there
 	}
 	for _, s := range stores {
 		if found, err = s.LookupExportIn(ctx, s.scope, f.Region, name, f.ref()); !state.IsNotFound(err) {
@@ -84,7 +84,7 @@ func (f Files) ExportOwners(ctx context.Context, names []string) (map[string]sta
 // FindImporters returns the stacks in the account that import any of the given exports of this stack. If exportNames is empty, all of the
 // stack's exports count. The result unread lists the stacks whose imports can't be read.
 func (f Files) FindImporters(ctx context.Context, exportNames []string) (found []state.Importer, unread []state.Unread, err error) {
-	// The shared keys come first, so that a stack is not missed while it is moved.
+	// Search the shared keys before the account's prefix. Stacks move in that direction, so a concurrent move can't hide a stack.
 	for _, s := range slices.Backward(f.accountStores(false)) {
 		more, moreUnread, err := s.FindImportersIn(ctx, s.scope, f.Name, f.Region, exportNames)
 		if err != nil {

@@ -46,7 +46,7 @@ func (f Files) SaveSidecar(ctx context.Context, sidecar *state.Sidecar, etag str
 	return f.store.SaveSidecar(ctx, sidecar, etag)
 }
 
-// SaveRetainedAssets stores the assets of resources that outlive the state.
+// SaveRetainedAssets records the assets used by retained resources, which still exist after the state is deleted.
 func (f Files) SaveRetainedAssets(ctx context.Context, assets state.RetainedAssets) error {
 	return f.store.SaveRetainedAssets(ctx, f.Name, f.Region, assets)
 }
@@ -84,7 +84,7 @@ func (f Files) LoadLenient(ctx context.Context) (*state.Record, string, diag.Dia
 	return f.store.LoadLenient(ctx, f.Name, f.Region)
 }
 
-// Look is like Load, but is for callers that only read a value from the state.
+// Look is like Load, but for read-only use. It also accepts a newer state format that is marked as readable by this release.
 func (f Files) Look(ctx context.Context) (*state.Record, error) {
 	return f.store.Look(ctx, f.Name, f.Region)
 }
@@ -129,7 +129,7 @@ func (f Files) DeleteJournal(ctx context.Context, etag string) error {
 	return f.store.DeleteJournal(ctx, f.Name, f.Region, etag)
 }
 
-// LoadInstance returns the instance ID that an interrupted first deploy left.
+// LoadInstance returns the stack's instance ID, if an interrupted first deploy has saved one. A retried deploy uses the same ID.
 func (f Files) LoadInstance(ctx context.Context) (state.InstanceFile, error) {
 	return f.store.LoadInstance(ctx, f.Name, f.Region)
 }
@@ -139,7 +139,7 @@ func (f Files) DeleteInstance(ctx context.Context) error {
 	return f.store.DeleteInstance(ctx, f.Name, f.Region)
 }
 
-// DeleteTokens removes cdkd's create tokens.
+// DeleteTokens removes the file that holds cdkd's idempotency tokens for create requests.
 func (f Files) DeleteTokens(ctx context.Context) error {
 	return f.store.DeleteTokens(ctx, f.Name, f.Region)
 }
@@ -209,12 +209,13 @@ func (f Files) AheadOfPlan(ctx context.Context) context.Context {
 	return f.store.AheadOfPlan(ctx, f.Name, f.Region)
 }
 
-// AheadOfWork prefetches the files that a step reads under the lock.
+// AheadOfWork prefetches the files that a run reads while it holds the stack's lock.
 func (f Files) AheadOfWork(ctx context.Context) context.Context {
 	return f.store.AheadOfWork(ctx, f.Name, f.Region)
 }
 
-// AheadOfMore prefetches the files that a step reads if it has the state cached.
+// AheadOfMore prefetches the lock and the state's ETag. A run that has cached the state needs only these to check that its copy is
+// current.
 func (f Files) AheadOfMore(ctx context.Context) context.Context {
 	return f.store.AheadOfMore(ctx, f.Name, f.Region)
 }

@@ -26,7 +26,7 @@ type Listed struct {
 	runlog.StateAddress
 	// Object describes the state file. Its Key is "" if the stack has only a lock.
 	Object objectstore.Info
-	// Locked and Journal are true if the stack has a lock and a rollback journal.
+	// Locked is true if the stack has a lock. Journal is true if the stack has a rollback journal.
 	Locked, Journal bool
 	// LastRun is the newest run in the history that Slipway shares with cdkd, or "".
 	LastRun string
@@ -34,7 +34,8 @@ type Listed struct {
 	Err error
 }
 
-// AccountCache remembers the accounts of state files under the shared keys, by ETag. Its zero value is empty. It is safe for concurrent use.
+// AccountCache caches which account each state file belongs to, for files whose key has no account prefix. An entry is valid for one ETag.
+// The zero value is an empty cache. It is safe for concurrent use.
 type AccountCache struct{ byKey sync.Map }
 
 type cachedAccount struct{ etag, account string }
@@ -61,8 +62,8 @@ func (b Bucket) Inventory(ctx context.Context, cache *AccountCache) ([]Listed, e
 			group.Go(func() error { b.findAccount(ctx, &all[i], cache); return nil })
 		}
 	}
-	_ = group.Wait() // each stack has its own error
-	// An interrupted move leaves a stack at both addresses. The one below the account's prefix takes precedence.
+	_ = group.Wait() // errors are stored in each stack's Err field instead
+	// An interrupted move leaves a stack's files both with and without the account prefix. The copy with the prefix takes precedence.
 	slices.SortFunc(all, func(x, y Listed) int {
 		return cmp.Or(cmp.Compare(x.Account, y.Account), cmp.Compare(x.Region, y.Region), cmp.Compare(x.Name, y.Name), cmp.Compare(x.rank(), y.rank()))
 	})

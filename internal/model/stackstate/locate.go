@@ -21,8 +21,8 @@ import (
 // the bucket's own account, Locate reads nothing. The caller must therefore use Files.Occupant to check that the state at the address
 // really belongs to the stack.
 //
-// The argument assumed is the account that the user has specified for a state that records no account. If the argument is empty, Locate
-// still returns the address of such a state, but Occupant returns an error that asks the user for the account.
+// Some states don't record their account. The argument assumed is the account that the user has specified for that case. If assumed is
+// empty, Locate still returns the address of such a state, but Occupant returns an error that asks the user for the account.
 func (b Bucket) Locate(ctx context.Context, ref runlog.StackRef, assumed string) (runlog.StateAddress, error) {
 	at := runlog.StateAddress{StackRef: ref}
 	if folder, _, _ := strings.Cut(ref.Name, "/"); folder == state.AccountsFolder || strings.Contains(ref.Account+ref.Region, "/") {
@@ -60,7 +60,7 @@ func (b Bucket) Find(ctx context.Context, ref runlog.StackRef) (Files, error) {
 	return b.Of(at), err
 }
 
-// heldByOtherAccount reports whether the shared keys of a stack hold the state of an account other than the given one.
+// heldByOtherAccount reports whether the state at a stack's shared (unprefixed) keys belongs to a different account than the given one.
 func (b Bucket) heldByOtherAccount(ctx context.Context, account string, ref state.Ref) (bool, error) {
 	owner, _, err := b.sharedAccount(ctx, ref.Stack, ref.Region)
 	return cmp.Or(owner, b.Account(), account) != account, err
@@ -108,7 +108,7 @@ func (f Files) Confirm(ctx context.Context, exists bool) error {
 	if f.bucket.isOwn(f.Account) || f.AccountPrefix && (exists || nested) {
 		return nil
 	}
-	assumed := f.Account // if the state records no account, repeat the assumption that led to this address
+	assumed := f.Account // if the state records no account, assume the same account as when this address was located
 	if f.AccountPrefix {
 		assumed = f.bucket.Account()
 	}
@@ -121,7 +121,7 @@ func (f Files) Confirm(ctx context.Context, exists bool) error {
 	case exists || f.AccountPrefix || nested:
 		return nil
 	}
-	// Locate may have chosen the shared keys only because this run holds their lock.
+	// Locate may have inferred the account from this run's own lock, which proves nothing. Check the account of the nested stacks instead.
 	account, err := f.bucket.nestedAccount(ctx, f.Name, f.Region)
 	if err == nil && account != f.Account {
 		err = f.moved()
@@ -171,7 +171,7 @@ func (b Bucket) sharedAccount(ctx context.Context, name, region string) (account
 	rec, _, _, err := b.shared.LoadLenient(ctx, name, region)
 	switch {
 	case state.IsNotFound(err):
-		// A move or a destroy deletes the sidecar after the state.
+		// The sidecar may still record the account, because a move or a destroy deletes the state first.
 		if account, err = b.accountOf(ctx, nil, sidecar); account == "" && err == nil {
 			account, err = b.nestedAccount(ctx, name, region)
 		}
@@ -183,7 +183,8 @@ func (b Bucket) sharedAccount(ctx context.Context, name, region string) (account
 		return "", false, err
 	}
 	if sidecar == nil {
-		// A first deploy may have saved both the sidecar and the state since the sidecar was last read. A deploy saves the sidecar first.
+		// Read the sidecar again, because a first deploy may have saved both files since the last read. A deploy saves the sidecar before the
+		// state.
 		if sidecar, _, err = b.shared.LoadSidecar(ctx, name, region); err != nil && !unreadable(err) && !state.IsNotFound(err) {
 			return "", false, err
 		}
@@ -239,7 +240,7 @@ func (b Bucket) accountOf(ctx context.Context, rec *state.Record, sidecar *state
 		}
 		runID := sidecar.Next.RunID
 		if runID == "" && len(sidecar.Cleanup) > 0 {
-			runID = sidecar.Cleanup[0].RunID // a failed first deploy can leave a resource to clean up and no state
+			runID = sidecar.Cleanup[0].RunID // a failed first deploy may save no state but still leave a resource to clean up
 		}
 		if account, err := b.runAccount(ctx, runID); account != "" || err != nil {
 			return account, err
@@ -285,7 +286,7 @@ func arnAccount(rec *state.Record, own string) string {
 	return found
 }
 
-// unreadable reports whether a file exists and is damaged or too new.
+// unreadable reports whether err means that a file is damaged or was written in a newer format.
 func unreadable(err error) bool {
 	_, newer := errors.AsType[*state.VersionError](err)
 	return newer || state.IsDamaged(err)

@@ -132,13 +132,13 @@ func (m move) transfer(ctx context.Context) error {
 	if err != nil {
 		return err
 	}
-	// The account is checked after the files were read. A late retry of the move must not take the files of another
-	// stack that has since taken over the keys.
+	// Check the account only after reading the files. Another stack may have taken over these keys, and a late retry must not move that
+	// stack's files.
 	account, _, err := m.Bucket.sharedAccount(ctx, m.Stack.Name, m.Stack.Region)
 	if err != nil || len(files) == 0 || cmp.Or(account, m.Stack.Account) != m.Stack.Account {
 		return err
 	}
-	// The files that record the account come last. The other files keep their order.
+	// Sort the sidecars and the top-level state last, because they record the account. The other files keep their order.
 	var last []string
 	for _, name := range stacks {
 		if name != from.Name {
@@ -171,7 +171,8 @@ func (m move) transfer(ctx context.Context) error {
 	return m.delete(ctx, files)
 }
 
-// read returns the files of the stack and of its nested stacks, without locks and queues, and the names of these stacks.
+// read returns the files to move for the stack and its nested stacks, excluding locks and queues. It also returns the names of these
+// stacks.
 func (m move) read(ctx context.Context) (files []movedFile, stacks []string, err error) {
 	from, to := m.ends()
 	for _, key := range []func(*state.Store, string, string) string{(*state.Store).StateKey, (*state.Store).SidecarKey} {

@@ -91,7 +91,8 @@ func TestTheAccountOfStateUnderTheSharedKeysIsWorkedOut(t *testing.T) {
 	bucket := [2]string{"AWS::S3::Bucket", "arn:aws:s3:::b"}
 	for name, c := range map[string]struct {
 		prepare func(fixture)
-		// shared are the accounts, besides the bucket's own, for which Locate returns the shared keys.
+		// shared lists the other accounts for which Locate must return the shared (unprefixed) keys. The bucket's own account always gets those
+		// keys.
 		shared []string
 	}{
 		"nothing":      {func(fixture) {}, nil},
@@ -216,8 +217,8 @@ func TestListsNameEveryAccount(t *testing.T) {
 	}
 }
 
-// occupied stores dev's stack under the shared keys, and creates a run in the bucket's own account that needs those
-// keys.
+// occupied stores a stack of the dev account under the shared (unprefixed) keys. It then creates a run that needs the same keys for a
+// stack in the bucket's own account.
 func occupied(t *testing.T) (fixture, runlog.Header) {
 	f := newFixture(t)
 	for _, name := range []string{"web", "web~Inner", "webshop"} {
@@ -228,7 +229,7 @@ func occupied(t *testing.T) (fixture, runlog.Header) {
 	return f, f.lock(web(own), "mover")
 }
 
-// moved returns what a bucket must hold after the move.
+// moved returns the expected contents of the bucket after the move.
 func moved(before map[string]string) map[string]string {
 	after := map[string]string{}
 	for key, body := range before {
@@ -262,7 +263,7 @@ func TestAMoveSurvivesACrashAtEveryCall(t *testing.T) {
 		if done = err == nil; !done && !errors.Is(err, errCrash) {
 			t.Fatalf("crash at call %d: %v", crashAt, err)
 		}
-		// A reader finds the whole stack at every point.
+		// Wherever the move was interrupted, a reader must find both the stack and its nested stack.
 		for _, name := range []string{"web", "web~Inner"} {
 			files, err := f.Find(t.Context(), runlog.StackRef{Account: dev, Region: region, Name: name})
 			f.check(err)
@@ -273,7 +274,7 @@ func TestAMoveSurvivesACrashAtEveryCall(t *testing.T) {
 		f.check(stackstate.Mover{Bucket: f.Bucket, Log: f.log}.Finish(t.Context(), h))
 		want := moved(before)
 		if crashAt == 0 {
-			want = before // the lock at the new address was never acquired
+			want = before // nothing moves, because the crash came before the new address was locked
 		}
 		if got := f.contents(); !maps.Equal(got, want) {
 			t.Fatalf("crash at call %d: the bucket has %v", crashAt, slices.Sorted(maps.Keys(got)))
@@ -281,7 +282,7 @@ func TestAMoveSurvivesACrashAtEveryCall(t *testing.T) {
 	}
 }
 
-// A nested stack with orphans keeps its state after its parent has gone.
+// A nested stack with retained resources keeps its state after its parent is destroyed.
 func TestANestedStackWithoutItsParentIsMovedToo(t *testing.T) {
 	for crashAt, done := 1, false; !done; crashAt++ {
 		f := newFixture(t)
@@ -339,7 +340,8 @@ func TestAMoveIsRefusedAndChangesNothing(t *testing.T) {
 	}
 }
 
-// A mover is held up before one of its calls. Meanwhile another process finishes the move, and the moved stack changes.
+// The process that moves a stack stalls before one of its store calls. Meanwhile, another process finishes the move, and the moved stack
+// changes.
 func TestAMoverThatWasHeldUpLeavesTheMovedStackAlone(t *testing.T) {
 	for name, change := range map[string]func(f fixture, key string){
 		"updated": func(f fixture, key string) {

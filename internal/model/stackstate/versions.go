@@ -11,7 +11,7 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/state"
 )
 
-// History has the versions of a stack's state and sidecar that the bucket's versioning has kept. It is not safe for concurrent use.
+// History holds the S3 object versions of a stack's state and sidecar files. It is not safe for concurrent use.
 type History struct {
 	// States are the versions of the state, newest first. There is at least one.
 	States []objectstore.Version
@@ -152,8 +152,8 @@ func (h *History) sidecar(ctx context.Context, v objectstore.Version) (*state.Si
 	return h.read[v.ID], nil
 }
 
-// OtherAccount returns the account that a readable version belongs to, if it differs from the stack's account. This can happen because
-// releases up to 0.2.0 stored the stacks of all accounts under the same keys. See Locate for the argument assumed.
+// OtherAccount returns the account of a state version if it differs from the stack's account. The version must be readable. The accounts
+// can differ because releases up to 0.2.0 stored the stacks of all accounts under the same keys. See Locate for the argument assumed.
 func (h *History) OtherAccount(ctx context.Context, snap Snapshot, assumed string) (string, error) {
 	sidecar := snap.Sidecar
 	if snap.Generation != nil {

@@ -43,7 +43,7 @@ func mergeType(name string, spec *serviceSpec, reg *registry, stats *statistics)
 		specProperties = s.Properties
 	}
 	t.Definition = *m.object(s != nil, specProperties, settable)
-	// A read-only property may reappear in one of the schema's alternatives.
+	// Remove read-only properties again, because one of the schema's alternative branches may have added them back.
 	maps.DeleteFunc(t.Properties, func(name string, _ *schema.Property) bool { return onlyAttribute(s, t, name) })
 	m.attributes(t, s)
 	if s != nil {
@@ -150,8 +150,8 @@ func onlyAttribute(s *specResource, t *schema.Type, name string) bool {
 		!slices.Contains(resourcetype.Of(t.Name).DocumentedInputs, name)
 }
 
-// attributes sets the type's attributes: those of the service specification, and every read-only path of the registry under its dotted
-// name.
+// attributes sets the type's Fn::GetAtt attributes. It combines the attributes in the service specification with the registry's read-only
+// paths, written as dotted names.
 func (m *merger) attributes(t *schema.Type, s *specResource) {
 	if resourcetype.Of(t.Name).HadIDAttribute {
 		t.Attributes["Id"] = &schema.Property{Kind: schema.KindString}

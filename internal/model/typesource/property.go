@@ -13,7 +13,8 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/schema"
 )
 
-// merger builds the definitions of one type from both sources at once. Either side may be missing.
+// merger builds one type's definitions from the CDK's service specification and the registry schema together. Either source may be
+// missing.
 type merger struct {
 	spec  *serviceSpec
 	reg   *regType
@@ -31,7 +32,8 @@ type pair struct {
 	tag  bool
 }
 
-// alternative is one shape a value may have, in one source or (once matched) in both.
+// alternative is one of the types that a value may have, such as a string or a list. It comes from one source, or from both after the
+// match method has paired them.
 type alternative struct {
 	kind schema.PropertyKind
 	spec *specType
@@ -284,7 +286,7 @@ func (m *merger) limits(p *schema.Property, a alternative, both bool) {
 	case both && len(spec) > 0:
 		m.stats.specOnlyEnums++
 	case both && len(reg) > 0:
-		// The registry's enum is what Cloud Control validates a model against.
+		// Keep the registry's enum, because Cloud Control validates requests against it.
 		m.stats.registryOnlyEnums++
 		p.Enum = merged(nil, reg)
 	case !both:
