@@ -5,15 +5,15 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/provider"
 )
 
-// documents is the format of headers, operations and events, wherever a store keeps them.
+// documents is the versioned JSON format in which all stores encode headers, operations and events.
 var documents = format.Document{Member: "v", Newest: EventVersion}
 
 // Encode renders a Header, an Op or an Event for a store.
 func Encode(entry any) ([]byte, error) { return documents.Encode(entry) }
 
 // Decode decodes a stored entry into a *Header, an *Op or an *Event. The `file` argument is the name that the entry is stored under. If
-// this release can't read the entry, Decode returns an error from package format. It does so too for an operation with a handle from a
-// newer release, because only that release can determine the operation's outcome.
+// this release can't read the entry, Decode returns an error from package format. Decode also rejects an operation whose provider handle
+// was written by a newer release, because only that release can determine the operation's outcome.
 func Decode(file string, body []byte, entry any) error {
 	if err := documents.Decode(file, body, entry); err != nil {
 		return err

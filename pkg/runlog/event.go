@@ -36,7 +36,8 @@ const (
 	StackFinished  EventType = "STACK_FINISHED"
 	// WaitingForLock reports that the stack is locked. Message has the lock's owner and this run's place in the queue.
 	WaitingForLock EventType = "WAITING_FOR_LOCK"
-	// ApprovalRequested and Queued report that a run waits for an approval, or for capacity or an earlier run. Message has the details.
+	// ApprovalRequested reports that a run is waiting for an approval. Queued reports that a run is waiting for capacity or for an earlier
+	// run. Message has the details.
 	ApprovalRequested EventType = "APPROVAL_REQUESTED"
 	Queued            EventType = "QUEUED"
 	// RunningMacros reports that planning waits for the template's macros.

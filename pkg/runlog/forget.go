@@ -8,9 +8,9 @@ import (
 
 // Forgetter is a Store that can delete closed runs. Both methods are idempotent, and finish an interrupted deletion.
 type Forgetter interface {
-	// ForgetEvents deletes all events of a run except the last, which followers of the run wait for.
+	// ForgetEvents deletes all events of a run except the final event. Clients that watch the run wait for that event.
 	ForgetEvents(ctx context.Context, runID string) error
-	// Forget deletes all of a run, its header last.
+	// Forget deletes all of a run's data. It deletes the header last.
 	Forget(ctx context.Context, h Header) error
 }
 

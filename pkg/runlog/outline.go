@@ -5,9 +5,9 @@ import "github.com/slipway-cdk/slipway/pkg/construct"
 // PlannedMore carries the rest of an Outline that is too long for one event.
 const PlannedMore EventType = "PLANNED_MORE"
 
-// Outline is the part of a plan that every follower of the run may see: names and order, but no values.
+// Outline is the part of a plan that anyone who watches the run may see. It has the operations' names and order, but no property values.
 type Outline struct {
-	// PlanRun is the ID of the run that produced the plan that was shown before the current run began.
+	// PlanRun is the ID of the earlier plan run whose result the user saw before starting this run.
 	PlanRun    string      `json:"planRun,omitempty"`
 	Operations []PlannedOp `json:"operations"`
 }

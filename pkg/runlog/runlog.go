@@ -45,7 +45,7 @@ const (
 // Result is how a run ended.
 type Result string
 
-// The results. PARTIAL: finished, but something was skipped or left behind.
+// The possible results of a run. PARTIAL means that the run finished, but skipped something or left something behind.
 const (
 	ResultSucceeded Result = "SUCCEEDED"
 	ResultFailed    Result = "FAILED"
@@ -108,16 +108,17 @@ type Header struct {
 	Stack   StackRef `json:"stack"` // zero for a deployment's run
 	Root    string   `json:"root"`  // the deployment run this one belongs to, or RunID itself
 	Parent  string   `json:"parent,omitempty"`
-	Owner   string   `json:"owner"` // the lock owner string of this run
+	Owner   string   `json:"owner"` // the owner name that this run writes into its lock
 	// AccountPrefix is the value of StateAddress.AccountPrefix for the run's stack.
 	AccountPrefix bool `json:"accountPrefix,omitempty"`
-	// Moving lists stacks of other accounts whose state occupies S3 keys that this run needs. The run moves each stack's state under the
-	// prefix of that stack's account.
+	// Moving lists stacks of other accounts whose state is stored at the S3 keys that this run needs for its own state. The run frees those
+	// keys by moving each listed stack's state under that stack's account prefix.
 	Moving []StackRef `json:"moving,omitempty"`
 
 	Status Status `json:"status"`
 	Result Result `json:"result,omitempty"`
-	// Epoch grows by one at every fence. An intent or result written under an older epoch is refused.
+	// Epoch is incremented each time the run is fenced for recovery. The store rejects an operation record that is written with an older
+	// epoch.
 	Epoch int `json:"epoch"`
 	// Decision is the sequence number of the last decision that the engine's Next step made. Waves counts the decisions that started a wave.
 	Decision int `json:"decision"`
@@ -125,7 +126,7 @@ type Header struct {
 	// Execution is the name of the state machine execution that currently executes the run. If SecretNames is true, Execution is empty until
 	// the execution has started.
 	Execution string `json:"execution,omitempty"`
-	// SecretNames is true if callers can't compute the names of the executions that the control plane starts for the run.
+	// SecretNames is true if the control plane gives the run's Step Functions executions names that callers can't predict.
 	SecretNames bool `json:"secretNames,omitempty"`
 	// Inline is true if this is the run of a deployment's only stack, and it runs inside the deployment's execution. Execution is then the
 	// name of the deployment's execution.
@@ -191,8 +192,8 @@ type OpError struct {
 // Op is the run log's record of one operation.
 type Op struct {
 	OpID      string   `json:"opId"`
-	Kind      string   `json:"kind"`   // plan.OperationKind
-	Action    string   `json:"action"` // plan.Action
+	Kind      string   `json:"kind"`   // a plan.OperationKind value
+	Action    string   `json:"action"` // a plan.Action value
 	LogicalID string   `json:"logicalId"`
 	Type      string   `json:"type,omitempty"`
 	Attempt   int      `json:"attempt"`
@@ -201,7 +202,7 @@ type Op struct {
 	Wave      int      `json:"wave"`
 	Status    OpStatus `json:"status"`
 	Lease     Lease    `json:"lease,omitzero"`
-	// Before is the resource's state entry when the intent was written. It is absent if there was none.
+	// Before is the resource's state entry before the operation started. It is absent if the resource had no entry.
 	Before json.RawMessage `json:"before,omitempty"`
 	// After is the resource's state entry after the operation. It is absent if the resource was deleted.
 	After json.RawMessage `json:"after,omitempty"`
@@ -250,7 +251,7 @@ type Op struct {
 
 // Filter narrows ListRuns. Fields with the zero value match everything.
 type Filter struct {
-	Stack StackRef // matched by the fields that are set
+	Stack StackRef // only the non-empty fields of the StackRef must match
 	Root  string
 	// Open excludes CLOSED runs. The cost of such a listing does not grow with the number of closed runs.
 	Open  bool

@@ -1,6 +1,6 @@
 // Package carried caches the run log for a process that executes ("carries") runs itself. Runs that this process created are read from
-// memory. Another process writes to those runs only if it considers this process dead and fences them. The store then rejects this
-// process's next write, and later reads go to the store.
+// memory. Another process writes to such a run only if it considers this process dead. It first fences the run, which makes the store
+// reject this process's next write. From then on, this process reads the run from the store.
 //
 // A cached header can therefore be stale. That is safe, because the next write fails, just as it would if the process had been delayed
 // after an uncached read. To be sure that the run has not been fenced, call [Log.Standing], which reads the store.
@@ -69,7 +69,8 @@ func (l *Log) UpdateHeader(ctx context.Context, h runlog.Header) (runlog.Header,
 	return stored, nil
 }
 
-// ListRuns implements runlog.Store. If this process created a root run, it also created all runs below it.
+// ListRuns implements runlog.Store. It lists a root run's descendants from the cache if this process created the root run, because the
+// process then created all the descendants too.
 func (l *Log) ListRuns(ctx context.Context, f runlog.Filter) ([]runlog.Header, error) {
 	if f.Root != "" && f == (runlog.Filter{Root: f.Root}) {
 		if list, ok := l.Memory.below(f.Root, l.Clock.Now()); ok {

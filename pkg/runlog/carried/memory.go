@@ -37,7 +37,7 @@ type remembered struct {
 	under  map[string]int
 }
 
-// view is a run's write count at the start of a read from the store.
+// view records how many writes to a run had started when a read from the store began. It is used to detect a write that overlaps the read.
 type view struct {
 	run    *remembered
 	writes int
@@ -134,7 +134,8 @@ func (m *Memory) look(runID string) view {
 // still reports whether this process has written nothing to the run since the read began.
 func (v view) still() bool { return v.run != nil && len(v.run.under) == 0 && v.run.writes == v.writes }
 
-// found compares the stored header with the cached one.
+// found compares a header that was just read from the store with the cached header. If the versions differ, it marks the run's cache as
+// stale.
 func (m *Memory) found(v view, h runlog.Header, now time.Time) {
 	m.mu.Lock()
 	defer m.mu.Unlock()

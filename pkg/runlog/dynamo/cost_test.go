@@ -226,7 +226,7 @@ func TestRunsOfAnEarlierReleaseAreListedWithTheirStack(t *testing.T) {
 	h.clock.Advance(30 * time.Minute)
 	asEarlierRelease("during")
 	h.deploy("exactly", "A")
-	h.store = &dynamo.Store{Client: h.table, Table: "t", Clock: h.clock} // a new process must not overwrite the first-pointer marker
+	h.store = &dynamo.Store{Client: h.table, Table: "t", Clock: h.clock} // simulate a new process, which must not overwrite the marker item (see pointers.go)
 	h.deploy("after", "A")
 	want(0, "after-A exactly-A during first before")
 	want(3, "after-A exactly-A during")

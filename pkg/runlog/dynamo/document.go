@@ -76,7 +76,8 @@ func (s *Store) discard(ctx context.Context, object string) {
 	_ = s.Objects.Delete(ctx, object, objectstore.Condition{})
 }
 
-// hideNotFound hides ErrNotFound, so that a lost overflow object is not mistaken for an entry that was never written.
+// hideNotFound keeps err from matching ErrNotFound. If the S3 object of an oversized document is missing, callers must not conclude that
+// the document was never written.
 func hideNotFound(err error) error {
 	if errors.Is(err, objectstore.ErrNotFound) {
 		return errors.New("the object is gone")

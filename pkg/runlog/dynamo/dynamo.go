@@ -8,10 +8,10 @@
 //	stack#runs#{name}                {time}#{id} a pointer to one run of the stacks with that name
 //	stack#runs                       since       the time of the first pointer
 //
-// Each item has a JSON document and the few attributes that conditions and indexes need. Writes that must be atomic use a transaction,
-// and reads that decisions depend on are strongly consistent. The indexes list runs, newest first. Operations have their own partitions
-// because they contain resource state, which not every follower of a run may read. IAM conditions can restrict partition keys, but not
-// sort keys (https://docs.aws.amazon.com/amazondynamodb/latest/developerguide/specifying-conditions.html).
+// Each item has a JSON document and the few attributes that conditions and indexes need. Writes that must be atomic use a transaction. A
+// read is strongly consistent if a decision depends on it. The indexes list runs, newest first. Operations contain resource state, which
+// some users who may watch a run must not read. Operations therefore have their own partitions, because IAM conditions can restrict
+// partition keys, but not sort keys (https://docs.aws.amazon.com/amazondynamodb/latest/developerguide/specifying-conditions.html).
 package dynamo
 
 import (
@@ -46,7 +46,8 @@ type Store struct {
 	// events get their TTL when they are written. That saves Expire one request per event.
 	Retention time.Duration
 
-	// marked is true once this process knows that the table has the marker item with the time of the first pointer (see pointers.go).
+	// marked is true once this process knows that the table has the marker item. That item records when the table started to index runs by
+	// stack (see pointers.go).
 	marked atomic.Bool
 }
 
@@ -64,10 +65,10 @@ var _ API = (*dynamodb.Client)(nil)
 
 var _ runlog.Store = (*Store)(nil)
 
-// fenceGrace is how long UpdateHeader waits after it fences a run. The process that fenced the run reads the run's operations next, and
-// must see every accepted intent. An intent is accepted if its transaction checked the header before the fence, but its item may become
-// visible a moment later. The reason is that DynamoDB applies a transaction item by item, and does not isolate queries from it
-// (https://docs.aws.amazon.com/amazondynamodb/latest/developerguide/transaction-apis.html, "Isolation levels").
+// fenceGrace is how long UpdateHeader waits after it fences a run, which blocks further writes of operations. The caller reads the run's
+// operations next, and must see every accepted write. A write is accepted if its transaction checked the header before the fence, but the
+// item may become visible a moment later. The reason is that DynamoDB applies a transaction item by item, and does not isolate queries
+// from it (https://docs.aws.amazon.com/amazondynamodb/latest/developerguide/transaction-apis.html, "Isolation levels").
 const fenceGrace = time.Second
 
 // CreateRun implements runlog.Store.

@@ -105,7 +105,7 @@ func TestDocumentsThatAreTooLargeForAnItemGoToTheObjectStore(t *testing.T) {
 	if events, err := s.Events(t.Context(), "r", ""); err != nil || len(events) != 2 || events[1].Message != large {
 		t.Fatalf("%d events came back, %v", len(events), err)
 	}
-	// Each stored document has one object, and rejected documents have none.
+	// Each stored document has one S3 object. Rejected writes leave no S3 object behind.
 	wantObjects(t, s.Objects, 4)
 	h.Failure = nil
 	if _, err := s.UpdateHeader(t.Context(), h); err != nil {

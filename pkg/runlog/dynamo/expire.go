@@ -64,7 +64,7 @@ func (s *Store) expireItem(ctx context.Context, item map[string]types.AttributeV
 		_, err := s.Client.UpdateItem(ctx, &dynamodb.UpdateItemInput{
 			TableName: &s.Table, Key: key(textOf(item, "pk"), textOf(item, "sk")),
 			UpdateExpression:          aws.String("SET #expires = :at"),
-			ConditionExpression:       aws.String("attribute_exists(pk)"), // an update would recreate a deleted item
+			ConditionExpression:       aws.String("attribute_exists(pk)"), // without this condition, UpdateItem would recreate a deleted item
 			ExpressionAttributeNames:  map[string]string{"#expires": ExpiryAttribute},
 			ExpressionAttributeValues: map[string]types.AttributeValue{":at": number(at.Unix())},
 		})

@@ -88,7 +88,7 @@ func (s *Store) putOp(ctx context.Context, runID string, in runlog.Status, op ru
 		_, err := s.Client.TransactWriteItems(ctx, tx)
 		return err
 	})
-	if len(failedConditions(err)) > 0 { // After any other error, the item may have been written, so its overflow object must be kept.
+	if len(failedConditions(err)) > 0 { // Only a failed condition proves that no item refers to the S3 object.
 		s.discard(ctx, overflow)
 	}
 	return err
@@ -104,7 +104,8 @@ func (s *Store) whyRejected(ctx context.Context, runID string, in runlog.Status,
 	case textOf(h, "status") != string(in) || intOf(h, "epoch") != int64(op.Epoch):
 		return runlog.ErrFenced
 	case headerFailed:
-		// The run was fenced during the write but no longer is. Nothing shows that the version is stale.
+		// The condition on the header failed during the write, although the header matches now. Report ErrFenced, because there is no evidence of
+		// a version conflict.
 		return runlog.ErrFenced
 	}
 	return runlog.ErrConflict

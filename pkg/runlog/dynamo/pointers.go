@@ -23,9 +23,10 @@ const (
 	pointerPartitions = StackPartitions + "runs"
 	markerSort        = "since"
 
-	// upgradeTime is how long Lambda functions of an earlier release may still create runs after the first pointer was written.
+	// upgradeTime allows for an upgrade in progress. For this long after the first pointer item is written, Lambda functions of the earlier
+	// release may still create runs that have no pointer.
 	upgradeTime = time.Hour
-	// filteredPage is the smallest page of a query that skips the pointers of other accounts or regions.
+	// filteredPage is the minimum page size when a query for a stack's runs also filters by account or region.
 	filteredPage = 100
 )
 
@@ -57,7 +58,7 @@ func (s *Store) createWithPointer(ctx context.Context, h runlog.Header) error {
 		return err
 	})
 	if len(failedConditions(err)) == 0 {
-		return err // the write may have succeeded, so keep the header's overflow object
+		return err // the write may have succeeded, so keep the S3 object of an oversized header
 	}
 	// This same request may have written the existing header, if its first response was lost.
 	existing, err := s.get(ctx, runKey(h.RunID), headerSort)

@@ -71,7 +71,7 @@ func transient(err error) bool {
 			case reasonConflict, reasonCapacity, reasonThrottled:
 				found = true
 			case "", "None":
-			default: // a permanent reason
+			default: // any other cancellation reason is permanent
 				return false
 			}
 		}

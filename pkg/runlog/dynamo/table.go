@@ -33,7 +33,8 @@ const (
 	opSortEnd    = "op$"
 )
 
-// The prefixes of the partitions that every follower of runs may read: headers and events, and each stack's current run.
+// The partition key prefixes that anyone who watches runs may read. RunPartitions holds headers and events. StackPartitions holds each
+// stack's current run.
 const (
 	RunPartitions   = "run#"
 	StackPartitions = "stack#"

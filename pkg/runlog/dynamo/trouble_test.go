@@ -20,7 +20,7 @@ type faultyAPI struct {
 	n atomic.Int64
 }
 
-// refused returns the error of a call that is refused.
+// refused returns the error to inject into call number n, or nil.
 func refused(n int64, transaction bool) error {
 	switch {
 	case n%3 != 0:

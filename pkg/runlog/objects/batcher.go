@@ -122,7 +122,8 @@ func (d *batcher) submit(ctx context.Context, arrived func(), c change) error {
 	return known(err, answered)
 }
 
-// known returns the result of a change. If there is none, the process died while writing the batch.
+// known returns err if the queued change received a result. A missing result means that the writing process died in the middle of the
+// batch, so the function exits the goroutine.
 func known(err error, answered bool) error {
 	if !answered {
 		runtime.Goexit()
@@ -167,7 +168,7 @@ func (d *batcher) submitAndFlush(ctx context.Context, arrived func(), c change) 
 		err = a.Failure(d.runID)
 	}
 	if err != nil {
-		// If another process has written to the run, apply the change to the stored object.
+		// The write may have failed because another process has written to the run. Submit the change again, against the stored object.
 		err = errors.Join(d.submit(ctx, arrived, c), err)
 	}
 	return err
@@ -236,7 +237,7 @@ func (d *batcher) write(ctx context.Context, batch []*queuedChange) {
 			}
 		}
 		if len(refused) > 0 && !fresh {
-			// The cached object may be stale, and the callers may have read a newer one.
+			// The changes were rejected against a cached object, which may be older than the one that the callers read. Drop the cache and try again.
 			d.etag = ""
 			continue
 		}
@@ -274,7 +275,7 @@ func (d *batcher) write(ctx context.Context, batch []*queuedChange) {
 		}
 		d.etag = ""
 		wait := firstWait << min(n, waitSteps)
-		// The body has this write's random mark, so competing writers wait for different times.
+		// Derive the jitter from the body. The body contains a random ID, so competing writers wait for different times.
 		jitter := time.Duration(crc32.ChecksumIEEE(body)) % (wait / 2)
 		if err := d.store.clock().Sleep(ctx, wait/2+jitter); err != nil {
 			answer(batch, err)

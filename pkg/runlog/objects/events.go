@@ -85,8 +85,8 @@ func (doc *runDocument) add(id string, body []byte) error {
 	return nil
 }
 
-// putEvent writes an event. If this process executes the run, the first events and the final one are stored with the header, and so cost
-// no request.
+// putEvent writes an event. If this process executes the run, the earliest events and the final event are stored in the same object as the
+// header, so they need no extra request.
 func (s *Store) putEvent(ctx context.Context, e runlog.Event, body []byte) error {
 	if _, ok := s.Objects.(writeBehind); ok {
 		ours, err := s.batcher(e.RunID).amend(ctx, func(doc *runDocument) (bool, error) { return false, doc.add(e.ID, body) })

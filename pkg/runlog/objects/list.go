@@ -129,7 +129,8 @@ func (s *Store) listRuns(ctx context.Context, f runlog.Filter) ([]runlog.Header,
 		out = append(out, found...)
 		entries = entries[n:]
 	}
-	// Two runs may have the same time, and a rejected CreateRun may have left a second entry for a run.
+	// Break ties in the creation time by run ID. Then remove duplicates, because a rejected CreateRun may have left a second list entry for a
+	// run.
 	slices.SortStableFunc(out, func(a, b runlog.Header) int {
 		return cmp.Or(b.CreatedAt.Compare(a.CreatedAt), strings.Compare(b.RunID, a.RunID))
 	})

@@ -10,17 +10,18 @@
 //
 // # The fence
 //
-// An intent must be rejected once the run's status or epoch has changed, but an object store has no transactions across objects. Each run
-// therefore has one authoritative object. That object holds the header, plus the version and key of each operation's record. PutOp first
-// writes the record under a unique key, where no reader looks. It then updates the run's object with If-Match to refer to the record. A
-// fence updates the same object, so fences and intents are strictly ordered. An intent after the fence is rejected, and an intent before
-// the fence is visible to every later reader. A crash between PutOp's two writes leaves only an unreferenced object.
+// An operation's intent is the record that is written before the provider is called. It must be rejected once the run has been fenced by a
+// change of its status or epoch. An object store has no transactions across objects, so each run has one authoritative object. That object
+// holds the header, plus the version and key of each operation's record. PutOp first writes the record under a unique key, where no reader
+// looks. It then updates the run's object with If-Match to refer to the record. A fence updates the same object, so fences and intents are
+// strictly ordered. An intent after the fence is rejected, and an intent before the fence is visible to every later reader. A crash
+// between PutOp's two writes leaves only an unreferenced object.
 //
 // Every step rewrites the run's object. Storing the operation records separately keeps that object small, at about 90 bytes per operation.
 // Writers in one process don't compete for the object: changes that arrive during a write are batched into the next write (batcher.go).
 //
-// Outside forget.go, the package deletes only entries of the open list. A lifecycle rule can expire objects below slipway/log by age,
-// provided that no open run is that old.
+// Except in forget.go, the package deletes nothing but entries in the list of open runs. An S3 lifecycle rule can expire the objects under
+// slipway/log, provided that no open run is older than the rule's expiration age.
 package objects
 
 import (
@@ -60,11 +61,11 @@ type Store struct {
 	// Clock is used for the delays between retries. Nil means the real clock.
 	Clock clock.Clock
 
-	// Mark optionally generates the unique marks that identify each call's write. If it is nil, marks are random.
+	// Mark is an optional function that generates a unique ID for each write. If it is nil, the IDs are random.
 	Mark func(of string) string
 
 	mu       sync.Mutex
-	batchers map[string]*batcher // by run
+	batchers map[string]*batcher // keyed by run ID
 	kept     once.Memory         // caches the immutable objects that this process wrote or read
 }
 
@@ -124,7 +125,7 @@ func (s *Store) CreateRun(ctx context.Context, h runlog.Header) (runlog.Header, 
 	}
 	etag, err := s.Objects.Put(ctx, runKey(h.RunID), body, objectstore.Condition{IfNoneMatch: true})
 	if errors.Is(err, objectstore.ErrPrecondition) {
-		// The object may be from this same call, if its response was lost.
+		// This call may have created the existing object, if the response to its first request was lost.
 		doc, _, readErr := s.read(ctx, h.RunID)
 		switch {
 		case readErr != nil:

@@ -143,7 +143,8 @@ func TestARunThatDiedWhileItWasCreatedOrClosedIsNotListed(t *testing.T) {
 	if left, err := b.List(t.Context(), objects.Prefix+"open/"); err != nil || len(left) != 0 {
 		t.Fatalf("the closed run is still listed as open: %v, %v", left, err)
 	}
-	// Simulate a process that died before it deleted its entry, and another that died before it created its run.
+	// Simulate two crashes. One process died before it removed its run from the list of open runs. Another died after it wrote a list entry
+	// but before it created the run.
 	ghost := strings.ReplaceAll(stale[0].Key, "~r~", "~ghost~")
 	for _, key := range []string{stale[0].Key, ghost, strings.Replace(ghost, "/open/", "/list/", 1)} {
 		if _, err := b.Put(t.Context(), key, nil, objectstore.Condition{}); err != nil {

@@ -47,8 +47,8 @@ func (s *Store) putOp(ctx context.Context, runID string, in runlog.Status, op ru
 		return err
 	}
 	submit := d.submit
-	// Flush the record, because the lease holder is about to act on it. Assets are exempt: publishing is idempotent, so recovery need not know
-	// that it began.
+	// A leased operation is about to start, so its record must be stored first, for recovery after a crash. Assets are exempt: publishing is
+	// idempotent, so recovery need not know that it began.
 	if op.Lease.Holder != "" && op.Kind != string(plan.KindAsset) {
 		submit = d.submitAndFlush
 	}
