@@ -21,7 +21,7 @@ type Waiting struct {
 	Run string `json:"run,omitempty"`
 	// ApprovalUntil is when the run's request for approval expires. It is zero for any other wait.
 	ApprovalUntil time.Time `json:"approvalUntil,omitzero"`
-	// Place is the run's place among those that wait for the same thing, counted from 1. It is 0 for an approval.
+	// Place is the run's position in the queue, starting at 1. It is 0 if the run is waiting for an approval.
 	Place int `json:"place,omitempty"`
 }
 

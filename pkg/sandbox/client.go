@@ -20,7 +20,7 @@ type Client struct {
 	Endpoint string
 	Account  string       // DefaultAccount when empty
 	Region   string       // DefaultRegion when empty
-	HTTP     *http.Client // a shared result of NewHTTPClient; http.DefaultClient when nil
+	HTTP     *http.Client // normally from NewHTTPClient; nil means http.DefaultClient
 	// FullWait makes creates and updates finish only when CloudFormation would consider the resource stable.
 	FullWait bool
 }

@@ -25,7 +25,7 @@ type CustomResourceEvent struct {
 	ServiceToken          string         `json:"ServiceToken"`
 	StackID               string         `json:"StackId"`
 	LogicalResourceID     string         `json:"LogicalResourceId"`
-	PhysicalResourceID    string         `json:"PhysicalResourceId,omitempty"` // not for Create
+	PhysicalResourceID    string         `json:"PhysicalResourceId,omitempty"` // empty in a Create request
 	ResourceType          string         `json:"ResourceType"`
 	ResourceProperties    map[string]any `json:"ResourceProperties"`
 	OldResourceProperties map[string]any `json:"OldResourceProperties,omitempty"`
@@ -141,8 +141,8 @@ func (c *customCall) create() (CustomResourceResponse, error) {
 	return c.success(physical), nil
 }
 
-// store inserts the resource. Only its service token counts as a reference, because only the real handler knows what the other
-// properties mean.
+// store inserts the custom resource. Only its ServiceToken is recorded as a reference to another resource, because only the real handler
+// knows what the other properties mean.
 func (c *customCall) store(row *resourceRow) error {
 	var err error
 	row.id, err = c.tx.insert(`INSERT INTO resources (account, region, type, identifier, route, model, born) VALUES (?, ?, ?, ?, ?, ?, ?)`,
@@ -162,7 +162,7 @@ func (c *customCall) link(row *resourceRow) error {
 
 func (c *customCall) update() (CustomResourceResponse, error) {
 	physical := c.event.PhysicalResourceID
-	// The update may come with another type name.
+	// Look the resource up without its type name, because an update may change that name.
 	var id int64
 	found, err := c.tx.row(`SELECT id FROM resources WHERE account = ? AND region = ? AND route = ? AND identifier = ?`,
 		[]any{c.caller.Account, c.caller.Region, routeCustom, physical}, &id)

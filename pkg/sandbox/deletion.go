@@ -4,8 +4,8 @@ import (
 	"database/sql"
 )
 
-// delete deletes a resource, along with the resources that the service would delete in a cascade. It fails if any of these resources is
-// still the target of a reference that AWS enforces.
+// delete deletes a resource, along with the resources that the service would delete in a cascade. It fails if another resource still uses
+// one of them in a way that would block the deletion on AWS.
 func (o *operation) delete() error {
 	row, found, err := o.target()
 	if err != nil {

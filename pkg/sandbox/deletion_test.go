@@ -340,7 +340,7 @@ func TestOwnedResourcesDisappearWhenTheDeletionFinishes(t *testing.T) {
 	if !b.lives("AWS::Logs::LogGroup", group) || !b.lives("AWS::Logs::LogStream", stream) {
 		t.Error("a cancelled deletion has taken something away")
 	}
-	// While its child is being deleted, the group stays as it is.
+	// A log group can't be deleted while one of its log streams is being deleted.
 	typeName := "AWS::Logs::LogStream"
 	out, err := b.cc.DeleteResource(bg, &cloudcontrol.DeleteResourceInput{TypeName: &typeName, Identifier: &stream})
 	if err != nil {

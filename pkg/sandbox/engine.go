@@ -78,7 +78,7 @@ const (
 const (
 	tokenLife              = 36 * time.Hour     // how long a client token is remembered
 	requestLife            = 7 * 24 * time.Hour // how long a request's status is available
-	maxModel               = 262144             // bytes of a desired state or patch document
+	maxModel               = 262144             // the maximum size of a desired state or patch document, in bytes
 	shortestPollHint       = 250 * time.Millisecond
 	longestPollHint        = 5 * time.Second
 	attemptsForUniqueNames = 8
@@ -123,7 +123,7 @@ var (
 	tokenPattern = regexp.MustCompile(`^[-A-Za-z0-9+/=]{1,128}$`)
 )
 
-// lookup finds a type and checks that the route serves it.
+// lookup returns a type's schema, and checks that the given API (Cloud Control or the direct API) supports the type.
 func (s *Sandbox) lookup(r route, typeName string) (*schema.Type, error) {
 	if strings.HasPrefix(typeName, customPrefix) || typeName == customType {
 		return nil, refuse(codeUnsupported, "%s has its own handler: invoke that", typeName)

@@ -94,7 +94,8 @@ func (o *operation) consistencyFailure(model, previous map[string]any) (f failur
 	return f, false, nil
 }
 
-// mentioned returns the resource names in a model that a rule applies to.
+// mentioned returns the names of the resources that a model refers to, limited to the references that the eventual consistency rule
+// covers.
 func (o *operation) mentioned(r eventual.Rule, model map[string]any) ([]string, error) {
 	var names []string
 	for _, path := range r.At {

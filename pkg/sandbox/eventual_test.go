@@ -36,7 +36,7 @@ func TestServicesTemporarilyRejectReferencesToRecentWrites(t *testing.T) {
 	function := setupStep{typeName: "AWS::Lambda::Function", model: `{"FunctionName":"f","Role":` + roleR + `,"Code":{"ZipFile":"x"}}`}
 	for _, c := range []struct {
 		name string
-		// The `known` steps ran long ago, and the `fresh` steps ran just now.
+		// The steps in `known` ran long ago and have propagated. The steps in `fresh` ran just now.
 		known, fresh []setupStep
 		refers       setupStep
 		code, says   string

@@ -143,7 +143,7 @@ func TestEveryProvisionableTypeCompletesItsLifecycle(t *testing.T) {
 	}
 }
 
-// incompleteLifecycles are the only types whose generated minimal model may fail.
+// incompleteLifecycles lists the only types that are allowed to fail the lifecycle test with their generated minimal model.
 var incompleteLifecycles = []string{
 	"AWS::EC2::Subnet", "AWS::EC2::VPC", // the generator can't produce a valid CIDR block
 	"AWS::S3::Bucket", // some attributes exist only with a metadata table

@@ -53,7 +53,7 @@ func (m *generator) fromInput(path string) string {
 	return ""
 }
 
-// numbered reports whether path is the version number of a resource type named …Version.
+// numbered reports whether the property at path is the version number of a resource whose type name ends in "Version".
 func (m *generator) numbered(path string) bool {
 	kind := word(m.t.Name)
 	return strings.HasSuffix(kind, "Version") && m.t.IsReadOnly([]string{path}) && (path == "Version" || path == "VersionNumber" || path == kind)
@@ -103,7 +103,7 @@ func (m *generator) invent(path string, p *schema.Property, depth int) any {
 			if p.Elem == nil || depth > 3 {
 				break
 			}
-			// Name an item in the singular: "SubnetIds" contains a "SubnetId".
+			// Generate each list item from the singular of the property name, such as "SubnetId" for "SubnetIds".
 			list = append(list, m.invent(strings.TrimSuffix(path, "s"), p.Elem, depth+1))
 		}
 		return list

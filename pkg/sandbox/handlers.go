@@ -20,9 +20,11 @@ type handler struct {
 	derives func(model map[string]any)
 	// refuses lists the conditions under which the update handler rejects a patched model.
 	refuses []rejection
-	// replaces reports whether the update handler returns NotUpdatable. It may be nil.
+	// replaces reports whether a change requires a replacement, in which case the update handler returns NotUpdatable. The function may be
+	// nil.
 	replaces func(t *schema.Type, before, after map[string]any) bool
-	// readError and deleteError are the error messages of read and delete handlers that fail when they are given only the identifier.
+	// readError and deleteError are set if the read or delete handler fails because it needs more than the resource's identifier. They hold
+	// the handler's error message.
 	readError, deleteError string
 }
 
@@ -30,7 +32,7 @@ type handler struct {
 type addition struct {
 	// path may contain "*" to match the items of a list. Missing parent objects are created, unless they come before the "*" in the path.
 	path string
-	// value is JSON.
+	// value is the value to add, as JSON text.
 	value string
 	// when selects the models that get the value. Nil selects every model.
 	when predicate
@@ -118,7 +120,8 @@ func (h handler) updateFailure(t *schema.Type, before, after map[string]any) (f 
 			return fail(failureInvalidRequest, "%s (as recorded in %s)", o.message, h.source), true
 		}
 	}
-	// This was measured on a topic (see refusedPatches). Other handlers may filter these tags.
+	// Reject any change to tags with the "aws:" prefix. This behavior was observed on AWS for an SNS topic (see refusedPatches). The handlers
+	// of other types may filter these tags out instead.
 	if !jsonvalue.Equal(systemTags(before), systemTags(after)) {
 		return fail(failureInvalidRequest, "aws: prefixed tag key names are not allowed for external use"), true
 	}

@@ -19,9 +19,9 @@ const (
 	noProxyName       = "Value null at 'dBProxyName' failed to satisfy constraint: Member must not be null"
 )
 
-// handlers is kept independent of the provider's rules in package resourcetype, so that the sandbox can test those rules. If AWS adds a
-// value that the type's schema forbids, the entry needs no explicit rejection, because every patched model is validated against the
-// schema.
+// handlers maps each type to the known behavior of its Cloud Control handlers. The table is independent of the provider's rules in package
+// resourcetype, so that the sandbox can test those rules. If AWS adds a value that the type's schema forbids, the entry needs no explicit
+// rejection, because every patched model is validated against the schema.
 var handlers = map[string]handler{
 	"AWS::Bedrock::Flow": {
 		source: updateMeasurements,
@@ -138,7 +138,7 @@ var handlers = map[string]handler{
 	"AWS::RDS::DBInstance": {
 		source: handlerSources + "rds",
 		replaces: func(_ *schema.Type, _, after map[string]any) bool {
-			return getString(after, "DBSnapshotIdentifier") != "" // The live model never includes this property.
+			return getString(after, "DBSnapshotIdentifier") != "" // The live model omits this property, so any value counts as a change.
 		},
 	},
 	"AWS::RDS::DBProxyTargetGroup": {source: handlerSources + "rds/issues/475", readError: noProxyName, deleteError: noProxyName},

@@ -20,7 +20,7 @@ type Resource struct {
 	// primary and model are the identifier and properties that Cloud Control returns.
 	primary string
 	model   map[string]any
-	// unseen is true while the service's list calls omit the resource.
+	// unseen is true while the resource is too new to appear in list calls, which simulates eventual consistency.
 	unseen bool
 }
 

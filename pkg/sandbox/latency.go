@@ -35,7 +35,7 @@ var latencyTable = resourcetype.LatencyTable
 // span is the median and the 90th percentile of a latency.
 type span struct{ p50, p90 time.Duration }
 
-// latencies are spans by type, operation and route; the type "*" holds the defaults.
+// latencies maps a type, an operation and an API to the latency percentiles. The type "*" holds the defaults.
 type latencies map[string]span
 
 func latencyKey(typeName, op string, r route) string { return typeName + " " + op + " " + string(r) }

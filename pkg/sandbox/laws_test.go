@@ -137,7 +137,8 @@ func (c lawCheck) takenName() {
 		c.t.Fatalf("a create over a taken name returned %v, want AlreadyExists", err)
 	}
 	failures := []error{err}
-	// A failed create can report the existing resource's identifier only if that identifier is derived from the properties.
+	// Also test a throttled create, whose error could wrongly report the existing resource's identifier as its own. That can happen only if
+	// the identifier is derived from the properties.
 	if strings.Contains(err.Error(), c.id) {
 		c.failWith = cctypes.HandlerErrorCodeThrottling
 		_, err = c.run(provider.Request{Properties: c.declared})
@@ -262,7 +263,8 @@ func (c lawCheck) removal(at ...string) {
 	jsonvalue.Walk(was, at, func(leafPath []string, leaf any) {
 		found, _ := jsonvalue.At(now, leafPath)
 		_, added := jsonvalue.At(defaults, leafPath)
-		// The sandbox generates a new value for an attribute, and the new value may equal the removed value.
+		// A removed property that is also an attribute may reappear, because the sandbox generates attribute values and may generate the same
+		// value again.
 		attribute := c.typ.Attributes[strings.Join(leafPath, ".")] != nil || c.typ.IsReadOnly(leafPath)
 		if jsonvalue.Equal(found, leaf) && (len(c.patch) == 0 || !added && !attribute) {
 			c.t.Errorf("after the removal of %s the resource has %v, want it gone or a warning in the plan", path, leafPath)

@@ -52,8 +52,8 @@ func prepareTables(ctx context.Context, conn *sql.Conn) error {
 	return layout.Set(ctx, conn)
 }
 
-// lacksDirectIDs reports whether the database predates the column for the services' own IDs. The migration fills that column with the
-// Cloud Control identifiers, which the stacks' states already use.
+// lacksDirectIDs reports whether the database predates the column for resource IDs in the direct API. The migration fills that column with
+// the Cloud Control identifiers, because existing state files already use those identifiers.
 func lacksDirectIDs(ctx context.Context, conn *sql.Conn) (bool, error) {
 	var columns, kept int
 	const count = `SELECT count(*), count(*) FILTER (WHERE name = 'direct') FROM pragma_table_info('resources')`

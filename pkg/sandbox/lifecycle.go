@@ -286,8 +286,8 @@ func (o *operation) keepUnchanged(desired, model map[string]any) {
 	}
 }
 
-// reindex updates the resource's index rows. It replaces the outgoing references, and adds any new identities by which other resources can
-// refer to this resource.
+// reindex updates the resource's index rows. It replaces the references to other resources, and adds any new names, IDs or ARNs by which
+// other resources can refer to this resource.
 func (r *resourceRow) reindex(tx *tx, t *schema.Type, rel relations) error {
 	if err := tx.exec(`DELETE FROM refs WHERE resource = ?`, r.id); err != nil {
 		return err

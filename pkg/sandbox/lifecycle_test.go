@@ -62,7 +62,7 @@ func TestAClientTokenReplaysItsRequestFor36Hours(t *testing.T) {
 	if err != nil || *again.RequestToken != *first.RequestToken || again.OperationStatus != cctypes.OperationStatusSuccess {
 		t.Fatalf("the replay is %+v, %v", again, err)
 	}
-	// A failure is replayed too, even when the cause is gone.
+	// A repeated client token also returns the original failure, even after the cause is gone.
 	failed, err := b.start("AWS::SQS::Queue", `{"QueueName":"q"}`, "t2")
 	if err != nil {
 		t.Fatal(err)
@@ -99,8 +99,8 @@ func TestAClientTokenReplaysItsRequestFor36Hours(t *testing.T) {
 	}
 }
 
-// The sandbox runs at ten times normal speed, but its polling hints are not scaled. A client that divides the hint by ten needs only one
-// poll to see the finished operation.
+// The sandbox runs at ten times normal speed, but still suggests the polling delay that AWS would. A client that divides the suggested
+// delay by ten needs only one poll to see the finished operation.
 func TestHintsForPollsAreThoseOfAWSAtAnySpeed(t *testing.T) {
 	b := newBench(t, Options{Speed: 10})
 	e, err := b.direct().Create(bg, "AWS::IAM::Role", "Role", map[string]any{"AssumeRolePolicyDocument": map[string]any{"Version": "2012-10-17"}}, "token")
@@ -135,7 +135,7 @@ func TestSlowOperationsTakeTheirTimeOnTheClock(t *testing.T) {
 	if _, err := b.update("AWS::EC2::VPC", id, `[]`); codeOf(err) != codeConcurrent {
 		t.Errorf("an update while it is made: %v", err)
 	}
-	// The table says 16.2 s at the median and 22.2 s at the 90th percentile.
+	// The latency table has a median of 16.2 s and a 90th percentile of 22.2 s for this operation.
 	b.clock.Advance(16 * time.Second)
 	if e := b.wait(vpc.RequestToken); e.OperationStatus != cctypes.OperationStatusInProgress {
 		t.Errorf("after 16 s: %s", e.OperationStatus)

@@ -23,7 +23,7 @@ func example(pattern string, least, most int, rng *rand.Rand) (string, bool) {
 		return "", false
 	}
 	tree = tree.Simplify()
-	// The effort grows with every try: short repetitions first, then longer ones.
+	// Each attempt allows more repetitions, so short strings are tried first.
 	for effort := 1; effort < 40; effort++ {
 		var b strings.Builder
 		generate(tree, effort, rng, &b)

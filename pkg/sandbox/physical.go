@@ -15,14 +15,14 @@ import (
 type directAPI struct {
 	// id is the template of the physical ID, which never changes after creation.
 	id string
-	// of lists the parent properties that distinguish resources with the same ID. For example, many APIs can have a stage named "prod". If
-	// it is empty, the ID is unique in the account and region.
+	// of is the list of properties that identify the resource's parent. They distinguish resources with the same ID: for example, many APIs
+	// can have a stage named "prod". If the list is empty, the ID is unique in the account and region.
 	of []string
 	// attributes has the attributes that Cloud Control lacks or returns differently.
 	attributes []rule
 }
 
-// parseDirectAPI parses the rest of a line that starts with "direct" in the shape table.
+// parseDirectAPI parses a "direct" line of shapes.txt. The argument is the text after that keyword.
 func (s *shape) parseDirectAPI(line string) error {
 	path, template, ok := strings.Cut(line, " = ")
 	if !ok {

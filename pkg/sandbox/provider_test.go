@@ -39,7 +39,7 @@ type subject struct {
 	failWith cctypes.HandlerErrorCode
 }
 
-// newSubject returns a subject in an account of its own.
+// newSubject returns a test resource of the given type. Each such resource gets its own sandbox account.
 func newSubject(t *testing.T, s *Sandbox, typeName string, account int) *subject {
 	t.Helper()
 	typ, ok := schema.Lookup(typeName)

@@ -203,7 +203,7 @@ func raceOp(t *testing.T, s runlog.Store) {
 	}
 }
 
-// raceFence races intents against a fence. Every accepted intent must be visible to the process that fenced the run.
+// raceFence writes operations while another goroutine fences the run. Every write that the store accepted must be visible after the fence.
 func raceFence(t *testing.T, s runlog.Store) {
 	const n = 40
 	h := create(t, s, header("r1"))

@@ -38,7 +38,7 @@ var ofHeaders = contract.Promises[runlog.Store]{
 
 func ctx() context.Context { return context.Background() }
 
-// at returns a time that survives every encoding.
+// at returns a fixed time plus the given seconds. The time has millisecond precision, so every store can encode it without loss.
 func at(seconds int) time.Time {
 	return time.Date(2026, 5, 4, 3, 2, 1, 123_000_000, time.UTC).Add(time.Duration(seconds) * time.Second)
 }
