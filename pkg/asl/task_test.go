@@ -14,7 +14,7 @@ import (
 )
 
 // invoking returns the definition of a machine with one Task state that has the given fields. If the task catches an error, the machine
-// ends in the state named "Caught", with that error as its output.
+// ends in the state named "Caught", whose output includes the error.
 func invoking(fields ...string) string {
 	return `{"StartAt":"S","States":{"S":{"Type":"Task","Resource":"arn:aws:states:::lambda:invoke","Parameters":{"FunctionName":"f","Payload.$":"$"},"OutputPath":"$.Payload","End":true` +
 		more(fields) + `}` + catchState(fields) + `}}`
