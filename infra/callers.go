@@ -46,7 +46,7 @@ func newCallers(s settings, storage stores, m machines) {
 func plain(s iampolicy.Statement) map[string]any {
 	b, err := json.Marshal(s)
 	if err != nil {
-		panic(err) // a statement contains only strings
+		panic(err) // this can't happen, because a statement contains only strings
 	}
 	var m map[string]any
 	if err := json.Unmarshal(b, &m); err != nil {

@@ -59,7 +59,7 @@ func TestFunctionsRunInAVPCIfThereIsOne(t *testing.T) {
 		if got := text(r.Properties["VpcConfig"]); got != want {
 			t.Errorf("%s: the VPC is %s", id, got)
 		}
-		// Lambda may create network interfaces for the function, but the function's code may not.
+		// The Lambda service is allowed to create network interfaces for the function, but the function's own code must be denied that permission.
 		var denied []any
 		for _, s := range f.statements(id + "Role") {
 			if at(s, "Effect") == "Deny" && strings.Contains(text(at(s, "Action")), "ec2:") {
@@ -112,7 +112,7 @@ func TestTheCallersPolicyIsTheOneThatIsPrinted(t *testing.T) {
 	}
 }
 
-// resolved replaces references in a value by their names in brackets.
+// resolved replaces each reference in a template value with the referenced name in brackets, such as "[NamePrefix]".
 func resolved(v any) any {
 	switch v := v.(type) {
 	case []any:

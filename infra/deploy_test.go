@@ -122,7 +122,7 @@ func TestItDeploysInTheSandboxRedeploysAsNoChangesAndGoesAway(t *testing.T) {
 	}
 }
 
-// A shared name would fail the second deploy, because the sandbox rejects duplicate names as AWS does.
+// If the two control planes shared a resource name, the second deploy would fail, because the sandbox rejects duplicate names as AWS does.
 func TestTwoControlPlanesShareNoName(t *testing.T) {
 	i := inSandbox(t)
 	resources := len(readTemplate(t).Resources)

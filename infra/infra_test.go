@@ -142,8 +142,8 @@ func TestStatefulResourcesAreEncryptedAndRetained(t *testing.T) {
 	}
 }
 
-// allResources matches the actions that may be allowed on "*": those without a resource type in AWS's service authorization reference,
-// those on network interfaces (as Lambda requires), and those that read composite alarms.
+// allResources matches the IAM actions that a role may be granted on Resource "*". These are the actions that have no resource type in
+// AWS's service authorization reference, the network interface actions (as Lambda requires), and the actions that read composite alarms.
 var allResources = regexp.MustCompile(`^(states:SendTaskSuccess$|cloudwatch:DescribeAlarm(s|History)$|ecr:GetAuthorizationToken$|xray:(Put|Get)|logs:(Create|Get|Update|Delete|List)LogDeliver|logs:PutResourcePolicy|logs:Describe|ec2:(DescribeAvailabilityZones$|DescribeNetworkInterfaces$|DescribeSubnets$|(Create|Delete)NetworkInterface$|(Una|A)ssignPrivateIpAddresses$)|cloudformation:(Create|Update|Delete|Get)Resource)`)
 
 func TestRolesAllowNoMoreThanTheyNeed(t *testing.T) {
@@ -312,8 +312,8 @@ func TestStateMachinesAreTheShippedOnesWithEveryPlaceholderFilled(t *testing.T) 
 				t.Errorf("%s is not the shipped definition", id)
 			}
 		} else {
-			// The local executor does not support Step Functions intrinsic functions. The definition has only one such call, so replace that call and
-			// validate the rest.
+			// Slipway's local executor for state machines does not support Step Functions intrinsic functions. The state machine definition has only
+			// one such call, so replace that call and validate the rest.
 			const intrinsic = "States.StringToJson($.input)"
 			if strings.Count(definition, intrinsic) != 1 {
 				t.Errorf("%s reads the execution's input in another way", id)

@@ -50,7 +50,7 @@ func (r Risks) lossWarning() string {
 	return "This deletes " + plural(len(names), "stateful resource") + ": " + named + "."
 }
 
-// Broadened counts the new permissions in some plans.
+// Broadened returns the number of new permissions in the given plans.
 //
 // Deprecated: Use the field Broadened of the result of [RisksOf].
 func Broadened(list []plan.StackView) int { return RisksOf(list).Broadened }
@@ -151,7 +151,7 @@ func (p planPrinter) broadened(v plan.StackView) {
 	}
 }
 
-// hanging puts a text beside a heading, and wraps it within its own column. A width of 0 means no limit.
+// hanging puts text beside a heading, and wraps the text with a hanging indent. A width of 0 means no limit.
 func hanging(head, text string, width int) string {
 	indent := ansi.StringWidth(head)
 	if width > indent {

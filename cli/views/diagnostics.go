@@ -71,7 +71,7 @@ func (s *Streams) Working(on string) {
 	}
 }
 
-// slow is how often Waiting prints the elapsed time.
+// slow is the interval at which Waiting prints the elapsed time.
 const slow = 10 * time.Second
 
 // Waiting is like Working, for a step that may take long. It also prints the elapsed time periodically until done is called.
@@ -95,8 +95,8 @@ func (s *Streams) Waiting(on string, clk clock.Clock) (done func()) {
 	}
 }
 
-// Passthrough returns a writer for the output of a program that slipway runs (a CDK app): lines go to Err as
-// they come, without control characters.
+// Passthrough returns a writer for the output of a child process, such as a CDK app. The writer removes control characters, and forwards
+// each line to Err immediately.
 func (s *Streams) Passthrough() io.Writer {
 	if s.unfiltered != nil {
 		return &lineCleaner{to: s.unfiltered}

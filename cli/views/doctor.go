@@ -7,7 +7,7 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/doctor/finding"
 )
 
-// DoctorDocument is the JSON document of doctor.
+// DoctorDocument is the JSON output of `slipway doctor`.
 type DoctorDocument struct {
 	// OK is true if no check has failed.
 	OK     bool            `json:"ok"`

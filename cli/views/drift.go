@@ -20,10 +20,11 @@ const driftValueWidth = 200
 // driftNames is the maximum number of resource names listed for each group without --verbose.
 const driftNames = 3
 
-// Drift prints how resources differ from their baselines, and what was not compared.
+// Drift prints how the live resources differ from their recorded baselines. It also lists the resources and properties that were not
+// compared.
 func (s *Streams) Drift(w io.Writer, r tasks.DriftReport) { s.DriftAmong(w, r) }
 
-// DriftAmong is like Drift, but also takes the stacks that the user selected, which may include some that were not checked.
+// DriftAmong is like Drift, but also takes the stacks that the user selected. Some of those stacks may not have been checked for drift.
 func (s *Streams) DriftAmong(w io.Writer, r tasks.DriftReport, asked ...runlog.StackRef) {
 	s.drift(w, r, asked, s.Verbose)
 }

@@ -15,7 +15,7 @@ type FlowDocument struct {
 	Problems []rollout.Data `json:"problems,omitempty"`
 }
 
-// ProgramDocument is the JSON output of rollout assemble.
+// ProgramDocument is the JSON output of `slipway rollout assemble`.
 type ProgramDocument struct {
 	Program string `json:"program"`
 }
@@ -34,7 +34,7 @@ func (s *Streams) Flow(file string, problems []rollout.Data, asJSON bool) error 
 	return nil
 }
 
-// FlowRefusal returns the problems of the flow definition in a file as diagnostics.
+// FlowRefusal converts the problems that were found in a flow definition file to diagnostics.
 func (s *Streams) FlowRefusal(file string, problems []rollout.Data) diag.Diagnostics {
 	var list diag.Diagnostics
 	for _, p := range problems {
@@ -50,7 +50,7 @@ func (s *Streams) flowFailure(what string, d rollout.Data) {
 func (s *Streams) flowDiagnostic(what string, d rollout.Data) diag.Diagnostic {
 	problem := diag.Diagnostic{Severity: diag.Error, Summary: what + ": " + d.Error, Path: d.Path()}
 	if code := d.Reason; code != "" {
-		if !s.Verbose { // Drop the built-in namespaces. A driver's namespace stays, because it shows which driver failed.
+		if !s.Verbose { // Strip the built-in prefixes from the reason code. A driver's prefix is kept, because it shows which driver failed.
 			code = strings.TrimPrefix(strings.TrimPrefix(code, "com.gitlab.cd.reason."), "com.slipway.reason.")
 		}
 		problem.Detail = "reason code " + code

@@ -31,14 +31,15 @@ type RunSource interface {
 }
 
 const (
-	// followInterval is short enough to look live and long enough to cost nothing on a local store.
+	// followInterval is the time between polls. It is short enough for the display to look live, and long enough to put negligible load on a
+	// local store.
 	followInterval = 60 * time.Millisecond
-	// followPerRun stretches the interval when many stacks deploy at once, so that reads stay bounded.
+	// followPerRun is the poll interval per followed run. It slows polling when many stacks deploy at once, which limits the rate of reads.
 	followPerRun = 4 * time.Millisecond
 	// A run with at most followWhole events is read in full at every poll. A larger run is read in full at most once every followSweep polls.
 	followWhole = 256
 	followSweep = 16
-	// followRetryTimeout is how long the follower retries a failing store.
+	// followRetryTimeout is how long the follower keeps retrying when reads of the run log fail.
 	followRetryTimeout = 30 * time.Second
 	// followConcurrency is how many runs are read concurrently from a remote store.
 	followConcurrency = 16
@@ -54,7 +55,8 @@ type Follower struct {
 	Notices <-chan string
 	// Every is the optional minimum time between polls. Set it for a remote store; the runs are then read concurrently.
 	Every time.Duration
-	// Ended, when set, delivers the run's CLOSED header. The follower then reads the last events at once.
+	// Ended is an optional channel that delivers the run's header once its status is CLOSED. The follower then reads the remaining events
+	// without waiting for the next poll.
 	Ended <-chan runlog.Header
 
 	runs  []*followedRun
@@ -67,7 +69,7 @@ type incrementalSource interface {
 	News(runID string, known int) (list []runlog.Event, ok bool)
 }
 
-// followedRun is the reading position in one run.
+// followedRun tracks which of a run's events have been read.
 //
 // Event IDs sort by wave and then by operation, so a new event may have a smaller ID than one already read. This happens within a wave, and
 // when the planner ends an operation outside any wave. The follower therefore rereads events and drops those that it has seen. Each poll
@@ -93,8 +95,8 @@ func (r *followedRun) after() string {
 	return fmt.Sprintf("%05d", r.wave-1)
 }
 
-// Follow returns when the run's header is CLOSED and all its events have been shown, or when ctx ends. A
-// failing store is retried for a while; the run itself is not touched in any case.
+// Follow shows a run's events. It returns when the run is CLOSED and all its events have been shown, or when ctx ends. Failed reads of the
+// run log are retried for a while. Follow never affects the run itself.
 func (f *Follower) Follow(ctx context.Context, runID string) (runlog.Header, error) {
 	defer func() {
 		for _, r := range f.Renderers {

@@ -113,8 +113,8 @@ func TestFollowerShowsEachEventOnceInTheOrderOfTime(t *testing.T) {
 	}
 }
 
-// The planner starts and ends some operations itself. Their event IDs begin with wave 0 even late in the run, but the follower must still
-// discover a stack's run as soon as it starts.
+// The planner starts and ends some operations itself, outside any wave. Their event IDs have wave number 0 even late in the run. The
+// follower must read those events promptly, so that it discovers a stack's run as soon as that run starts.
 func TestFollowerShowsAnEventOfNoWaveAtOnce(t *testing.T) {
 	late := event("d1", 0, "stack.web", runlog.StackStarted, 2)
 	late.ChildRun = "s2"

@@ -31,7 +31,7 @@ type Live struct {
 	title   string
 	spin    int
 
-	pending []string // finished lines not written yet
+	pending []string // permanent lines that the next frame prints above the redrawn block
 	drawn   []string // the block that is on the terminal now
 	now     time.Time
 }
@@ -39,10 +39,11 @@ type Live struct {
 // verbWidth is the width of the longest verb, "publishing".
 const verbWidth = 10
 
-// maxBlock is the block's maximum height. The block still fits 24 rows if a narrowed window wraps each of its lines in two.
+// maxBlock is the maximum height of the redrawn block. The block then fits on a 24-row screen even if the window is narrowed and each line
+// wraps onto a second row.
 const maxBlock = 11
 
-// spinner is in ASCII: every terminal font has it and it is one column wide everywhere.
+// spinner uses only ASCII characters, because every terminal font has them and they are always one column wide.
 var spinner = [...]string{"|", "/", "-", `\`}
 
 // NewLive returns a view that draws on the given stream. title describes the run, such as "Deploying 2 stacks".
@@ -59,7 +60,7 @@ func (l *Live) Events(list []runlog.Event) {
 	}
 }
 
-// Notice shows a line above the block.
+// Notice prints a permanent line above the redrawn block.
 func (l *Live) Notice(text string) { l.pending = append(l.pending, l.palette.bold(Clean(text))) }
 
 // Tick implements Renderer: it draws one frame.
@@ -147,7 +148,7 @@ func (l *Live) block(width, height int) []string {
 	for _, f := range shown {
 		name = max(name, ansi.StringWidth(f.label))
 	}
-	name = min(name, max(10, width/2)) // the rest of the line stays legible beside a very long name
+	name = min(name, max(10, width/2)) // limit the name's width, to leave room for the rest of the line
 	for _, f := range shown {
 		text := fmt.Sprintf("  %s  %s  %s", l.palette.dim(pad(Elapsed(l.now.Sub(f.since)), 7)), pad(f.verb, verbWidth), pad(fitEnd(f.label, name), name))
 		if f.message != "" {
@@ -166,7 +167,7 @@ func (l *Live) draw(block []string, width int) {
 	if len(l.pending) == 0 && len(block) == 0 && len(l.drawn) == 0 {
 		return
 	}
-	// One column stays free: a terminal that has written its last column may wrap at the next character.
+	// Leave the last column empty, because after writing to it, a terminal may wrap at the next character.
 	limit := max(1, width-1)
 	var b strings.Builder
 	b.WriteString("\x1b[?2026h") // begins synchronized output, if the terminal supports it

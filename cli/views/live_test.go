@@ -17,7 +17,7 @@ var start = time.Date(2026, 1, 2, 3, 4, 5, 0, time.UTC)
 
 func at(seconds float64) time.Time { return start.Add(time.Duration(seconds * float64(time.Second))) }
 
-// resource makes an event on a resource of run s1.
+// resource returns an event for a resource in the run with ID "s1".
 func resource(t runlog.EventType, second float64, id, typeName, action string) runlog.Event {
 	return runlog.Event{
 		Version: 1, ID: runlog.EventID(1, id, t, 1), Type: t, Time: at(second), RunID: "s1", Root: "d1", Stack: "shop",

@@ -20,7 +20,7 @@ func (s *Streams) Outputs(outputs map[string]any, indent string) {
 			continue
 		}
 		if _, output, _ := strings.Cut(name, ":"); !s.Verbose && generatedOutput.MatchString(output) && outputs[output] != nil {
-			continue // The state also stores a generated output under its export name.
+			continue // Skip this duplicate: the state stores a generated output a second time, under its export name.
 		}
 		text := value(outputs[name], 0)
 		if v, ok := outputs[name].(string); ok {

@@ -10,8 +10,8 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/runlog"
 )
 
-// A silent deploy prints a heartbeat after 10 seconds, and the interval doubles up to 5 minutes. This keeps CI systems from killing the job
-// (usually after 10 silent minutes) without flooding the log.
+// If a deploy has printed nothing for 10 seconds, it prints a heartbeat line. The interval then doubles, up to 5 minutes. Heartbeats keep
+// CI systems from killing the job, which they usually do after 10 silent minutes. The doubling avoids flooding the log.
 const (
 	firstHeartbeat = 10 * time.Second
 	maxHeartbeat   = 5 * time.Minute
@@ -20,7 +20,7 @@ const (
 // heartbeatNames is the maximum number of operations listed in a heartbeat line.
 const heartbeatNames = 3
 
-// Plain prints one line per change, for logs: no escapes, no redrawing.
+// Plain is a progress view for logs. It prints one line per change, and uses no escape sequences or redrawing.
 type Plain struct {
 	to    io.Writer
 	title string

@@ -32,7 +32,7 @@ const (
 // valueLimit is the number of columns that one value takes in the Summary style.
 const valueLimit = 60
 
-// maxValueLines caps a value in the Detail style, unless Verbose asks for all of it.
+// maxValueLines is the maximum number of lines shown for a value in the Detail style. It does not apply if Verbose is set.
 const maxValueLines = 30
 
 // namedUnchanged is the maximum number of unchanged stacks that a plan lists by name. If there are more, the plan prints a count.
@@ -249,7 +249,7 @@ func (p planPrinter) change(c diff.Change, actions map[string]diff.Action) {
 		p.line("       " + p.cyan("replaced: it can't be updated in place"))
 	}
 	if c.Action == diff.ActionCreate && p.style == Summary && !p.verbose {
-		return // The values of a new resource would only repeat the template.
+		return // Omit a new resource's property values, because they are the same as in the template.
 	}
 	for _, ch := range c.Changes {
 		p.property(c, ch, actions)

@@ -48,7 +48,7 @@ type ExplanationDocument struct {
 	Rule int `json:"rule,omitempty"`
 	// Role is the ARN of the execution role. If it is empty, the control plane's Lambda functions use their own permissions.
 	Role string `json:"role,omitempty"`
-	// Approval is the approval that the deciding rule demands.
+	// Approval is the approval that the matching admission rule requires.
 	Approval *ExplainedApproval `json:"approval,omitempty"`
 	Rules    []ExplainedRule    `json:"rules"`
 }

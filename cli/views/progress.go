@@ -117,7 +117,7 @@ func (p *progress) take(e runlog.Event) (l line, ok bool) {
 		return p.opLine(e, toneWarn, "retrying "+e.Action), true
 	case runlog.OpDone, runlog.AssetPublished:
 		p.end(e)
-		if e.ChildRun != "" && plan.RoleOf(e.Subject()) == (plan.Role{Old: true}) { // The nested stack's own lines say what was deleted.
+		if e.ChildRun != "" && plan.RoleOf(e.Subject()) == (plan.Role{Old: true}) { // The nested stack's own progress lines list the deleted resources.
 			return p.opLine(e, toneGood, "cleaned up"), true
 		}
 		return p.opLine(e, toneGood, past(e.Action)), true
@@ -127,7 +127,7 @@ func (p *progress) take(e runlog.Event) (l line, ok bool) {
 		return p.opLine(e, toneBad, "FAILED "+cmp.Or(e.Action, "publish")), true
 	case runlog.OpSkip, runlog.AssetSkipped:
 		p.end(e)
-		if plan.RoleOf(e.Subject()).Old { // label this as a cleanup, because the replacement has its own line
+		if plan.RoleOf(e.Subject()).Old { // this operation deletes the old resource, so label it a cleanup; the replacement has its own line
 			return p.opLine(e, toneQuiet, "skipped cleanup"), true
 		}
 		return p.opLine(e, toneQuiet, "skipped"), true
@@ -145,7 +145,7 @@ func (p *progress) take(e runlog.Event) (l line, ok bool) {
 		return line{at: e.Time, tone: toneWarn, verb: "warning", name: p.name(e), detail: Clean(e.Message)}, true
 	case runlog.StackFinished:
 		if p.runs[e.ChildRun] != nil {
-			return line{}, false // The child's RUN_FINISHED event has already printed the line.
+			return line{}, false // The line was already printed for the child run's RUN_FINISHED event.
 		}
 		return p.finished(e), true
 	case runlog.RunFinished:
@@ -284,7 +284,7 @@ func (p *progress) finished(e runlog.Event) line {
 	if e.Counts != nil {
 		l.detail = CountsLine(*e.Counts)
 		if *e.Counts == (runlog.Counts{}) && p.run(e).ended > 0 && e.Command == runlog.CommandDeploy {
-			l.detail = "cleaned up" // The counts are zero because the stack's first run already counted the replacements.
+			l.detail = "cleaned up" // This is the stack's second run, which only cleans up. Its counts are zero because the first run already counted the replacements.
 		}
 	}
 	if e.Failure != nil && e.Failure.Summary != "" {
@@ -293,7 +293,7 @@ func (p *progress) finished(e runlog.Event) line {
 	return l
 }
 
-// never is the duration in the last event of a run that never started. The value results from an overflow.
+// never is the duration that is reported in the final event if a run never started. The value results from an overflow.
 const never = math.MaxInt64 / int64(time.Millisecond)
 
 func (p *progress) stackName(e runlog.Event) string {

@@ -47,7 +47,7 @@ func (s *Streams) ask(ctx context.Context, question string, bold int) (string, e
 		defer s.Asking()()
 	}
 	answer := make(chan string, 1)
-	// The read can't be interrupted; when ctx ends the process is about to end as well.
+	// This read can't be interrupted. Leaking the goroutine is harmless, because the process exits soon after ctx ends.
 	go func() {
 		line, _ := bufio.NewReader(s.In).ReadString('\n')
 		answer <- line

@@ -42,7 +42,8 @@ type RunDocument struct {
 // ResultDocument is what deploy and destroy print with --json.
 type ResultDocument struct {
 	Result runlog.Result `json:"result"`
-	// Runs has the run of each stack, in dependency order. A stack whose cleanup waited for other stacks has a second run.
+	// Runs has the run of each stack, in dependency order. A stack has a second run if the deletion of its old resources had to wait for other
+	// stacks.
 	Runs []RunDocument `json:"runs"`
 	// Cancelled is true if the result is FAILED because the run was cancelled.
 	Cancelled bool `json:"cancelled,omitempty"`
@@ -69,7 +70,7 @@ type FailureDocument struct {
 // DiffDocument is what diff prints with --json.
 type DiffDocument struct {
 	Differences bool `json:"differences"`
-	// PermissionsBroadened is true if a change may allow more than before, or a stack could not be compared.
+	// PermissionsBroadened is true if a change may grant additional permissions, or if a stack could not be compared.
 	PermissionsBroadened bool `json:"permissionsBroadened"`
 	// Destructive is true if a resource may be deleted, replaced or orphaned.
 	Destructive bool             `json:"destructive"`
@@ -126,7 +127,7 @@ func FirstError(list diag.Diagnostics) *ErrorDocument {
 	return nil
 }
 
-// Duration is how long a run took, from its start (or its request, when it never started) to its end.
+// Duration returns the time from a run's start to its end. If the run never started, the time is measured from when the run was requested.
 func Duration(h runlog.Header) time.Duration {
 	start := h.StartedAt
 	if start.IsZero() {
@@ -141,7 +142,7 @@ func Duration(h runlog.Header) time.Duration {
 // Failures lists the failed operations on Err, so that the user need not search the progress output.
 func (s *Streams) Failures(list []runlog.Event) { s.FailuresAmong(list, &addrs.Set{}) }
 
-// FailuresAmong is Failures for a run whose stacks may be in several accounts.
+// FailuresAmong is like Failures, for a run whose stacks may be in several accounts.
 func (s *Streams) FailuresAmong(list []runlog.Event, stacks *addrs.Set) {
 	if len(list) == 0 {
 		return
@@ -213,7 +214,7 @@ func (s *Streams) ResultAfter(waited time.Duration, root runlog.Header, list []O
 	}
 }
 
-// rolledBack reports whether a deploy failed and went on to its rollback.
+// rolledBack reports whether a deploy failed and then started a rollback.
 func rolledBack(h runlog.Header) bool {
 	return h.Command == runlog.CommandDeploy && plan.Phase(h.Phase) == plan.PhaseRollback
 }

@@ -22,7 +22,8 @@ type RolloutDocument struct {
 	Reverts []eventlog.Revert `json:"reverts,omitempty"`
 	// Plans are the plans that are awaiting approval. In the output of the approve command, they are the plans that were just approved.
 	Plans []review.Plan `json:"plans,omitempty"`
-	// Reverted lists the environments earlier in the flow that were reverted while the rollout was waiting for approval.
+	// Reverted lists the environments that were reverted while the rollout was waiting for approval. It covers only environments that come
+	// earlier in the flow.
 	Reverted []string         `json:"reverted,omitempty"`
 	Events   []eventlog.Event `json:"events"`
 }
@@ -127,7 +128,7 @@ func (s *Streams) RolloutPlans(r *RolloutDocument) {
 		if p.Commit != "" {
 			s.Text("Commit %s", texts.JoinNonEmpty(": ", shortCommit(p.Commit), p.Subject))
 		}
-		if p.Error != "" || p.Withheld { // Otherwise each stack's heading shows its account and region.
+		if p.Error != "" || p.Withheld { // Print the accounts and regions only if the plan is not shown, because a plan has them in its stack headings.
 			for _, at := range p.Locations {
 				s.Text("Account %s, region %s", at.Account, at.Region)
 			}
@@ -197,7 +198,7 @@ func (s *Streams) rolloutEvents(to Stream, r *RolloutDocument, shown int, quiet 
 	}
 }
 
-// rolloutEvent returns the description that follows an event's type.
+// rolloutEvent returns the details of a rollout event, which are printed after the event's type.
 func rolloutEvent(id string, e eventlog.Event) string {
 	switch e.Type {
 	case eventlog.Started:
@@ -229,7 +230,7 @@ func lastWord(name string) string { return name[strings.LastIndexByte(name, '.')
 
 // RolloutResult prints a rollout's status, and the cause if it failed.
 func (s *Streams) RolloutResult(r *RolloutDocument, asJSON bool) error {
-	// If a revert command failed, the cause is the failed revert of an environment. That error is printed below, so don't repeat it here.
+	// When `slipway rollout revert` fails, the cause is the error of one environment. That error is printed below, so don't repeat it here.
 	if ofRevert := r.Version == "" && len(r.Reverts) > 0; r.Failure != nil && (asJSON || !ofRevert) {
 		s.flowFailure("the rollout has failed", *r.Failure)
 	}

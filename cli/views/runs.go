@@ -31,7 +31,7 @@ type RunEntry struct {
 	Error      *ErrorDocument `json:"error,omitempty"`
 	// Cancelled is true if the result is FAILED because the run was cancelled.
 	Cancelled bool `json:"cancelled,omitempty"`
-	// Waiting is set while the run or one of its stack runs is queued, or is waiting for an earlier run, an approval or a lock.
+	// Waiting is set while the run, or the run of one of its stacks, is queued or is waiting for an earlier run, an approval or a lock.
 	Waiting *runlog.Waiting `json:"waiting,omitempty"`
 	// Audit says who requested the run. In a list, a stack's run shows the audit record of its deployment.
 	Audit *runlog.Audit `json:"audit,omitempty"`
@@ -134,7 +134,7 @@ type CancelDocument struct {
 
 // StartedDocument is what a command prints with --detach and --json.
 type StartedDocument struct {
-	Result string       `json:"result"` // STARTED
+	Result string       `json:"result"` // always "STARTED"
 	Runs   []StartedRun `json:"runs"`
 }
 

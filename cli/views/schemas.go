@@ -3,7 +3,7 @@ package views
 // SchemaEntry is one JSON Schema.
 type SchemaEntry struct {
 	Name string `json:"name"`
-	// Title identifies the commands whose output the schema describes, or the file that it describes.
+	// Title says what the schema describes: either the output of certain commands, or a file.
 	Title string `json:"title"`
 }
 

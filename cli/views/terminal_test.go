@@ -121,7 +121,7 @@ func (v *terminal) put(r rune) {
 	}
 	if v.col+w > v.width {
 		if v.noWrap {
-			v.wrapped++ // text is lost: the renderer should have cut it
+			v.wrapped++ // count this as an overflow too, because the renderer should have truncated the line
 			return
 		}
 		v.wrapped++
@@ -145,10 +145,10 @@ func cutColumns(s string, n int) string {
 	return s
 }
 
-// screen is what is visible, without blank lines at the end.
+// screen returns the visible lines, without trailing blank lines.
 func (v *terminal) screen() []string {
 	return v.lines[v.top:]
 }
 
-// text is everything that was ever visible.
+// text returns the terminal's whole content, including the scrollback.
 func (v *terminal) text() string { return strings.TrimRight(strings.Join(v.lines, "\n"), "\n ") + "\n" }

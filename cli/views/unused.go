@@ -22,12 +22,12 @@ type UnusedDocument struct {
 	Records   int `json:"records"`
 	// Unrecorded lists the keys of state files that have no record of their assets. If this list is not empty, no asset is reported as unused.
 	Unrecorded []string `json:"unrecorded,omitempty"`
-	// Uncertain lists the keys of files that describe a retained resource but don't record its assets. Assets that are old enough to be used
-	// by such a resource are kept.
+	// Uncertain lists the S3 keys of files that describe a retained resource but don't record its assets. The gc command keeps every asset
+	// that is old enough for such a resource to be using it.
 	Uncertain []string `json:"uncertain,omitempty"`
 	// Withheld is the number of assets that are kept only because of the files in Unrecorded or Uncertain.
 	Withheld int `json:"withheld,omitempty"`
-	// Old is the result of the search for old runs with --runs.
+	// Old holds the old runs that `slipway gc --runs` has found.
 	Old *retention.Found `json:"old,omitempty"`
 	// Previews lists the previews found with --previews.
 	Previews []stackgroup.Status `json:"previews,omitzero"`

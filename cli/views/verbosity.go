@@ -16,8 +16,8 @@ type ProgressView interface {
 	Failures() []runlog.Event
 }
 
-// SetStacks registers the run's known stacks with a view that Progress returned. Call it before the first event. Other stacks are added
-// when their events arrive.
+// SetStacks tells a progress view which stacks are known to be in the run. The view must come from Streams.Progress. Call SetStacks before
+// the first event. Other stacks are added when their events arrive.
 func SetStacks(view ProgressView, known *addrs.Set) {
 	switch v := view.(type) {
 	case *Live:

@@ -70,7 +70,7 @@ type Streams struct {
 	Quiet bool
 	// Told is an optional callback that receives every diagnostic that is printed.
 	Told func(diag.Diagnostic)
-	// Asking is an optional callback before each question. The function that it returns is called once the question is answered.
+	// Asking is an optional callback that is called before each prompt. The function that it returns is called once the user has answered.
 	Asking func() (answered func())
 	// CompleteCommands, when set, adds flags to the commands that a message suggests in backquotes.
 	CompleteCommands func(message string) string

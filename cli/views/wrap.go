@@ -128,7 +128,7 @@ func columnRow(cells []string, starts []int, width int) string {
 	return above + line
 }
 
-// columnTail appends a row's remaining text to the line if its words fit there, and puts it on the next line otherwise.
+// columnTail appends a table row's remaining text to the line. If the words of that text don't fit there, the text goes on the next line.
 func columnTail(line, rest string, start, width int, crowded bool) string {
 	room := width - start
 	switch {

@@ -23,7 +23,7 @@ type (
 
 // app is an assembly under construction.
 type app struct {
-	// version is the version that is built; see Variant.
+	// version selects which version of the assembly is built; see Variant.
 	version int
 	stacks  []*stack
 	// stages are nested assemblies, by directory name.
@@ -35,7 +35,7 @@ type stage struct {
 	app *app
 }
 
-// since reports whether version v or a later one is built.
+// since reports whether the version being built is v or later.
 func (a *app) since(v int) bool { return a.version >= v }
 
 // stack adds a stack. Its artifact id, path and physical name are the same unless the caller changes them.
@@ -90,7 +90,7 @@ type option func(s *stack, id string, r object)
 func (s *stack) add(id, typ string, properties object, opts ...option) string {
 	resources := s.section("Resources")
 	if resources[id] != nil {
-		panic("gen: two resources are called " + id) // a mistake in this package
+		panic("gen: two resources are called " + id) // this indicates a bug in this package
 	}
 	r := object{"Type": typ, "Metadata": object{"aws:cdk:path": s.path + "/" + id}}
 	if len(properties) > 0 {

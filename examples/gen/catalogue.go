@@ -1,9 +1,10 @@
 package gen
 
-// catalogue lists the assemblies. Their names and their resources' custom names are unique, so all can be deployed into one account.
+// catalogue lists the assemblies. Their names are unique, and so are the custom names of their resources. All of them can therefore be
+// deployed into one account.
 func catalogue() []entry {
 	return []entry{
-		// Shapes of graphs (app_shapes.go).
+		// Dependency graphs of various shapes (app_shapes.go).
 		{"one-queue", "the smallest stack; versions change, replace and rename the queue", 4, oneQueue},
 		{"chain-10", "a chain of ten; version 2 replaces its middle, version 3 changes the value at its head", 3, chainOf(10)},
 		{"chain-60", "a long chain", 1, chainOf(60)},

@@ -17,10 +17,10 @@ type Spec struct {
 	About string
 	// Dir is the directory that contains the assembly's manifest.
 	Dir string
-	// Stacks counts the stacks, those of stages included.
+	// Stacks is the number of stacks, including the stacks in CDK Stages.
 	Stacks int
-	// Resources counts the resources of all templates. Live leaves out those whose condition is false. The templates contain no
-	// AWS::CDK::Metadata.
+	// Resources is the number of resources in all templates. The Live field is the same count without the resources whose condition is false.
+	// The templates contain no AWS::CDK::Metadata.
 	Resources int
 	Live      int
 	// Intrinsics lists the intrinsic functions used, sorted: "Fn::Join", "Ref", and "AWS::NoValue".

@@ -181,7 +181,7 @@ func scopeOf(t *testing.T, s *assembly.Stack, tmpl *template.Template) *intrinsi
 	return scope
 }
 
-// imports lists what a template imports.
+// imports returns the names of the exports that a template imports.
 func imports(text []byte) []string {
 	var root any
 	if err := json.Unmarshal(text, &root); err != nil {

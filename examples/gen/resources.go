@@ -5,7 +5,7 @@ import "fmt"
 // This file has helpers for resources that many assemblies use. Each helper adds one resource with typical properties, and returns its
 // logical ID.
 
-// parameterOf adds an SSM parameter: the cheapest resource there is, with a value that can hold any reference.
+// parameterOf adds an SSM parameter. It is the cheapest kind of resource, and its value can hold any reference.
 func (s *stack) parameterOf(id string, value any, opts ...option) string {
 	return s.add(id, "AWS::SSM::Parameter", object{"Type": "String", "Value": value}, opts...)
 }

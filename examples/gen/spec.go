@@ -28,7 +28,7 @@ func (e entry) write(dir string, version int) (Spec, error) {
 	return s, nil
 }
 
-// describe adds the app's counts to s, and adds the app's intrinsic functions to the given set.
+// describe adds the app's numbers of stacks and resources to s. It also adds the app's intrinsic functions to the given set.
 func (a *app) describe(s *Spec, used map[string]bool) {
 	for _, st := range a.stacks {
 		s.Stacks++
@@ -47,7 +47,7 @@ func (a *app) describe(s *Spec, used map[string]bool) {
 	}
 }
 
-// intrinsics collects the functions in a value.
+// intrinsics adds the intrinsic functions that occur in v to the given set.
 func intrinsics(v any, used map[string]bool) {
 	switch v := v.(type) {
 	case object:
@@ -112,7 +112,7 @@ func texts(items ...string) list {
 	return out
 }
 
-// tags is a Tags property of pairs: key, value, key, value.
+// tags builds a Tags property from alternating keys and values.
 func tags(pairs ...any) list {
 	var out list
 	for i := 0; i+1 < len(pairs); i += 2 {

@@ -151,7 +151,7 @@ func directly(t *testing.T, p *direct.Plane, asm *assembly.Assembly, command run
 	return h.Counts
 }
 
-// forAccount is the app for the emulator's account.
+// forAccount synthesizes the app for the emulator's account.
 func forAccount(t *testing.T, account string, context ...string) *assembly.Assembly {
 	t.Helper()
 	asm, err := apptest.SynthesizeFor(t, account, "us-east-1", context...)

@@ -37,8 +37,8 @@ func TestGuestbook(t *testing.T) {
 		}
 		apptest.Template(t, s)
 	}
-	// Skip the CDK's own validation, which takes most of the synthesis time and has already passed above. Slipway validates the variants when
-	// it deploys them.
+	// Skip the CDK's own validation, which takes most of the synthesis time and has already passed above. Slipway validates the app's other
+	// configurations when it deploys them.
 	t.Setenv("CDK_VALIDATION", "false")
 	changed := mustSynthesize(t, settings(taken)...)
 	t.Run("settings change the web stack alone", func(t *testing.T) { testSettings(t, asm, changed) })

@@ -130,8 +130,8 @@ func creations(p *local.Plane) int {
 	return n
 }
 
-// settings returns context that changes the web stack: the queue gets a custom name and a dead-letter queue, and the function and its
-// routes change too.
+// settings returns CDK context values that change the web stack: the queue gets a custom name and a dead-letter queue, and the function
+// and its routes change too.
 func settings(queue string) []string {
 	return []string{"message=Hello, world", "visibility=90", "route=/notes", "archive=true", "queue=" + queue}
 }
@@ -263,7 +263,7 @@ func anonymous(t *testing.T, rec *state.Record) map[string]any {
 		}
 		text = strings.ReplaceAll(text, strings.Trim(string(quoted), `"`), "<"+names[name]+">")
 	}
-	// Names from other stacks end in a suffix that depends on their stack's instance ID.
+	// Mask the suffix of generated names from other stacks, because the suffix depends on that stack's instance ID.
 	text = generated.ReplaceAllString(text, "-<end>")
 	var out map[string]any
 	if err := json.Unmarshal([]byte(text), &out); err != nil {

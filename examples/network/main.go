@@ -1,6 +1,6 @@
-// Command network is an example CDK app with one stack: a VPC over two availability zones with public and private subnets, one NAT gateway,
-// a security group and two VPC endpoints. The NAT gateway and the interface endpoint take minutes on AWS, which shows that other resources
-// don't wait for them.
+// Command network is an example CDK app with one stack: a VPC over two availability zones with public and private subnets, one NAT
+// gateway, a security group and two VPC endpoints. The NAT gateway and the interface endpoint take minutes to create on AWS. The example
+// shows that other resources don't wait for them.
 package main
 
 import (

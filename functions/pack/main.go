@@ -22,7 +22,7 @@ import (
 	"time"
 )
 
-// entryTime is the time of every entry: the earliest that a zip archive can hold.
+// entryTime is the modification time of every file in an archive. It is the earliest time that the zip format supports.
 var entryTime = time.Date(1980, 1, 1, 0, 0, 0, 0, time.UTC)
 
 // functions lists the Lambda functions. Each name is also the name of the function's source directory.
@@ -52,9 +52,9 @@ func main() {
 	}
 }
 
-// tagsOf returns the build tags of a function. The tag lambda.norpc omits the RPC server, which the provided.al2023 runtime, unlike its
-// predecessor, does not need. The tag noproviders omits the AWS clients of the SDK providers. Without that tag, the linker would remove
-// the clients' unused calls but keep their initialization code.
+// tagsOf returns the build tags of a function. The tag lambda.norpc omits the RPC server, which only the predecessor of the
+// provided.al2023 runtime needed. The tag noproviders omits the AWS clients of the SDK providers. Without noproviders, the linker would
+// remove the clients' unused calls but keep their initialization code.
 func tagsOf(name string) string {
 	if name == "publisher" || name == "rollout" {
 		return "lambda.norpc,noproviders"
@@ -132,7 +132,7 @@ func small(n int) error {
 
 func megabytes(n int) float64 { return float64(n) / 1e6 }
 
-// archiveOf writes the archive of a bootstrap binary, at a compression level of package flate.
+// archiveOf writes a zip archive that contains the binary under the name "bootstrap". level is a compress/flate compression level.
 func archiveOf(w io.Writer, binary []byte, level int) error {
 	z := zip.NewWriter(w)
 	z.RegisterCompressor(zip.Deflate, func(w io.Writer) (io.WriteCloser, error) { return flate.NewWriter(w, level) })

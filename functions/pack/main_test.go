@@ -72,7 +72,8 @@ func TestTheTriggerLinksNoClientThatItDoesNotCall(t *testing.T) {
 	}
 }
 
-// linked returns the sorted SDK service packages that a function links, relative to service/.
+// linked returns the AWS SDK service packages that are linked into a Lambda function. The paths are sorted, and relative to the SDK's
+// service/ directory.
 func linked(t *testing.T, function string) []string {
 	t.Helper()
 	out, err := exec.Command("go", "list", "-deps", "../"+function).Output()

@@ -42,8 +42,8 @@ type line struct {
 	amount float64
 }
 
-// bill converts the counts to billed units. A transaction costs two writes per item, an item is up to 2 KB, and a run's header is also
-// written to its index.
+// bill converts the request counts to billed units. For DynamoDB, it assumes that a transaction costs two writes per item, that an item is
+// up to 2 KB, and that a run's header is also written to an index.
 func (c counted) bill() []line {
 	var gbSeconds, invocations float64
 	for name, n := range c.Invocations {

@@ -12,7 +12,8 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/runlog"
 )
 
-// admitted checks that the admission policy allows all of the self-test's runs without approval. If not, the result shows the rule to add.
+// admitted checks that the admission policy allows all of the self-test's runs without approval. If the policy does not, the result shows
+// the rule to add.
 func (t *Test) admitted(ctx context.Context, submitted, uploaded string) finding.Check {
 	c := finding.Check{Name: checkName + ": admission", Verdict: finding.Failed}
 	policy, err := admission.ReadPolicy(ctx, t.State)
@@ -42,8 +43,8 @@ func (t *Test) ref(stack string) runlog.StackRef {
 	return runlog.StackRef{Account: t.Descriptor.Account, Region: t.Descriptor.Region, Name: stack}
 }
 
-// rule returns the admission rule that the self-test needs. The rule uses the first role in the policy that belongs to the control plane's
-// account. The role's external ID is not revealed.
+// rule returns the admission rule that the self-test needs. Of the roles that the policy already lists, the rule uses the first one in the
+// control plane's account. The role's external ID is not revealed.
 func (t *Test) rule(policy admission.Policy) string {
 	rule := admission.Rule{
 		Name: checkName, Principals: []string{t.Principal}, Inboxes: []string{Inbox}, Stacks: []string{StackPrefix + "*"},

@@ -17,8 +17,8 @@ import (
 const (
 	created = `{"First": {"Type": "AWS::SQS::Queue", "Properties": {"DelaySeconds": 1}}, "Second": {"Type": "AWS::SQS::Queue"}}`
 	changed = `{"First": {"Type": "AWS::SQS::Queue", "Properties": {"DelaySeconds": 2}}, "Second": {"Type": "AWS::SQS::Queue"}}`
-	// The queue Clash fails after one update and one create have succeeded, because it uses another queue's name. That name is unknown at
-	// planning time, so the plan can't detect the conflict.
+	// The queue named Clash fails after one update and one create have succeeded, because it uses another queue's name. That name is unknown
+	// at planning time, so the plan can't detect the conflict.
 	failing = `{"First": {"Type": "AWS::SQS::Queue", "Properties": {"DelaySeconds": 3}}, "Second": {"Type": "AWS::SQS::Queue"},
 		"Third": {"Type": "AWS::SQS::Queue", "DependsOn": "First"},
 		"Clash": {"Type": "AWS::SQS::Queue", "Properties": {"DelaySeconds": 4, "QueueName": {"Fn::GetAtt": ["Third", "QueueName"]}}}}`

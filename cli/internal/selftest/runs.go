@@ -68,7 +68,7 @@ func (t *Test) upload(ctx context.Context, stack, resources string) (string, err
 	return "", fmt.Errorf("the upload to %s was not admitted as a run within %.0f minutes", uploadKey(), deliveryTimeout.Minutes())
 }
 
-// await waits for a run to end and returns its header. If await stops waiting early, it cancels the run. Otherwise the run could recreate
+// await waits for a run to end and returns its header. If await stops waiting early, it cancels the run, so that the run can't recreate
 // the stack after the cleanup.
 func (t *Test) await(ctx context.Context, runID string) (runlog.Header, error) {
 	waiting, stop := context.WithTimeout(ctx, runTimeout)
@@ -85,7 +85,7 @@ func (t *Test) await(ctx context.Context, runID string) (runlog.Header, error) {
 	return h, fmt.Errorf("waiting for run %s: %w", runID, err)
 }
 
-// verify waits for the run of a step, and describes its timing.
+// verify waits for the run that a self-test step has started, and returns a description of how long the run took.
 func (t *Test) verify(ctx context.Context, runID string, s step, began time.Time) (string, error) {
 	h, err := t.await(ctx, runID)
 	if err != nil {
@@ -139,7 +139,8 @@ func busy(events []runlog.Event) (total time.Duration) {
 	return total
 }
 
-// remove deletes the uploads, so that a late event can't deploy them. It then destroys the stack, and deletes its history.
+// remove deletes the uploaded archives, so that a delayed S3 event can't start another deploy. It then destroys the stack, and deletes the
+// stack's history.
 func (t *Test) remove(ctx context.Context, stack string) error {
 	return errors.Join(erase(ctx, t.Uploads, uploadKey()), t.destroy(ctx, stack))
 }

@@ -39,7 +39,7 @@ type Test struct {
 	State, Uploads *s3.Store
 	// Principal is the caller's aws:userid, and Caller is user@host.
 	Principal, Caller string
-	// Tags are given to the queues.
+	// Tags are applied to the SQS queues that the self-test creates.
 	Tags     map[string]string
 	Clock    clock.Clock
 	Progress func(string)
@@ -53,8 +53,8 @@ type step struct {
 	name      string
 	resources string
 	want      runlog.Counts
-	// model is the expected overhead in whole seconds, with warm Lambda functions. It comes from the most similar scenario in
-	// docs/performance.md, and is 0 if there is no such scenario.
+	// model is the expected overhead of the control plane for this step in whole seconds, with warm Lambda functions. It comes from the most
+	// similar scenario in docs/performance.md, and is 0 if there is no such scenario.
 	model int
 }
 
@@ -68,7 +68,7 @@ func steps() []step {
 	}
 }
 
-// route is a way to start a deploy.
+// route is a way to start a deploy: submitting it as the CLI does, or uploading it to an inbox.
 type route struct {
 	name, stack string
 	start       func(ctx context.Context, stack, resources string) (runID string, err error)

@@ -13,7 +13,8 @@ import (
 	"github.com/slipway-cdk/slipway/internal/aws/awscall"
 )
 
-// signer records which session's credentials signed a request. One client may use several profiles, or roles that no session manages.
+// signer records which session's credentials signed a request. This is needed because one client may use several profiles, or assumed
+// roles that no session manages.
 type signer struct {
 	session     *session
 	credentials aws.Credentials
@@ -21,8 +22,9 @@ type signer struct {
 
 type signerKey struct{}
 
-// resendIfExpired renews the credentials and resends a request if AWS reports them as expired. This is safe, because AWS has not acted on
-// the request. It also detects the expiry of credentials from the environment, whose expiration time is unknown.
+// resendIfExpired adds middleware that renews the credentials and resends a request if AWS reports that the credentials have expired.
+// Resending is safe, because AWS has not acted on the request. The middleware also detects the expiry of credentials from environment
+// variables, whose expiration time is unknown.
 func resendIfExpired(stack *middleware.Stack) error {
 	return stack.Finalize.Add(middleware.FinalizeMiddlewareFunc("ResendIfExpired", resend), middleware.Before)
 }

@@ -18,8 +18,8 @@ import (
 )
 
 const (
-	// requestMargin is the remaining lifetime that credentials should have when they sign a request. urlMargin is the same for a presigned
-	// URL. It is one hour, the longest timeout of a custom resource.
+	// requestMargin is the minimum remaining lifetime that credentials should have when they sign a request. urlMargin is the minimum for
+	// signing a presigned URL. urlMargin is one hour, because that is the longest timeout of a custom resource.
 	requestMargin = 5 * time.Minute
 	urlMargin     = time.Hour
 	// renewalPause is the minimum time between attempts to renew credentials that are still valid.
@@ -28,8 +28,8 @@ const (
 
 var errNotRenewed = errors.New("the credentials have expired, and their source has no newer ones")
 
-// session caches and renews the credentials of a profile. The SDK's cache keeps using expired credentials when a renewal fails, and so
-// hides the renewal error. A session is safe for concurrent use.
+// session caches and renews the credentials of a profile. It replaces the SDK's cache, which hides a failed renewal by continuing to use
+// the expired credentials. A session is safe for concurrent use.
 type session struct {
 	source  aws.CredentialsProvider
 	clock   clock.Clock

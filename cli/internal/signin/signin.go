@@ -21,7 +21,7 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/clock"
 )
 
-// Options choose a configuration.
+// Options select the AWS configuration to load.
 type Options struct {
 	Profile, Region string
 	// AskCode asks for the code of an MFA device. It is called at most once for each role.

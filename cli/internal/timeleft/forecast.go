@@ -12,13 +12,13 @@ import (
 )
 
 const (
-	// historyDelay is how long a run is followed before any history is read, so that a short run costs no requests.
+	// historyDelay is how long to wait before reading the timings of earlier runs. A run that ends sooner causes no such requests.
 	historyDelay = 2 * time.Second
 	// A run with at most editOperations operations usually ends before an estimate would be useful. For such a run, editDelay replaces
 	// historyDelay.
 	editOperations = 5
 	editDelay      = 10 * time.Second
-	// An operation counts as slow once it has taken longer than 1.25 times its earlier duration, plus leeway.
+	// An operation counts as slow once its elapsed time exceeds 1.25*d + leeway, where d is its duration in an earlier run.
 	leeway = 5 * time.Second
 )
 
@@ -31,7 +31,8 @@ type Estimate struct {
 	Slow bool
 }
 
-// Forecast follows the events of a run, like a renderer. Its methods must be called from one goroutine, and only Finish blocks.
+// Forecast estimates a run's remaining time. It receives the run's events in the same way as a views.Renderer. Its methods must be called
+// from one goroutine, and only Finish blocks.
 type Forecast struct {
 	log Log
 	// left maps each unfinished operation to its start time, which is zero if it has not started. The ended field holds the finished
@@ -173,7 +174,8 @@ func (f *Forecast) learn(runs []timings) {
 }
 
 // Estimate predicts the remaining time as the sum of two parts. The first is the longest remaining time of any operation in flight. The
-// second is the additional time that the operations that have not started yet took in earlier runs. Estimate takes O(n log n) time.
+// second covers the operations that have not started yet, and is the additional time that they needed in earlier runs. Estimate takes O(n
+// log n) time.
 func (f *Forecast) Estimate(now time.Time) Estimate {
 	if f.offPlan {
 		return Estimate{}

@@ -61,7 +61,7 @@ func TestEstimate(t *testing.T) {
 	for name, c := range map[string]struct {
 		earlier        earlier
 		planned, sofar string
-		want           Estimate // after 20 seconds
+		want           Estimate // the expected estimate 20 seconds into the run
 	}{
 		"a chain adds up, with its gaps":  {earlier{"A:0-60 B:62-100"}, "A B", "A:0", Estimate{Left: 80 * s}},
 		"side by side the longest counts": {earlier{"A:0-60 B:0-100"}, "A B", "A:0 B:0", Estimate{Left: 80 * s}},

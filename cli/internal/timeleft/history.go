@@ -20,8 +20,8 @@ type Log interface {
 	Events(ctx context.Context, runID, after string) ([]runlog.Event, error)
 }
 
-// listedRuns is how many of a stack's newest runs are considered for the history. readRuns limits how many of them are read. Only runs
-// that changed something are used.
+// listedRuns is how many of a stack's newest runs are considered for the history. readRuns is the maximum number of those runs whose
+// events are read. Only runs that changed something are used.
 const (
 	listedRuns = 20
 	readRuns   = 5
@@ -38,17 +38,17 @@ func (o Operation) stack() runlog.StackRef {
 	return runlog.StackRef{Account: o.Account, Region: o.Region, Name: o.Stack}
 }
 
-// kind returns the key for the same action on any resource of the same type in the stack.
+// kind returns o without its logical ID. The result stands for the same action on any resource of the same type in the stack.
 func (o Operation) kind() Operation {
 	o.LogicalID = ""
 	return o
 }
 
-// timing records three times for an operation: its earliest possible start if the engine had no overhead, its actual start, and its
+// timing holds three timestamps of an operation: its earliest possible start if the engine had no overhead, its actual start, and its
 // successful end.
 type timing struct{ free, start, end time.Time }
 
-// timings has an entry for each operation and for each kind of operation.
+// timings has an entry for each operation, and also one for each combination of resource type and action; see Operation.kind.
 type timings map[Operation]timing
 
 // timingsOf extracts the timings from the events of one run.
