@@ -21,7 +21,7 @@ type registry struct {
 	version string
 	date    string
 	types   map[string]*regType
-	// stateful are the types of cfn-lint's AdditionalSpecs/StatefulResources.json.
+	// stateful is the set of types listed in cfn-lint's AdditionalSpecs/StatefulResources.json.
 	stateful map[string]bool
 	// readable is the set of types for which Fn::GetAtt can read every property. The list comes from cfn-lint's schema/_getatts.py.
 	readable map[string]bool
@@ -182,7 +182,8 @@ func readRegistry(file, region string) (*registry, error) {
 	return r, nil
 }
 
-// readable extracts the list for registry.readable from cfn-lint's Python source, because no schema has it.
+// readable returns the types for which Fn::GetAtt can read every property. It extracts them from cfn-lint's Python source, because the
+// schemas don't have this information.
 func readable(wheel *zip.ReadCloser) (map[string]bool, error) {
 	const file = "cfnlint/schema/_getatts.py"
 	f, err := wheel.Open(file)

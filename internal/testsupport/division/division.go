@@ -10,10 +10,10 @@ import (
 	"strings"
 )
 
-// Failing is the logical ID of the topic that a test makes fail. Its display name contains "BAD".
+// Failing is the logical ID of the SNS topic that tests use to make a deploy fail. The topic's display name contains "BAD".
 const Failing = "Failing"
 
-// Division assigns a stack to each position of a graph.
+// Division distributes a Graph's topics among stacks, by assigning a stack to each position in the Graph.
 type Division struct {
 	stacks [size]string
 	// direct is true if a nested stack exports its own topics. Otherwise the top-level stack exports them, as with the CDK.
@@ -24,7 +24,7 @@ type Division struct {
 
 // Divide returns a random division for a seed.
 func Divide(seed uint64) Division {
-	// In this order, references to earlier positions never make a cycle of stacks.
+	// Topics refer only to earlier positions. Assigning the stacks in this order therefore never creates a dependency cycle between stacks.
 	order := []string{"S1", "S1", "S1~A", "S1~A~C", "S1~A", "S1~B", "S1", "S2", "S2", "S2~A", "S2~B", "S2", "S3", "S3~A"}
 	rng := rand.New(rand.NewPCG(seed, 2))
 	if rng.IntN(4) == 0 {
@@ -65,9 +65,10 @@ func outermost(stack string) string {
 	return name
 }
 
-// App is one version of a divided graph.
+// App is one version of a Graph, divided into stack templates.
 type App struct {
-	// Templates has the template of each stack and nested stack. A parent refers to a nested one by its FileName.
+	// Templates holds the template of each stack and nested stack. A parent template refers to a nested template by the name that FileName
+	// returns.
 	Templates map[string][]byte
 	// DependsOn has the dependencies of each outermost stack.
 	DependsOn map[string][]string
@@ -91,8 +92,8 @@ type synthesis struct {
 	drafts map[string]*draft
 }
 
-// Synthesize divides the current version of a graph among the stacks. The second argument is an optional stack name. That stack gets the
-// topic Failing as its last resource.
+// Synthesize divides the current version of a graph among the stacks. If the second argument is not empty, it is the name of a stack that
+// should fail. That stack gets an extra last resource, the topic with the logical ID Failing.
 func (d Division) Synthesize(g *Graph, failing string) App {
 	s := synthesis{Division: d, graph: g, drafts: map[string]*draft{}, App: App{Templates: map[string][]byte{}, DependsOn: map[string][]string{}}}
 	for _, name := range d.Stacks() {
@@ -161,7 +162,8 @@ func (s synthesis) reference(stack string, at int) any {
 	return object{"Ref": key}
 }
 
-// finish encodes a template, and adds a nested stack to its parent. A nested stack without resources is left out.
+// finish encodes a stack's template. If the stack is nested and has resources, finish also adds it to the parent's template. Empty nested
+// stacks are omitted.
 func (s synthesis) finish(name string, fails bool) {
 	d := s.drafts[name]
 	if len(d.Resources) == 0 {

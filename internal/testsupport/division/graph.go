@@ -16,7 +16,7 @@ import (
 // size is the number of positions in a graph.
 const size = 8
 
-// Graph has a topic or nil at each position. A topic refers only to earlier ones.
+// Graph is a fixed number of positions, each of which holds an SNS topic or nil. A topic refers only to topics at earlier positions.
 type Graph struct {
 	rng    *rand.Rand
 	topics [size]*topic
@@ -25,13 +25,13 @@ type Graph struct {
 
 type topic struct {
 	logicalID string
-	// generation is part of the name, which is create-only. revision is part of the display name.
+	// generation is part of the topic's name, so changing it replaces the topic. revision is part of the display name.
 	generation, revision int
-	// inName and inText are the positions that the name and the display name refer to.
+	// inName holds the positions of the topics that this topic's name refers to. inText does the same for the display name.
 	inName, inText []int
 }
 
-// NewGraph returns the first version of a seed's graph.
+// NewGraph generates the first version of a random graph from a seed.
 func NewGraph(seed uint64) *Graph {
 	g := &Graph{rng: rand.New(rand.NewPCG(seed, 1))}
 	for at := range size {
@@ -100,10 +100,10 @@ func (g *Graph) name(at int) string {
 	return name
 }
 
-// Live has the display names of the existing topics, by name. A display name is "STACK/LOGICAL-ID REVISION NAME…".
+// Live maps the name of each existing topic to its display name. A display name is "STACK/LOGICAL-ID REVISION NAME…".
 type Live map[string]string
 
-// Dangling describes a topic that refers to a deleted one, or returns "".
+// Dangling returns a message if any topic refers to a deleted topic, and otherwise "".
 func (live Live) Dangling() string {
 	for _, name := range slices.Sorted(maps.Keys(live)) {
 		if !strings.HasPrefix(name, "t") {

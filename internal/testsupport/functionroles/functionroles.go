@@ -2,8 +2,8 @@
 // each call to the actions that it needs on AWS, and reports those that the calling function's role denies. The context says which
 // function is calling.
 //
-// policies.jsonl has the roles' statements for S3, DynamoDB and KMS, so that the tests don't link the CDK. A test in infra/ keeps it
-// equal to the synthesized template.
+// The file policies.jsonl holds a copy of the roles' statements for S3, DynamoDB and KMS, so that the tests don't need to link the CDK. A
+// test in infra/ keeps the file in sync with the synthesized template.
 package functionroles
 
 import (
@@ -19,7 +19,7 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/run"
 )
 
-// Function is a Lambda function of the control plane, by its name in infra/.
+// Function is the name of one of the control plane's Lambda functions, as defined in infra/.
 type Function string
 
 // The functions that use the engine's stores.
@@ -31,7 +31,7 @@ const (
 	Rollout     Function = "rollout"
 )
 
-// The resources as policies.jsonl names them.
+// These constants identify the AWS resources in policies.jsonl.
 const (
 	bucket   = "arn:aws:s3:::state-bucket"
 	table    = "arn:aws:dynamodb:us-east-1:210987654321:table/run-log"

@@ -21,7 +21,7 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/state"
 )
 
-// denials collects what a guard reports.
+// denials collects the denied calls that a Guard reports.
 type denials []string
 
 func (d *denials) guard(f Function) Guard {
@@ -119,7 +119,8 @@ func (s services) Decrypt(ctx context.Context, _ *kms.DecryptInput, _ ...func(*k
 	return &kms.DecryptOutput{Plaintext: make([]byte, 32)}, nil
 }
 
-// A function without a role is denied everything, so the denials list what each call needs.
+// The test uses an unknown function, which has no role. Every action is then denied, so the denials show which IAM actions each call
+// needs.
 func TestTheActionsAreThoseOfTheStoresOnAWS(t *testing.T) {
 	var checked, sent denials
 	guard, aws := checked.guard("unknown"), services{Guard: sent.guard("unknown")}

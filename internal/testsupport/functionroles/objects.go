@@ -17,8 +17,8 @@ type objects struct {
 	store objectstore.Store
 }
 
-// read checks a read that has returned err. S3 reports a missing object only to a caller that may list the bucket, and denies access
-// to others (https://docs.aws.amazon.com/AmazonS3/latest/API/API_GetObject.html).
+// read checks the permissions for a read that returned err. S3 returns "not found" for a missing object only if the caller may list the
+// bucket. Other callers get "access denied" (https://docs.aws.amazon.com/AmazonS3/latest/API/API_GetObject.html).
 func (o objects) read(ctx context.Context, key string, err error) {
 	o.need(ctx, bucket+"/"+key, "s3:GetObject")
 	if errors.Is(err, objectstore.ErrNotFound) {
@@ -26,7 +26,7 @@ func (o objects) read(ctx context.Context, key string, err error) {
 	}
 }
 
-// write checks a write. A condition on the ETag also needs the permission to read.
+// write checks the permissions for a write. A write that is conditional on an ETag also needs read permission.
 func (o objects) write(ctx context.Context, key, action string, cond objectstore.Condition) {
 	o.need(ctx, bucket+"/"+key, action)
 	if cond.IfMatch != "" {

@@ -6,7 +6,8 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/runlog"
 )
 
-// RunLog wraps a run log that represents pkg/runlog/dynamo. The S3 objects of entries above 350 KB are not modeled.
+// RunLog wraps a run log, and checks the permissions that pkg/runlog/dynamo would need for each call. It does not check the S3 calls that
+// store entries larger than 350 KB.
 func (g Guard) RunLog(s runlog.Store) runlog.Store { return log{g, s} }
 
 const (
@@ -65,7 +66,8 @@ func (l log) Append(ctx context.Context, events ...runlog.Event) error {
 	return l.to(ctx, putItem).Append(ctx, events...)
 }
 
-// PutOp is a transaction, and reads the header if a condition fails.
+// PutOp checks the permissions for a DynamoDB transaction. It also checks GetItem, because the real store reads the run's header if a
+// condition fails.
 func (l log) PutOp(ctx context.Context, runID string, in runlog.Status, op runlog.Op) (runlog.Op, error) {
 	return l.to(ctx, conditionCheck, putItem, getItem).PutOp(ctx, runID, in, op)
 }

@@ -7,7 +7,8 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/secret"
 )
 
-// Vault wraps a vault. Its objects represent those in the state bucket, and its sealer represents secret.KMS.
+// Vault wraps a vault with permission checks. The checks assume that the vault stores its objects in the state bucket and encrypts with
+// secret.KMS.
 func (g Guard) Vault(v *secret.Vault) *secret.Vault {
 	return &secret.Vault{Objects: g.Objects(v.Objects), Sealer: sealer{g, v.Sealer}}
 }

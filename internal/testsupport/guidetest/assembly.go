@@ -24,7 +24,8 @@ const (
 
 var contextFlag = regexp.MustCompile(` -c \S+`)
 
-// unpackAssembly puts the assembly of the current app.ts and these context flags into the directory "recorded".
+// unpackAssembly extracts a previously recorded assembly into the directory "recorded". It picks the recording that matches the current
+// app.ts and the given context flags.
 func (r *Reader) unpackAssembly(contextFlags string) {
 	sum := sha256.Sum256([]byte(r.file("app.ts") + contextFlags))
 	path := filepath.Join(Root(r.t), assemblies, fmt.Sprintf("%x.txtar", sum[:4]))

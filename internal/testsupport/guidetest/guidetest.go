@@ -29,7 +29,7 @@ import (
 	"time"
 )
 
-// Target is what the commands of a guide deploy to.
+// Target is the environment that a guide's commands deploy to.
 type Target int
 
 const (
@@ -39,7 +39,7 @@ const (
 	AWS
 )
 
-// SandboxPages are the pages with steps for the sandbox.
+// SandboxPages lists the manual pages whose steps run against the sandbox.
 var SandboxPages = []string{
 	"README.md", "docs/getting-started.md", "docs/accounts.md", "docs/plans.md", "docs/drift-and-state.md", "docs/renaming.md",
 	"docs/recovery.md", "docs/rollouts.md", "docs/pipelines.md", "docs/previews.md",
@@ -48,14 +48,14 @@ var SandboxPages = []string{
 // AWSPages are the pages with steps that need AWS.
 var AWSPages = []string{"docs/direct.md", "docs/from-cloudformation.md", "docs/accounts.md", "docs/self-hosting.md", "docs/pipelines.md"}
 
-// commandTimeout ends a command that hangs.
+// commandTimeout is how long a command may run before it is considered hung and is stopped.
 const commandTimeout = 8 * time.Minute
 
 var (
 	stepPattern = regexp.MustCompile("(?ms)<!-- (\\w+): (.*?) -->|(?:as `([\\w.-]+)`:\n\n)?^( *)```(\\w*)\n(.*?)^ *```$")
 	runID       = regexp.MustCompile(`\d{8}T\d{9}Z-[0-9a-f]{8}|\b\d{18}\b`) // also matches the ID of a rollout
-	// volatile matches what differs from run to run: run IDs, rollout IDs, UUIDs, the suffixes of Slipway's and CloudFormation's
-	// names, dates, times and durations.
+	// volatile matches the output that differs from run to run: run IDs, rollout IDs, UUIDs, dates, times, durations, and the name suffixes
+	// that Slipway and CloudFormation generate.
 	volatile = regexp.MustCompile(runID.String() + `|[0-9a-f]{8}(-[0-9a-f]{4}){3}-[0-9a-f]{12}|-[0-9a-f]{12}\b|` +
 		`-[0-9A-F]{13}\b|\d{4}-\d\d-\d\d|\d\d:\d\d:\d\d(\.\d+)?|\b\d+m \d\ds\b|\b\d+(\.\d+)? s\b`)
 )
@@ -64,7 +64,8 @@ var (
 type Reader struct {
 	// Dir holds the app. It is also the home directory of the commands.
 	Dir string
-	// Env is added to the environment of the commands. They get nothing but PATH from the test, so no credential reaches them.
+	// Env holds extra environment variables for the commands. The commands inherit only PATH from the test process, so they can't see its
+	// credentials.
 	Env []string
 	// Directives implement the steps that a page describes in prose. They are keyed by name.
 	Directives map[string]func(argument string)
@@ -77,7 +78,7 @@ type Reader struct {
 	target   Target
 	bin      string
 	compared int // the number of output lines compared
-	// runIDs maps the run IDs that a page shows to those that the commands have printed.
+	// runIDs maps each example run ID in a manual page to the actual ID that the command printed.
 	runIDs map[string]string
 }
 
@@ -148,7 +149,7 @@ func (r *Reader) Save(name, text string) {
 
 func (r *Reader) file(name string) string { return read(r.t, filepath.Join(r.Dir, name)) }
 
-// step is a directive or a block of a page.
+// step is one action in a manual page: a code block, or a directive in an HTML comment.
 type step struct {
 	directive, argument string
 	// saveAs is the name of the file that the block is saved in.
@@ -169,7 +170,7 @@ func (s step) commands() []string {
 	return strings.Split("\n"+strings.ReplaceAll(strings.TrimSpace(s.body), "\\\n", ""), "\n$ ")[1:]
 }
 
-// target is where a console block is run.
+// target returns the environment in which a console block's commands run.
 func (s step) target() Target {
 	first, _, _ := strings.Cut(s.commands()[0], "\n")
 	if strings.Contains(first, " --local") || strings.HasPrefix(first, "slipway sandbox") {
@@ -178,7 +179,7 @@ func (s step) target() Target {
 	return AWS
 }
 
-// Saved returns the block that a page saves under a name.
+// Saved returns the code block that a manual page tells the reader to save under the given file name.
 func Saved(t testing.TB, page, name string) string {
 	t.Helper()
 	list := steps(page)
@@ -311,7 +312,7 @@ func (r *Reader) shell(command string, env ...string) (code int) {
 	return cmd.ProcessState.ExitCode()
 }
 
-// findLine returns the line of output that matches a line of a page.
+// findLine searches a command's output for an expected line from a manual page, and returns the matching line.
 func findLine(output, line string) (string, bool) {
 	stable := func(s string) string {
 		return strings.Join(strings.Fields(volatile.ReplaceAllString(s, "#")), " ")

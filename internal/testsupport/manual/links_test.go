@@ -13,8 +13,8 @@ import (
 const root = "../../.."
 
 var (
-	// cited matches a page's path from the repository root, as comments, help texts and messages write it. It skips
-	// URLs, which cite other projects.
+	// cited matches a reference to a manual page in a comment, help text or message. Such a reference is a path from the repository root. The
+	// pattern skips URLs, because they point to other projects.
 	cited = regexp.MustCompile(`(?m)(?:^|[^/\w])docs/([a-z-]+\.md)(#[a-z0-9-]+)?`)
 	// linked matches a Markdown link. Its target is relative to the page, which may be under docs/ or next to the code.
 	linked = regexp.MustCompile(`\]\(([^)\s]+)\)`)

@@ -23,7 +23,7 @@ type RunLog struct {
 type entries struct {
 	header      runlog.Header // the header's version is 0 until the run is created
 	ops, events map[string][]byte
-	versions    map[string]int64 // the versions of the operations, by ID
+	versions    map[string]int64 // the version number of each operation, keyed by operation ID
 }
 
 // of returns the entries of a run. It creates empty ones for an unknown run.

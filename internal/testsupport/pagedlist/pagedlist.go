@@ -17,10 +17,10 @@ import (
 
 const pageSize = 1000
 
-// Objects is a store whose listings go through the real S3 store.
+// Objects is an in-memory store that sends its list calls through the real S3 store implementation.
 type Objects struct {
 	*memory.Objects
-	// OnPage is called for each request of a page.
+	// OnPage is called each time a page of a listing is requested.
 	OnPage func()
 }
 

@@ -1,4 +1,4 @@
-// Package race runs calls concurrently, to test what must hold when they compete.
+// Package race runs calls concurrently, to test invariants under contention.
 package race
 
 import (

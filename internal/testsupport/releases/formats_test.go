@@ -21,9 +21,9 @@ import (
 	"github.com/slipway-cdk/slipway/internal/testsupport/releases/fakeaws"
 )
 
-// samples says how to find each format of docs/compatibility.md in a release's data. Every pattern of a format must match an entry. A
-// pattern is a regular expression for the whole name of an entry, optionally followed by a space and by text that the entry must contain.
-// The entry type describes the names and the contents.
+// samples maps each stored format in docs/compatibility.md to patterns that find examples of it in a release's test data. Every pattern
+// must match at least one entry. A pattern is a regular expression for an entry's whole name, optionally followed by a space and by text
+// that the entry must contain. See the entry type for the form of names and contents.
 var samples = map[string][]string{
 	"State":               {`s3:cdkd/.*/state.json`, `s3:cdkd/web~Worker/us-east-1/state.json`, `s3:cdkd/.*/eu-west-1/state.json`},
 	"Resolved references": {`s3:cdkd/.*/state.json "slipwayResolved"`},
@@ -143,7 +143,7 @@ func TestEveryStoredFormatHasDataFromEachRelease(t *testing.T) {
 	}
 	for _, r := range rows {
 		for _, v := range r.versions {
-			// The data of 0.1.0 is in pkg/local, and does not cover every format.
+			// The test data of release 0.1.0 is in pkg/local, and does not cover every format.
 			if !slices.Contains(versions, v.since) && !slices.Contains([]string{"0.1.0", "cdkd", "unreleased"}, v.since) {
 				t.Errorf("the row %q names the release %s, which has no data: see docs/compatibility.md#test-data", r.format, v.since)
 			}
@@ -169,8 +169,8 @@ func TestEveryStoredFormatHasDataFromEachRelease(t *testing.T) {
 	}
 }
 
-// findSamples returns the entries that have a row's format. It checks that every pattern matches an entry, and that at least one entry has
-// the given format version.
+// findSamples returns the stored entries that are examples of the format in r. It checks that each of the format's patterns matches an
+// entry, and that at least one entry has the given format version.
 func findSamples(t *testing.T, r row, version string, entries []entry) (found []entry) {
 	if len(samples[r.format]) == 0 {
 		t.Errorf("the row %q has no patterns in the variable samples; if no release writes it yet, mark it as (unreleased)", r.format)
@@ -195,17 +195,18 @@ func findSamples(t *testing.T, r row, version string, entries []entry) (found []
 	return found
 }
 
-// row is a row of a table of stored formats.
+// row describes one stored format, as listed in a table in docs/compatibility.md.
 type row struct {
 	format, field string
-	// versions are in the order of their introduction.
+	// versions lists the format's versions, oldest first.
 	versions []formatVersion
 }
 
 // formatVersion is a version of a format. The field named since is the release that introduced the version, or "unreleased", or "cdkd".
 type formatVersion struct{ number, since string }
 
-// versionIn returns the version that a release writes, if it writes the format.
+// versionIn returns the format version that the given release writes. The result written is false if the release does not write this
+// format.
 func (r row) versionIn(release string) (number string, written bool) {
 	for _, v := range r.versions {
 		if since := releaseNumbers(v.since); since != nil && slices.Compare(since, releaseNumbers(release)) <= 0 {
@@ -215,7 +216,7 @@ func (r row) versionIn(release string) (number string, written bool) {
 	return number, written
 }
 
-// releaseNumbers returns nil for a name that is not a version number.
+// releaseNumbers splits a version such as "0.3.0" into its numbers. It returns nil if the name is not a version.
 func releaseNumbers(name string) (numbers []int) {
 	for part := range strings.SplitSeq(name, ".") {
 		n, err := strconv.Atoi(part)
@@ -252,12 +253,12 @@ func parseRows(t *testing.T, page string) (rows []row) {
 	return rows
 }
 
-// entry is something that a release has stored.
+// entry is a file, object, parameter or database item that a release has stored.
 type entry struct {
 	// name is one of "file:PATH" for a file in an archive, "s3:KEY" for an S3 object, "zip:PATH" for a file inside an S3 object, "ssm:NAME"
 	// for a parameter, "dynamodb:KEYS" with the two keys of an item, or "sqlite:KEY" for a key that exists only in the local database.
 	name string
-	// content has no white space. For a SQLite database it is only the user_version, written as a JSON field.
+	// content is the entry's data with all white space removed. For a SQLite database it is only the user_version, written as a JSON field.
 	content string
 }
 

@@ -38,7 +38,7 @@ const (
 
 // Values that the generator uses and the tests expect.
 const (
-	// Password is the value of every NoEcho parameter. It protects nothing.
+	// Password is the dummy value of every NoEcho parameter. It is not a real secret.
 	Password = "test-only-password"
 	// PartnerAccount has the stacks "partner" and "partner-web", and the production environment of the rollout.
 	PartnerAccount = "222222222222"
@@ -46,7 +46,7 @@ const (
 	StagingAccount = "111111111111"
 	// Approver may approve the runs of the stacks "reviewed" and "throttled". These stacks are in the data of release 0.3.0 and later.
 	Approver = "AIDAEXAMPLEAPPROVER"
-	// LargeEventRun is a run of the control plane with one event, whose message has LargeEventSize bytes.
+	// LargeEventRun is the ID of a control plane run that has a single event. The event's message is LargeEventSize bytes long.
 	LargeEventRun  = "20260101T000000000Z-0000b16e"
 	LargeEventSize = 400 << 10
 	// UploadKey, UploadBody and UploadPartSize describe a multipart upload that was interrupted after its first part.
@@ -64,7 +64,7 @@ func Role(account string) string { return "arn:aws:iam::" + account + ":role/sli
 // UploadDigest returns the SHA-256 digest of UploadBody in hexadecimal.
 func UploadDigest() string { return fmt.Sprintf("%x", sha256.Sum256([]byte(UploadBody))) }
 
-// Versions returns the releases that have data in dir, which is this package's directory testdata.
+// Versions returns the releases that have test data. dir is the path of this package's testdata directory.
 func Versions(dir string) ([]string, error) {
 	entries, err := os.ReadDir(dir)
 	var versions []string
@@ -79,8 +79,8 @@ func Versions(dir string) ([]string, error) {
 	return versions, err
 }
 
-// Unpack extracts an archive from dir, which is this package's directory testdata, into another directory. It returns the time at
-// which the data was written. Locks and approvals expire, so tests must set their clock relative to that time.
+// Unpack extracts the test data of a release and mode into a directory. dir is the path of this package's testdata directory. Unpack
+// returns the time at which the data was written. Locks and approvals expire, so tests must set their clock relative to that time.
 func Unpack(dir, version string, mode Mode, into string) (written time.Time, err error) {
 	archive := filepath.Join(dir, version, string(mode)+".tar.gz")
 	if err := extract(archive, into); err != nil {

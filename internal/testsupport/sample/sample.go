@@ -20,11 +20,11 @@ const (
 	seedVariable   = "SLIPWAY_TEST_SEED"
 )
 
-// Has reports whether case i of a sweep with n cases is in the sample. The sample of a sweep that has cases is never empty.
+// Has reports whether a test with n cases should run case i. If n is positive, at least one case is selected.
 func Has(t testing.TB, i, n int) bool {
 	t.Helper()
 	stride := max(1, min(number(t, strideVariable), uint64(n)))
-	// The test's name is part of the offset, so that different sweeps over the same list take different cases.
+	// The offset depends on the test's name, so that different tests sample different cases from the same list.
 	offset := uint64(crc32.ChecksumIEEE([]byte(t.Name()))) + Seed(t)
 	return (uint64(i)+offset)%stride == 0
 }
@@ -41,7 +41,7 @@ func Of[T any](t testing.TB, cases []T) []T {
 	return taken
 }
 
-// Count returns how many of n interchangeable cases, such as random ones, are in the sample.
+// Count returns how many of n cases a test should run. Use it when the cases are interchangeable, for example because they are random.
 func Count(t testing.TB, n int) int {
 	t.Helper()
 	return len(Of(t, make([]struct{}, n)))
@@ -53,8 +53,8 @@ func Seed(t testing.TB) uint64 {
 	return number(t, seedVariable)
 }
 
-// Durations returns a function that picks random durations below a limit. They depend only on the seed and the test's
-// name.
+// Durations returns a function that picks random durations below a limit. The sequence of durations depends only on the seed and the
+// test's name.
 func Durations(t testing.TB) func(limit time.Duration) time.Duration {
 	t.Helper()
 	random := rand.New(rand.NewPCG(Seed(t), uint64(crc32.ChecksumIEEE([]byte(t.Name())))))

@@ -18,7 +18,7 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/provider"
 )
 
-// Script is the behavior of a step. The zero value succeeds at once.
+// Script defines how the fake provider handles one step, such as "create Queue". With the zero value, the step succeeds immediately.
 type Script struct {
 	// Takes is the duration of the step.
 	Takes time.Duration
@@ -32,7 +32,7 @@ type Script struct {
 	ID string
 	// Silent reports whether the step's nth response is lost. Calls and polls are counted together. The step still takes effect.
 	Silent func(n int) bool
-	// Skip is the reason for which a delete is skipped.
+	// Skip, if set, makes the provider skip a delete and report this text as the reason.
 	Skip string
 	// Before runs at the start of each call.
 	Before func()
@@ -56,19 +56,19 @@ type Resource struct {
 type Cloud struct {
 	// ScriptOf returns the script of a step.
 	ScriptOf func(step string) Script
-	// OnCall sees every call except reads.
+	// OnCall is a hook that runs for every provider call except reads.
 	OnCall func(step string, req provider.Request)
-	// Live has the resources by physical ID. A test may use it while no call is in progress.
+	// Live holds the existing resources, keyed by physical ID. A test may access the map only while no call is in progress.
 	Live map[string]Resource
 
 	now       func() time.Time
 	mu        sync.Mutex
-	outcomes  map[string]outcome // by verb and token
-	responses map[string]int     // by step
+	outcomes  map[string]outcome // keyed by verb (such as "create") and idempotency token
+	responses map[string]int     // the number of responses so far for each step
 	serial    int
 }
 
-// outcome is the result of the first request with a token.
+// outcome is the saved result of a request. A later request with the same idempotency token gets the same result.
 type outcome struct {
 	physicalID string
 	err        *provider.Error
@@ -199,7 +199,7 @@ func (c *Cloud) once(verb string, req provider.Request, change func(Script) outc
 	if !known {
 		o = change(s)
 		o.readyAt = c.now().Add(s.Takes)
-		if o.err == nil || !o.err.Undecided { // A request that was not accepted does not use up its token.
+		if o.err == nil || !o.err.Undecided { // If the request was not accepted, a retry with the same token is processed as a new request.
 			c.outcomes[key] = o
 		}
 	}

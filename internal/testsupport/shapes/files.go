@@ -88,7 +88,8 @@ func closeObjects(schema any) {
 	}
 }
 
-// Agree fails a test unless the schema and the program's own parser both accept the good documents and both reject the others.
+// Agree checks that a schema and the program's own parser agree. Both must accept each document that maps to true, and reject each
+// document that maps to false.
 func Agree(t testing.TB, name string, read func([]byte) error, documents map[string]bool) {
 	t.Helper()
 	for document, good := range documents {

@@ -18,7 +18,7 @@ import (
 // Schema is a JSON Schema.
 type Schema = jsonschema.Schema
 
-// Options describe what can't be derived from a Go type.
+// Options hold the schema details that can't be derived from a Go type.
 type Options struct {
 	// Written means that users write the document, and may omit any field. Closed means that unknown fields are rejected.
 	Written, Closed bool

@@ -10,11 +10,11 @@ import (
 // Crash simulates the death of a process just after one of its writes. That write takes effect but returns an error. All later calls also
 // return an error.
 type Crash struct {
-	// After is the number of the write, counted from 1. With 0, the process never dies.
+	// After is the number of writes after which the process dies. If it is 0, the process never dies.
 	After int
 	// Writes counts the writes that were made.
 	Writes int
-	// Dead is true after the crash. A test clears it to start the next process.
+	// Dead is true after the crash. A test resets it to false to simulate a new process.
 	Dead bool
 
 	mu sync.Mutex

@@ -20,7 +20,7 @@ import (
 
 // World holds the stores and hooks that the engines of one test share.
 type World struct {
-	// Objects and Log are the stores themselves, without faults. A test may replace them between two calls of an engine.
+	// Objects and Log are the underlying stores, without fault injection. A test may replace them between calls to an engine.
 	Objects *memory.Objects
 	Log     *memory.RunLog
 	// Intercept wraps every call from an engine to a store. The callback that it receives performs the call.

@@ -11,8 +11,8 @@ import (
 	"github.com/slipway-cdk/slipway/internal/util/version"
 )
 
-// publicPackages are meant for use in other programs, and may export new names without giving a reason. Their subpackages are not
-// included.
+// publicPackages lists the packages intended for use by other programs. Their new exported names need no entry in additions.txt. This
+// exemption does not cover their subpackages.
 var publicPackages = []string{"pkg/assembly", "pkg/diff", "pkg/graph", "pkg/iampolicy", "pkg/state", "pkg/template"}
 
 // additionsFile lists the newly exported names outside publicPackages, each with the reason for exporting it.
@@ -21,8 +21,8 @@ const additionsFile = "internal/tools/api/additions.txt"
 // relative removes the module's path from a package path or a qualified name. It reports whether the name belongs to the module.
 func relative(name string) (string, bool) { return strings.CutPrefix(name, version.Module+"/") }
 
-// additions returns the sorted names that other modules can use now and could not use before, outside the public
-// packages. The fields and methods of a new type are not listed separately.
+// additions returns a sorted list of the names that have become accessible to other modules. It ignores publicPackages. The fields and
+// methods of a new type are not listed separately.
 func additions(before, now []*types.Package) []string {
 	scopes := map[string]*types.Scope{}
 	for _, p := range before {
@@ -53,7 +53,7 @@ type additionFinder struct {
 	visited map[string]bool
 }
 
-// compareObject compares a declaration of a package. old is nil if the release does not have it.
+// compareObject compares the released and current forms of a package-level declaration. old is nil if the declaration is new.
 func (f *additionFinder) compareObject(name string, old, now types.Object) {
 	declared, isType := now.(*types.TypeName)
 	switch {

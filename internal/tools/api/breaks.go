@@ -97,7 +97,7 @@ func movesOf(before []*types.Package, now map[string]*types.Package) ([]move, re
 
 func fullName(n *types.TypeName) string { return n.Pkg().Path() + "." + n.Name() }
 
-// same reports whether a message of apidiff is about a type that has only been renamed or moved.
+// same reports whether an apidiff message is a false alarm, caused only by a renamed or moved type.
 func (names releasedNames) same(message string, old, now *types.Package) bool {
 	m := changed.FindStringSubmatch(message)
 	return m != nil && names.in(m[1], old) == names.in(m[2], now)

@@ -30,7 +30,8 @@ const (
 	diffImports = schemaImports + templateImports + stateImports + ` internal/model/...
 		pkg/graph pkg/intrinsic pkg/provider pkg/state pkg/template github.com/go-viper/mapstructure/v2 `
 
-	// The engine links no mode, no provider and no implementation of a store.
+	// The engine must not depend on the code of any mode (--local, --direct or control plane), on any provider, or on any store
+	// implementation.
 	engineImports = assemblyImports + diffImports + ` pkg/run/... internal/aws/awscall internal/aws/cfn
 		internal/core/approval internal/core/audit internal/core/drift internal/core/inboxnotice
 		internal/core/planfile internal/core/planrisk internal/core/runqueue internal/core/stackgroup internal/core/tasks
@@ -47,8 +48,8 @@ var publicImports = map[string]string{
 	"pkg/template":  templateImports,
 }
 
-// engineClients are the only imports of AWS clients among the engine's dependencies. Both importing packages were already released with
-// their clients in the same package as types that the engine uses.
+// engineClients lists the only dependencies of the engine that may import AWS clients, and the clients that each may import. These two
+// packages are exceptions because their released APIs combine the clients with types that the engine uses.
 var engineClients = map[string]string{
 	"pkg/macro":  service + "cloudformation/... " + service + "s3",
 	"pkg/secret": service + "kms/... " + service + "secretsmanager " + service + "ssm/...",
@@ -89,7 +90,8 @@ func checkImports(t *testing.T, root string, allowed func(edge) bool) {
 	for ; len(queue) > 0; queue = queue[1:] {
 		p := queue[0]
 		from, ours := relative(p.PkgPath)
-		// go test reuses a cached result unless the test process itself has read something that changed.
+		// Read the package's directory, so that a change to the package invalidates the cached test result. go test tracks only files that the
+		// test process itself reads.
 		if _, err := os.ReadDir(p.Dir); err != nil {
 			t.Fatal(err)
 		}

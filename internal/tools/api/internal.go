@@ -16,8 +16,8 @@ type internalTypes struct {
 	// current maps a released name to the current name. Together with the reverse map in the names field, it ensures that types are neither
 	// merged nor split.
 	current map[string]string
-	// usable holds the released and current form of each type whose values other modules can obtain. It excludes types that appear only as
-	// parameters.
+	// usable lists the types that other modules can obtain values of, each as a pair of released and current type. It excludes types that
+	// appear only as parameters.
 	usable [][2]*types.Named
 }
 
@@ -95,7 +95,7 @@ func (x *internalTypes) pairMembers(from, to types.Type) {
 	}
 }
 
-// breaks lists the incompatible changes of the usable types.
+// breaks lists the incompatible changes to the types in x.usable.
 func (x *internalTypes) breaks() (list []string) {
 	for _, p := range x.usable {
 		from := p[0]
@@ -169,7 +169,7 @@ func fieldsOf(t types.Type, visited map[types.Type]bool) (fields []*types.Var) {
 	return slices.AppendSeq(fields, s.Fields())
 }
 
-// describe prints a type with the released names, and without aliases and the names of parameters. For a struct or an
+// describe formats a type for comparison. It uses the released type names, resolves aliases, and omits parameter names. For a struct or an
 // interface it prints only the kind, because their members are compared one by one.
 func (names releasedNames) describe(t types.Type) string {
 	switch t := types.Unalias(t).(type) {

@@ -84,7 +84,7 @@ func measure(dir string, archives []string, rounds int, asJSON bool) error {
 	for i, r := range rows[1:] {
 		results = append(results,
 			figures.Figure{Name: r.Function + ": processor time, times hello", Value: ms(processor[i+1]) / ms(processor[0]), Tolerance: 0.5},
-			figures.Figure{Name: r.Function + ": archive, MB", Value: float64(r.ArchiveB) / 1e6, Tolerance: 0.2}, // The size depends on compiler flags.
+			figures.Figure{Name: r.Function + ": archive, MB", Value: float64(r.ArchiveB) / 1e6, Tolerance: 0.2}, // The tolerance is needed because the size depends on compiler flags.
 		)
 	}
 	return errors.Join(show(rows, asJSON), figures.Check("bench-init", results))

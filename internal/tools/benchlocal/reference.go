@@ -11,7 +11,8 @@ import (
 	"github.com/slipway-cdk/slipway/internal/tools/benchrun"
 )
 
-// referenceTolerance is wide, because the cost of system calls relative to computation varies between machines.
+// referenceTolerance is the tolerance for measurements that are relative to referenceWork. It is wide because the cost of system calls,
+// compared with computation, varies between machines.
 const referenceTolerance = 0.5
 
 // referenceWork allocates, hashes and sorts, as a deploy does. Measurements are divided by its processor time, to cancel out the speed of

@@ -17,10 +17,10 @@ import (
 	"github.com/slipway-cdk/slipway/internal/tools/figures"
 )
 
-// editAway is the added latency of the cases that change a function.
+// editAway is the network latency added in the benchmark cases that change a function's code.
 const editAway = 100 * time.Millisecond
 
-// editTools returns the tools of the case "edit". Each deploys the assembly cdk.out in its own directory.
+// editTools returns the tools that the "edit" benchmark compares. Each tool deploys the assembly cdk.out in its own directory.
 func (b bench) editTools() []tool {
 	tools := b.slipways("cdk.out")
 	if b.cdk != "" {
@@ -34,7 +34,7 @@ func (b bench) editTools() []tool {
 	return tools
 }
 
-// compareEdits measures the case "edit".
+// compareEdits runs the "edit" benchmark, which deploys a change to one function's code.
 func (b bench) compareEdits(ctx context.Context, s site) error {
 	tools := b.editTools()
 	costs, err := b.measureEdits(ctx, s, tools)
@@ -89,7 +89,7 @@ func (b bench) measureEdits(ctx context.Context, s site, tools []tool) (map[stri
 	return costs, nil
 }
 
-// onlyCodeUpdate returns the request of UpdateFunctionCode, of which there must be exactly one.
+// onlyCodeUpdate returns the UpdateFunctionCode request among the calls. It fails unless there is exactly one.
 func onlyCodeUpdate(calls []call) (call, error) {
 	var updates []call
 	for _, c := range calls {

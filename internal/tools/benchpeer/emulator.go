@@ -64,7 +64,7 @@ func (e *emulator) stop() error {
 	return err
 }
 
-// site is where one case runs: a temporary directory, and a new emulator behind a proxy.
+// site is the environment for one benchmark case: a temporary directory, and a new emulator behind a proxy.
 type site struct {
 	work  string
 	proxy *latencyProxy

@@ -11,7 +11,7 @@ import (
 )
 
 const (
-	// appRuns is a file in the project that exists while the app runs.
+	// appRuns is the name of a marker file in the project directory. The file exists while the CDK app is running.
 	appRuns = "synthesizing"
 	// A process counts as waiting for responses after idleSamples consecutive idle samples. After appSamples consecutive idle samples, it
 	// counts as waiting for its CDK app.
@@ -32,7 +32,8 @@ type lockstep struct {
 	trips, duringApp int
 }
 
-// hold runs the forward callback, and blocks until the request's round trip is over. It returns the sequence number of that round trip.
+// hold forwards a request by running the callback, and then blocks until the current round trip ends. It returns the sequence number of
+// that round trip.
 func (l *lockstep) hold(ctx context.Context, forward func()) int {
 	l.mu.Lock()
 	l.arrived++
@@ -82,7 +83,7 @@ func (l *lockstep) conduct(ctx context.Context, pid int, appFile string) {
 
 // idle reports whether all threads of a process sleep. It needs the /proc of Linux.
 func idle(pid string) bool {
-	threads, _ := filepath.Glob("/proc/" + pid + "/task/*/stat") // the pattern is valid
+	threads, _ := filepath.Glob("/proc/" + pid + "/task/*/stat") // Glob fails only for a malformed pattern
 	for _, file := range threads {
 		if stat, err := os.ReadFile(file); err == nil && !bytes.Contains(stat, []byte(") S ")) {
 			return false

@@ -54,7 +54,7 @@ type baseline struct {
 	Rows    []row  `json:"rows"`
 }
 
-// row is the cost of one command at one added latency.
+// row holds the measurements of one command at one simulated network latency.
 type row struct {
 	AwayMS  int    `json:"awayMs"`
 	Command string `json:"command"`
@@ -64,10 +64,12 @@ type row struct {
 // commands are the measured commands, in the order in which they run.
 var commands = []string{"deploy", "no change", "destroy"}
 
-// tolerance applies to the numbers of calls too, because timing decides how many writes are combined.
+// tolerance is the allowed regression, as a fraction. Request counts need a tolerance too, because timing affects how many writes are
+// combined.
 const tolerance = 0.25
 
-// goals are ratios of wall times, by added latency and command.
+// goals holds the targets for Slipway's wall time as a fraction of cdkd's. It is keyed by added latency in milliseconds, and then by
+// command.
 var goals = map[int]map[string]float64{
 	0:   {"deploy": 1, "no change": 1, "destroy": 1},
 	100: {"deploy": 0.6, "no change": 0.3, "destroy": 0.6},
@@ -107,7 +109,7 @@ func (b bench) run(ctx context.Context, dir, only, write string) error {
 			continue
 		}
 		var err error
-		if *program, err = filepath.Abs(*program); err != nil { // the tools run in another directory
+		if *program, err = filepath.Abs(*program); err != nil { // the path must be absolute, because the tools run in another directory
 			return err
 		}
 		if _, err := os.Stat(*program); err != nil {
@@ -134,7 +136,7 @@ func (b bench) run(ctx context.Context, dir, only, write string) error {
 	return errors.Join(problems...)
 }
 
-// compare measures the case "stack".
+// compare runs the "stack" benchmark, in which Slipway and cdkd deploy and destroy the same stack.
 func (b bench) compare(ctx context.Context, s site, write string) error {
 	var peer baseline
 	if err := json.Unmarshal(baselineJSON, &peer); err != nil {
@@ -215,7 +217,7 @@ func (b bench) measure(ctx context.Context, s site) (map[string][]row, error) {
 	return medians, nil
 }
 
-// runRounds runs all rounds with one added latency.
+// runRounds runs all rounds of the benchmark with the given network latency.
 func (b bench) runRounds(ctx context.Context, s site, away time.Duration, tools []tool) (map[string][]cost, error) {
 	for _, t := range tools {
 		if _, err := t.run(ctx, s.proxy, s.work, t.setUp); err != nil {
@@ -257,7 +259,7 @@ func show(ours, theirs []row) error {
 	w := benchrun.Table(os.Stdout)
 	fmt.Fprintln(w, "away\tcommand\twall time\t\tof that, start\tCPU\t\tmemory\t\tcalls to S3\t\tother calls\t\t")
 	for i, o := range ours {
-		// The baseline may lack the start time.
+		// A saved baseline may not include cdkd's startup time.
 		t := theirs[i]
 		start := "?"
 		if t.StartS > 0 {

@@ -12,7 +12,7 @@ import (
 // functions is the number of handlers that examples/functions needs.
 const functions = 8
 
-// project is a copy of examples/functions, with the packages of examples/orders.
+// project is a copy of examples/functions that uses the npm packages of examples/orders.
 type project struct {
 	dir, stack string
 	edits      int
@@ -36,7 +36,7 @@ func newProject(work, stack string) (*project, error) {
 	return p, errors.Join(problems...)
 }
 
-// synthesize sets the command of the app, and has Slipway write the assembly to cdk.out.
+// synthesize sets the command that runs the CDK app, and then runs Slipway to write the assembly to cdk.out.
 func (p *project) synthesize(ctx context.Context, slipway, command string, at *latencyProxy) error {
 	settings, err := json.Marshal(map[string]any{
 		"app": command, "watch": map[string]any{"include": []string{"handlers/**"}}, "context": map[string]any{"stack": p.stack},
@@ -51,7 +51,7 @@ func (p *project) synthesize(ctx context.Context, slipway, command string, at *l
 	return err
 }
 
-// edit saves a new version of the first handler.
+// edit changes the source file of the first Lambda handler.
 func (p *project) edit() error {
 	p.edits++
 	return p.writeHandler(0)

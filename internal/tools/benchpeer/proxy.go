@@ -21,7 +21,7 @@ import (
 type call struct {
 	service, operation string
 	began, ended       time.Time
-	// trip is the sequence number of the request's round trip, if a lockstep is in use.
+	// trip is the sequence number of the request's round trip. It is set only while the proxy counts round trips (see lockstep).
 	trip int
 }
 
@@ -38,7 +38,8 @@ type latencyProxy struct {
 	server *http.Server
 	// endpoints are the environment variables that point clients at the proxy.
 	endpoints []string
-	// steps, if set, is a lockstep that holds back the responses. The usual delay is then not applied.
+	// steps is set while round trips are being counted. The lockstep then decides when each response is sent, and the usual delay is not
+	// applied.
 	steps atomic.Pointer[lockstep]
 
 	mu    sync.Mutex
@@ -70,7 +71,7 @@ func startLatencyProxy(emulator string) (*latencyProxy, error) {
 	return p, nil
 }
 
-// setDistance sets the duration of a round trip.
+// setDistance sets the simulated round-trip time.
 func (p *latencyProxy) setDistance(away time.Duration) {
 	p.mu.Lock()
 	defer p.mu.Unlock()
@@ -83,7 +84,7 @@ func (p *latencyProxy) stop() error { return errors.Join(p.server.Close(), p.nex
 func (p *latencyProxy) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 	body, err := io.ReadAll(r.Body)
 	if err != nil {
-		panic(http.ErrAbortHandler) // the caller is gone
+		panic(http.ErrAbortHandler) // the client has disconnected
 	}
 	r.Body = io.NopCloser(bytes.NewReader(body))
 	c := &call{}
@@ -106,7 +107,7 @@ func (p *latencyProxy) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 		p.mu.Unlock()
 		maps.Copy(w.Header(), response.Header())
 		w.WriteHeader(response.Code)
-		_, _ = response.Body.WriteTo(w) // the caller may be gone
+		_, _ = response.Body.WriteTo(w) // ignore the error, because the client may have disconnected
 		return
 	}
 	time.Sleep(delay)

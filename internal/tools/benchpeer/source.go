@@ -15,7 +15,7 @@ import (
 	"github.com/slipway-cdk/slipway/internal/util/child"
 )
 
-// These are the commands of the app in the cases "source" and "init". The second is the one that `cdk init` writes.
+// These commands run the CDK app in the "source" and "init" benchmarks. The second command is the default that `cdk init` writes.
 const (
 	tsxCommand  = "npx tsx app.ts"
 	initCommand = "npx tsc && npx tsx app.ts"
@@ -24,7 +24,7 @@ const (
 // sourceGoals are the goals for Slipway's time as a fraction of the CDK CLI's time, when the app runs with tsxCommand.
 var sourceGoals = map[string]float64{"watch": 0.25, "deploy": 0.5}
 
-// contender is a tool with a project of its own.
+// contender is a tool being measured, with its own copy of the example project.
 type contender struct {
 	tool
 	project *project

@@ -14,13 +14,13 @@ import (
 	"github.com/slipway-cdk/slipway/internal/tools/benchrun"
 )
 
-// tool is a program that deploys.
+// tool is a deployment CLI that the benchmark measures, such as Slipway or cdkd.
 type tool struct {
 	name    string
 	program []string
 	// These are the arguments that bootstrap an account, and that deploy and destroy the assembly's stack.
 	setUp, deploy, destroy []string
-	// edit deploys a change to the code of a function.
+	// edit holds the arguments that deploy a change to a function's code.
 	edit []string
 	// watch holds the arguments of a command that deploys after every change, or nil if the tool has no such command. After each deploy, the
 	// command prints a line that contains the text in the deployed field.
@@ -69,7 +69,7 @@ type cost struct {
 	calls []call
 }
 
-// command returns a command of the tool that reaches only the proxy.
+// command returns an exec.Cmd that runs the tool with all its requests directed to the proxy.
 func (t tool) command(ctx context.Context, at *latencyProxy, home string, args []string) *exec.Cmd {
 	cmd := exec.CommandContext(ctx, t.program[0], slices.Concat(t.program[1:], args)...)
 	cmd.Dir = home
@@ -101,7 +101,7 @@ func (t tool) run(ctx context.Context, at *latencyProxy, home string, args []str
 	}
 	c.CPUS = seconds(benchrun.ProcessorTime(cmd))
 	if used, ok := cmd.ProcessState.SysUsage().(*syscall.Rusage); ok {
-		c.MemoryMB = int(used.Maxrss >> 10) // Linux counts in KB
+		c.MemoryMB = int(used.Maxrss >> 10) // Linux reports Maxrss in kilobytes
 	}
 	if c.calls = at.take(); len(c.calls) > 0 {
 		c.StartS = seconds(c.calls[0].began.Sub(began))

@@ -16,14 +16,14 @@ import (
 // an assembly. The script therefore runs for as long as Slipway has other work to do.
 const standIn = `touch ` + appRuns + `; while [ -e ` + appRuns + ` ]; do sleep 0.05; done; cp -R cdk.out/. "$CDK_OUTDIR"`
 
-// countedDeploys are the deploys of the case "trips" in their order, with the goals for their round trips.
+// countedDeploys lists the deploys of the "trips" benchmark in order, each with its target number of round trips.
 var countedDeploys = []struct {
 	name   string
 	edited bool
 	goal   float64
 }{{"first deploy", true, 30}, {"no change", false, 3}, {"one function", true, 12}}
 
-// countTrips measures the case "trips".
+// countTrips runs the "trips" benchmark, which counts the sequential round trips of each deploy.
 func (b bench) countTrips(ctx context.Context, s site) error {
 	fmt.Println("Round trips in a row of deploy --direct, for 40 resources, from the start of the process to its exit")
 	w := tabwriter.NewWriter(os.Stdout, 0, 0, 2, ' ', 0)

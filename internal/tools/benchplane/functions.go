@@ -33,7 +33,7 @@ var handlers = map[string]controlplane.Handler{
 	publisher: (*controlplane.Plane).Publisher, janitor: (*controlplane.Plane).Janitor,
 }
 
-// functions is the model of Lambda. An instance serves one invocation at a time, and shares no memory with other instances.
+// functions simulates Lambda. A function instance serves one invocation at a time, and shares no memory with other instances.
 type functions struct {
 	world *world
 
@@ -72,7 +72,7 @@ func (f *functions) Invoke(ctx context.Context, function string, payload []byte)
 	return out, err
 }
 
-// acquire returns the idle instance that was used last, or a new one.
+// acquire returns the most recently used idle instance of a function. If none is idle, it creates an instance.
 func (f *functions) acquire(function string) (in *instance, isNew bool) {
 	f.mu.Lock()
 	defer f.mu.Unlock()

@@ -16,11 +16,11 @@ const (
 	taskTransition  = 65 * time.Millisecond
 	otherTransition = 5 * time.Millisecond
 
-	// warmInvocation is Lambda's own time for an invocation. A minimal function responds in 13 ms on average
+	// warmInvocation is Lambda's overhead for invoking a warm function. A minimal function responds in 13 ms on average
 	// (https://github.com/codetalkio/patterns-serverless-rust-minimal, benchmark/response-times.md).
 	warmInvocation = 15 * time.Millisecond
-	// coldInvocation is an assumption. A cold start of the minimal function cited above takes about 100 to 150 ms. Slipway's functions are
-	// much larger, and a new instance also has to open its connections.
+	// coldInvocation is the assumed latency of a cold start. The minimal function cited for warmInvocation takes about 100 to 150 ms.
+	// Slipway's functions are much larger, and a new instance also has to open its connections.
 	coldInvocation = 400 * time.Millisecond
 
 	// s3Read and s3Write are the medians for small objects in S3 Standard within a region, as collected in
@@ -36,8 +36,9 @@ const (
 	// assumed to take as long as PutItem, and smaller transactions as long as one of 5 items.
 	dynamoCall            = 8 * time.Millisecond
 	dynamoTransaction     = 25 * time.Millisecond
-	dynamoTransactionItem = 350 * time.Microsecond // for each item after the fifth
+	dynamoTransactionItem = 350 * time.Microsecond // added for each item of a transaction after the fifth
 
-	// otherCall is an assumption. It applies to STS, KMS, SSM, EventBridge, EC2, the API of Step Functions, and each request of a provider.
+	// otherCall is the assumed latency of a request to STS, KMS, SSM, EventBridge, EC2 or the Step Functions API, and of each request that a
+	// provider makes.
 	otherCall = 30 * time.Millisecond
 )

@@ -16,7 +16,8 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/runlog/objects"
 )
 
-// network is the transport of one actor's AWS clients. It delays each request by its latency, and records it.
+// network is the HTTP transport for the AWS clients of one simulated process, such as the CLI or a Lambda instance. It delays and records
+// each request.
 type network struct {
 	cloud    *fakeaws.Cloud
 	trace    *trace
@@ -45,7 +46,7 @@ func (n network) RoundTrip(r *http.Request) (*http.Response, error) {
 
 	half := (latency + n.distance) / 2
 	if r.Method == http.MethodPut && strings.Contains(r.URL.Path, objects.Prefix+"processes/") {
-		// --direct holds a mutex while it writes its heartbeat, and virtual time stops while a goroutine waits for a mutex.
+		// Don't delay the heartbeat write of --direct. The writer holds a mutex, and virtual time stops while another goroutine waits for a mutex.
 		half = 0
 	}
 	if err := (clock.Real{}).Sleep(r.Context(), half); err != nil {
@@ -70,7 +71,8 @@ func (n network) RoundTrip(r *http.Request) (*http.Response, error) {
 	return response, nil
 }
 
-// describe returns the span of a request without its times, and the latency of the request within the region.
+// describe returns a trace span for a request, with the start and end times unset. It also returns the request's latency within the
+// region.
 func describe(r *http.Request, body []byte) (span, time.Duration) {
 	// The credential scope is KEY/DATE/REGION/SERVICE/aws4_request.
 	scope, _, _ := strings.Cut(r.Header.Get("Authorization"), "/aws4_request")
@@ -104,7 +106,7 @@ func describe(r *http.Request, body []byte) (span, time.Duration) {
 	return s, otherCall
 }
 
-// dynamoRequest has the fields that say which items a request, or an action of a transaction, is about.
+// dynamoRequest holds the fields that identify the items in a DynamoDB request, or in one action of a transaction.
 type dynamoRequest struct {
 	Key, Item, ExpressionAttributeValues fakeaws.Item
 	IndexName                            string

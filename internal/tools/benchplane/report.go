@@ -132,7 +132,7 @@ func figuresOf(rows []row) (results []figures.Figure) {
 			continue
 		}
 		requests := figures.Figure{Name: name + "requests per resource", Value: r.PerResource, Tolerance: 0.25}
-		requests.Slack = 2 * r.Ideal / float64(r.Resources) // A resource that happens to take longer needs more polls.
+		requests.Slack = 2 * r.Ideal / float64(r.Resources) // Allow for the extra polls that a randomly slower resource needs.
 		if r.Changed >= manyResources {
 			requests.Goal = maxStoreRequests
 		}

@@ -14,14 +14,14 @@ import (
 	"github.com/slipway-cdk/slipway/internal/tools/benchrun"
 )
 
-// These are the goals for warm functions.
+// These are the performance goals for deploys with warm Lambda functions.
 const (
 	maxUnchanged = 1500 * time.Millisecond
-	// A published scenario may take its ideal time multiplied by maxRatio, plus maxOverhead.
+	// For the scenarios published by cdkd, the time limit is the ideal time multiplied by maxRatio, plus maxOverhead.
 	maxRatio    = 1.03
 	maxOverhead = 3 * time.Second
-	// maxStoreRequests applies to the first deploy of a stack with at least manyResources resources. In a smaller stack, the fixed requests
-	// per run dominate.
+	// maxStoreRequests is the goal for the number of store requests per resource. It applies to the first deploy of a stack with at least
+	// manyResources resources. In a smaller stack, the fixed requests per run dominate.
 	maxStoreRequests = 10
 	manyResources    = 40
 )
@@ -32,11 +32,12 @@ type scenario struct {
 	flags     []string
 	// operations is how many resources the deploy must change.
 	operations int
-	// goal returns the time that the deploy should take at most. It is nil if there is no goal.
+	// goal computes the deploy's time limit from its ideal time. The function is nil if the scenario has no goal.
 	goal func(ideal time.Duration) time.Duration
 }
 
-// sessions writes the assemblies below dir. The scenarios of a session are deployed one after the other, to the same account.
+// sessions writes the assemblies under dir, and returns the scenarios grouped into sessions. A session is a list of scenarios that are
+// deployed in order to the same account.
 func sessions(dir string) ([][]scenario, error) {
 	published, err := gen.Published(dir)
 	if err != nil {
@@ -108,7 +109,7 @@ func median(rounds []row) row {
 	return benchrun.MedianBy(rounds, func(r row) float64 { return r.Time - cmp.Or(r.Goal, r.Ideal) })
 }
 
-// play deploys a session to a new account, and returns the results of the chosen scenarios.
+// play deploys a session's scenarios in order to a new account, and returns the results of the selected scenarios.
 func play(dir string, session []scenario, m mode, round int, o options) (rows []row, err error) {
 	w, err := newWorld(dir, m, uint64(round+1), o.distance)
 	if err != nil {

@@ -8,7 +8,7 @@ import (
 	"time"
 )
 
-// The kinds of spans. A request has the name of its service as its kind.
+// These are the kinds of spans. The span of an AWS request uses the service name as its kind.
 const (
 	spanCommand    = "command"
 	spanExecution  = "execution"
@@ -23,7 +23,7 @@ const (
 	stepFunctions = "states"
 )
 
-// span is something that took time.
+// span is a timed activity in a trace, such as a request or an execution.
 type span struct {
 	start, end        time.Time
 	actor, kind, what string

@@ -26,7 +26,7 @@ import (
 const (
 	assetBucket   = "cdk-hnb659fds-assets-" + fakeaws.Account + "-" + fakeaws.Region
 	executionRole = "arn:aws:iam::" + fakeaws.Account + ":role/slipway-execution"
-	// accountConcurrency is Lambda's default quota.
+	// accountConcurrency is Lambda's default quota of concurrent executions.
 	accountConcurrency = 1000
 )
 

@@ -44,7 +44,7 @@ func Exit(program string, err error) {
 // Median returns the middle value. If the number of values is even, it returns the greater of the two middle values.
 func Median[T cmp.Ordered](values []T) T { return MedianBy(values, func(v T) T { return v }) }
 
-// MedianBy returns the round whose key is the Median.
+// MedianBy returns the element with the median key, as defined by Median.
 func MedianBy[R any, T cmp.Ordered](rounds []R, key func(R) T) R {
 	sorted := slices.SortedFunc(slices.Values(rounds), func(a, b R) int { return cmp.Compare(key(a), key(b)) })
 	return sorted[len(sorted)/2]

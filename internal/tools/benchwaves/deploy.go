@@ -25,7 +25,7 @@ type measured struct {
 	makespan, ideal time.Duration
 	lost            schedule.Lost
 	used            used
-	// rehearsed is the rehearsal's estimate in seconds. It is 0 if the latencies are random.
+	// rehearsed is the duration, in seconds, that a rehearsal predicted for the deploy. It is 0 if the latencies are random.
 	rehearsed float64
 }
 

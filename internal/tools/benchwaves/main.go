@@ -231,7 +231,7 @@ func figuresOf(rows []row, typical bool) (results []figures.Figure) {
 		}
 		results = append(results, figures.Figure{
 			Name: name + "transitions", Value: float64(r.Transitions), Goal: float64(r.maxTransitions()),
-			Tolerance: 0.4, Slack: 15, // The latencies decide how many waves there are.
+			Tolerance: 0.4, Slack: 15, // The random latencies affect the number of waves (batches of operations).
 		})
 		if r.Goal == 0 {
 			continue

@@ -1,5 +1,5 @@
-// Package fakeaws is an in-memory AWS whose contents can be saved to a file and loaded again. A release writes to it when its test
-// data is generated, and the current code reads from it in the tests.
+// Package fakeaws is an in-memory AWS whose contents can be saved to a file and loaded again. To generate test data, a released version of
+// Slipway runs against the fake. The tests then run the current code against the saved contents.
 //
 // It implements only the requests that Slipway sends in those tests, and rejects all others. It checks no signatures and no
 // permissions. The access key ID of a request is the caller's account ID, as in the sandbox.
@@ -43,7 +43,8 @@ type Contents struct {
 	// CustomRequests lists all requests that handlers of custom resources have received.
 	CustomRequests []CustomRequest `json:"customRequests"`
 
-	// Stalled keeps streams from becoming active and handlers of custom resources from responding. It is not saved.
+	// Stalled simulates operations that never finish. While it is true, Kinesis streams don't become active, and custom resource handlers
+	// don't respond. The field is not saved.
 	Stalled bool `json:"-"`
 }
 
@@ -80,7 +81,7 @@ func New(buckets ...string) *Cloud {
 	return c
 }
 
-// Load returns a cloud with the contents of a file that holds a Snapshot.
+// Load creates a Cloud from a file that contains the output of Snapshot.
 func Load(path string) (*Cloud, error) {
 	body, err := os.ReadFile(path)
 	if err != nil {

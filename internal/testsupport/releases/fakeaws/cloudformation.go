@@ -16,7 +16,7 @@ type Stack struct {
 	Resources map[string]string `json:"resources,omitempty"`
 }
 
-// StackID returns the ID of the CloudFormation stack with a name.
+// StackID returns the ID of the CloudFormation stack with the given name.
 func StackID(name string) string {
 	return "arn:aws:cloudformation:" + Region + ":" + Account + ":stack/" + name + "/00000000-0000-4000-8000-000000000000"
 }

@@ -9,8 +9,8 @@ import (
 	"strings"
 )
 
-// This file fakes Kinesis for an SDK provider, and SNS for custom resources. The sandbox serves the third kind of provider, Cloud Control.
-// The saved test data can thus include an in-flight operation for each kind of provider.
+// This file fakes Kinesis, to exercise an SDK provider, and SNS, to exercise custom resources. The sandbox covers the third kind of
+// provider, Cloud Control. The saved test data can thus include an in-flight operation for each kind of provider.
 
 // Stream is a Kinesis stream with default settings.
 type Stream struct {

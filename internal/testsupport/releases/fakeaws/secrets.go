@@ -40,7 +40,7 @@ func kms(operation string, in kmsRequest) (any, *Error) {
 	switch operation {
 	case "GenerateDataKey":
 		key := make([]byte, 32)
-		_, _ = rand.Read(key) // It never fails.
+		_, _ = rand.Read(key) // rand.Read never fails.
 		return map[string][]byte{"Plaintext": key, "CiphertextBlob": append(context, key...)}, nil
 	case "Decrypt":
 		key, ok := bytes.CutPrefix(in.CiphertextBlob, context)

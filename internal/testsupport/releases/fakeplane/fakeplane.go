@@ -56,8 +56,8 @@ type Plane struct {
 	executor *asl.Executor
 }
 
-// New adds Step Functions to a cloud and returns the control plane. Its functions call AWS with cfg, and they publish container
-// images to the directory imageDir instead of ECR.
+// New adds a fake Step Functions service to the cloud, and returns a control plane. The control plane's functions call AWS with cfg, and
+// publish container images to the directory imageDir instead of ECR.
 func New(cloud *fakeaws.Cloud, cfg aws.Config, imageDir string) (*Plane, error) {
 	variables := map[string]string{
 		controlplane.StateBucketVariable: StateBucket, controlplane.UploadsBucketVariable: UploadsBucket,
@@ -79,7 +79,7 @@ func New(cloud *fakeaws.Cloud, cfg aws.Config, imageDir string) (*Plane, error) 
 	p := &Plane{Plane: controlplane.New(cfg, env, slog.New(slog.DiscardHandler)), cloud: cloud}
 	p.Engine.Uploads.(*admission.Publisher).Registry = image.Folder{Dir: imageDir}
 	p.rollouts = hosted.New(p.Plane, cfg, env)
-	p.rollouts.Engine.Program = isolated.Here // A child process would keep the virtual time of a test from advancing.
+	p.rollouts.Engine.Program = isolated.Here // Run in this process, because a child process would stall the test's virtual clock.
 	p.executor = &asl.Executor{Machines: machines, Functions: p, Store: asl.NewMemoryStore(), Clock: clock.Real{}, Ended: p.forget}
 	cloud.Handle("states", http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) { fakeaws.ServeJSON(w, r, p.stepFunctions) }))
 	return p, nil
@@ -165,7 +165,7 @@ func (p *Plane) stepFunctions(operation string, in StepFunctionsRequest) (any, *
 // StepFunctionsRequest has the request fields of all operations that StepFunctions serves.
 type StepFunctionsRequest struct{ StateMachineArn, Name, Input, ExecutionArn, TaskToken, Output string }
 
-// StepFunctions serves a request to Step Functions with an executor.
+// StepFunctions handles a Step Functions API request by passing it to the executor.
 func StepFunctions(executor *asl.Executor, operation string, in StepFunctionsRequest) (any, *fakeaws.Error) {
 	ctx := context.Background()
 	switch operation {

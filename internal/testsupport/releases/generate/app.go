@@ -31,7 +31,7 @@ func app(name, description string) string {
 	return fmt.Sprintf(`{"Type": "AWS::AppConfig::Application", "Properties": {"Name": %q, "Description": %s}}`, name, description)
 }
 
-// stacks returns the stacks of a mode. The function deployStacks shows what is done to each of them.
+// stacks returns the test app's stacks for the given mode. See deployStacks for the commands that are run on each stack.
 func stacks(mode releases.Mode) []stack {
 	const (
 		size     = `"Size": {"Type": "String", "Default": "small"}`
@@ -76,7 +76,8 @@ func stacks(mode releases.Mode) []stack {
 		{name: "partner", environment: partner, template: `{"Parameters": {` + password + `},
 			"Resources": {"App": ` + app("partner", `{"Ref": "Password"}`) + `},
 			"Outputs": {"Id": {"Value": {"Ref": "App"}, "Export": {"Name": "partner-id"}}}}`},
-		// In the data of 0.2.0, the second resource imports network-id from another account. Later releases refuse that.
+		// In the test data of release 0.2.0, the second resource imports the export network-id from another account. Later releases reject
+		// cross-account imports.
 		{name: "partner-web", environment: partner, dependencies: []string{"partner", "network"}, template: `{"Resources": {
 			"Own": ` + app("partner-web", `{"Fn::ImportValue": "partner-id"}`) + `,
 			"Foreign": ` + app("partner-network", `"none"`) + `}}`},
@@ -106,7 +107,7 @@ func stacks(mode releases.Mode) []stack {
 	return list
 }
 
-// imageParameter is a public SSM parameter, which the sandbox has without anyone creating it.
+// imageParameter is a public SSM parameter that is built into the sandbox.
 const imageParameter = "/aws/service/ami-amazon-linux-latest/al2023-ami-kernel-default-x86_64"
 
 // migratedTemplate returns the template of a stack that CloudFormation has deployed. The template's resource depends on the CloudFormation

@@ -33,7 +33,7 @@ type account struct {
 	state *s3.Store
 	// deleting is set once the deletion of the stack "migrating" has been requested. That deletion never finishes.
 	deleting atomic.Bool
-	// throttling makes Cloud Control throttle every create.
+	// throttling is true while the fake Cloud Control should throttle every create request.
 	throttling atomic.Bool
 }
 
@@ -101,7 +101,8 @@ func (a *account) awaitSlowResources() {
 	time.Sleep(3 * time.Second)
 }
 
-// rememberRetained treats the stack "retained" the way that `bootstrap --destroy` treats the control plane's own stack.
+// rememberRetained calls bootstrap.Remember for the stack "retained". The test data then includes the file that `bootstrap --destroy`
+// saves for the control plane's own stack.
 func (a *account) rememberRetained() {
 	check(bootstrap.Remember(context.Background(), &state.Store{Objects: a.state}, "retained", fakeaws.Region, time.Now()))
 }

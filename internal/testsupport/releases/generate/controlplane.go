@@ -51,7 +51,8 @@ func useControlPlane(u *user) {
 	a.deployThrottled(u)
 	a.requestApprovals(ctx, u)
 
-	// These runs stay open: a deploy, a second deploy that waits for its lock, and a migration. A third deploy is cancelled.
+	// Leave three runs unfinished: a deploy, a second deploy that waits for the first deploy's lock, and a migration. A third deploy is
+	// cancelled.
 	u.run(deployInterrupted + " --detach")
 	a.awaitSlowResources()
 	cancelled := u.detach(deployInterrupted + " --wait-for-lock 2h")
@@ -84,7 +85,7 @@ func (a *account) deployThrottled(u *user) {
 // fetchedKey is the key of an object in the asset bucket. The TemplateURL in the stack "reviewed" points to this object.
 const fetchedKey = "fetched.json"
 
-// requestApprovals leaves a deploy and a state command that wait for approval.
+// requestApprovals starts a deploy and a state command, and leaves both waiting for approval.
 func (a *account) requestApprovals(ctx context.Context, u *user) {
 	policy := must(admission.ParsePolicy(must(a.state.Get(ctx, admission.PolicyKey)).Body))
 	rule := policy.Rules[0]

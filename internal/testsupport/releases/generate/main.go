@@ -1,6 +1,7 @@
 //go:build releasedata
 
-// Generate uses a release of Slipway in one mode and keeps everything that the release stores:
+// Generate creates compatibility test data. It runs a released version of Slipway in one mode, and saves everything that the release
+// stores:
 //
 //	generate PROGRAM DIRECTORY MODE
 //
@@ -36,10 +37,10 @@ func main() {
 	}
 }
 
-// user runs the release's program in one mode.
+// user simulates a user who runs a released slipway executable in one mode.
 type user struct {
 	mode releases.Mode
-	// dir is the directory that becomes the archive.
+	// dir is the directory that is later packed into the test data archive.
 	dir string
 	env []string
 }
@@ -83,7 +84,7 @@ func (u *user) kill(line string, wait func()) {
 	_ = cmd.Wait() // The error only reports the kill signal.
 }
 
-// finish records the time after the last write.
+// finish saves the current time in the file "written". It is called after all other data has been written.
 func (u *user) finish() { u.write("written", time.Now().UTC().Format(time.RFC3339)+"\n") }
 
 func expect(cmd *exec.Cmd, exitCode int) string {

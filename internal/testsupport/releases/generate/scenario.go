@@ -23,7 +23,7 @@ func (u *user) deployStacks(beforeDestroy func()) {
 	var partnerRole, approvalTimeout string
 	if u.mode == releases.Direct {
 		partnerRole = " --role-arn " + releases.Role(releases.PartnerAccount)
-		approvalTimeout = " --approval-timeout 876000h" // The test of this rollout can't set the clock, so the approval must not time out. This is 100 years.
+		approvalTimeout = " --approval-timeout 876000h" // 100 years, so that the approval never expires: the test that resumes this rollout can't set the clock.
 	}
 	u.run("deploy network web europe planned retained --yes --parameters network:Size=large --json-into events.jsonl" + withPassword)
 	u.run("deploy partner partner-web --exclusively --yes" + withPassword + partnerRole)
@@ -73,10 +73,10 @@ func useLocal(u *user) {
 	synth.Dir = u.path("project/lookup")
 	expect(synth, 0)
 
-	// This must be the last command, because the next one would recover the run.
+	// This must be the last command, because any later command would recover the interrupted run.
 	u.kill(deployInterrupted+" --sandbox-speed 1 --json-into interrupted.jsonl", func() {
 		await("the second resource", func() bool {
-			events, _ := os.ReadFile(u.path("project/interrupted.jsonl")) // The file does not exist at first.
+			events, _ := os.ReadFile(u.path("project/interrupted.jsonl")) // Ignore the error, because the command may not have created the file yet.
 			for line := range strings.Lines(string(events)) {
 				if strings.Contains(line, `"logicalId":"Second"`) && strings.Contains(line, `"physicalId"`) {
 					return true

@@ -20,16 +20,16 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/sandbox"
 )
 
-// StandIn serves one call at a time.
+// StandIn is a fake Cloud Control service. It serves one call at a time.
 type StandIn struct {
 	t        testing.TB
 	emulator aws.Config
 	cloud    *sandbox.Sandbox
-	// twins is keyed by the ID that the sandbox has generated.
+	// twins maps the ID of a sandbox resource to the resource's copy in the emulator.
 	twins map[string]twin
 }
 
-// twin is a resource on the emulator that other resources depend on.
+// twin is the emulator's copy of a sandbox resource. It exists because other resources in the emulator depend on it.
 type twin struct {
 	id     string
 	remove func() error
@@ -47,7 +47,7 @@ func Open(t testing.TB, emulator aws.Config, clk clock.Clock) (*StandIn, error) 
 	if err != nil {
 		return nil, err
 	}
-	t.Cleanup(func() { _ = cloud.Close() }) // No call is in progress.
+	t.Cleanup(func() { _ = cloud.Close() }) // No call is in progress when the test ends.
 	return &StandIn{t: t, emulator: emulator, cloud: cloud, twins: map[string]twin{}}, nil
 }
 
@@ -56,7 +56,7 @@ func (s *StandIn) List() ([]sandbox.Resource, error) {
 	return s.cloud.List(s.t.Context(), sandbox.Filter{})
 }
 
-// Serve passes a call to the sandbox. For a resource that has a twin, the caller sees the twin's ID from the emulator.
+// Serve forwards a call to the sandbox. If a resource has a twin (a copy in the emulator), the caller sees the twin's ID.
 func (s *StandIn) Serve(w http.ResponseWriter, r *http.Request, c Call) error {
 	body := string(c.Body)
 	for id, twin := range s.twins {
@@ -85,7 +85,7 @@ func (s *StandIn) Serve(w http.ResponseWriter, r *http.Request, c Call) error {
 	return err
 }
 
-// createTwins creates any missing twins for the sandbox's resources of the given type.
+// createTwins copies the sandbox's resources of the given type to the emulator, unless they have been copied already.
 func (s *StandIn) createTwins(typeName string) error {
 	resources, err := s.cloud.List(s.t.Context(), sandbox.Filter{Type: typeName})
 	if err != nil {
@@ -107,8 +107,7 @@ func (s *StandIn) createTwins(typeName string) error {
 	return nil
 }
 
-// create makes the changes in the emulator that the type's create handler would make, and returns a function that reverts them. It sets Id
-// in the model.
+// create imitates a type's create handler in the emulator, and sets Id in the model. It returns a function that reverts its changes.
 func (s *StandIn) create(typeName string, model map[string]any) (remove func() error, err error) {
 	ctx := s.t.Context()
 	network := ec2.NewFromConfig(s.emulator)

@@ -102,7 +102,7 @@ func physicalID(r cfn.Import) string {
 	return strings.Join(slices.Sorted(maps.Values(r.Identifier)), "|")
 }
 
-// edited returns the stack's resources whose properties a template changes.
+// edited returns the logical IDs of the resources that have different properties in the given template.
 func (s *Stack) edited(body []byte) (ids []string) {
 	next := Parse(body).Resources
 	for id, r := range Parse(s.Body).Resources {
@@ -157,7 +157,8 @@ func (f *StandIn) execute(c *changeSet) {
 	f.apply(s, c.change.Template)
 }
 
-// apply gives a stack a template. It creates the resources that have no physical ID, and updates those whose properties have changed.
+// apply deploys a template to a stack. It creates the resources that have no physical ID, and updates the resources whose properties have
+// changed.
 func (f *StandIn) apply(s *Stack, body []byte) {
 	t := Parse(body)
 	changed := s.edited(body)

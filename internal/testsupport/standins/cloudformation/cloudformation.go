@@ -1,5 +1,5 @@
-// Package cloudformation is a stand-in for CloudFormation, whose stacks keep their resources in a scripted cloud. It has change sets,
-// imports, nested stacks and deletion policies. Every operation ends at once, and properties are stored without being resolved.
+// Package cloudformation is a fake of CloudFormation that stores its resources in a scripted.Cloud. It supports change sets, imports,
+// nested stacks and deletion policies. Every operation completes immediately, and properties are stored without being resolved.
 package cloudformation
 
 import (
@@ -13,7 +13,7 @@ import (
 	"github.com/slipway-cdk/slipway/internal/testsupport/scripted"
 )
 
-// StandIn is a cfn.Service and its cfn.Connector. Only its reads are safe for concurrent use.
+// StandIn is a fake CloudFormation that implements both cfn.Service and cfn.Connector. Only its read methods are safe for concurrent use.
 type StandIn struct {
 	// Stacks has all stacks in the order of their creation, including the deleted ones.
 	Stacks []*Stack
@@ -30,7 +30,7 @@ type StandIn struct {
 
 	cloud      *scripted.Cloud
 	changeSets map[string]*changeSet
-	published  map[string][]byte // by object key
+	published  map[string][]byte // the published files, keyed by S3 object key
 }
 
 // Stack is a stack with its contents.
@@ -39,7 +39,7 @@ type Stack struct {
 	Body []byte
 	// IDs has the physical IDs by logical ID.
 	IDs map[string]string
-	// Policy is the stack policy. Any policy forbids replacements.
+	// Policy is the stack policy. The fake treats any policy as one that forbids replacements.
 	Policy string
 
 	// failure is the reason for which the last operation failed.

@@ -9,7 +9,8 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/provider/direct"
 )
 
-// originAccessIdentities serves CloudFront's identities. A write needs the current ETag, and can't change the caller reference.
+// originAccessIdentities handles the calls for CloudFront origin access identities. A write needs the current ETag, and can't change the
+// CallerReference.
 func (s *StandIn) originAccessIdentities(input any, in doc) (any, error) {
 	const identity, missing = "CloudFrontOriginAccessIdentity", "NoSuchCloudFrontOriginAccessIdentity"
 	sameReference := doc{"Reference": direct.Dig(in, identity+"Config/CallerReference")}

@@ -1,5 +1,5 @@
-// Package sdkcalls is a stand-in for the AWS operations that the SDK providers use and that neither emulator has. It is a middleware of
-// the SDK, so it needs no server.
+// Package sdkcalls fakes the AWS operations that the SDK providers need but that neither of the tests' two AWS emulators implements. It
+// runs as AWS SDK middleware, so it needs no server.
 package sdkcalls
 
 import (

@@ -52,7 +52,7 @@ func (s *StandIn) add(id string, in, more doc, steps ...doc) *stored {
 	return r
 }
 
-// merge sets the fields that are given, at any depth.
+// merge recursively merges the given fields into the resource.
 func (r *stored) merge(changes ...doc) {
 	var into func(fields, change doc) doc
 	into = func(fields, change doc) doc {
@@ -95,7 +95,7 @@ func (s *StandIn) remove(r *stored) {
 	s.all = slices.DeleteFunc(s.all, func(other *stored) bool { return other == r })
 }
 
-// respond returns the output of a call from a document.
+// respond converts a map of fields to a call's SDK output type.
 func respond[Out any](fields doc) (any, error) {
 	out := new(Out)
 	raw, err := json.Marshal(fields)
@@ -157,7 +157,7 @@ func tagsAs(field string) func(*stored) doc {
 	return func(r *stored) doc { return doc{field: direct.TagModel(r.tags)} }
 }
 
-// objects turns a list of IDs into a list of objects with the ID in a field.
+// objects converts a list of IDs to a list of objects of the form {field: ID}.
 func objects(ids any, field string) any {
 	return direct.Rewrite(doc{"ids": ids}, "ids/*", func(id any) any { return doc{field: id} })["ids"]
 }
@@ -269,7 +269,7 @@ func (s *StandIn) dms(input any, in doc) (any, error) {
 		field := map[string]string{"replication-instance-arn": arn, "replication-instance-id": name}[*typed.Filters[0].Name]
 		return listOr[dms.DescribeReplicationInstancesOutput]("ReplicationInstances", s.describe("", doc{field: typed.Filters[0].Values[0]}), missing)
 	case *dms.ModifyReplicationInstanceInput:
-		// The change is pending while the instance is still described as available.
+		// At first, describe calls still report the instance as available, with the change in PendingModifiedValues.
 		return on[dms.ModifyReplicationInstanceOutput](s, in[arn], missing, passing(nil,
 			doc{"PendingModifiedValues": doc{"MultiAZ": true}}, status("modifying"),
 			direct.Filled(groups, direct.Filled(in, doc{"ReplicationInstanceStatus": "available", "PendingModifiedValues": (*int)(nil)}))))

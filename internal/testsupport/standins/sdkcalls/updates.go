@@ -11,7 +11,7 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/provider/direct"
 )
 
-// These stand-ins serve the test cases whose resources an emulator can create but not update.
+// This file fakes the resource types that an AWS emulator can create but can't update.
 
 // routes handles calls for routes that target VPC endpoints. EC2 reports the endpoint as the route's gateway.
 func (s *StandIn) routes(input any, in doc) (any, error) {
@@ -83,7 +83,8 @@ func (s *StandIn) logGroups(input any, in doc) (any, error) {
 	return nil, nil
 }
 
-// scalingPolicies serves Application Auto Scaling, whose client sends and returns documents.
+// scalingPolicies handles the calls for Application Auto Scaling policies. The client for that service uses untyped documents as inputs
+// and outputs.
 func (s *StandIn) scalingPolicies(operation string, in doc) (any, error) {
 	arn := fmt.Sprintf("arn:aws:autoscaling:us-east-1:123456789012:scalingPolicy:1:resource/%s/%s:policyName/%s",
 		in["ServiceNamespace"], in["ResourceId"], cmp.Or(in["PolicyName"], direct.Dig(in, "PolicyNames/0")))
@@ -105,13 +106,13 @@ func (s *StandIn) scalingPolicies(operation string, in doc) (any, error) {
 	panic("the stand-in does not have " + operation)
 }
 
-// removing is a change that deletes the resource at once.
+// removing is a change callback that deletes the resource immediately.
 func (s *StandIn) removing(r *stored) doc {
 	s.remove(r)
 	return nil
 }
 
-// clearing returns a change that removes fields.
+// clearing returns a change callback that removes the given fields from a resource.
 func clearing(fields ...string) func(*stored) doc {
 	return func(r *stored) doc {
 		for _, name := range fields {

@@ -16,8 +16,8 @@ import (
 // ARNs holds the ARNs of the state machines. A machine without an ARN is not loaded.
 type ARNs struct{ Run, Settle, Rollout string }
 
-// New returns an executor that keeps its executions in memory, and closes it at the end of the test. The machines call the functions
-// planner, provisioner, publisher, janitor and rollout.
+// New returns a state machine executor that keeps its executions in memory. The executor is closed when the test ends. The state machines
+// invoke the Lambda functions planner, provisioner, publisher, janitor and rollout.
 func New(t testing.TB, arns ARNs, functions asl.Functions, clk clock.Clock) *asl.Executor {
 	t.Helper()
 	loaded, err := shipped.Machines(shipped.Names{
