@@ -164,7 +164,6 @@ var unrecorded = []struct{ principal, action, resource, why string }{
 	{"janitor", "s3:ListBucketVersions", "*", "it deletes the responses and the vault of a run that it recovers, as the planner does"},
 	{"janitor", "s3:DeleteObjectVersion", "*/vault/*", "it empties the vault of a run that it recovers, as the planner does"},
 	{"*", "s3:DeleteObject", "*/custom-resource-responses/*", "a function deletes a response in the ordinary way if the bucket refuses to delete its versions"},
-	{"provisioner", "s3:DeleteObject", "*/slipway/runs/*", "takes back what was too large for the table, when its item is refused"},
 	{"provisioner", "s3:PutObject", "*/slipway/keys/digest*", "the planner creates the key first, unless release 0.2.0 has admitted the run"},
 	{"rollout", "s3:PutObject", "*/slipway/keys/digest*", "it creates the key if a rollout is a control plane's first run"},
 	{"rollout", "s3:GetObject", "*/slipway/groups/*", "it finds the stacks that a deploy step prunes; the recording has no group"},
