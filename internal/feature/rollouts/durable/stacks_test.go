@@ -26,7 +26,7 @@ func TestARepeatedAttemptReportsOnlyItsNewWarnings(t *testing.T) {
 				e := runlog.Event{RunID: h.RunID, ID: fmt.Sprint(i), Time: time.Now(), Type: runlog.Warned, Message: message}
 				w.must(w.engine.Runs.Log.Append(t.Context(), e))
 			}
-			// Each attempt ends in a new turn, and a new turn knows only the data that is stored in the replay log.
+			// Each attempt finishes in a new turn (invocation) of the rollout, which has only the data stored in the replay log.
 			var p replaylog.Job
 			w.must(format.Unmarshal(stored, &p))
 			now := &turn{Engine: w.engine, order: w.order, j: j}

@@ -70,7 +70,7 @@ func (e *Engine) observe(ctx context.Context, stack runlog.StackRef) (observed, 
 	} else if current, err := files.ETag(ctx); err != nil {
 		return observed{}, err
 	} else if current != etag {
-		return e.observe(ctx, stack) // a run saved the state between the two reads, so the sidecar describes a newer state
+		return e.observe(ctx, stack) // read again: a run saved the state between the two reads, so the sidecar file is newer than the state that was read
 	}
 	// The state stores each secret as "***", so only the fingerprint shows that a secret has changed.
 	now.State = replaylog.State{ETag: etag, Content: hash(digest, now.fingerprint)}
@@ -112,8 +112,8 @@ type freshness struct {
 
 func (t *turn) freshness() freshness { return freshness{t.Engine, t.order, t.j} }
 
-// check returns the current state of a stack. It also returns a *spec.Failure if the rollout must not overwrite that state. The approved
-// plan may be nil.
+// check returns the current state of a stack. It also returns a *spec.Failure if the rollout must not overwrite that state. The argument
+// approved is the plan that was approved, and may be nil.
 func (f freshness) check(ctx context.Context, stack runlog.StackRef, approved *replaylog.Plan) (observed, error) {
 	now, err := f.observe(ctx, stack)
 	if err != nil {
@@ -173,8 +173,8 @@ func (f freshness) superseded(r *versions.Record) error {
 	return nil
 }
 
-// stale returns the failure for a stale stack. The first argument is true if the rollout would overwrite a change that is newer than the
-// rollout.
+// stale returns the failure for a rollout that is out of date because a stack has changed. The argument newer is true if the change is
+// newer than the rollout; the message then suggests --allow-stale.
 func (f freshness) stale(newer bool, format string, args ...any) error {
 	next := spec.StartNew
 	switch {
@@ -192,7 +192,7 @@ func (f freshness) stale(newer bool, format string, args ...any) error {
 // changedSinceStart reports whether a stack has changed since the rollout began. Rollouts started by release 0.2.0 have no stored
 // baseline, so for them it compares timestamps instead.
 func (f freshness) changedSinceStart(ctx context.Context, stack runlog.StackRef, now observed) (bool, error) {
-	if f.j.Revert.Open() { // Use the revert's own baseline. The revert already requests approval to discard any earlier changes.
+	if f.j.Revert.Open() { // Compare with the state when the revert was computed. The revert's approval request covers earlier changes.
 		for _, r := range f.j.Revert.Returns {
 			if content, has := r.Baseline[stack.String()]; has {
 				return content != now.Content, nil
@@ -234,7 +234,8 @@ func (f freshness) started(runID string) bool {
 
 // writer describes who has last changed a stack.
 type writer struct {
-	// own is true if this rollout made the change. If another rollout made it, rank is that rollout's rank. If no rollout made it, rank is "".
+	// own is true if this rollout made the change. If another rollout made the change, rank is that rollout's spec.Order.Rank, which orders
+	// rollouts by age. If no rollout made the change, rank is "".
 	own  bool
 	rank string
 	// change is the text that completes the message "the stack was …".
@@ -274,8 +275,8 @@ func (e *Engine) deploymentOf(ctx context.Context, runID string) (runlog.Header,
 	return h, err
 }
 
-// checkHeld checks that the stacks deployed by earlier steps still have this rollout's version. Without this check, a test or bake step
-// could examine the wrong version.
+// checkHeld checks that the stacks deployed by earlier steps still have this rollout's version. Without this check, a step that runs tests
+// or watches alarms could examine the wrong version.
 func (t *turn) checkHeld(ctx context.Context, work []builtin.Work) error {
 	if t.order.Start == nil || t.summary.Step == nil {
 		return nil
@@ -323,8 +324,8 @@ func (f freshness) writerOf(ctx context.Context, now observed, record *versions.
 	return by, err
 }
 
-// submitTime is how long a stack's version record lists a run that was never submitted. After this time, the turn that claimed the stack
-// for that run has certainly ended.
+// submitTime is how long a stack's version record keeps the ID of a run that was never submitted. After this time, the invocation that was
+// going to submit the run has certainly ended.
 const submitTime = 24 * time.Hour
 
 // claim records that a run is about to change a stack, unless a newer rollout has claimed the stack. The optional push callback adds the

@@ -21,16 +21,19 @@ import (
 )
 
 const (
-	// turnTime is how long a turn keeps starting new work. The sum of this time and the longest possible call is within Lambda's timeout.
+	// turnTime is how long a turn (one invocation of a rollout) keeps starting new work. Even the longest call, started at the end of this
+	// time, finishes within Lambda's timeout.
 	turnTime = 3 * time.Minute
-	// maxCalls stops a program that makes calls forever. maxPrinted is how many printed lines are kept before each call.
+	// maxCalls limits how many calls a rollout's Starlark program may make, to stop endless loops. maxPrinted limits how many lines of the
+	// program's output are kept between two calls.
 	maxCalls   = 20_000
 	maxPrinted = 20
 	// pollInterval is the delay before the next check of work that another process is doing.
 	pollInterval = 5 * time.Second
 )
 
-// turn is one invocation of a rollout: it replays the recorded calls and continues the program until a call has to wait.
+// turn is one invocation of a rollout. It reruns the rollout's Starlark program from the start, using the recorded results of earlier
+// calls, and continues until a call has to wait.
 type turn struct {
 	*Engine
 	order   *spec.Order
@@ -50,7 +53,7 @@ func (e *Engine) advance(ctx context.Context, id string, c *runner) (next *step,
 		return nil, err
 	}
 	if t.calling(ctx) {
-		return pause(kindPark, pollInterval), nil // Another turn is calling a function. Writing to the replay log now would keep that turn from recording the result.
+		return pause(kindPark, pollInterval), nil // A concurrent invocation is calling a function. It could not record the result if the replay log changed now.
 	}
 	if len(t.j.Events) == 0 {
 		t.emit(started(t.order))
@@ -81,7 +84,8 @@ func (e *Engine) advance(ctx context.Context, id string, c *runner) (next *step,
 
 func (t *turn) late() bool { return t.now().Sub(t.began) > turnTime }
 
-// runProgram runs the program. It returns the step that the program waits for, or nil if the program has succeeded or failed.
+// runProgram runs the rollout's Starlark program. If the program has to wait, the result describes the wait. The result is nil if the
+// program has succeeded or failed.
 func (t *turn) runProgram(ctx context.Context) (*step, error) {
 	if t.order.Revert != nil {
 		t.j.ProgramEnded = true
@@ -117,8 +121,8 @@ func (t *turn) runProgram(ctx context.Context) (*step, error) {
 	return nil, err
 }
 
-// execute executes and records a call that is not in the replay log yet. Any error stops the program. A *step suspends the program until
-// the next turn, and a *spec.Failure ends it permanently.
+// execute performs and records a call from the Starlark program that is not in the replay log yet. Any error stops the program. An error
+// of type *step suspends the program until the next invocation, and a *spec.Failure ends the program permanently.
 func (t *turn) execute(ctx context.Context, c rollout.Call) (any, error) {
 	if c.Seq >= maxCalls {
 		return nil, spec.Failf("program_too_long", "%s: the program has made %d calls", c.At, maxCalls)
@@ -127,7 +131,7 @@ func (t *turn) execute(ctx context.Context, c rollout.Call) (any, error) {
 		if err := t.report(c); err != nil {
 			return nil, err
 		}
-		return t.record(c, rollout.Accepted()) // the outbox delivers the event later
+		return t.record(c, rollout.Accepted()) // the event is only queued here, and is delivered later
 	}
 	if t.j.Pending == nil {
 		t.j.Pending = &replaylog.Pending{Since: t.now()}
@@ -148,7 +152,7 @@ func (t *turn) execute(ctx context.Context, c rollout.Call) (any, error) {
 	return result, t.j.Save(context.WithoutCancel(ctx))
 }
 
-// report emits an event of the program.
+// report emits an event on behalf of the rollout's Starlark program.
 func (t *turn) report(c rollout.Call) error {
 	e, err := c.Event()
 	if err != nil {
@@ -231,7 +235,8 @@ func (t *turn) warn(text string, args ...any) {
 	t.emit(eventlog.Event{Type: eventlog.Warned, Message: fmt.Sprintf(text, args...)})
 }
 
-// warnOnce is like warn, but does not repeat the warning. It is for a pending call, which is executed again in each turn.
+// warnOnce is like warn, but does not repeat the warning. It is needed because an unfinished call is executed again in every invocation of
+// the rollout.
 func (t *turn) warnOnce(text string, args ...any) {
 	if message := fmt.Sprintf(text, args...); !slices.Contains(t.j.Pending.Warnings, message) {
 		t.j.Pending.Warnings = append(t.j.Pending.Warnings, message)
@@ -239,8 +244,8 @@ func (t *turn) warnOnce(text string, args ...any) {
 	}
 }
 
-// print emits a line that a driver printed. Lines printed before a pending call are dropped, because the turn that began the call has
-// already emitted them.
+// print emits a line of output from a driver (Starlark code that implements steps). Lines that precede an unfinished call are dropped,
+// because the invocation that began the call has already emitted them.
 func (t *turn) print(line string) {
 	if t.printed++; t.j.Pending == nil && t.printed <= maxPrinted {
 		t.emit(eventlog.Event{Type: eventlog.Printed, Message: line})
@@ -251,7 +256,7 @@ func (t *turn) secrets(ctx context.Context) (spec.Secrets, error) {
 	return spec.Unseal(ctx, t.Runs.Vault.Sealer, t.runner.Sealed, openKey(t.order.ID))
 }
 
-// close finishes a rollout that has nothing left to do or to send. It emits the result and deletes the callback's token.
+// close finishes a rollout that has no work left and no events to deliver. It emits the result and deletes the token for the callback URL.
 func (t *turn) close(ctx context.Context) error {
 	result := runlog.ResultSucceeded
 	if !t.summary.Complete {

@@ -50,7 +50,8 @@ func stage(name string, steps ...string) string {
 	return `{"type":"com.gitlab.cd.steps.stage","name":"` + name + `","steps":[` + strings.Join(steps, ",") + `]}`
 }
 
-// world runs the production state machine on in-memory stores, with a receiver and one function named f. It has no stacks.
+// world is a test fixture that runs the production state machine on in-memory stores. It has a fake event receiver and one function, named
+// "f", that rollouts can call. It has no stacks.
 type world struct {
 	Site
 	run.Executions
@@ -60,11 +61,11 @@ type world struct {
 	order    *spec.Order
 	receiver *callbacktest.Receiver
 
-	// function implements f and every policy function. If the status callback is set and returns a nonzero HTTP status, that status replaces
-	// the receiver's response.
+	// function handles the calls to the function "f" and to every policy function. status is optional. If it returns a nonzero HTTP status,
+	// that status replaces the event receiver's response.
 	function func(input string) (string, error)
 	status   func(*http.Request) int
-	// twice runs every turn twice, concurrently.
+	// twice, if true, makes every invocation of the rollout run twice concurrently.
 	twice bool
 
 	mu    sync.Mutex

@@ -10,8 +10,8 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/rollout"
 )
 
-// The event types that Slipway adds to those of the Starlark engine, each with the fields that it sets. They are not sent to the
-// receiver.
+// These are the event types that Slipway emits in addition to the Starlark engine's types. The comment on each type lists the Event fields
+// that it sets. These events are not sent to the rollout's callback URL.
 const (
 	Started         = "com.slipway.rollout_started"  // Sets By, Version and Message (the name of the flow).
 	RunStarted      = "com.slipway.run_started"      // Sets Run.
@@ -43,23 +43,23 @@ type Event struct {
 	Until   time.Time `json:"until,omitzero"`
 	// Steps lists the steps of the flow. Only the first event has it.
 	Steps []rollout.Data `json:"steps,omitempty"`
-	// Sequence is the rollout's place in the list of rollouts. Only the first event has it.
+	// Sequence is the sort key for listing rollouts. It is set only in a rollout's first event.
 	Sequence string `json:"sequence,omitempty"`
 	// Commit and Subject describe the git commit of the version. Only the first event has them.
 	Commit  string `json:"commit,omitempty"`
 	Subject string `json:"subject,omitempty"`
 }
 
-// RevertReply is the reply channel of the approval request for a revert.
+// RevertReply is the value of Data.Reply that identifies the approval request for a revert.
 const RevertReply = "revert"
 
-// Reported reports whether the event is sent to the receiver. The receiver considers a rollout finished as soon as it fails, so the events
-// of a subsequent revert are not sent.
+// Reported reports whether the event is sent to the rollout's callback URL. The server at that URL considers a failed rollout finished, so
+// the events of a subsequent revert are not sent.
 func (e Event) Reported() bool {
 	return !strings.HasPrefix(e.Type, "com.slipway.") && e.Data.Reply != RevertReply
 }
 
-// The statuses of a rollout that has not ended. Afterwards, its status is a runlog.Result.
+// These are the statuses of a rollout that has not ended. The status of an ended rollout is a runlog.Result.
 const (
 	Running = "RUNNING"
 	Waiting = "WAITING" // waiting for an approval
@@ -97,7 +97,7 @@ type Summary struct {
 	Complete bool `json:"-"`
 }
 
-// Revert is the result of returning an environment to a version.
+// Revert is the result of reverting an environment to an earlier version.
 type Revert struct {
 	Environment string `json:"environment"`
 	Version     string `json:"version"`

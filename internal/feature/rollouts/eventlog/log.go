@@ -12,10 +12,11 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/runlog"
 )
 
-// Log stores the events of rollouts in a run log, each as JSON in the message of a run log event. All writes are idempotent.
+// Log stores the events of rollouts in the run log. Each rollout event is encoded as JSON and stored in the Message field of a
+// runlog.Event. All writes are idempotent.
 type Log struct{ Store runlog.Store }
 
-// index is the run ID under which the run log holds the list of rollouts.
+// index is a pseudo run ID. The list of rollouts is stored in the run log under this ID.
 const index = "rollouts"
 
 func eventsOf(id string) string      { return "rollout-" + id }
@@ -85,7 +86,7 @@ func (l Log) IDs(ctx context.Context) ([]string, error) {
 	return ids, err
 }
 
-// Receipt is a control plane's response to a message.
+// Receipt is a control plane's response to a spec.Message that a caller has uploaded.
 type Receipt struct {
 	Refusal diag.Diagnostics `json:"refusal,omitempty"`
 }

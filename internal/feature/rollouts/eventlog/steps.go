@@ -8,7 +8,8 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/rollout"
 )
 
-// These limits keep the Started event small. Steps beyond the limits are reported only when they start.
+// These constants limit the list of steps in the Started event, to keep the event small. A step that doesn't fit is reported only when it
+// starts.
 const (
 	mostSteps   = 100
 	longestName = 100

@@ -16,8 +16,8 @@ func mayHaveAlarms(stack *assembly.Stack) bool {
 		resourcetype.MentionsStack(stack.Template) || bytes.Contains(stack.Template, []byte(`Transform"`))
 }
 
-// Bakes finds the bake steps that would have nothing to watch, because neither the step nor the templates of its stacks have any alarms.
-// asm is nil if the flow needs no app.
+// Bakes finds the bake steps that have no alarms to watch, either listed in the step or defined in the templates of its stacks. asm is nil
+// if the flow needs no CDK app.
 func Bakes(o *spec.Order, asm *assembly.Assembly) []rollout.Data {
 	var out []rollout.Data
 	for _, s := range stepsOf(o.Flow) {

@@ -27,11 +27,13 @@ type finding struct {
 	// secret is true if the invalid key probably holds parameter values. Those values would be stored in clear text as part of the rollout's
 	// spec.
 	secret bool
-	// failsRollout is true if the engine does not detect the problem, but release 0.2.0 still reported it as a failed rollout.
+	// failsRollout is true for a problem that release 0.2.0 reported by failing the rollout, although the Starlark engine does not detect the
+	// problem.
 	failsRollout bool
 }
 
-// found returns a finding about a step. If the finding is about the whole rollout, the first argument has no position.
+// found returns a finding about the step that the first argument identifies. For a finding about the whole rollout, leave at.Position
+// empty.
 func found(at rollout.Data, reason, message string) finding {
 	at.Reason = reason
 	at.Error = message
@@ -65,10 +67,10 @@ func Merge(o *spec.Order, engine []rollout.Data) []rollout.Data {
 	return merged
 }
 
-// LeftToRollout reports whether a rollout that has problems should be started anyway. Such a rollout fails before its first step, and its
-// receiver gets a step_failed event. Release 0.2.0 handled every invalid flow in this way. engineRejects says whether the engine rejects
-// the flow. A rollout whose spec probably has parameter values in clear text is never started, because starting it would store those
-// values.
+// LeftToRollout reports whether an invalid rollout should be started anyway. Such a rollout fails before its first step and sends a
+// step_failed event to its callback URL. Release 0.2.0 handled every invalid flow in this way. engineRejects is true if the Starlark
+// engine rejects the flow. The result is always false if the spec probably has parameter values in clear text, because starting the
+// rollout would store those values.
 func LeftToRollout(o *spec.Order, engineRejects bool) bool {
 	all := findings(o)
 	if slices.ContainsFunc(all, func(f finding) bool { return f.secret }) {

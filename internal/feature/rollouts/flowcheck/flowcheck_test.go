@@ -44,7 +44,7 @@ func order(t *testing.T, flow, environments string) *spec.Order {
 	}
 }
 
-// The environments of most tests are a and b, which are in two regions and both have the service web.
+// twoRegions defines the environments that most tests use, "a" and "b". They are in different regions, and both have the service "web".
 const twoRegions = `{a: {region: us-east-1}, b: {region: eu-west-1}}`
 
 func withSteps(steps string) string {

@@ -18,7 +18,8 @@ var synonyms = map[string][]string{
 	"stack":      {"stackname"},
 }
 
-// otherWords are one edit away from one of Slipway's keys, but are more likely to be keys of a driver.
+// otherWords lists words that are not treated as misspellings. Each is one edit away from one of Slipway's keys, but is more likely to be
+// a custom driver's key.
 var otherWords = []string{"rule", "slack"}
 
 var separators = strings.NewReplacer("_", "", "-", "", " ", "")
@@ -59,7 +60,7 @@ func transposed(a, b string) bool {
 	return false
 }
 
-// closest returns the candidate to suggest in place of a name that is already known to be invalid, or "".
+// closest returns the candidate to suggest as a correction for an invalid name. It returns "" if there is no suggestion.
 func closest(name string, candidates []string) string {
 	if meant := nearMiss(name, candidates...); meant != "" {
 		return meant
@@ -74,7 +75,7 @@ func didYouMean(meant string) string {
 	return ": did you mean " + meant + "?"
 }
 
-// unknownKey returns the error message for a key that is not allowed in the given subject.
+// unknownKey returns the error message for an unknown key. subject describes the object that contains the key.
 func unknownKey(subject, key string, known []string) string {
 	message := subject + " has the unknown key " + key
 	if meant := closest(key, known); meant != "" {

@@ -47,7 +47,7 @@ func Parameters(o *spec.Order, asm *assembly.Assembly, values map[string]map[str
 	return out
 }
 
-// binds reports whether the step evaluates the template of a target with the environment's parameter values.
+// binds reports whether the step deploys or verifies t, and therefore needs values for the parameters of t's template.
 func (s step) binds(t spec.Target) bool {
 	if s.StepType != rollout.StacksSteps+"deploy" && s.StepType != rollout.StacksSteps+"verify" || !slices.Contains(s.environments(), t.Environment) {
 		return false

@@ -9,9 +9,9 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/runlog"
 )
 
-// checkPlaces finds pairs of environments that share a stack, among the environments that built-in steps use. With a shared stack, a
-// deploy to staging would change production. An unknown account or region is "", and matches only another environment that also uses the
-// default.
+// checkPlaces finds pairs of environments that resolve to the same stack, in which case a deploy to staging could change production. It
+// checks only the environments that built-in steps use. If the default account or region is unknown, it is represented as "", and two
+// environments match only if both use the default.
 func checkPlaces(o *spec.Order, steps []step) []finding {
 	var used []rollout.Data // the first built-in step of each environment
 	for _, s := range steps {

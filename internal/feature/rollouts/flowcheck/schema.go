@@ -48,8 +48,8 @@ func checkSchema(flow any) []finding {
 	return e.findings
 }
 
-// location is the place of a value in a flow: the position of its stage or step, and the keys that lead from there to the value. Without
-// a position, the keys start at the root.
+// location identifies a value in a flow. It consists of the position of the enclosing stage or step, and the path of keys from there to
+// the value. If the position is empty, the path starts at the root of the flow.
 type location struct {
 	position []int
 	keys     []string
@@ -192,7 +192,7 @@ func expected(s *jsonschema.Schema, given any) string {
 	}
 	what := typeNames[s.Type]
 	if len(s.Types) > 0 {
-		what = typeNames[s.Types[0]] // mention only the first type, because the other types are merely tolerated
+		what = typeNames[s.Types[0]] // mention only the first type: it is the preferred type, although the schema accepts the others
 	}
 	switch {
 	case s.Minimum != nil:

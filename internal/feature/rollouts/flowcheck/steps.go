@@ -60,7 +60,7 @@ func (s step) environments() []string {
 	return names
 }
 
-// in returns the data of an event about the step's work in one environment.
+// in returns the event data that identifies this step and the given environment.
 func (s step) in(environment string) rollout.Data {
 	s.Environment = environment
 	return s.Data
@@ -68,9 +68,9 @@ func (s step) in(environment string) rollout.Data {
 
 // use describes the steps that work in an environment.
 type use struct {
-	// first is the location of the first step that uses the environment. It has no position if there is no such step.
+	// first identifies the first step that uses the environment. Its Position is empty if no step uses the environment.
 	first rollout.Data
-	// builtin is true if any of the steps is built in. driver is true if any of them belongs to another driver.
+	// builtin is true if a built-in step uses the environment. driver is true if a custom driver's step uses it.
 	builtin, driver bool
 }
 

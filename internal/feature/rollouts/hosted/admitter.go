@@ -84,8 +84,8 @@ func (d Admitter) admit(ctx context.Context, key string) error {
 	return d.Engine.Reconcile(ctx, m.Rollout)
 }
 
-// respond executes a query, and stores the response in the same place as the caller's reports. Plans contain property values, so the
-// caller sees a plan only with permission to plan or to approve.
+// respond executes a query and stores the response where the caller reads its run reports. Plans contain property values, so a stack's
+// plan is included only if the caller may plan or approve that stack.
 func (d Admitter) respond(ctx context.Context, grant *admission.Grant, key string, m spec.Message) (err error) {
 	var response any
 	switch m.Query {
@@ -134,8 +134,8 @@ func (d Admitter) begin(ctx context.Context, grant *admission.Grant, key string,
 	return d.Engine.Begin(ctx, o, secrets)
 }
 
-// authorize checks the admission policy for every stack of a rollout. A rollout without stacks requires a rule that covers all stacks.
-// Callers may always cancel their own rollouts.
+// authorize checks that the admission policy allows the request for every stack of a rollout. If the rollout has no stacks, the caller
+// needs a policy rule that matches any stack. Callers may always cancel their own rollouts.
 func (d Admitter) authorize(ctx context.Context, grant *admission.Grant, id string, ask admission.Ask) error {
 	o, err := d.Engine.Order(ctx, id)
 	if err != nil || ask.Command == runlog.CommandCancel && grant.Sent(o.Origin.Upload) {

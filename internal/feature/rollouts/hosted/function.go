@@ -38,7 +38,7 @@ func Serve() {
 	})
 }
 
-// New connects rollouts to a control plane. It makes no requests.
+// New returns an Admitter that runs rollouts in the given control plane. It makes no requests.
 func New(p *controlplane.Plane, cfg aws.Config, env controlplane.Environment) Admitter {
 	bucket := s3.NewClient(cfg, "")
 	uploads := &admission.Desk{

@@ -74,7 +74,8 @@ func (s Site) Request(ctx context.Context, o *spec.Order, w builtin.Work, runID 
 	return grant.RequestFrom(ctx, asm, sub, w.Submission, account)
 }
 
-// Keep implements durable.Site. It copies the manifests and templates out of the upload. A retry needs the upload itself, for its assets.
+// Keep implements durable.Site. It stores a copy of the manifests and templates from the uploaded assembly. Assets are not copied, so
+// retrying the rollout still requires the original upload.
 func (s Site) Keep(ctx context.Context, o *spec.Order) error {
 	grant, err := s.Admission.Grant(ctx, o.Origin.Upload)
 	if err != nil {
@@ -96,7 +97,8 @@ func (s Site) Keep(ctx context.Context, o *spec.Order) error {
 	return err
 }
 
-// Alarms implements durable.Site. A caller that may plan a stack may read the alarms of its account and region, under the same role.
+// Alarms implements durable.Site. Permission to plan a stack includes permission to read the alarms in the stack's account and region. The
+// alarms are read with the role that a plan would use.
 func (s Site) Alarms(ctx context.Context, o *spec.Order, at spec.Target) (alarms.Reader, error) {
 	grant, err := s.Admission.Grant(ctx, o.Origin.Upload)
 	if err != nil {

@@ -1,5 +1,5 @@
-// Package invoke calls the functions of rollouts, which are Lambda functions or local programs with JSON input and output. It never
-// retries a call that may have run.
+// Package invoke calls functions on behalf of rollouts. A function is a Lambda function or a local program, with JSON input and output.
+// The package never retries a call that may have run.
 package invoke
 
 import (
@@ -71,7 +71,8 @@ func ParseARN(text string) (arn.ARN, error) {
 // Accounts returns the AWS configuration for an account and region. The credentials depend on the acting.Acting in a request's context.
 type Accounts func(account, region string) aws.Config
 
-// Lambda returns a Function that invokes a Lambda function with the given role. The role session is tagged with the stack name "rollout".
+// Lambda returns a Function that invokes a Lambda function with the given role. The session tag that normally holds a stack name is set to
+// the literal "rollout".
 func (config Accounts) Lambda(function arn.ARN, role acting.Role, rollout string) Function {
 	client := lambda.NewFromConfig(config(function.AccountID, function.Region), func(o *lambda.Options) {
 		// Retry only throttling errors: after any other error, the function may have run.

@@ -1,9 +1,9 @@
-// Package isolated runs the program of a rollout in a child process. Starlark limits the number of steps, but not memory or the duration
-// of one step. A driver that uses too much of either ends only the child process. The child inherits no environment variables, and so no
-// credentials from them.
+// Package isolated runs a rollout's Starlark program in a child process. The interpreter limits the number of execution steps, but not
+// memory use or the duration of a step. If a driver uses too much memory or time, only the child process dies. The child inherits no
+// environment variables, so it can't read credentials from them.
 //
-// The child is the current executable, started with Argument. It reads a Job and replays it. For each call that is not recorded, it
-// writes a line of JSON and reads the result.
+// The child is the current executable, started with the flag in Argument. It reads a Job and runs the program, using the recorded results
+// of earlier calls. It sends each new call to the parent as a line of JSON, and reads back the result.
 package isolated
 
 import (
@@ -26,7 +26,7 @@ import (
 const (
 	// Memory is the memory limit of the child process, in bytes.
 	Memory = 256 << 20
-	// computeTimeout is how long a program may compute between two calls.
+	// computeTimeout is how long the Starlark program may run without making a call to the parent process.
 	computeTimeout = time.Minute
 )
 
@@ -39,8 +39,9 @@ type Job struct {
 	Recorded  rollout.Replay
 }
 
-// JobFor returns a Job with the engine and the drivers of the program that has the given hash. userDrivers does not include the built-in
-// driver. The caller sets Arguments and Recorded. JobFor reports false if this executable has no such program.
+// JobFor returns a Job for the program with the given hash. A program consists of a Starlark engine and drivers. userDrivers does not
+// include the built-in driver. The caller must set the Job's Arguments and Recorded fields. JobFor reports false if this executable has no
+// program with that hash.
 func JobFor(hash string, userDrivers []rollout.Driver) (Job, bool) {
 	release, ok := rollout.Select(hash, userDrivers)
 	if !ok {
@@ -54,15 +55,15 @@ type Failure struct {
 	// Code is one of program_failed, program_too_long, program_too_large, program_changed and nondeterminism.
 	Code    string
 	Message string
-	// Lost is true if the process was terminated, so that the position in the program is unknown.
+	// Lost is true if the child process was terminated. It is then unknown where in the program the failure occurred.
 	Lost bool
 }
 
 // Error implements error.
 func (f *Failure) Error() string { return f.Message }
 
-// Runner replays a job and passes all further calls to host. The print callback receives the lines that drivers print after the replay.
-// The error is the host's own error, a *Failure, or an error that may be transient.
+// Runner runs a job's program. It replays the recorded calls and passes new calls to host. The print callback receives the lines that
+// drivers print after the replay. The error is either an error from host, a *Failure, or another error that may be transient.
 type Runner func(ctx context.Context, job Job, host rollout.Host, print func(string)) error
 
 var _, _ Runner = Run, Here

@@ -9,7 +9,8 @@ import (
 )
 
 // limitAddresses limits the address space, so that the kernel denies a single large allocation that watchMemory would notice too late. The
-// Go runtime reserves a lot of address space that it never uses, so the allowance is added to the current size of the address space.
+// limit is set relative to the current size of the address space, because the Go runtime reserves a lot of address space that it never
+// uses.
 func limitAddresses() {
 	var pages uint64
 	sizes, _ := os.ReadFile("/proc/self/statm")

@@ -59,8 +59,8 @@ func addDocuments(w *tar.Writer, asm *assembly.Assembly) error {
 	return nil
 }
 
-// findNested adds the nested templates at every depth to paths. It skips an unreadable template, because deploying that template's stack
-// reports the error.
+// findNested recursively finds nested stack templates and records them in paths. It skips an unreadable template, because the deploy will
+// report that error.
 func findNested(asm *assembly.Assembly, s *assembly.Stack, templates map[string]string, paths map[string]bool) {
 	for _, file := range templates {
 		if paths[file] {
@@ -81,7 +81,7 @@ func unpack(dir string, next func() ([]byte, error)) error {
 	if err != nil {
 		return err
 	}
-	defer root.Close() //nolint:errcheck // all extracted files are closed before the root, so no write error is lost
+	defer root.Close() //nolint:errcheck // The error can be ignored: each extracted file is closed earlier, so no write error is lost.
 	compressed, err := gzip.NewReader(&joiner{next: next})
 	if err != nil {
 		return err

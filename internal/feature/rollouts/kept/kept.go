@@ -1,5 +1,5 @@
-// Package kept stores the assembly and the parameters of each version in the state bucket. Any machine can then continue a rollout, retry
-// a rollout, or revert an environment to a stored version.
+// Package kept stores versions in the state bucket. A version is the cloud assembly and the parameter values that one rollout deploys.
+// Storing them lets any machine continue a rollout, retry a rollout, or revert an environment.
 //
 // Each version has an archive of its manifests and templates. With --local and --direct, a second archive also contains the asset sources.
 // An archive is a compressed tar file. It is stored in parts, because the object store accepts only whole objects. Each part is encrypted,
@@ -58,8 +58,8 @@ func partKey(id, archive string, n int) string {
 	return layout.KeptPart.Key(id, archive, fmt.Sprintf("%05d", n))
 }
 
-// PutAssembly stores the manifests and templates of an assembly. If the argument whole is not nil, all files of that file system are
-// stored too.
+// PutAssembly stores the manifests and templates of an assembly. The last argument is an optional file system with the complete assembly,
+// including the asset sources. If it is not nil, all its files are stored too.
 func (s Store) PutAssembly(ctx context.Context, id string, asm *assembly.Assembly, whole fs.FS) error {
 	var m Manifest
 	var body []byte
@@ -92,7 +92,8 @@ func (s Store) putArchive(ctx context.Context, id, archive string, parts *int, a
 	})
 }
 
-// putSealed never overwrites an object, so a second rollout with the same ID can't replace the version of the first.
+// putSealed encrypts and stores an object. It never overwrites an existing object, so a rollout that reuses an ID can't replace the
+// version stored under that ID.
 func (s Store) putSealed(ctx context.Context, key string, plain []byte) error {
 	sealed, err := s.Sealer.Seal(ctx, plain, key)
 	if err == nil {

@@ -12,16 +12,17 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/secret"
 )
 
-// mayStorePlain reports whether an assembly may be stored unencrypted, after the attempt to store it encrypted has failed with err. Users
-// of --direct need permission for the encryption key only if they have NoEcho parameters. A control plane stores no asset sources, and
-// always has a key.
+// mayStorePlain reports whether an assembly may be stored unencrypted, after the attempt to store it encrypted has failed with err. That
+// is allowed if access was denied and no template mentions NoEcho. Users of --direct therefore need access to the encryption key only if
+// they have NoEcho parameters. The result is false in a control plane, which always has a key. A control plane passes a nil file system,
+// because it stores no asset sources.
 func mayStorePlain(err error, asm *assembly.Assembly, whole fs.FS) bool {
 	hasSecret := func(body []byte) bool { return bytes.Contains(body, []byte("NoEcho")) }
 	if whole == nil || awscall.Code(err) != "AccessDeniedException" ||
 		slices.ContainsFunc(asm.Stacks, func(s *assembly.Stack) bool { return hasSecret(s.Template) }) {
 		return false
 	}
-	// The archive also includes nested templates, and templates left over from an earlier synthesis.
+	// Search the other files for NoEcho too. The archive also includes nested templates, and templates left over from an earlier synthesis.
 	found := false
 	err = fs.WalkDir(whole, ".", func(name string, entry fs.DirEntry, err error) error {
 		if err != nil || !entry.Type().IsRegular() || path.Ext(name) != ".json" {

@@ -21,7 +21,7 @@ import (
 // Site runs rollouts on this machine.
 type Site struct {
 	Runs *run.Engine
-	// Dir has a subdirectory for each open rollout.
+	// Dir is the directory for local copies of assemblies. It has a subdirectory for each unfinished rollout.
 	Dir string
 	// Accounts is nil when AWS is simulated. CloudWatch returns a client that reads the alarms in a real AWS account and region.
 	Accounts   invoke.Accounts

@@ -11,7 +11,8 @@ import (
 	"github.com/slipway-cdk/slipway/internal/feature/rollouts/spec"
 )
 
-// maxCost limits an evaluation to about a tenth of a second. Kubernetes has the same limit for each of its expressions.
+// maxCost is the CEL cost limit, which allows an evaluation to take about a tenth of a second. Kubernetes uses the same limit for each CEL
+// expression.
 const maxCost = 1_000_000
 
 // compileCEL compiles one expression, whose variables are the fields of Input.

@@ -51,7 +51,8 @@ type Environment struct {
 	Region  string `json:"region"`
 }
 
-// Verdict parses the result of a policy, which is a verdict, a boolean, or an object with "verdict" and "reason".
+// Verdict parses the result of a policy. The result may be a verdict string such as Allow, a boolean, or an object with the keys "verdict"
+// and "reason".
 func Verdict(result any) (verdict, reason string) {
 	if object, ok := result.(map[string]any); ok {
 		result = object["verdict"]

@@ -1,6 +1,6 @@
-// Package replaylog stores the replay log of a rollout: the completed calls, the events that they produced, and the call in progress. One
-// conditional write updates all three. If two processes record the same call, one of them fails, and an event is never stored without its
-// call.
+// Package replaylog stores the replay log, from which a rollout's Starlark program is resumed. The log holds the program's completed
+// calls, the events that they produced, and the call in progress. One conditional write updates all three, so an event is never stored
+// without its call. If two processes record the same call, one of the writes fails.
 //
 // The replay log is stored in pages, so that a replay reads few objects. Until the last page is full, each save overwrites it, on
 // condition that its ETag is unchanged. The next page is then created, on condition that it doesn't exist yet.
@@ -45,7 +45,8 @@ type Entry struct {
 	rollout.Record
 }
 
-// Pending is the call that follows the last entry. It has started but has no result yet.
+// Pending is the call in progress: the rollout's program has made the call, but there is no result yet. It follows the last Entry in the
+// log.
 type Pending struct {
 	Since time.Time `json:"since"`
 	// Jobs are the deployments, destroys or plans that carry out the call.
@@ -59,7 +60,7 @@ type Pending struct {
 	Lease *runlog.Lease `json:"lease,omitempty"`
 }
 
-// Job is a deployment, destroy or plan that the pending call needs. It takes more than one run if a run is interrupted.
+// Job is a deployment, destroy or plan that is performed for the call in progress. A job needs more than one run if a run is interrupted.
 type Job struct {
 	Key string `json:"key"`
 	// Run is the ID of the current run, and Execution is the name of the execution that submitted the run. Attempts counts the runs that were
@@ -68,7 +69,7 @@ type Job struct {
 	Execution string `json:"execution,omitempty"`
 	Attempts  int    `json:"attempts,omitempty"`
 	Crashes   int    `json:"crashes,omitempty"`
-	// Warnings lists the warnings from the job's runs. It includes only the warnings already emitted as events.
+	// Warnings lists the warnings from the job's runs that have already been emitted as events.
 	Warnings []string `json:"warnings,omitempty"`
 	// States are the stack states that the run starts from, keyed by runlog.StackRef.String.
 	States map[string]State `json:"states,omitempty"`
@@ -135,10 +136,10 @@ type Revert struct {
 // Open reports whether any entry of Returns is still to be deployed. r may be nil.
 func (r *Revert) Open() bool { return r != nil && r.Next < len(r.Returns) }
 
-// Head is the mutable part of the replay log: the call in progress and the delivery status of the events.
+// Head is the mutable part of the replay log. It includes the call in progress and the delivery status of the events.
 type Head struct {
 	Pending *Pending `json:"pending,omitempty"`
-	// Plans are the plans that approvers have been shown, and that steps may still need.
+	// Plans holds the plans that were shown to approvers. They are kept while a step may still need them.
 	Plans []Plan `json:"plans,omitempty"`
 	// Revert is the progress of a revert. If a stage reverts on failure, the revert runs after the rollout's program. In a rollout started by
 	// `slipway rollout revert`, the revert runs instead of the program.
@@ -150,8 +151,8 @@ type Head struct {
 	// UnavailableSince is when the callback URL became unavailable. Retry is the time of the next delivery attempt.
 	UnavailableSince time.Time `json:"away,omitzero"`
 	Retry            time.Time `json:"retry,omitzero"`
-	// ProgramEnded is true once the program has succeeded or failed. Partial is true if something was left undone without failing the
-	// rollout.
+	// ProgramEnded is true once the rollout's Starlark program has succeeded or failed. Partial is true if some work was not completed, but
+	// the rollout did not fail as a result.
 	ProgramEnded bool `json:"walked,omitempty"`
 	Partial      bool `json:"partial,omitempty"`
 }
@@ -225,7 +226,7 @@ func (j *Log) encode() ([]byte, error) {
 	return spec.Documents.Encode(page{j.writer, j.Entries[j.entries:], j.Events[j.events:], j.Head})
 }
 
-// markStored notes that the current page is stored with this body and ETag, and moves on to the next page if it is full.
+// markStored records the body and ETag with which the current page was stored. If that page is full, it starts a new page.
 func (j *Log) markStored(body []byte, etag string) {
 	j.etag = etag
 	if len(body) >= fullPage {

@@ -21,8 +21,8 @@ type Request struct {
 	// Reply identifies the approval request, so that a decision can refer to it. Reply is empty if the rollout is not waiting for an approval.
 	Reply string `json:"reply,omitempty"`
 	Plans []Plan `json:"plans"`
-	// Reverted describes the environments that an earlier stage deployed and that have since been reverted, in one sentence each. The approver
-	// has to acknowledge these reverts.
+	// Reverted has one sentence for each environment that was reverted after an earlier stage of this rollout deployed it. The approver has to
+	// acknowledge these reverts.
 	Reverted []string `json:"reverted,omitempty"`
 }
 
@@ -46,7 +46,7 @@ type Plan struct {
 	// Error says why the step could not be planned in advance. The step is then planned when the rollout reaches it. The rollout fails if that
 	// plan deletes or replaces anything.
 	Error string `json:"error,omitempty"`
-	// Stale says why the step would fail if it ran now.
+	// Stale lists the reasons why the plan is out of date. If there are any, the step would fail if it ran now.
 	Stale []string `json:"stale,omitempty"`
 }
 

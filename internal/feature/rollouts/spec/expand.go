@@ -143,8 +143,8 @@ func addServices(services map[string]any, stacks []*assembly.Stack) {
 
 var punctuation = strings.NewReplacer("-", "", "_", "", " ", "")
 
-// stacksOfStage returns the stacks in the construct, usually a CDK Stage, that is named after the environment. It ignores letter case and
-// punctuation, so the environment prod-eu matches the Stage ProdEu.
+// stacksOfStage finds the construct with the same name as the environment, usually a CDK Stage, and returns its stacks. It ignores letter
+// case and punctuation, so the environment prod-eu matches the Stage ProdEu.
 func stacksOfStage(asm *assembly.Assembly, environment string) []*assembly.Stack {
 	return slices.DeleteFunc(slices.Clone(asm.Stacks), func(s *assembly.Stack) bool {
 		scopes := strings.Split(s.DisplayName, "/")
