@@ -1,4 +1,5 @@
-// Package sandboxproviders creates the providers that deploy to the sandbox. --local and the benchmarks share them.
+// Package sandboxproviders creates the resource providers that deploy to the sandbox, Slipway's simulation of AWS. Both --local and the
+// benchmarks use these providers.
 package sandboxproviders
 
 import (
@@ -18,10 +19,10 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/sandbox"
 )
 
-// Registry returns providers for the sandbox's Cloud Control API, direct API and custom resource handler. Resources are
-// routed as they are on AWS. A type with an SDK provider uses the direct API, unless the resource has a property that
-// the SDK provider can't set, in which case it uses Cloud Control. The direct API also stands in for CloudFormation,
-// the last resort. If wrap is not nil, it decorates every provider.
+// Registry returns providers for the sandbox's Cloud Control API, its custom resource handler and its direct API, which stands in for the
+// AWS service APIs. Providers are chosen as they are on AWS. A resource whose type has an SDK provider uses the direct API. If the
+// resource has a property that the SDK provider can't set, it uses Cloud Control instead. Resources that would fall back to CloudFormation
+// also use the direct API. If wrap is not nil, it is applied to every provider.
 func Registry(endpoint string, shared *http.Client, clk clock.Clock, wrap func(provider.Provider) provider.Provider) *provider.Registry {
 	if wrap == nil {
 		wrap = func(p provider.Provider) provider.Provider { return p }

@@ -24,17 +24,19 @@ const (
 	// period is the deduplication window for drift checks. EventBridge may deliver a request more than once, so all requests within one period
 	// map to the same runs.
 	period = time.Hour
-	// mostChecks limits how many drift checks run at once. The checks are also limited to a tenth of the concurrency limit.
+	// mostChecks limits how many drift checks run at once. In addition, drift checks may use at most a tenth of the control plane's
+	// concurrency limit.
 	mostChecks = 20
-	// pollEvery is the interval at which unfinished checks are polled. The constant patience is how long to wait for a check to end. If none
-	// ends in that time, the checks are probably queued behind deploys. The invocation then stops, and the next sweep continues the round.
+	// pollEvery is the interval at which unfinished drift checks are polled. The constant patience is how long to wait for any check to end.
+	// If none ends in that time, the checks are probably queued behind deploys. The invocation then stops, and the next periodic invocation
+	// starts the remaining checks.
 	pollEvery = 2 * time.Second
 	patience  = 30 * time.Second
 )
 
 // round is the progress of one round of drift checks over all stacks.
 type round struct {
-	// Hour is when the round began. The IDs of its runs derive from it.
+	// Hour is when this round of drift checks began. The run IDs of the checks are derived from this time.
 	Hour       time.Time `json:"hour,omitzero"`
 	Unfinished bool      `json:"unfinished,omitempty"`
 	// After is the sort key (see position) of the last stack processed in this round.
@@ -44,8 +46,8 @@ type round struct {
 }
 
 // Drift begins a round of drift checks, unless an earlier round is unfinished. The round covers each deployed stack that has a rule in the
-// admission policy. Drift starts as many checks as capacity allows, and returns their run IDs. The argument own is the control plane's
-// account.
+// admission policy. Drift starts as many checks as the concurrency limits allow, and returns their run IDs. The last argument is the
+// control plane's account ID.
 func Drift(ctx context.Context, e *run.Engine, own string) (started []string, err error) {
 	err = advance(ctx, e, "drift", func(r *round) (err error) {
 		if hour := e.Clock.Now().UTC().Truncate(period); !r.Unfinished && hour.After(r.Hour) {
@@ -57,7 +59,8 @@ func Drift(ctx context.Context, e *run.Engine, own string) (started []string, er
 	return started, err
 }
 
-// ContinueDrift works on an unfinished round for a few minutes. It starts the remaining checks as capacity becomes available.
+// ContinueDrift spends a few minutes on an unfinished round of drift checks. It starts the remaining checks as the concurrency limits
+// allow.
 func ContinueDrift(ctx context.Context, e *run.Engine, own string) (started []string, err error) {
 	err = advance(ctx, e, "drift", func(r *round) (err error) {
 		started, err = r.startChecks(ctx, e, own, endOfSlice(ctx, e))
@@ -66,9 +69,9 @@ func ContinueDrift(ctx context.Context, e *run.Engine, own string) (started []st
 	return started, err
 }
 
-// startChecks starts checks, and waits for free capacity until the given time. After a temporary error, the next
-// invocation continues with the same stack. A check that can't be started for another reason does not keep the others
-// from starting.
+// startChecks starts the remaining drift checks. If too many are running, it waits, but not beyond the given time. If a check fails to
+// start with a temporary error, the next invocation retries the same stack. Any other error does not keep the remaining checks from
+// starting.
 func (r *round) startChecks(ctx context.Context, e *run.Engine, own string, until time.Time) (started []string, failures error) {
 	if !r.Unfinished {
 		return nil, nil
@@ -158,7 +161,7 @@ func (r *round) awaitCapacity(ctx context.Context, e *run.Engine, until time.Tim
 	return true, nil
 }
 
-// seedOf returns the random bytes for the ID of a scheduled run. They are derived from the run's subject and its scheduled time.
+// seedOf returns the pseudorandom bytes for the ID of a scheduled run. The same subject and scheduled time always produce the same bytes.
 func seedOf(ctx context.Context, e *run.Engine, subject string, at time.Time) (_ [sha256.Size]byte, err error) {
 	seed := e.Plane + "/" + subject
 	if e.Vault != nil { // use a keyed digest, so that callers can't predict the run ID

@@ -24,18 +24,18 @@ const (
 	// The pause after a failed destroy starts at firstPause and doubles up to maxDoublings times, to about four hours.
 	firstPause   = 4 * time.Minute
 	maxDoublings = 6
-	// maxStarts is the maximum number of preview destroys that one periodic sweep starts.
+	// maxStarts limits how many previews one periodic invocation starts to destroy.
 	maxStarts = 25
 )
 
-// Expiring is the detail of the event that announces the expiry of a preview.
+// Expiring is the payload of the event that announces that a preview will expire soon.
 type Expiring struct {
 	Preview string            `json:"preview"`
 	Expires time.Time         `json:"expires"`
 	Stacks  []runlog.StackRef `json:"stacks"`
 }
 
-// Previews destroys the expired previews that a control plane has admitted.
+// Previews destroys expired previews (temporary groups of stacks) that were deployed through a control plane.
 type Previews struct {
 	Engine *run.Engine
 	// Announce emits the Expiring event. A preview is not destroyed until the event has been emitted successfully.
@@ -88,7 +88,7 @@ func (p Previews) advance(ctx context.Context, g stackgroup.Group) (string, erro
 		h, err := p.Engine.Log.Header(ctx, last.RunID)
 		switch {
 		case errors.Is(err, runlog.ErrNotFound), err == nil && h.Status == runlog.StatusNew && h.Waiting == nil:
-			return p.start(ctx, g) // An earlier sweep may have recorded the run and then died before starting it.
+			return p.start(ctx, g) // An earlier invocation may have recorded the destroy run and then died before starting it.
 		case err != nil || h.Status != runlog.StatusClosed:
 			return "", err
 		case h.Result != runlog.ResultSucceeded:
@@ -111,10 +111,10 @@ func (p Previews) advance(ctx context.Context, g stackgroup.Group) (string, erro
 	return id, errors.Join(failure, err)
 }
 
-// errChanged means that a deploy, a destroy or another sweep has changed a preview since it was read.
+// errChanged means that a preview was changed after it was read, by a deploy, a destroy or a concurrent call to Expire.
 var errChanged = errors.New("the preview has changed")
 
-// record stores the progress of a clean-up in the index of stack groups and in g.
+// record saves the progress of a preview's clean-up. It updates both the stored index of stack groups and g.
 func (p Previews) record(ctx context.Context, g *stackgroup.Group, next stackgroup.Cleanup) error {
 	was := *g
 	return p.index().Update(ctx, func(all stackgroup.Groups) error {

@@ -1,9 +1,9 @@
-// Package schedule does the jobs that a control plane performs on a schedule: the drift checks, the collection of old runs and the expiry
-// of previews.
+// Package schedule implements a control plane's scheduled jobs: checking for drift, deleting old runs and destroying expired previews.
 //
-// A job can take longer than one invocation of the janitor function. The scheduled invocation therefore only starts the job. The job's
-// progress is stored in the state bucket, and each of the janitor's periodic sweeps continues from there. The work is idempotent: if an
-// invocation dies or two invocations overlap, some of the work is simply repeated.
+// The jobs run in the janitor, the control plane's maintenance Lambda function. A job can take longer than one invocation, so the
+// scheduled invocation only starts the job. The job's progress is stored in the state bucket, and the janitor's periodic invocations
+// (sweeps) continue from there. The work is idempotent: if an invocation dies or two invocations overlap, some of the work is simply
+// repeated.
 package schedule
 
 import (
@@ -20,7 +20,7 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/run"
 )
 
-// slice is how long an invocation works on a job. It is shorter than the interval between sweeps.
+// slice is how long one invocation works on a job. It is shorter than the interval between the periodic invocations.
 const slice = 4 * time.Minute
 
 // Result says what an invocation has done.
@@ -31,8 +31,8 @@ type Result struct {
 	Runs int `json:"runs,omitempty"`
 }
 
-// Continue works on the unfinished jobs for a few minutes. The argument own is the control plane's account. The argument age has the same
-// meaning as in Collect.
+// Continue works on the unfinished jobs for a few minutes. The string argument is the control plane's account ID. age is the retention
+// period for runs, as in Collect.
 func Continue(ctx context.Context, e *run.Engine, own string, age time.Duration) (Result, error) {
 	var result Result
 	collected := make(chan error)

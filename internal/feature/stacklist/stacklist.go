@@ -19,7 +19,7 @@ type Entry struct {
 	Stack   string `json:"stack"`
 	Account string `json:"account,omitempty"`
 	Region  string `json:"region"`
-	// StatePrefix is the first part of the state's key, which cdkd takes as --state-prefix.
+	// StatePrefix is the prefix of the state file's object key. It is the value to pass to cdkd as --state-prefix.
 	StatePrefix  string    `json:"statePrefix,omitempty"`
 	Resources    int       `json:"resources"`
 	LastModified time.Time `json:"lastModified"`

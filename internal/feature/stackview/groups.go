@@ -8,8 +8,8 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/runlog"
 )
 
-// groups returns each group whose stacks are all visible to the caller. The stacks' roles are omitted. If name is set, only that group is
-// returned, with the stacks that destroying the group would delete.
+// groups returns the stack groups in which the caller may see every stack. The stacks' roles are omitted. If name is set, only that group
+// is returned, and it lists the stacks that would be deleted if the group were destroyed.
 func (r Reader) groups(ctx context.Context, name string) ([]stackgroup.Group, error) {
 	index := stackgroup.Index{Objects: r.States.Objects, States: r.bucket()}
 	all, err := index.Read(ctx)

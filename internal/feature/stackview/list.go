@@ -14,7 +14,7 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/state"
 )
 
-// Listing is the response to List.
+// Listing is the response to a List query.
 type Listing struct {
 	// Stacks lists the top-level stacks that have state or a lock.
 	Stacks []Entry `json:"stacks"`

@@ -34,7 +34,7 @@ type Stack struct {
 	Nested []string `json:"nested,omitempty"`
 	// Past is the deployment history that Slipway shares with cdkd, newest first. It is kept longer than the run log.
 	Past []state.DeploymentRun `json:"past,omitempty"`
-	// Notes describe errors from reading files other than the state.
+	// Notes lists the errors that occurred while reading the stack's files, except for the state file.
 	Notes []string `json:"notes,omitempty"`
 }
 
@@ -66,7 +66,7 @@ type Import struct {
 	Stack *runlog.StackRef `json:"stack,omitempty"`
 }
 
-// ImportedBy is the response to Importers.
+// ImportedBy is the response to an Importers query.
 type ImportedBy struct {
 	Imports []Import `json:"imports"`
 	// Unread counts the stacks whose imports can't be read.
@@ -196,8 +196,8 @@ func outputsOf(rec *state.Record, declared *template.Template) (outputs, exports
 		if out != nil {
 			v.Description = out.Description
 		}
-		// The state alone doesn't show whether an export is also an output. Without the template, assume that it is if its name is a valid output
-		// name.
+		// The state alone doesn't show whether an export is also an output. If the template is unavailable, treat an export as an output whenever
+		// its name is a valid output name.
 		if out != nil || !exported || declared.Outputs == nil && outputName().MatchString(name) {
 			outputs = append(outputs, v)
 		}

@@ -25,9 +25,10 @@ import (
 // subject.
 type Subject string
 
-// The subjects.
+// These are the kinds of information that a Query can request.
 const (
-	// List lists all stacks without reading their state. Access is also checked for any stacks in Query.Stacks, even if they have no state.
+	// List lists all stacks without reading their state. The response also says which stacks in Query.Stacks the caller may see, even if those
+	// stacks have no state.
 	List Subject = "list"
 	// Check reads the state of each stack in Query.Stacks, and returns an Entry for each stack that has a Problem.
 	Check Subject = "check"
@@ -35,7 +36,7 @@ const (
 	Details   Subject = "details"
 	Importers Subject = "importers"
 	Template  Subject = "template"
-	// Changes returns the property changes of each run in Query.Runs. Each of these is the run of a single stack.
+	// Changes returns the property changes of each run in Query.Runs. Each run must be for a single stack.
 	Changes Subject = "changes"
 	// Groups returns the group given by Query.Group, or all groups if that field is empty.
 	Groups Subject = "groups"
@@ -68,11 +69,12 @@ type Response struct {
 	Groups  []stackgroup.Group       `json:"groups,omitempty"`
 }
 
-// Rights are what a caller may do with a stack and with the stacks that are nested in it.
+// Rights holds a caller's permissions for a stack and its nested stacks.
 type Rights struct {
-	// Names lets the caller see the stack, its status, and the names of its resources, outputs and parameters.
+	// Names is true if the caller may see the stack, its status, and the names of its resources, outputs and parameters.
 	Names bool
-	// Values lets the caller also read physical IDs, outputs, parameters, the template and the changed values of runs.
+	// Values is true if the caller may also read physical IDs, outputs, parameters, the template and the property values that runs have
+	// changed.
 	Values bool
 	// Approves is true if the caller is an approver of the stack's runs.
 	Approves bool
@@ -86,13 +88,13 @@ type Reader struct {
 	Objects objectstore.Store
 	// Plans returns the plans of a run. Set it to run.Engine.PlanViews.
 	Plans func(ctx context.Context, runID string) ([]plan.StackView, error)
-	// Access returns the caller's rights for a stack that is not nested. If it is nil, the caller may see everything.
+	// Access returns the caller's rights for a top-level stack. If Access is nil, the caller may see everything.
 	Access func(runlog.StackRef) Rights
 	// Accounts caches the account that each state file belongs to. It may be nil.
 	Accounts *stackstate.AccountCache
 }
 
-// Read responds to a query. A query that is not valid or not allowed gets diag.Diagnostics.
+// Read responds to a query. If the query is invalid or not allowed, the error is diag.Diagnostics.
 func (r Reader) Read(ctx context.Context, q Query) (out Response, err error) {
 	switch {
 	case q.Subject == List:

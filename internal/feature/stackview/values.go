@@ -96,7 +96,7 @@ func (r Reader) templateText(ctx context.Context, ref runlog.StackRef) (string, 
 	if d.template == nil {
 		return "", err
 	}
-	// Release 0.1.0 stored the defaults of NoEcho parameters with the template.
+	// Hide the defaults of NoEcho parameters, which release 0.1.0 left in the stored template.
 	parameters, _ := d.template.Document["Parameters"].(map[string]any)
 	for name, p := range d.template.Parameters {
 		if declaration, ok := parameters[name].(map[string]any); ok && p.NoEcho {

@@ -11,7 +11,7 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/objectstore"
 )
 
-// Assets is Slipway's own asset storage of one region, in the account of the state bucket.
+// Assets describes Slipway's own asset bucket and image repository for one region. They are in the same account as the state bucket.
 type Assets struct {
 	Account, Region string
 	Tags            map[string]string
@@ -19,8 +19,8 @@ type Assets struct {
 	Objects objectstore.Store
 }
 
-// Prepare passes the plans for the bucket and the repository to the apply callback, and returns the names of both resources. It does not
-// write the marker file.
+// Prepare plans the asset bucket and the image repository, and passes each plan to the apply callback. It returns the names of both
+// resources. marked is true if the state bucket already has the marker file that records those names. Prepare does not write that file.
 func (a Assets) Prepare(ctx context.Context, cfg aws.Config, apply func(*Plan) error) (names assetstore.Storage, marked bool, err error) {
 	names, err = assetstore.Read(ctx, a.Objects, a.Region)
 	if err != nil {

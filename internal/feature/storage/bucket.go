@@ -28,14 +28,14 @@ type Bucket struct {
 	// Prefixes are the key prefixes that Slipway writes to. If the list is empty, Slipway uses the whole bucket, as it does with an asset
 	// bucket.
 	Prefixes []string
-	// Expires are the prefixes whose objects expire after Days.
+	// Expires lists the key prefixes whose objects expire. Days is their lifetime in days.
 	Expires []string
 	Days    int32
 	// RunDays is the retention period for the files of runs, if they must be kept longer than Days. It may be Forever.
 	RunDays int32
 }
 
-// Forever is the RunDays of a control plane that keeps all runs.
+// Forever is the value of Bucket.RunDays that keeps the files of runs indefinitely.
 const Forever = -1
 
 // StateBucket returns the configuration of a state bucket. prefix is the value of --state-prefix, or "".
@@ -74,8 +74,8 @@ func (b Bucket) Plan(ctx context.Context, cfg aws.Config) (*Plan, error) {
 	return p, p.read(ctx)
 }
 
-// DeniedByOrganization returns AWS's error if a service control policy denies checking whether a bucket exists, and otherwise nil. A HEAD
-// request can't reveal this, because its response has no error message.
+// DeniedByOrganization tests whether a service control policy prevents the caller from checking that a bucket exists. If so, it returns
+// AWS's error, and otherwise nil. A HEAD request can't reveal the cause of a denial, because its response has no error message.
 func DeniedByOrganization(ctx context.Context, client *s3.Client, bucket string) error {
 	_, err := client.ListObjectsV2(ctx, &s3.ListObjectsV2Input{Bucket: &bucket, MaxKeys: new(int32(0))})
 	if err != nil && strings.Contains(err.Error(), "service control policy") {
@@ -136,7 +136,7 @@ func (c bucketClient) publicAccess(ctx context.Context) (*Change, error) {
 	return change, nil
 }
 
-// mayHaveOtherObjects is false only if all objects are known to be below Slipway's prefixes.
+// mayHaveOtherObjects reports whether the bucket may contain objects outside Slipway's key prefixes. It returns true if it can't tell.
 func (c bucketClient) mayHaveOtherObjects(ctx context.Context) bool {
 	if c.isNew || len(c.Prefixes) == 0 {
 		return false

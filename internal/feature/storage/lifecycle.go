@@ -22,9 +22,9 @@ const (
 	abortDays       = 7
 )
 
-// lifecycle narrows the scope of overwrittenRule, unless somebody has edited that rule. It also adds Slipway's rules, each of which covers
-// one Slipway prefix. All other rules are kept. No rule is added where the user has already set an expiration, because S3 applies the
-// shortest expiration.
+// lifecycle returns the change that the bucket's lifecycle configuration needs. The change narrows the scope of overwrittenRule, unless
+// somebody has edited that rule. It also adds Slipway's rules, each of which covers one key prefix. All other rules are kept. No rule is
+// added where the user has already set an expiration, because S3 applies the shortest expiration.
 func (c bucketClient) lifecycle(ctx context.Context) (*Change, error) {
 	if len(c.Expires) == 0 {
 		return nil, nil
@@ -48,7 +48,7 @@ func (c bucketClient) lifecycle(ctx context.Context) (*Change, error) {
 			actions = append(actions, describe(rules[i]))
 		}
 	}
-	// If the bucket has only some of Slipway's rules, the user must have removed the missing rules.
+	// Add Slipway's rules only if the bucket has none of them. If it has some, the user must have removed the others.
 	if !slices.ContainsFunc(rules, func(r types.LifecycleRule) bool { return strings.HasPrefix(aws.ToString(r.ID), "slipway-") }) {
 		// Expire old versions of the state only in a new bucket. In an existing bucket, they may be cdkd's state history.
 		for _, rule := range append(c.versionRules(c.isNew), c.runRules()...) {

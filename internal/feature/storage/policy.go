@@ -34,8 +34,8 @@ func requireTLS(sid string, resources []string) iampolicy.Statement {
 	return deny(sid, resources).If("Bool", "aws:SecureTransport", "false")
 }
 
-// policy returns the change that the bucket policy needs, and never removes a statement. An existing policy may allow
-// other accounts on purpose, so it gets only the statement that requires TLS.
+// policy returns the change that the bucket policy needs, and never removes a statement. If the bucket already has a policy, only the
+// statement that requires TLS is added, because that policy may allow other accounts on purpose.
 func (c bucketClient) policy(ctx context.Context) (*Change, error) {
 	resources, scope := c.policyScope()
 	var document any

@@ -1,4 +1,4 @@
-// Package storage creates and configures the state bucket, asset buckets and image repositories, for bootstrap and for onboard.
+// Package storage creates and configures the state bucket, asset buckets and image repositories for the bootstrap and onboard commands.
 //
 // The package reads the current configuration before it writes. A Plan lists the settings that a resource lacks, and nothing changes until
 // the plan is applied. An existing resource may be shared with other tools, so the caller must get the user's consent before changing it.
@@ -18,11 +18,11 @@ type Change struct {
 	Problem string
 	// Action says what the change does, as in "turn on versioning".
 	Action string
-	// write is nil if the user has to make the change.
+	// write applies the change. It is nil if the user has to make the change manually.
 	write func(context.Context) error
 }
 
-// setting reads one setting, and returns the change that it needs, or nil.
+// setting is a function that reads one setting of a bucket or repository. It returns the required change, or nil if none is needed.
 type setting func(context.Context) (*Change, error)
 
 // Plan lists the changes that a bucket or a repository needs.
@@ -97,7 +97,7 @@ func (p *Plan) Apply(ctx context.Context) (warnings diag.Diagnostics, err error)
 	return warnings, nil
 }
 
-// Warning reports a change that was not made.
+// Warning returns a warning about a change that was not made. The argument next tells the user what to do about it.
 func (p *Plan) Warning(c Change, next string) diag.Diagnostic {
 	return diag.Diagnostic{Severity: diag.Warning, Summary: p.Resource + ": " + c.Problem, Next: next}
 }

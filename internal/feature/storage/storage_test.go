@@ -14,8 +14,8 @@ import (
 	"github.com/aws/aws-sdk-go-v2/credentials"
 )
 
-// existing is a fake of an existing bucket. It maps the S3 query parameter of each setting to the setting's value. The value "denied"
-// makes the read fail with an access error.
+// existing is a fake S3 bucket that already exists. Each key is the query parameter that selects a setting, such as "versioning", and the
+// value is that setting's content. The value "denied" makes the read fail with an access error.
 type existing map[string]string
 
 func (e existing) ServeHTTP(w http.ResponseWriter, r *http.Request) {

@@ -21,7 +21,8 @@ type Log interface {
 const (
 	// parallelReads is how many runs are read at once.
 	parallelReads = 8
-	// perPoll limits the average number of already seen events that a poll rereads.
+	// perPoll controls how often a run's whole event log is reread. The full reads are spaced so that, on average, they add at most this many
+	// events per poll.
 	perPoll = 16
 )
 
@@ -70,7 +71,7 @@ func (c *Timeline) Refresh(ctx context.Context, log Log) error {
 				reading.Go(func() error { polls[i] = r.read(ctx, log); return nil })
 			}
 		}
-		_ = reading.Wait() // errors are stored in polls instead
+		_ = reading.Wait() // the goroutines store their errors in the polls slice instead of returning them
 		for i, r := range round {
 			switch err := polls[i].err; {
 			case r.over:
@@ -106,8 +107,8 @@ func (c *Timeline) merge(r *Run, l poll) {
 	}
 }
 
-// FindAbandoned marks the runs whose process has died. The dead callback is plane.Capabilities.Dead, and is nil in a mode that recovers
-// such runs automatically.
+// FindAbandoned marks the runs whose process has died. The callback lists those runs; pass plane.Capabilities.Dead. The callback is nil if
+// such runs are recovered automatically.
 func (c *Timeline) FindAbandoned(ctx context.Context, dead func(context.Context) ([]runlog.Header, error)) error {
 	if dead == nil || c.Finished() {
 		return nil

@@ -67,9 +67,9 @@ func (r *Run) Op(id string) *Op { return r.byID[id] }
 type Timeline struct {
 	// Runs begins with the run that was passed to New. A run whose header has not been read yet has no Status.
 	Runs []*Run
-	// Events are in the order in which they were read. The plan outlines are stripped from them.
+	// Events holds the events in the order in which they were read. Their plan outlines (lists of planned operations) are removed.
 	Events []runlog.Event
-	// Revision grows with every change.
+	// Revision is a counter that increases whenever the timeline changes.
 	Revision int
 
 	byID map[string]*Run
@@ -117,7 +117,7 @@ func (c *Timeline) changed(r *Run, id string) *Op {
 	op := r.byID[id]
 	if op == nil {
 		op = &Op{PlannedOp: runlog.PlannedOp{ID: id}, Run: r.RunID, Status: Pending}
-		if plan.RoleOf(id).Undo { // earlier releases did not record the phase in a plan outline
+		if plan.RoleOf(id).Undo { // derive the phase from the ID, because earlier releases did not record the phase of a planned operation
 			op.Phase = string(plan.PhaseRollback)
 		}
 		r.byID[id] = op

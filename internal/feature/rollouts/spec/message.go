@@ -2,10 +2,11 @@ package spec
 
 import "github.com/slipway-cdk/slipway/pkg/format"
 
-// Documents is the versioned format of messages and of everything that is stored for rollouts.
+// Documents defines the format version of each Message and of all other documents that are stored for rollouts.
 var Documents = format.Document{Member: "version", Newest: 1}
 
-// Message is what a caller uploads to a control plane: a spec, a decision, a cancellation or a query.
+// Message is a request that a caller uploads to a control plane. It starts a rollout, decides an approval request, cancels a rollout, or
+// makes a query.
 type Message struct {
 	Version int    `json:"version"`
 	Rollout string `json:"rollout"`

@@ -9,8 +9,8 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/secret"
 )
 
-// Secrets are the secret inputs of a rollout. They are stored encrypted, and drivers never see them. The token is
-// deleted when the rollout ends, and the parameters when its version is deleted.
+// Secrets are the secret inputs of a rollout. They are stored encrypted, and Starlark drivers never see them. The callback token is
+// deleted when the rollout ends. The parameter values are kept until the stored version that they belong to is deleted.
 type Secrets struct {
 	Token string `json:"token,omitempty"`
 	// Parameters holds parameter values by environment, stack ID and parameter name.
@@ -37,7 +37,7 @@ func Unseal(ctx context.Context, with secret.Sealer, sealed []byte, key string) 
 	}
 	plain, err := with.Open(ctx, sealed, key)
 	if err == nil && json.Unmarshal(plain, &s) != nil {
-		err = errors.Join(secret.ErrSealed, errors.New("they are not what was expected")) // the decoder's error could quote a secret
+		err = errors.Join(secret.ErrSealed, errors.New("they are not what was expected")) // replace the decoder's error, because it could quote a secret
 	}
 	if err != nil {
 		return s, fmt.Errorf("opening the secrets of the rollout: %w", err)

@@ -24,18 +24,19 @@ type Order struct {
 	Caller    string    `json:"caller"`
 	CreatedAt time.Time `json:"createdAt"`
 
-	// Drivers are loaded in addition to the built-in driver. Hash is the hash of the program that the rollout started with.
+	// Drivers are the user's Starlark drivers, which implement step types. They are loaded in addition to the built-in driver. Hash identifies
+	// the Starlark program that the rollout started with.
 	Drivers []rollout.Driver `json:"drivers,omitempty"`
 	Hash    string           `json:"hash,omitempty"`
 	// Functions are the functions that drivers may call in addition to the built-in ones, by name.
 	Functions map[string]Function `json:"functions,omitempty"`
 
-	// Flow, Environments and VersionSet are passed to the program as the user wrote them. The program validates them.
+	// Flow, Environments and VersionSet are passed unchanged from the user to the rollout's Starlark program, which validates them.
 	Flow         any `json:"flow"`
 	Environments any `json:"environments"`
 	VersionSet   any `json:"versionSet"`
-	// Organization and Number form the rollout's canonical name. Number identifies the rollout to the receiver of its events, and defaults to
-	// Order.ID.
+	// Organization and Number are passed to the Starlark program as organization_id and rollout_id, and together form the rollout's canonical
+	// name. Number identifies the rollout to the server at the callback URL, and defaults to Order.ID.
 	Organization string `json:"organization"`
 	Number       string `json:"number,omitempty"`
 	// Callback is the URL of the event receiver, or "" if there is none.
@@ -85,12 +86,12 @@ type Revert struct {
 type Start struct {
 	// Version is the ID of the rollout whose assembly and parameters are deployed. It differs from the rollout's own ID only in a retry.
 	Version string `json:"versionId"`
-	// Rank orders rollouts by age. A rollout never overwrites a deployment made by a rollout with a greater rank.
+	// Rank is a sort key that is greater for newer rollouts. A rollout never overwrites a deployment made by a rollout with a greater rank.
 	Rank string `json:"rank"`
 	// Sequence is the sort key for listing rollouts. It differs from Rank only in a retry, and is empty if release 0.3.0 started the rollout.
 	Sequence string `json:"sequence,omitempty"`
-	// Baseline identifies the content of each stack's state when the rollout began. It is keyed by runlog.StackRef.String. The value is "" for
-	// a stack that had no state.
+	// Baseline holds a digest of each stack's state, taken when the rollout began, so that later changes can be detected. It is keyed by
+	// runlog.StackRef.String. The value is "" for a stack that had no state.
 	Baseline map[string]string `json:"baseline,omitempty"`
 	// FirstStep is the index of the top-level step that a retry begins with.
 	FirstStep int `json:"firstStep,omitempty"`
@@ -137,9 +138,9 @@ func (o *Order) Rank() string {
 // RankTime is the layout of the timestamp at the start of a rank (see Start.Rank).
 const RankTime = "20060102T150405.000"
 
-// RankAfter returns a rank for the rollout that is greater than all the given ranks. A rank begins with a timestamp, because earlier
-// releases compare only timestamps. The timestamp is the rollout's start time, unless a clock was wrong and the time has to be moved
-// forward.
+// RankAfter returns a rank (see Start.Rank) for the rollout that is greater than all the given ranks. A rank begins with a timestamp,
+// because earlier releases compare only timestamps. The timestamp is normally the rollout's start time. If clock skew would make the rank
+// too small, a later time is used.
 func (o *Order) RankAfter(others []string) string {
 	at := o.CreatedAt.UTC()
 	for _, rank := range others {
@@ -151,7 +152,7 @@ func (o *Order) RankAfter(others []string) string {
 	return at.Format(RankTime) + "-" + o.ID
 }
 
-// Origin is the part of a spec that is filled in by the mode (--local, --direct or control plane).
+// Origin is the part of a spec that depends on how the rollout was started: with --local, with --direct or through a control plane.
 type Origin struct {
 	// Account, Region and Role are the defaults for environments that don't set them.
 	Account string `json:"account"`
@@ -163,15 +164,15 @@ type Origin struct {
 	// caller.
 	Commit  string `json:"commit,omitempty"`
 	Subject string `json:"subject,omitempty"`
-	// OwnStorage has the same meaning as in package submit.
+	// OwnStorage selects Slipway's own asset storage, as it does in package submit.
 	OwnStorage bool `json:"ownStorage,omitempty"`
 	// Upload is the object key that the spec was uploaded to. The key proves who sent the spec. Assembly and Images are digests, as in
 	// admission.Submission.
 	Upload   string            `json:"upload,omitempty"`
 	Assembly string            `json:"assembly,omitempty"`
 	Images   map[string]string `json:"images,omitempty"`
-	// FirstUpload is set in a retry, to the Upload of the original rollout. The assembly and the images are stored under the prefix of the
-	// original caller.
+	// FirstUpload is set only in a retry, and holds the original rollout's Upload. It is needed because the assembly and the images are stored
+	// under the original caller's key prefix.
 	FirstUpload string `json:"firstUpload,omitempty"`
 }
 
@@ -191,15 +192,15 @@ const (
 	Rego = "rego"
 )
 
-// Policy decides whether a rollout may pass a boundary, such as the start of a stage. A policy without a Language is a Lambda function,
-// and its Name is the function's ARN.
+// Policy decides whether a rollout may continue at a given point, such as the start of a stage. If Language is empty, the policy is a
+// Lambda function, and Name is the function's ARN.
 type Policy struct {
 	Name     string `json:"name"`
 	Language string `json:"language,omitempty"`
 	Source   string `json:"source,omitempty"`
 }
 
-// The results of decisions.
+// These are the possible results of a Decision.
 const (
 	Approve = "approve"
 	Reject  = "reject"
@@ -229,7 +230,8 @@ var idPattern = regexp.MustCompile(`^[0-9]{18}$`)
 // ValidID reports whether s has the form of a rollout ID.
 func ValidID(s string) bool { return idPattern.MatchString(s) }
 
-// PublicID returns the ID that identifies the rollout in canonical names and to the receiver of its events.
+// PublicID returns the rollout's external ID: Number if it is set, and otherwise ID. It is used in the rollout's canonical name and by the
+// server at the callback URL.
 func (o *Order) PublicID() string { return cmp.Or(o.Number, o.ID) }
 
 // Program returns all drivers of the rollout, beginning with the built-in one.
@@ -237,8 +239,8 @@ func (o *Order) Program() []rollout.Driver {
 	return append([]rollout.Driver{rollout.Stacks()}, o.Drivers...)
 }
 
-// Arguments returns the arguments of the Starlark engine's main function. The callback token is a placeholder, because the program never
-// needs the real token. The placeholder is always set, because events always go to the run log.
+// Arguments returns the arguments for the Starlark engine's main function. The callback token is a placeholder, because the program never
+// needs the real token. The placeholder is set even without a callback URL, because the program must still emit events for the run log.
 func (o *Order) Arguments() map[string]any {
 	arguments := map[string]any{
 		"flow_definition": o.Flow, "environments": o.Environments, "version_set": o.VersionSet,

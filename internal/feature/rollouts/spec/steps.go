@@ -7,7 +7,7 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/rollout"
 )
 
-// These are the step types that the Go code, and not only the Starlark program, has to recognize.
+// These step types are interpreted by the Go code as well as by the Starlark program.
 const (
 	StageType    = "com.gitlab.cd.steps.stage"
 	ApprovalType = "com.gitlab.cd.steps.approval"
@@ -83,8 +83,9 @@ func (s Step) Within(position []int) bool {
 	return len(position) <= len(s.Position) && slices.Equal(s.Position[:len(position)], position)
 }
 
-// ReleasedBy returns the steps that may run once a request is approved. For an approval step, these are all steps up to the next approval
-// step. An approval that a policy requires covers only the step, stage or rollout that the policy evaluated.
+// ReleasedBy returns the steps that may run once a request is approved. If the request comes from an approval step, the result is all
+// steps up to the next approval step. If it comes from a policy, the result covers only the step, stage or rollout that the policy
+// evaluated.
 func (o *Order) ReleasedBy(request rollout.Data) []Step {
 	var released []Step
 	for _, s := range o.Steps() {
@@ -108,7 +109,8 @@ func (s Step) Covers(t Target) bool {
 	return slices.Contains(s.Environments, t.Environment) && (s.Services == nil && !t.Stack.Removed || slices.Contains(s.Services, t.Service))
 }
 
-// MayChange reports whether the step may change something: it deploys, destroys, calls a function, or belongs to a driver.
+// MayChange reports whether the step may have side effects. That is true if the step deploys, destroys, calls a function, or is
+// implemented by a custom driver.
 func (s Step) MayChange() bool {
 	return !slices.Contains([]string{ApprovalType, WaitType, rollout.StacksSteps + "bake", rollout.StacksSteps + "verify", rollout.StacksSteps + "probe"}, s.Type)
 }
@@ -131,9 +133,8 @@ func (o *Order) DeploysFrom(position []int, t Target) bool {
 	})
 }
 
-// MayPrepare reports whether any of the steps may change something that the targets depend on. That is true for a
-// deploy or destroy in the account and region of a target, and for every step that calls a function or belongs to a
-// driver.
+// MayPrepare reports whether any of the steps may change something that the targets depend on. A deploy or destroy counts if it is in the
+// same account and region as a target. Function calls and the steps of custom drivers always count.
 func (o *Order) MayPrepare(steps []Step, targets []Target) bool {
 	near := slices.DeleteFunc(o.Targets(), func(other Target) bool {
 		return !slices.ContainsFunc(targets, func(t Target) bool {
@@ -151,8 +152,8 @@ func (o *Order) MayPrepare(steps []Step, targets []Target) bool {
 // Location is one account and region that an environment deploys to.
 type Location struct{ Environment, Account, Region string }
 
-// Locations returns the accounts and regions that the steps at a position operate in. An environment has several locations if its stacks
-// are in different accounts or regions.
+// Locations returns the accounts and regions used by the step or stage at the given position in the flow. An environment has several
+// locations if its stacks are in different accounts or regions.
 func (o *Order) Locations(position []int) []Location {
 	var all []Location
 	targets := o.Targets()

@@ -34,7 +34,7 @@ func StacksOf(asm *assembly.Assembly) []Stack {
 	return out
 }
 
-// Target is a service in an environment, resolved to a stack and the account and region that it is deployed to.
+// Target is the stack, account and region that a flow's service resolves to in one environment.
 type Target struct {
 	Environment string          `json:"environment"`
 	Service     string          `json:"service"`
@@ -55,7 +55,7 @@ func Members(v any, path ...string) map[string]any {
 	return object
 }
 
-// forms holds the patterns that validate an environment's location settings, such as its account, keyed by setting name.
+// forms maps the name of an environment setting, such as "account", to the pattern that its value must match.
 var forms = map[string]*regexp.Regexp{
 	"account": regexp.MustCompile(`^[0-9]{12}$`),
 	"region":  regexp.MustCompile(`^[a-z]{2,8}(-[a-z]+)+-[0-9]{1,2}$`),
@@ -108,8 +108,8 @@ func (o *Order) where(environment string) (map[string]string, error) {
 	return where, nil
 }
 
-// misspelt looks for a key that is probably a misspelling of name, judging by the key's value. It returns "" if there is none. Ignoring
-// such a typo would deploy production to the caller's own account.
+// misspelt returns a key that is probably a misspelling of the named setting, or "". It looks for a value in that setting's format, such
+// as an account ID under a key other than "account". Ignoring such a typo would deploy production to the caller's own account.
 func misspelt(name string, given map[string]any) string {
 	for _, field := range slices.Sorted(maps.Keys(given)) {
 		if forms[name].MatchString(fmt.Sprint(given[field])) {
@@ -143,7 +143,7 @@ func (o Origin) roleIn(account string) string {
 	return o.Role
 }
 
-// stack returns the stack given by a service's "stack" key. The key defaults to the name of the service.
+// stack returns the stack given by a service's "stack" setting, which defaults to the name of the service.
 func (o *Order) stack(environment, service string) (Stack, error) {
 	if s, ok := o.removed(environment, service); ok {
 		return s, nil

@@ -19,15 +19,15 @@ type Entry struct {
 	Stack     string          `json:"stack"`
 	LogicalID string          `json:"logicalId"`
 	Resource  *state.Resource `json:"resource"`
-	// Rank is the rank of the last rollout that saw the resource in the state.
+	// Rank is the spec.Order.Rank of the last rollout that found the resource in the state.
 	Rank string `json:"rank"`
 	// Left is true once the resource has been removed from the state. ByRevert is true if a revert removed it.
 	Left     bool `json:"left,omitempty"`
 	ByRevert bool `json:"byRevert,omitempty"`
 }
 
-// retains reports whether a resource has a policy that can retain it in AWS. Only a retained resource is ever reused. Other resources were
-// deleted, so an existing resource with the same name belongs to somebody else.
+// retains reports whether a resource has a policy that can keep it in AWS after it is removed from the stack. Only such resources are ever
+// reused. A resource without such a policy is deleted on removal, so a resource that later has the same name belongs to somebody else.
 func retains(r *state.Resource) bool {
 	return diff.Retained(r.DeletionPolicy) || r.UpdateReplacePolicy == "Retain"
 }
@@ -68,7 +68,7 @@ func (r *Record) Observe(family Family, rank string, reverted bool) {
 	r.Entries = entries
 }
 
-// rememberedResources returns the restore.ID of every resource in any version in the record.
+// rememberedResources returns the set of resources, keyed by restore.ID, that belong to any of the record's versions.
 func (r *Record) rememberedResources() map[string]bool {
 	ids := map[string]bool{}
 	for _, v := range r.All() {

@@ -49,8 +49,8 @@ type Restoration struct {
 // placed identifies a resource by its account, region and restore.ID.
 type placed struct{ account, region, id string }
 
-// Restoring computes the Restoration for the version with the given ID. The argument returning holds the stacks whose records list that
-// version. The argument others holds the stacks that stay unchanged.
+// Restoring computes the Restoration for a revert to the version with the given ID. The first slice holds the stacks to revert, whose
+// records list that version. The second slice holds the stacks that stay unchanged.
 func Restoring(id string, returning, others []Current) Restoration {
 	now := map[placed][]Address{}
 	had := map[placed]int{}
@@ -115,6 +115,6 @@ func (s Current) place(id string) placed {
 	return placed{s.Record.Stack.Account, s.Record.Stack.Region, id}
 }
 
-// movable reports whether changing a resource's address requires a refactor. A resource that occupies a slot (a setting of another
-// resource) needs no refactor, because the deploy itself transfers the slot to its new occupant.
+// movable reports whether moving a resource to another stack or logical ID requires a refactor. It is false for a resource that represents
+// a setting of another resource (a slot). For such a resource, the deploy itself transfers the setting to the new address.
 func movable(r *state.Resource) bool { return len(resourcetype.Of(r.ResourceType).Slots) == 0 }

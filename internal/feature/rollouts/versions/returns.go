@@ -17,8 +17,8 @@ import (
 
 const seeList = "`slipway rollout list` shows the versions of each environment."
 
-// InEnvironment returns the stacks of one app in an environment. Stacks belong to the same app if they have the same App or their records
-// share a version. If several apps have an environment with that name, the stack argument must select an app by giving one of its stacks.
+// InEnvironment returns the stacks of one app in an environment. Stacks belong to the same app if their records have the same App field or
+// share a version. If several apps have an environment with that name, the stack argument must be the name of a stack in the desired app.
 // The error is diag.Diagnostics.
 func InEnvironment(all []Observed, environment, stack string) ([]Observed, error) {
 	rest := slices.DeleteFunc(slices.Clone(all), func(o Observed) bool { return len(o.Versions) == 0 || o.Versions[0].Target.Environment != environment })
@@ -46,8 +46,8 @@ func InEnvironment(all []Observed, environment, stack string) ([]Observed, error
 	return nil, diag.Diagnostics{d}
 }
 
-// related splits stacks into two lists. The first list has the stacks that are connected to stacks[0] by their App or by shared versions.
-// The second list has the rest.
+// related separates the stacks that belong to the same app as stacks[0] from the rest. Stacks belong to the same app if their records have
+// the same App field or share a version.
 func related(stacks []Observed) (app, rest []Observed) {
 	app = []Observed{stacks[0]}
 	rest = stacks[1:]
@@ -160,7 +160,7 @@ func (o Observed) crossed(to Version) []Version {
 	if at := o.Index(to.ID); at >= 0 {
 		return o.Versions[:at]
 	}
-	to.Overwrote = false // redeploying this version can't overwrite the same outside change again
+	to.Overwrote = false // the change that this version once overwrote is already gone, so don't warn about it
 	return append(slices.DeleteFunc(slices.Clone(o.Versions), func(v Version) bool { return v.rank() < to.rank() }), to)
 }
 

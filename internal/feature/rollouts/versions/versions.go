@@ -21,7 +21,7 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/runlog"
 )
 
-// Remembered is how many versions of a stack are remembered, including the current one.
+// Remembered is how many versions a stack's Record keeps, including the current version.
 const Remembered = 5
 
 // Record is the version history that rollouts keep for one stack.
@@ -29,7 +29,8 @@ type Record struct {
 	Stack runlog.StackRef `json:"stack"`
 	// App groups the stacks that rollouts have deployed together to an environment. Its value is the ID of the first such rollout.
 	App string `json:"app,omitempty"`
-	// Rollout is the newest rollout that has begun to change the stack, and Rank is its spec.Order.Rank. Older rollouts are stale.
+	// Rollout is the ID of the newest rollout that has begun to change the stack, and Rank is that rollout's spec.Order.Rank. Older rollouts
+	// may no longer change the stack.
 	Rollout string `json:"rollout"`
 	Rank    string `json:"rank"`
 	// Runs lists the deployments of this stack that rollouts have requested and that may still be running.
@@ -38,7 +39,7 @@ type Record struct {
 	Destroyed bool `json:"destroyed,omitempty"`
 	// Versions lists the stack's versions, starting with the current version. Only the current version can be incomplete.
 	Versions []Version `json:"versions,omitempty"`
-	// Reverted are the complete versions that the stack was reverted from, most recently reverted first.
+	// Reverted lists the versions that were deployed successfully and later reverted. The most recently reverted version comes first.
 	Reverted []Version `json:"reverted,omitempty"`
 	// Entries lists the resources that a later deploy can reuse, even after they have been removed from the state.
 	Entries []Entry `json:"entries,omitempty"`
@@ -48,9 +49,9 @@ type Record struct {
 	Discarding *Discarding `json:"discarding,omitempty"`
 }
 
-// Discarding identifies the state that a stack had before a revert. It is used when the revert discards a change made outside a rollout.
-// The revert's run may write only the state's sidecar file and then fail. The sidecar then lists that run as the writer, although the
-// state and its ETag still come from the outside change.
+// Discarding identifies the state that a stack had before a revert began to discard a change made outside a rollout. It is needed because
+// the revert's run may fail after writing only the sidecar (the metadata file beside the state). The sidecar then lists that run as the
+// writer, although the state and its ETag still come from the outside change.
 type Discarding struct {
 	ETag    string `json:"etag"`
 	Content string `json:"content"`
@@ -64,12 +65,11 @@ type Version struct {
 	// Options are the deploy step's options, and Began is the step's start time.
 	Options map[string]any `json:"options,omitempty"`
 	Began   time.Time      `json:"began"`
-	// Rank is the rank of the rollout that began the deploy. Release 0.3.0 did not record it.
+	// Rank is the spec.Order.Rank of the rollout that began the deploy. Release 0.3.0 did not record it.
 	Rank string `json:"rank,omitempty"`
 	// DeployedAt is when the version was last deployed completely. It is zero while the deploy is running and after the deploy has failed.
 	DeployedAt time.Time `json:"deployedAt,omitzero"`
-	// Untouched is true if the deploy failed and left the stack unchanged. Before identifies the content of the stack's state before the
-	// deploy.
+	// Untouched is true if the deploy failed and left the stack unchanged. Before is a digest of the stack's state, taken before the deploy.
 	Untouched bool   `json:"untouched,omitempty"`
 	Before    string `json:"before,omitempty"`
 	// Unhealthy is true if the stage failed after the deploy. Left is true if the rest of the app was reverted from this version, but this
@@ -91,7 +91,7 @@ type Version struct {
 // Complete reports whether the version was deployed successfully.
 func (v Version) Complete() bool { return !v.DeployedAt.IsZero() }
 
-// rank orders versions by age.
+// rank returns a sort key that is greater for newer versions.
 func (v Version) rank() string { return cmp.Or(v.Rank, v.Began.UTC().Format(spec.RankTime)) }
 
 // All returns every version in the record, including reverted versions.
@@ -134,7 +134,7 @@ func (r *Record) Push(v Version) {
 	r.Versions = append([]Version{v}, earlier[:min(len(earlier), Remembered-1)]...)
 }
 
-// Result describes a stack after a deploy. Content identifies the state, as Version.Before does.
+// Result describes a stack after a deploy. Its Content field is a digest of the state, and can be compared with Version.Before.
 type Result struct {
 	Fingerprint, Content string
 	Parameters           *request.Inherited
@@ -208,7 +208,7 @@ type Observed struct {
 	Changed bool
 	// Edited is true if a state command, such as refactor, has changed the stack's set of resources since the current version was deployed.
 	Edited bool
-	// Content identifies the stack's state.
+	// Content is a digest of the stack's current state.
 	Content string
 }
 
@@ -231,8 +231,8 @@ type Deployed struct {
 	Version string    `json:"version"`
 	Commit  string    `json:"commit,omitempty"`
 	Since   time.Time `json:"since,omitzero"`
-	// Status is DEPLOYED, INCOMPLETE while the deploy is running or after it has failed, UNHEALTHY if a later step of its stage has failed,
-	// or CHANGED after a deploy, destroy or refactor without a rollout.
+	// Status is normally DEPLOYED. It is INCOMPLETE if the deploy is running or has failed. It is UNHEALTHY if a later step in the same stage
+	// has failed. It is CHANGED if the stacks were deployed, destroyed or refactored outside a rollout.
 	Status string `json:"status"`
 	// Earlier are the versions that the stacks can return to, newest first.
 	Earlier []string `json:"earlier"`

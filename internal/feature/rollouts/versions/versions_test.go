@@ -15,8 +15,8 @@ var (
 	tick  = time.Minute
 )
 
-// history simulates events on a stack in production: "a" deploys the version a, "a!" fails to deploy it, "a?" fails
-// later in its stage, "<a" reverts to it, and "hotfix" is a deploy without a rollout.
+// history simulates events on a stack in production. For a version named a, the event "a" is a successful deploy, "a!" is a failed deploy,
+// "a?" is a deploy whose stage fails later, and "<a" is a revert to that version. The event "hotfix" is a deploy outside a rollout.
 func history(stack string, events ...string) Observed {
 	o := Observed{Record: Record{Stack: runlog.StackRef{Account: "1", Region: "r", Name: stack}}}
 	for _, event := range events {

@@ -1,4 +1,4 @@
-// Package web makes the HTTP requests of rollouts: callbacks to receivers, and probes.
+// Package web makes HTTP requests for rollouts. It is used to send events to callback URLs and to probe endpoints.
 package web
 
 import (
