@@ -46,8 +46,8 @@ func (c *captured) Freeze() {
 	}
 }
 
-// hostAction returns an action whose future makes one Call with the named arguments. If tuple is true, the future converts a result
-// that is a list to a tuple.
+// hostAction returns a Starlark callable that defers one request to the Host. The variadic arguments are the callable's parameter names.
+// If tuple is true and the Host returns a list, the list is converted to a tuple.
 func hostAction(name string, kind Kind, tuple bool, arguments ...string) *action {
 	return &action{Builtin: starlark.NewBuiltin(name, func(_ *starlark.Thread, b *starlark.Builtin, args starlark.Tuple, kwargs []starlark.Tuple) (starlark.Value, error) {
 		values := make([]starlark.Value, len(arguments))
@@ -87,7 +87,7 @@ func hostAction(name string, kind Kind, tuple bool, arguments ...string) *action
 	})}
 }
 
-// actionArgument checks that the argument "action" of the function b is an action.
+// actionArgument converts v, the "action" argument of the built-in function b, to an *action. It fails if v has another type.
 func actionArgument(b *starlark.Builtin, v starlark.Value) (*action, error) {
 	a, ok := v.(*action)
 	if !ok {
@@ -120,9 +120,9 @@ func gather(thread *starlark.Thread, b *starlark.Builtin, args starlark.Tuple, k
 	return f.await(r)
 }
 
-// derivedAction implements derived_action(action, transform). It returns an action whose future calls transform(invoke, ...) with the
-// action's arguments. The invoke() callback runs the original action and returns its result. The replay log records the results of
-// invoke(), and every replay runs transform() again.
+// derivedAction implements derived_action(action, transform), which wraps an action in a Starlark function. Running the new action calls
+// transform(invoke, ...) with the caller's arguments. The invoke() callback runs the original action and returns its result. The replay
+// log records only the results of invoke(), so every replay runs transform() again.
 func derivedAction(_ *starlark.Thread, b *starlark.Builtin, args starlark.Tuple, kwargs []starlark.Tuple) (starlark.Value, error) {
 	var given starlark.Value
 	var transform starlark.Callable

@@ -7,7 +7,7 @@ import (
 
 const approval = `{"type":"com.gitlab.cd.steps.approval"}`
 
-// asking returns a world with scripted approval replies and policy verdicts.
+// asking returns a fake Host that responds to approval requests and policy evaluations with the given replies and verdicts.
 func asking(t *testing.T, replies, verdicts []any, drivers ...string) *world {
 	w := newWorld(t, drivers...)
 	w.arguments["feature_flags"] = object{"hitl": true, "governance": verdicts != nil}

@@ -74,7 +74,7 @@ func reserved(drivers []Driver) (map[string]bool, error) {
 	for _, name := range slices.Concat(slices.Collect(maps.Keys(engine)), universe.Keys(), syntaxUniverse) {
 		names[name] = true
 	}
-	// Drivers that were written for 0.2.0 may define these two names themselves. Each name is therefore reserved only if the engine or a
+	// Drivers written for release 0.2.0 may define their own poll or derived_action. Each name is therefore reserved only if the engine or a
 	// driver uses the built-in function of that name.
 	names["poll"], names["derived_action"] = false, false
 	for _, d := range append([]Driver{{engineFile, engineSource}}, drivers...) {
@@ -153,7 +153,7 @@ func renamed(source string, file *syntax.File, from, to string) string {
 		return true
 	})
 	lines := strings.Split(source, "\n")
-	slices.SortFunc(at, func(a, b syntax.Position) int { return int(b.Col) - int(a.Col) }) // right to left, so that the columns stay valid
+	slices.SortFunc(at, func(a, b syntax.Position) int { return int(b.Col) - int(a.Col) }) // rename from right to left, so that an edit does not shift the remaining columns
 	for _, pos := range at {
 		line := []rune(lines[pos.Line-1])
 		start := int(pos.Col) - 1

@@ -32,9 +32,10 @@ type Event struct {
 	Data Data   `json:"data"`
 }
 
-// Data has the details of an event. Only the fields that are known at that time are set.
+// Data holds the details of an event. Fields that are unknown when the event is emitted are left empty.
 type Data struct {
-	// Position is the path of indexes to the step or stage. It is empty for the whole rollout.
+	// Position locates the step or stage in the flow. For example, [1, 0] means steps[1].steps[0]. It is empty if the event is about the whole
+	// rollout.
 	Position    []int  `json:"position,omitzero"`
 	Stage       string `json:"stage_name,omitempty"`
 	StepType    string `json:"step_type,omitempty"`

@@ -30,14 +30,14 @@ const (
 
 // Call is a request from a program to its Host, for anything that the program can't compute itself.
 type Call struct {
-	// Seq counts the calls of a run, from 0.
+	// Seq is the call's sequence number within the run, starting at 0.
 	Seq   int
 	Kind  Kind
 	Input map[string]any
 	// At is the source position of the call: file, line and column.
 	At string
-	// Idempotent is true for a read: get_object, or a function that a poll calls. If the outcome of such a call is unknown, the host may
-	// make it again. The field is not part of the call's Record.
+	// Idempotent is true if the call only reads: it is either get_object() or a function call made by poll(). If the outcome of such a call is
+	// unknown, the host may retry it. The field is not part of the call's Record.
 	Idempotent bool
 }
 
@@ -65,12 +65,13 @@ func (c Channel) Hash() (uint32, error) { return starlark.String(c).Hash() }
 
 // running is the state of a thread that runs a rollout.
 type running struct {
-	ctx      context.Context //nolint:containedctx // the struct lives only for one Starlark call, and this is that call's context
+	ctx      context.Context //nolint:containedctx // storing a context is safe, because the struct lives for only one Starlark call
 	host     Host
 	thread   *starlark.Thread
 	calls    int
 	channels int
-	// polls is the number of polls in progress. Polls nest if the transform function of a polled action starts another poll.
+	// polls is the number of poll() calls in progress. It can exceed 1, because an action created by derived_action() may call poll() while it
+	// is itself being polled.
 	polls int
 }
 
@@ -118,7 +119,8 @@ func channel(thread *starlark.Thread, b *starlark.Builtin, args starlark.Tuple, 
 	return Channel(fmt.Sprintf("reply-%d", r.channels)), nil
 }
 
-// universe has the predeclared names of every program. Programs can't read the clock, so the time module has only units.
+// universe holds the predeclared names of every program. Programs can't read the clock, so the time module provides only units of
+// duration.
 var universe = starlark.StringDict{
 	"gather":         starlark.NewBuiltin("gather", gather),
 	"sleep":          starlark.NewBuiltin("sleep", sleep),
@@ -147,8 +149,8 @@ var modules = map[string]starlark.StringDict{
 	"module:kubernetes":      driverModules["module:kubernetes"],
 }
 
-// driverModules are the modules that drivers may also load. Only the engine sends reports, requests approvals and evaluates policies, so
-// that these are consistent within a rollout.
+// driverModules are the Starlark modules that drivers, as well as the engine, may load. They can't send reports, request approvals or
+// evaluate policies. Only the engine performs those operations, which keeps them consistent within a rollout.
 var driverModules = map[string]starlark.StringDict{
 	"module:gitlab-function": {"run": hostAction("run", KindFunction, false, "function", "inputs")},
 	"module:kubernetes": {

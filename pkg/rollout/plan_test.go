@@ -106,7 +106,7 @@ func TestT46AStepCanNotBeChanged(t *testing.T) {
 	}
 }
 
-// building is a driver whose two types get their handlers from one builder.
+// building returns the source of a driver with two step types. A single builder function creates the handlers of both types.
 func building(body string) string {
 	return `
 def _build(steps):

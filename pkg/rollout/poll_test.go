@@ -60,7 +60,8 @@ func (c *cluster) run(host Host) error {
 	return program(c.t, c.world).Run(c.t.Context(), host, c.with(flow(rolls)), func(_, line string) { c.log = append(c.log, line) })
 }
 
-// trace lists the calls other than reports. A sleep appears as its seconds, and an idempotent call ends with a question mark.
+// trace formats the calls that the host received, except for event reports. A sleep appears as its duration in seconds, and an idempotent
+// call ends with a question mark.
 func (c *cluster) trace() string {
 	var out []string
 	for _, call := range c.calls {

@@ -48,7 +48,7 @@ func Stacks() Driver { return Driver{Name: stacksFile, Source: stacksSource} }
 type Program struct {
 	engine  string
 	drivers []Driver
-	// compiled has the engine and the drivers, once NewProgram has loaded them.
+	// compiled holds the compiled code of the engine and of each driver. NewProgram fills it.
 	compiled map[Driver]*starlark.Program
 	// Hash identifies the program. A rollout can resume only with the program that started it.
 	Hash string

@@ -35,7 +35,8 @@ var (
 // current is the program that new rollouts start with.
 var current = Release{engine: engineSource, stacks: stacksSource}
 
-// releases lists the releases, oldest first. Select returns the first match, so an upgrade never changes which release a hash selects.
+// releases lists the releases, oldest first. Select returns the first match, so a given hash still selects the same release after a newer
+// release is added.
 var releases = []Release{{"0.2.0", engine020, stacks020}, {"0.3.0", engine030, stacks030}, current}
 
 // Select returns the release whose program has the given hash when it is combined with the user's drivers. userDrivers does not

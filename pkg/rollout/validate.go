@@ -7,7 +7,7 @@ import (
 	"maps"
 )
 
-// ErrCalls means that a driver's validator made a host call that is available only in a real rollout.
+// ErrCalls means that, during validation, a driver made a host call that is available only in a real rollout.
 var ErrCalls = errors.New("a check of a driver calls something, which is done in a rollout only")
 
 // errValidated stops the program once all checks have passed.

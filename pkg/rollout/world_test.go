@@ -27,13 +27,14 @@ type world struct {
 	events []event
 	calls  []Call
 	log    []string
-	// responses are the responses to reports, by the event's short name. Other reports are accepted.
+	// responses maps an event's short name to the response that the host returns when that event is reported. The host accepts all other
+	// events.
 	responses map[string][]any
-	// replies are the responses to approval requests, and verdicts the results of policies, in order.
+	// replies holds the responses to successive approval requests. The next field holds the results of successive policy evaluations.
 	replies  []any
 	verdicts []any
 	function func(name string, inputs object) (any, error)
-	// crash, when set, fails a call before it is performed.
+	// crash is an optional hook that runs before each call. If it returns an error, the call fails without being performed.
 	crash func(Call) error
 }
 

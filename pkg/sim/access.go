@@ -16,27 +16,28 @@ import (
 // accessLog has the facts that the simulation needs to check each access to the state store.
 type accessLog struct {
 	mu sync.Mutex
-	// requests are the runs, by ID.
+	// requests holds the request of each run, keyed by run ID.
 	requests map[string]runRequest
 	// submitted holds the stacks that users have selected, keyed by deploymentOf(runID). Admission reads the state of these stacks before it
 	// stores the run's request.
 	submitted map[string][]runlog.StackRef
-	// creators maps each existing file under the shared keys (the object keys without an account prefix) to the account that created the file.
+	// creators records which account created each existing file. It covers only object keys that have no account prefix.
 	creators map[string]string
 	// requesters maps each key to the process that last asked a write-behind store to write it.
 	requesters map[string]*process
-	// deadRuns lists the runs that each process may recover, because the process has seen that their executions ended.
+	// deadRuns lists, for each process, the runs whose executions the process knows to have ended. The process may recover those runs.
 	deadRuns map[*process][]string
 	// partners maps each inline run to its deployment, and the deployment back to the run. An inline run is a stack's run that has no
 	// execution of its own. It shares the deployment's execution and function invocations.
 	partners map[string]string
-	// vacated records when each legacy stack (a stack that release 0.2.0 deployed) was last written under the keys that have no account
-	// prefix. The timestamp is the ID of the newest process at that moment.
+	// vacated has a timestamp for each stack that release 0.2.0 deployed. It marks the last write to the stack's old object keys, which have
+	// no account prefix. Process IDs only increase, so the ID of the newest process serves as the timestamp.
 	vacated map[runlog.StackRef]int
-	// named records when each sidecar first contained an account ID. It covers only keys that have no account prefix. The timestamp is the ID
-	// of the newest process at that moment.
+	// named records when each sidecar first contained an account ID. It covers only object keys that have no account prefix. Process IDs only
+	// increase, so the ID of the newest process serves as the timestamp.
 	named map[string]int
-	// searching is the set of processes that have listed the keys without an account prefix, or have read the exports index among those keys.
+	// searching is the set of processes that have searched the part of the bucket that has no account prefix. A search is a listing, or a read
+	// of the exports index.
 	searching map[*process]bool
 }
 
@@ -86,7 +87,7 @@ func (a *accessLog) noteInline(c intercept.Call) {
 	a.partners[h.RunID], a.partners[h.Parent] = h.Parent, h.RunID
 }
 
-// together reports whether two run IDs are equal, or belong to a deployment and its inline run.
+// together reports whether two run IDs are equal, or identify a deployment and a stack's run that shares the deployment's execution.
 func (a *accessLog) together(one, other string) bool {
 	a.mu.Lock()
 	defer a.mu.Unlock()

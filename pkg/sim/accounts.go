@@ -10,7 +10,7 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/state"
 )
 
-// environment is an account and a region. Each has its own cloud, and its own copy of the app.
+// environment is an account and a region. Each environment has its own fake cloud and its own copy of the app.
 type environment struct{ account, region string }
 
 func environmentOf(ref runlog.StackRef) environment { return environment{ref.Account, ref.Region} }
@@ -20,7 +20,7 @@ var (
 	home = environment{account, region}
 	// second is the second environment of a simulation that has several. Only this environment can have state that release 0.2.0 wrote.
 	second = environment{"222222222222", region}
-	// thirds are the choices for a third environment.
+	// thirds lists the candidates from which a simulation picks its third environment.
 	thirds = []environment{{"333333333333", region}, {"333333333333", region}, {account, "us-east-1"}, {second.account, "us-east-1"}}
 )
 
@@ -99,7 +99,8 @@ func stacksIn(env environment, stacks []*stack) []*stack {
 	return slices.DeleteFunc(slices.Clone(stacks), func(s *stack) bool { return s.env != env })
 }
 
-// selectEnvironments chooses the stacks of a command, and whether each environment gets a deployment of its own.
+// selectEnvironments chooses the stacks that a user's command applies to. It also decides whether each environment gets a separate
+// deployment.
 func (w *world) selectEnvironments() (stacks []*stack, separately bool) {
 	if len(w.environments) == 1 {
 		return w.stacks, false
@@ -139,8 +140,8 @@ func (w *world) bucketAccount() string {
 	return account
 }
 
-// upgrade replaces release 0.2.0 with the current engine. The dead runs and delayed calls of the old release remain. Some simulations also
-// remove the account ID from the sidecars, as if an even earlier release had written them.
+// upgrade replaces release 0.2.0 with the current engine. The old release's interrupted runs and delayed calls survive the upgrade. Some
+// simulations also remove the account ID from the sidecars, as if an even earlier release had written them.
 func (w *world) upgrade() {
 	w.quiesce()
 	w.oldRelease = false
@@ -156,7 +157,7 @@ func (w *world) upgrade() {
 		}
 		sidecar, etag, err := w.states.LoadSidecar(ctx, s.name, region)
 		if err != nil || sidecar.Next.RunID == "" && len(sidecar.Cleanup) == 0 {
-			continue // keep the account ID, because the sidecar refers to no run from which to infer it
+			continue // keep the account ID: this sidecar refers to no run, so the engine could not infer the account
 		}
 		sidecar.Next.Account = ""
 		if _, err := w.states.SaveSidecar(ctx, sidecar, etag); err != nil {

@@ -23,7 +23,8 @@ const (
 // approvalLife is how long a run waits for its approval.
 const approvalLife = 2 * time.Minute
 
-// approvals records the actions of reviewers. It does not rely on the reviews that the engine has stored, because they are under test.
+// approvals records the actions of reviewers. It does not rely on the reviews that the engine has stored, because the engine is under
+// test.
 type approvals struct {
 	// required is true if the admission policy demands an approval for every change.
 	required bool
@@ -51,14 +52,14 @@ func (w *world) review(runID string) {
 	}
 	p := w.commandLine("reviewer of " + runID)
 	go func() {
-		// After a short delay, the review may arrive before or while the run stores its task token.
+		// Wait for a pseudorandom time. If the wait is short, the review may arrive before the run has stored its Step Functions task token.
 		_ = p.Sleep(context.Background(), time.Millisecond<<(hashed(w.seed, "reading", runID)%16)) // Sleep can't fail, because the context is never cancelled
 		id, _ := w.newRunID()
 		sub := admission.NewSubmission(id, tasks.Approve)
 		sub.Run = runID
 		sub.Protocol = descriptor.Protocol
 		sub.Decision = &approval.Decision{Verdict: verdict}
-		_, fromInbox := w.inbox.announced[deploymentOf(runID)] // if true, the run's requester is the inbox and not a user
+		_, fromInbox := w.inbox.announced[deploymentOf(runID)] // fromInbox is true if an inbox upload, rather than a user, requested the run
 		w.approvals.given[deploymentOf(runID)] = (reviewer == approver || fromInbox) && verdict == approval.Approve
 		w.upload(p, reviewer, sub)
 	}()

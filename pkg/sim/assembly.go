@@ -27,7 +27,7 @@ func (e environment) artifactID(name string) string {
 	return strings.ReplaceAll(e.qualify(name), ":", "-")
 }
 
-// dependenciesAmong returns the names of the dependencies of s that are among the given stacks.
+// dependenciesAmong returns the names of the stacks in the list that s depends on.
 func (s *stack) dependenciesAmong(stacks []*stack) (names []string) {
 	for _, other := range stacksIn(s.env, stacks) {
 		if slices.Contains(s.dependsOn, other.name) {

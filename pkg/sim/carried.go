@@ -23,8 +23,8 @@ func (pl *plane) enableWriteBehind() {
 	pl.log = &objects.Store{Objects: pl.writeBehind, Clock: pl.writer, Mark: pl.w.marker(pl.writer, pl.p.name)}
 }
 
-// marker returns a function that generates deterministic IDs for run log writes. The function blocks until the scheduler releases it. When
-// goroutines record operations concurrently, the scheduler therefore decides which operations are batched into one write.
+// marker returns a function that generates deterministic IDs for run log writes. That function blocks until the simulation's scheduler
+// resumes it. This lets the scheduler control which concurrently recorded operations are batched into one write.
 func (w *world) marker(p *process, who string) func(of string) string {
 	made := map[string]int{}
 	return func(of string) string {

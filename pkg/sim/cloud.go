@@ -12,20 +12,20 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/run"
 )
 
-// cloud is one region of a simulated account, with its resources and requests. Only the goroutine that the scheduler has released may
-// change it.
+// cloud is one region of a simulated account, with its resources and requests. Only the goroutine that the scheduler is currently running
+// may modify a cloud.
 type cloud struct {
 	w        *world
 	env      environment
-	live     map[string]*liveResource // by type and physical id
-	names    map[string]string        // maps type and name to type and physical ID
+	live     map[string]*liveResource // the existing resources, keyed by type and physical ID
+	names    map[string]string        // maps a resource's type and name to its key in the "live" map
 	requests map[string]*request
-	tokens   map[string]*request // by API and client token
+	tokens   map[string]*request // the requests received so far, keyed by API and client token
 	failed   map[string]bool     // requests whose resource handler has failed, keyed by API and client token
 	serial   int
 	// mutations counts the creates, updates and deletes.
 	mutations int
-	// freed has the time at which each name was released, by type and name.
+	// freed records when each resource name stopped being in use. It is keyed by resource type and name.
 	freed map[string]time.Time
 	// slow is the fraction of requests that complete asynchronously. If strict is set, a resource can't be deleted while another refers to
 	// it.
@@ -40,7 +40,7 @@ type liveResource struct {
 	props         map[string]any
 	token         string
 	made          time.Time
-	// owner is "stack/logicalId", read from the properties.
+	// owner identifies the template resource that this resource belongs to, as "stack/logicalId". It is parsed from the resource's properties.
 	owner string
 	// createdBy is the deployment that created the resource.
 	createdBy string
@@ -69,10 +69,10 @@ func newCloud(w *world, env environment) *cloud {
 // kind describes a resource type of the simulation.
 type kind struct {
 	name string
-	// text is the name of the property that holds a resource's references. The field "fixed" is the name of a property that can't change
-	// without a replacement.
+	// text is the name of the property in which the simulation stores a resource's references to other resources. The field "fixed" is the
+	// name of a property that can't change without a replacement.
 	text, fixed string
-	// secret is the property that can have a secret, if there is one.
+	// secret is the name of the property that can hold a secret, or "" if the type has no such property.
 	secret string
 	// named is the property that holds the resource's unique name, if any. Unnamed resources can be retained, because they can't cause a name
 	// conflict.
@@ -104,7 +104,8 @@ func kindOf(typ string) kind {
 	return kind{name: typ}
 }
 
-// textOf returns the value of a resource's text property. The value contains the resource's owner and references.
+// textOf returns the value of the property in which the simulation stores a resource's "stack/logicalId" and its references to other
+// resources.
 func textOf(typ string, props map[string]any) string {
 	switch v := props[kindOf(typ).text].(type) {
 	case string:
@@ -122,7 +123,7 @@ func textOf(typ string, props map[string]any) string {
 	return ""
 }
 
-// ownerOf extracts "stack/logicalId" from the value of a text property.
+// ownerOf extracts "stack/logicalId" from a string that textOf returned.
 func ownerOf(text string) string {
 	owner, _, _ := strings.Cut(text, " ")
 	return owner

@@ -26,7 +26,7 @@ type ccAPI struct {
 
 var _ cc.API = ccAPI{}
 
-// tokenLife is how long Cloud Control knows a client token.
+// tokenLife is how long a Cloud Control client token remains valid.
 const tokenLife = 36 * time.Hour
 
 func exception(code, message string) error {
@@ -176,7 +176,7 @@ func (a ccAPI) start(operation, typ, id, body, token string, effect func(*reques
 	}
 	detail := typ + " " + id + " " + token[len("slipway-"):len("slipway-")+6] + token[min(len(token), len("slipway-")+48):]
 	err = a.c.call(a.p, provides|writes, method, detail, ans, func() error { return once("") })
-	if err == errHandler { //nolint:errorlint // errHandler is never wrapped
+	if err == errHandler { //nolint:errorlint // == is safe, because errHandler is never wrapped
 		codes := []string{"InternalFailure", "ServiceInternalError", "Throttling", "GeneralServiceException", "NotStabilized"}
 		err = once(codes[hashed(a.c.w.seed, "code", token)%uint64(len(codes))])
 	}
@@ -257,8 +257,8 @@ func patched(props map[string]any, document string) (map[string]any, error) {
 	return out, err
 }
 
-// identifiedByName gives the provider the schema of a simulated type. In that schema, a resource is identified by its name instead of an
-// ARN or a URL.
+// identifiedByName wraps a provider and supplies it with the schemas of the simulated types. These schemas identify a resource by its name
+// instead of an ARN or a URL.
 type identifiedByName struct{ provider.Provider }
 
 // Create implements provider.Provider.

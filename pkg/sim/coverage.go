@@ -41,7 +41,8 @@ func (c *Coverage) Sites() []Site {
 
 // site finds the call site in the stack trace of the calling goroutine.
 func (c *Coverage) site(method string) int {
-	// Most callers are only a few frames up. Unwinding further would cost more than the call itself.
+	// Unwind only a few stack frames at first, which is enough to find most callers. A deeper trace would cost more than the simulated call
+	// itself.
 	for skip, depth := 4, 4; depth <= 8; skip, depth = skip+depth, depth*2 {
 		var pcs [8]uintptr
 		n := runtime.Callers(skip, pcs[:depth])

@@ -107,7 +107,7 @@ func (d *custom) Update(ctx context.Context, req provider.Request) (provider.Pro
 		case t == nil:
 			return d.create(ctx, req), nil
 		case req.Previous["ServiceToken"] != req.Properties["ServiceToken"]:
-			d.c.w.meet(handlerChange) // the new handler takes the resource over
+			d.c.w.meet(handlerChange) // the ServiceToken has changed, and the new handler now manages the resource
 		case hashed(d.c.w.seed, "another id", req.Token)%3 == 0:
 			d.c.w.meet(handlerReplaces)
 			return d.create(ctx, req), nil

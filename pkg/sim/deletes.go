@@ -17,7 +17,7 @@ import (
 // shownPlan is a plan that somebody has looked at and approved.
 type shownPlan struct {
 	views []plan.StackView
-	// current are the physical IDs that the state had when the plan was shown, by environment and "stack/logicalId".
+	// current holds the physical IDs that were in the state when the plan was shown. It is keyed by environment and then by "stack/logicalId".
 	current map[environment]map[string]string
 }
 
@@ -27,7 +27,8 @@ func deploymentOf(runID string) string {
 	return began
 }
 
-// showPlan creates a plan for a user's command and binds the command to that plan, as the CLI does before it asks for approval.
+// showPlan creates a plan for a user's command, as the CLI does before it asks for approval. The command is then required to follow that
+// plan.
 func (w *world) showPlan(o *order) {
 	planning := *o
 	planning.command = runlog.CommandPlan
@@ -82,7 +83,7 @@ func (p *shownPlan) deletes(env environment, t *liveResource) bool {
 	if !found {
 		return false
 	}
-	// A rollback of several deploys may switch back to an earlier resource, and then delete that one too.
+	// A rollback that spans several deploys may switch back to a previously replaced resource, and then delete that resource too.
 	current := p.current[env][t.owner] == t.id || view.Command == string(runlog.CommandRollback)
 	return slices.ContainsFunc(view.Changes, func(c diff.Change) bool {
 		switch {

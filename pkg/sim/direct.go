@@ -60,7 +60,7 @@ func (c *cloud) write(ctx context.Context, p *process, method, token, detail str
 		return do()
 	}))
 	switch {
-	case err != errHandler: //nolint:errorlint // errHandler is never wrapped
+	case err != errHandler: //nolint:errorlint // != is safe, because errHandler is never wrapped
 		return err
 	case c.tokens[token] != nil:
 		return do()

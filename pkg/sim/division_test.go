@@ -27,7 +27,7 @@ func TestDivisionsWithFaults(t *testing.T) {
 		return
 	}
 	for _, seed := range []uint64{
-		52,   // A run missed a replacement, because a nested stack's outputs were unknown. That stack ran only to delete old resources.
+		52,   // A run missed a replacement, because a nested stack's outputs were unknown. The nested stack's only work was to delete old resources.
 		111,  // A parent stack deleted a resource that old resources in its nested stack still used.
 		245,  // A rollback deleted a resource that an interrupted nested stack still used.
 		1012, // After an interrupted destroy, the stack still exported values of deleted resources.
@@ -48,8 +48,8 @@ type divided struct {
 	app []*stack
 }
 
-// divide replaces the simulation's app with a divided app. It disables forced unlocks and other tools, because both ignore the claims that
-// runs hold.
+// divide replaces the simulation's app with an app whose resource graph is split among several stacks. It disables forced unlocks and
+// writes by other tools, because both ignore the claims (reservations, such as of an export name) that runs hold.
 func divide(w *world) *divided {
 	d := &divided{world: w, graph: division.NewGraph(w.seed / 2), division: division.Divide(w.seed)}
 	for _, name := range d.division.Stacks() {
@@ -77,7 +77,7 @@ func divide(w *world) *divided {
 	return d
 }
 
-// withoutFaults prepares a simulation in which each version is planned and then deployed once, bound to that plan.
+// withoutFaults prepares a fault-free simulation. Each version of the app is planned, and then deployed once according to that plan.
 func withoutFaults(w *world) func() {
 	d := divide(w)
 	w.stopFaults()

@@ -7,11 +7,11 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/secret"
 )
 
-// engine builds the engine for one function invocation or CLI process, using the production constructor. Every outgoing call of the engine
-// waits at a scheduler gate, on behalf of p.
+// engine builds the engine for p, which is a function invocation or a CLI process. It uses the production constructor. Every outgoing call
+// of the engine is attributed to p, and blocks until the simulation's scheduler lets it proceed.
 func (pl *plane) engine(p *process) *run.Engine {
 	w := pl.w
-	roles := functionroles.Guard{Errorf: w.denied} // outside a Lambda function, the guard only checks that each key is known
+	roles := functionroles.Guard{Errorf: w.denied} // checks calls against the Lambda function's role; outside Lambda, it only rejects unknown object keys
 	c := wiring.Config{
 		Objects:    roles.Objects(w.objectsOf(p)),
 		Log:        w.logOf(p),
@@ -40,7 +40,7 @@ func (pl *plane) engine(p *process) *run.Engine {
 	w.connectCloud(e, p)
 	pl.shareMemory(e, p)
 
-	// With low limits, even small stacks exercise the code paths for large stacks.
+	// Apply the simulation's low limits, so that even small stacks exercise the code paths for large stacks.
 	e.History = w.history
 	e.Unsaved = []int{0, 2, 100}[hashed(w.seed, "unsaved")%3]
 	e.NewInstance = w.newInstance

@@ -8,7 +8,7 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/run"
 )
 
-// notSimulated maps each engine field that the simulation never sets to the reason why.
+// notSimulated lists the engine fields that the simulation never sets. Each value explains why.
 var notSimulated = map[string]string{
 	"Lookups":        "no template needs a lookup",
 	"CloudFormation": "no history migrates a stack",

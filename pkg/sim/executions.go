@@ -52,14 +52,14 @@ type plane struct {
 	local    bool
 	// running are the invocations that have not ended.
 	running []*process
-	// work tracks the active invocations of a process. The field "carried" is the run log cache that these invocations share.
+	// work tracks the active invocations of a simulated process. The field "carried" is the run log cache that these invocations share.
 	work    run.AtWork
 	carried *carried.Memory
 	// writeBehind is the write-behind store of a --direct process, and writer performs its background writes.
 	writeBehind *behind.Store
 	log         *objects.Store
 	writer      *process
-	// memories holds one scheduler cache for each warm process.
+	// memories holds the engine's scheduler cache for each of the two warm Lambda processes.
 	memories [2]run.Memory
 }
 
@@ -167,7 +167,7 @@ func (pl *plane) invocation(function string, payload []byte) *process {
 		RunID, Execution, Action, Op string
 		Decision                     int
 	}
-	_ = json.Unmarshal(payload, &of) // the state machine always sends valid JSON
+	_ = json.Unmarshal(payload, &of) // ignore the error, because the state machine always sends valid JSON
 	what := function
 	if of.Action != "" {
 		what = of.Action
@@ -260,7 +260,7 @@ func (pl *plane) over(inv *process) {
 	pl.w.s.mu.Lock()
 	defer pl.w.s.mu.Unlock()
 	for i, r := range pl.running {
-		if r == inv && pl.writeBehind == nil { // with --direct, keep the invocation listed, so that its background work dies with the process
+		if r == inv && pl.writeBehind == nil { // with --direct, the invocation stays in the list, so that killing the process also kills the invocation's background work
 			pl.running = append(pl.running[:i], pl.running[i+1:]...)
 			break
 		}
@@ -310,7 +310,7 @@ type executionStore struct {
 
 var errDead = errors.New("the process is dead")
 
-// Create implements asl.Store. It does not wait at a gate, because the executor holds a mutex during the call.
+// Create implements asl.Store. It does not wait for the simulation's scheduler, because the executor holds a mutex during the call.
 func (x executionStore) Create(ctx context.Context, e asl.Execution, first []asl.Event) (asl.Execution, bool, error) {
 	s := x.pl.w.s
 	s.mu.Lock()
@@ -327,7 +327,7 @@ func (x executionStore) Create(ctx context.Context, e asl.Execution, first []asl
 		return asl.Execution{}, false, errStore
 	}
 	if !off && !x.pl.p.steady && e.Machine == runMachine && hashed(x.pl.w.seed, "refusing")%refusing == 0 && hashed(x.pl.w.seed, "refuses", e.Name)%4 == 0 {
-		return asl.Execution{}, false, errStore // the failure depends only on the seed and the name, so retries fail too
+		return asl.Execution{}, false, errStore // this injected failure depends only on the seed and the execution's name, so retries fail too
 	}
 	return x.MemoryStore.Create(ctx, e, first)
 }
@@ -351,7 +351,7 @@ func (x executionStore) Finish(ctx context.Context, arn string, o asl.Outcome, l
 	return e, err
 }
 
-// seen implements run.Executions for one process.
+// seen lets one simulated process check whether executions and lock holders are still alive. It implements run.Executions.
 type seen struct {
 	p *process
 	w *world
@@ -414,7 +414,7 @@ func (a assets) PublishUpload(ctx context.Context, _ run.Request, of assembly.As
 	return a.Publish(ctx, of, env)
 }
 
-// noFacts is a stub, because no simulated template looks up zones or parameters.
+// noFacts is a stub for lookups of Availability Zones and parameters, which no simulated template needs.
 type noFacts struct{}
 
 // Zones implements run.Facts.

@@ -17,7 +17,7 @@ const (
 	Echo               // the call takes effect but returns 412, as when a retry conflicts with its own first attempt
 	Throttled          // the call is throttled
 	Refused            // the handler of a resource fails
-	Late               // the call is delayed: briefly, until all leases have expired, or until after recovery
+	Late               // the call is delayed, either briefly, or until all leases have expired, or until recovery has finished
 	Stale              // a listing returns outdated data
 	Duplicate          // an invocation happens twice
 	Abort              // an execution is aborted, but its invocations continue
@@ -97,7 +97,7 @@ func (f *faults) decide(g *gate) Fault {
 		return None
 	}
 	if g.p.moving {
-		u /= 6 // moving a stack's state takes few calls and happens only once, so raise the fault rate
+		u /= 6 // raise the fault rate during a move of a stack's state, because a move happens only once and makes few calls
 	}
 	if g.kind&seldom != 0 {
 		u /= 5

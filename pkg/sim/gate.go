@@ -25,8 +25,8 @@ type process struct {
 	skew time.Duration
 
 	dead bool
-	// execution and runID identify the work of an invocation. The flag "zombie" is set once a call of the invocation has been delayed. The
-	// flag "aborted" is set once the execution has been aborted.
+	// execution and runID are the state machine execution and the run that a function invocation belongs to. The flag "zombie" is set once one
+	// of the invocation's calls has been delayed. The flag "aborted" is set once the execution has been aborted.
 	execution, runID string
 	function, action string
 	decision         int
@@ -40,8 +40,8 @@ type process struct {
 	moving bool
 	// closing is set when the process marks a stack's run as finished, and is cleared at the process's next call.
 	closing atomic.Bool
-	// began is set once the scheduler has released the process's first call. The flag "ended" is set once the process has finished. The field
-	// "machine" is its host; if the host dies, so does the process.
+	// began is set once the scheduler has let the process's first call proceed. The flag "ended" is set once the process has finished. The
+	// field "machine" is the process's host; if the host dies, so does the process.
 	began, ended bool
 	machine      *plane
 	// died is closed when the process dies.
@@ -70,31 +70,32 @@ func (p *process) Sleep(ctx context.Context, d time.Duration) error { return p.s
 
 var _ clock.Clock = (*process)(nil)
 
-// callKind classifies a call, which determines the faults that it can get.
+// callKind classifies a call. The kind determines which faults can be injected into the call.
 type callKind uint16
 
 const (
 	reads       callKind = 1 << iota // a read from a store
 	writes                           // a write to a store
-	conditional                      // a write whose retry fails its condition if the first attempt succeeded
-	provides                         // a call of a service
+	conditional                      // a conditional write; if the first attempt succeeded, a retry fails the condition
+	provides                         // a request to a simulated AWS service
 	invokes                          // an invocation of a function
-	starts                           // a call of the execution service
+	starts                           // a request to the service that runs state machine executions
 	lists                            // a read that may be stale
 	notices                          // a message that may be lost
-	seldom                           // a rare call, which gets a higher fault rate to compensate
+	seldom                           // a rare call; its fault rate is raised, so that it still gets faults
 )
 
 // faultResponses holds the result that a call returns for each kind of fault.
 type faultResponses struct {
-	// broken is an error with an unknown outcome. The errors "throttled" and "refused" mean that the call definitely failed. The error "echo"
-	// is returned by a retried conditional write whose first attempt succeeded.
+	// broken is the error for a call whose outcome is unknown. The fields "throttled" and "refused" are errors for a call that definitely
+	// failed. The field "echo" is the error for a retried conditional write whose first attempt succeeded.
 	broken, throttled, refused, echo error
 	// stale performs the call against outdated data.
 	stale func() error
 }
 
-// call blocks until the scheduler releases the goroutine. It then runs the callback, and injects the fault that the scheduler has chosen.
+// call simulates one outgoing call of the process. It blocks until the scheduler lets it proceed. It then runs the callback, and injects
+// any fault that the scheduler has chosen.
 func (p *process) call(kind callKind, method, detail string, a faultResponses, do func() error) error {
 	v := p.s.park(&gate{p: p, method: method, detail: detail, kind: kind})
 	var err error
@@ -108,10 +109,10 @@ func (p *process) call(kind callKind, method, detail string, a faultResponses, d
 	case CrashBefore:
 		p.crash(v)
 	case CrashAfter:
-		_ = do() // the process dies before it sees the result
+		_ = do() // discard the result, because the process dies before it sees the response
 		p.crash(v)
 	case Lost:
-		_ = do() // the response is lost
+		_ = do() // discard the result to simulate a lost response
 		err = a.broken
 	case Echo:
 		if err = do(); err == nil {
@@ -136,7 +137,7 @@ func (p *process) callOr(dead error, kind callKind, method, detail string, a fau
 	case v.fault == Broken:
 		err = a.broken
 	case v.fault == Lost:
-		_ = do() // the response is lost
+		_ = do() // discard the result to simulate a lost response
 		err = a.broken
 	default:
 		err = do()
@@ -155,10 +156,10 @@ func (p *process) crash(v verdict) {
 	runtime.Goexit()
 }
 
-// ignorePanicIfDead must be deferred by the first goroutine of a process. When the process dies, its goroutines exit at their gates
-// without producing results. A goroutine that was waiting for those results then continues without them, and may panic before it reaches a
-// gate itself. Only panics in the first goroutine are recovered. Code that runs in any other goroutine must therefore check for missing
-// results.
+// ignorePanicIfDead recovers from a panic in a simulated process that has died. The process's first goroutine must defer it. When a
+// process dies, the goroutines that are waiting for the scheduler exit without producing results. Another goroutine that needs those
+// results may then panic before the scheduler can stop it. Only panics in the first goroutine are recovered. Code that runs in any other
+// goroutine must therefore check for missing results.
 func (p *process) ignorePanicIfDead() {
 	if p.isDead() {
 		_ = recover()

@@ -26,23 +26,24 @@ type stack struct {
 	// any depth.
 	given       []byte
 	descendants []*stack
-	// ever is the set of logical IDs that have had a retaining policy in any version of the template.
+	// ever is the set of logical IDs that any version of the template has marked to be retained.
 	ever map[string]bool
 }
 
 // resource is one resource of an app.
 type resource struct {
 	id, typ string
-	// text counts the in-place changes, and fixed counts the changes that require replacement.
+	// text is the number of changes so far that update the resource in place. The field "fixed" is the number of changes that require
+	// replacement.
 	text, fixed int
-	refs        []string // logical IDs of earlier resources in the stack
-	imports     []string // exports of other stacks
+	refs        []string // the logical IDs that this resource refers to; all come earlier in the stack
+	imports     []string // the exports of other stacks that this resource imports
 	dependsOn   string
 	// policy and replacePolicy are the DeletionPolicy and UpdateReplacePolicy.
 	policy, replacePolicy string
 	// handler counts the changes of a custom resource's ServiceToken.
 	handler int
-	// bad makes the service reject the resource.
+	// bad is true if the simulated service must reject the resource.
 	bad bool
 	// pinned is true for a resource that is exported, and is therefore never removed.
 	pinned bool
@@ -160,7 +161,7 @@ func (s *stack) failAfterReplacing(rng *rand.Rand) {
 		if k := kindOf(r.typ); k.fixed != "" || k.custom {
 			can = append(can, r)
 			if k.route == provider.RouteSDK {
-				can = append(can, r, r, r) // give this type more weight, because most types use Cloud Control
+				can = append(can, r, r, r) // add r three times to make it a likelier choice, because most other types use Cloud Control
 			}
 		}
 	}

@@ -2,9 +2,9 @@ package timeline
 
 import "github.com/slipway-cdk/slipway/pkg/runlog"
 
-// WaitingRun returns the run to display when the deployment h is waiting. That is the deployment itself, or else the run of one of its
-// stacks. A run that waits for an approval takes priority, because somebody has to act. If no run is waiting, the result is h. The
-// argument others may include runs of unrelated deployments.
+// WaitingRun chooses the waiting run to display for the deployment h. The candidates are h itself and the runs of its stacks. A run that
+// waits for an approval takes priority, because somebody has to act. If no run is waiting, the result is h. The slice "others" may include
+// runs of unrelated deployments.
 func WaitingRun(h runlog.Header, others []runlog.Header) runlog.Header {
 	found := h
 	if h.Status != runlog.StatusOpen {
