@@ -29,8 +29,8 @@ func assetStorage(message string) (finding, bool) {
 	return f, storageNotFound.MatchString(message)
 }
 
-// commandsIn extracts the quoted command from an advice message, without adding the user's flags. It returns nil if the message says that
-// the command needs other credentials.
+// commandsIn extracts the quoted command from an advice message. It does not add the user's flags to the command. It returns nil if the
+// message says that the command needs other credentials.
 func commandsIn(advice string) []string {
 	m := quotedCommand.FindStringSubmatch(advice)
 	if m == nil || strings.Contains(advice, "with credentials of") {

@@ -10,7 +10,7 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/state"
 )
 
-// byRollout extracts the rollout ID from the owner of a run that a rollout started.
+// byRollout extracts the rollout ID from a run's owner string, which contains "by rollout ID" if a rollout started the run.
 var byRollout = regexp.MustCompile(` by rollout (\d+)`)
 
 // again returns the command that retries or continues a run.
@@ -35,7 +35,7 @@ func (rd Reader) again(h runlog.Header, flags ...string) string {
 
 func (rd Reader) slipway(args ...string) string { return rd.command(args, nil) }
 
-// onApp returns a command line that reads the run's stacks from the CDK app.
+// onApp builds the command line for a Slipway command that needs the CDK app, such as deploy. The line selects the run's stacks.
 func (rd Reader) onApp(command string, h runlog.Header, flags ...string) string {
 	line := func(stack string) string {
 		return rd.command(slices.Concat([]string{command}, strings.Fields(stack), flags), rd.Home.AppFlags(h.Stack, &rd.stacks))
@@ -50,7 +50,7 @@ func (rd Reader) onApp(command string, h runlog.Header, flags ...string) string 
 	return line(cmp.Or(stack, "--all")) + "  # add the app, context and parameters of the run"
 }
 
-// onState returns a command that finds the stack by its name in the state.
+// onState builds the command line for a Slipway command that works on a stack's stored state and needs no CDK app, such as rollback.
 func (rd Reader) onState(command string, stack runlog.StackRef, flags ...string) string {
 	return rd.command(append([]string{command, state.OutermostStack(stack.Name)}, flags...), rd.Home.StateFlags(stack, &rd.stacks))
 }

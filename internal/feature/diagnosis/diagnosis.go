@@ -46,7 +46,7 @@ type Cause struct {
 	LogicalID string `json:"logicalId,omitempty"`
 	Type      string `json:"type,omitempty"`
 	construct.Origin
-	// Property is the path in the template that the planner rejected.
+	// Property is the path of the template property that the planner rejected.
 	Property string `json:"property,omitempty"`
 	// ServiceError is the error that the service or a handler returned on the last attempt. Detail is Slipway's own explanation.
 	ServiceError *runlog.OpError `json:"said,omitempty"`
@@ -54,7 +54,7 @@ type Cause struct {
 	Detail       string          `json:"detail,omitempty"`
 	// Retrying is true if the run is still retrying the operation.
 	Retrying bool `json:"retrying,omitempty"`
-	// Advice says what to do. Commands are the matching commands for a POSIX shell.
+	// Advice tells the user what to do. Commands lists POSIX shell commands that carry out the advice.
 	Advice   string   `json:"advice"`
 	Commands []string `json:"commands"`
 	// Evidence has the logs and other details that could be fetched with the user's credentials.
@@ -63,7 +63,7 @@ type Cause struct {
 	lead *Lead
 }
 
-// rank sorts operations that are still being retried after those that have failed.
+// rank returns a sort key that puts operations that are still being retried after operations that have failed.
 func (c Cause) rank() int {
 	if c.Retrying {
 		return 1
@@ -73,17 +73,17 @@ func (c Cause) rank() int {
 
 // Reader describes the user who reads a report, so that the suggested commands and source locations work for that user.
 type Reader struct {
-	// Flags are the command-line flags that select the plane.
+	// Flags are the command-line flags that select the mode: --local, --direct or a control plane.
 	Flags []string
 	// Profile is the user's AWS profile. Simulated is true with simulated AWS, for which no AWS CLI commands are suggested.
 	Profile   string
 	Simulated bool
 	// Checkout holds the app's source files, if the user has them locally.
 	Checkout fs.FS
-	// Home is the account and region in which a command looks for a stack when it is run with Flags.
+	// Home is the default account and region of the user's commands.
 	Home Home
-	// WithRequest completes a command line with the app, the context and the parameters of a deployment. If the line selects no stacks, the
-	// deployment's stacks are added too. The boolean result is false if these details are not known. WithRequest may be nil.
+	// WithRequest adds the app, the CDK context and the parameters of the deployment runID to a command line. If the line selects no stacks,
+	// it also adds the deployment's stacks. The boolean result is false if these details are not known. WithRequest may be nil.
 	WithRequest func(runID, line string) (string, bool)
 	// Fetch fetches evidence with the user's own credentials. It may be nil.
 	Fetch Fetcher
@@ -245,7 +245,8 @@ func aftermath(r *timeline.Run, stack string) string {
 	}
 	var skipped []string
 	var done, undos, undone int
-	// If a replacement or a stack did not succeed, its skipped cleanup is not counted as a separate operation.
+	// When a resource replacement or a stack's deploy does not succeed, its cleanup is skipped. Leave such cleanups out of the list of skipped
+	// operations.
 	partOfUnfinished := map[string]bool{}
 	for _, op := range r.Ops {
 		if op.Status != timeline.Succeeded && (op.Action == string(plan.ActionReplace) || r.Kind == runlog.KindDeployment) {

@@ -37,7 +37,7 @@ const (
 	denied = "User: arn:aws:sts::111122223333:assumed-role/deployer/s is not authorized to perform: sqs:CreateQueue on resource: arn:aws:sqs:us-east-1:111122223333:jobs"
 )
 
-// refusing is a provider that fails Jobs1 with errors that the simulated AWS never returns.
+// refusing is a provider that makes operations on the resource Jobs1 fail, with errors that the simulated AWS never returns.
 type refusing struct {
 	provider.Provider
 	create, delete *provider.Error
@@ -68,7 +68,7 @@ func check(t *testing.T, err error) {
 	}
 }
 
-// failed deploys resources, and destroys them if that has succeeded. It returns the timeline of the run that failed.
+// failed deploys the given resources and, if the deploy succeeds, destroys them. It returns the timeline of whichever run failed.
 func failed(t *testing.T, resources string, aws refusing) *timeline.Timeline {
 	ctx, dir := t.Context(), t.TempDir()
 	for name, text := range map[string]string{"manifest.json": manifest, "shop.json": `{"Resources": {` + resources + `}}`, "in.json": `{"Resources": {` + twins + `}}`} {

@@ -23,7 +23,7 @@ type Evidence struct {
 	Problem string `json:"problem,omitempty"`
 }
 
-// Lead says where to look for evidence. One of Function, Service and Encoded is set.
+// Lead says where in AWS to look for details of a failure, such as logs. One of Function, Service and Encoded is set.
 type Lead struct {
 	RunID string
 	Stack runlog.StackRef
@@ -31,9 +31,9 @@ type Lead struct {
 	From, To time.Time
 	// Function is the name of a custom resource's handler.
 	Function string
-	// Cluster and Service name an ECS service.
+	// Cluster and Service identify an ECS service.
 	Cluster, Service string
-	// Encoded is the message of an EC2 authorization failure.
+	// Encoded is the encoded message that EC2 returns with an authorization failure.
 	Encoded string
 }
 
@@ -48,7 +48,7 @@ var (
 	skippedByHandler = regexp.MustCompile(`\(handler: (\S+)\)$`)
 )
 
-// HasLead reports whether there may be evidence for an error.
+// HasLead reports whether AWS may have more details about an error, such as logs or an authorization message that can be decoded.
 func HasLead(e runlog.OpError) bool { return e.Source != "" || encodedMessage.MatchString(e.Message) }
 
 // leadOf returns where to look for evidence about an operation that has ended, or nil if there is nowhere to look.
@@ -95,7 +95,8 @@ func (rd Reader) byHand(lead *Lead) []string {
 }
 
 const (
-	// mostLeads and fetchTimeout keep a failed deploy from waiting long for its evidence.
+	// mostLeads limits the number of causes for which evidence is fetched, and fetchTimeout limits the time spent fetching. Both keep the
+	// report of a failed deploy from being delayed for long.
 	mostLeads    = 3
 	fetchTimeout = 15 * time.Second
 )
@@ -116,7 +117,8 @@ func (rd Reader) AddEvidence(ctx context.Context, causes []Cause) {
 	}
 }
 
-// Remembering returns a Fetcher that briefly caches its results, for a page that polls. It is safe for concurrent use.
+// Remembering returns a Fetcher that briefly caches its results, for use by a web page that polls for updates. It is safe for concurrent
+// use.
 func (fetch Fetcher) Remembering(clk clock.Clock) Fetcher {
 	if fetch == nil {
 		return nil

@@ -16,8 +16,8 @@ type Home struct {
 	PlaneRegion string
 }
 
-// AppFlags returns the flags for a command that reads the stack from the app, such as deploy. The second argument holds all stacks of the
-// same run.
+// AppFlags returns the flags that select a stack's account and region in a command that reads the CDK app, such as deploy. The second
+// argument holds all stacks of the same run.
 //
 // If all stacks of the run are in the same non-default region, the user may have passed --region, so the suggested command includes that
 // flag. The flag could also redirect a stack's dependencies to that region. To prevent this, the command excludes the dependencies of a
@@ -49,8 +49,8 @@ func (h Home) accountFlags(stack runlog.StackRef, among *addrs.Set) []string {
 	return []string{"--account=" + stack.Account}
 }
 
-// StateFlags returns the flags for a command that finds the stack by its name, such as rollback. Callers of a control plane can't search
-// the state bucket, so they must specify the region unless it is the default.
+// StateFlags returns the flags that select a stack's account and region in a command that needs no CDK app, such as rollback. Users of a
+// control plane can't search the state bucket for the stack, so they must specify any non-default region.
 func (h Home) StateFlags(stack runlog.StackRef, among *addrs.Set) []string {
 	flags := h.accountFlags(stack, among)
 	otherRegion := func(other runlog.StackRef) bool {

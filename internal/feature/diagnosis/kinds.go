@@ -12,8 +12,8 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/runlog"
 )
 
-// finding is the interpretation of an error. Unlike the engine, this package may match the text of error messages, because a finding is
-// only advice and is shown next to the message.
+// finding is this package's explanation of an error. Unlike the engine, this package is allowed to match the text of error messages,
+// because a finding is only advice and is shown next to the original message.
 type finding struct {
 	kind, why, advice string
 	commands          []string

@@ -14,7 +14,7 @@ import (
 )
 
 // Groups returns the log groups of the Lambda functions in a deployed stack and its nested stacks. The result maps each group's name to a
-// label. The label is the function's address. If several functions write to the group, the label is the group's name.
+// display label, which is the function's resource address. If several functions write to the group, the label is the group's name.
 func Groups(ctx context.Context, states stackstate.Bucket, at runlog.StateAddress) (map[string]string, error) {
 	groups := map[string]string{}
 	return groups, addGroups(ctx, groups, states, at, at.Name)

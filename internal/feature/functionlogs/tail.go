@@ -56,8 +56,8 @@ type group struct {
 	stack       runlog.StackRef
 	name, label string
 	read        Reader
-	// since is the start time for the next request. seen maps event IDs to timestamps. It holds the already shown events that the next request
-	// will return again.
+	// since is the start time for the next request. The map "seen" is used to skip duplicates: it holds the IDs and timestamps of events that
+	// were already shown and that the next request will return again.
 	since time.Time
 	seen  map[string]time.Time
 	// denied is true if AWS denied access to the log group. The group is then not polled again until the next deploy.

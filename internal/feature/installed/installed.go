@@ -9,7 +9,7 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/state"
 )
 
-// Stack is a deployed stack of a control plane. It is the zero value if there is none.
+// Stack is a deployed stack that is part of a control plane's installation. The zero value means that the stack is not deployed.
 type Stack struct {
 	Resources  map[string]*state.Resource
 	Outputs    map[string]any
@@ -42,7 +42,8 @@ func Read(ctx context.Context, states *state.Store, name, region string) (Stack,
 	return s, err
 }
 
-// Tags returns the stack tags of a control plane. It reads them from the planner's role, which gets no other tags from the template.
+// Tags returns the stack tags of a control plane. It reads them from the IAM role of the planner function, because the template adds no
+// other tags to that role.
 func (s Stack) Tags() map[string]string {
 	tags := map[string]string{}
 	if role := s.Resources["PlannerRole"]; role != nil {

@@ -22,7 +22,7 @@ import (
 	store "github.com/slipway-cdk/slipway/pkg/objectstore/s3"
 )
 
-// emulated is an account on the emulator. Each test has a role name and a qualifier of its own.
+// emulated is an account on the AWS emulator. Each test uses its own role name and CDK bootstrap qualifier.
 type emulated struct {
 	*testing.T
 	cfg aws.Config

@@ -26,22 +26,24 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/diag"
 )
 
-// The tag of every resource that this package creates.
+// These constants define the tag that this package puts on every resource it creates.
 const (
 	tagKey   = "slipway:created-by"
 	tagValue = "onboard"
 )
 
-// None is the value that removes the role's permissions boundary or its trusted principals. An empty value keeps them.
+// None is a special value in a Request that removes the role's permissions boundary or its trusted principals. An empty value leaves the
+// setting unchanged.
 const None = "none"
 
-// Request describes what the account should have. For a role that exists, a setting that is left empty keeps its value.
+// Request describes the execution role and the asset storage that the account should have. If the role already exists, an empty field
+// leaves the corresponding setting unchanged.
 type Request struct {
 	// Account is the account to onboard. It is the account that the credentials belong to.
 	Account string
 	// Regions lists the regions that get asset storage. It must not be empty.
 	Regions []string
-	// Qualifier is part of the storage's names; "" is the CDK's default.
+	// Qualifier is the CDK bootstrap qualifier, which is part of the bucket and repository names. "" selects the CDK's default.
 	Qualifier string
 	// OwnStorage creates Slipway's own asset storage in addition to the storage for Qualifier.
 	OwnStorage bool
@@ -50,15 +52,15 @@ type Request struct {
 
 	// RoleName may begin with a path: "team/deploy".
 	RoleName string
-	// PlaneAccount and Plane identify the control plane that the role trusts. PlaneRoles overrides the default name patterns for that control
-	// plane's function roles.
+	// PlaneAccount and Plane are the account and the name of the control plane that the role trusts. The trust policy matches the control
+	// plane's Lambda roles by name pattern, and PlaneRoles overrides the default patterns.
 	PlaneAccount, Plane string
 	PlaneRoles          []string
 	// Standbys has the names of additional control planes in PlaneAccount that the role trusts. The value None removes all standbys.
 	Standbys []string
 	// RolePath is the IAM path of the control planes' roles.
 	RolePath string
-	// Tags are given to the role and to new storage.
+	// Tags are applied to the role and to newly created buckets and repositories.
 	Tags map[string]string
 	// Local is the control plane, if it is in the account being onboarded. The role's policy then denies changes to the control plane.
 	Local *bootstrap.Installation
@@ -164,7 +166,7 @@ func validPrincipal(p string) bool {
 // Action is what a step does with its resource.
 type Action string
 
-// The actions.
+// These are the actions that a step can take.
 const (
 	Create Action = "create"
 	Update Action = "update"

@@ -20,9 +20,9 @@ import (
 
 // Trust defines which principals may assume the role.
 type Trust struct {
-	// PlaneAccount is the account of the control plane; "" if the role trusts none.
+	// PlaneAccount is the account of the trusted control plane, or "" if the role trusts no control plane.
 	PlaneAccount string
-	// PlaneRoles are patterns for the names of the control plane's function roles.
+	// PlaneRoles are name patterns that match the IAM roles of the control plane's Lambda functions.
 	PlaneRoles []string
 	ExternalID string
 	// SourceIdentity says that the control plane may set the source identity of its sessions.
@@ -49,8 +49,9 @@ func functionRoles(plane string) []string {
 	return sorted(patterns)
 }
 
-// trustedRoles returns the name patterns for the function roles of the request's control planes. The argument lists the patterns in the
-// current trust policy. The IAM path and the standby control planes of those patterns are preserved, unless the request overrides them.
+// trustedRoles returns name patterns for the Lambda roles of every control plane that the execution role should trust. The argument lists
+// the patterns in the current trust policy. The result keeps the current IAM path and standby control planes, unless the request overrides
+// them.
 func (r Request) trustedRoles(have []string) []string {
 	names := functionRoles(r.Plane)
 	dir := ""
@@ -80,8 +81,9 @@ func (r Request) trustedRoles(have []string) []string {
 // (https://docs.aws.amazon.com/IAM/latest/UserGuide/reference_iam-quotas.html).
 const trustPolicyQuota = 2048
 
-// document returns the trust policy. It matches the function roles by name, because their ARNs can't be read from this account.
-// Anyone who may create a role in the control plane's account could choose such a name, which is why the external ID is required.
+// document returns the trust policy. It matches the control plane's Lambda roles by name, because their ARNs can't be read from this
+// account. Anyone who can create a role in the control plane's account could choose a matching name, so the policy also requires an
+// external ID.
 //
 // With two control planes, listing the patterns in all three statements would exceed the quota for the policy's size. In that case, the
 // statements that allow session tags and a source identity match only the patterns' common prefix. This is safe, because those two
@@ -129,7 +131,7 @@ func (t Trust) documentWith(partition string, tagging []string) iampolicy.Docume
 	return iampolicy.New(statements...)
 }
 
-// trustOf reads the settings back from a trust policy.
+// trustOf parses a trust policy into a Trust.
 func trustOf(d iampolicy.Document) Trust {
 	var t Trust
 	for _, s := range d.Statement {
@@ -152,7 +154,7 @@ func trustOf(d iampolicy.Document) Trust {
 	return t
 }
 
-// principalsOf returns the AWS principals of a statement, sorted. IAM returns a list of one as a string.
+// principalsOf returns the AWS principals of a statement, sorted. IAM returns a single principal as a string instead of a list.
 func principalsOf(s iampolicy.Statement) []string {
 	kinds, _ := s.Principal.(map[string]any)
 	switch of := kinds["AWS"].(type) {
@@ -235,7 +237,7 @@ func imageActions() []string {
 	}
 }
 
-// PublishCalls returns the requests that publish a file and an image to a storage.
+// PublishCalls returns the AWS API calls that are needed to publish a file asset and an image asset to s.
 func PublishCalls(partition, account, region string, s assetstore.Storage) []iampolicy.Call {
 	bucket := "arn:" + partition + ":s3:::" + s.Bucket
 	calls := []iampolicy.Call{

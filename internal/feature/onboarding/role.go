@@ -51,7 +51,7 @@ func (r *Role) Rule(account string) *admission.Rule {
 	}
 }
 
-// existingRole is a role as IAM has it.
+// existingRole is a role's current configuration, as read from IAM.
 type existingRole struct {
 	Role
 	// ours is true if onboarding created the role. For any other role, only the ARN is read.
@@ -68,7 +68,7 @@ type roleClient struct {
 	name string
 }
 
-// addRole adds the step for the role.
+// addRole adds the step for the execution role to the plan.
 func (p *Plan) addRole(ctx context.Context, cfg aws.Config, clk clock.Clock, r Request) error {
 	c := roleClient{Client: iam.NewFromConfig(cfg), clock: clk, partition: asset.PartitionOf(r.Regions[0]), name: path.Base(r.RoleName)}
 	have, err := c.read(ctx)
@@ -236,7 +236,7 @@ func differences(have, want *Role) []string {
 	return lines
 }
 
-// newTags returns the tags that are missing or have another value.
+// newTags returns the desired tags that the role lacks or has with a different value.
 func newTags(have, want map[string]string) (tags []types.Tag) {
 	for _, key := range slices.Sorted(maps.Keys(want)) {
 		if value, ok := have[key]; !ok || value != want[key] {

@@ -11,7 +11,8 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/assetstore"
 )
 
-// These placeholders become references in Fn::Sub. No valid input contains their delimiter, so users' text is never substituted.
+// These placeholders are later replaced with Fn::Sub variables. Their delimiter can't occur in valid input, so user-supplied text is never
+// mistaken for a placeholder.
 const (
 	anyPartition  = "\x00{AWS::Partition}"
 	anyAccount    = "\x00{AWS::AccountId}"
@@ -23,8 +24,9 @@ type object = map[string]any
 
 // Template returns a CloudFormation template that onboards any account, for use with StackSets. It makes no AWS calls.
 //
-// Each stack instance creates one asset storage. Unless the request chooses a qualifier, this is Slipway's own storage, because the CDK's
-// names may already be taken in some accounts. Roles are global, so only the instance in the request's first region creates the role.
+// Each stack instance creates one asset bucket and one repository. Unless the request sets a qualifier, they get Slipway's own names,
+// because the CDK's names may already be taken in some accounts. Roles are global, so only the instance in the request's first region
+// creates the role.
 func Template(r Request) (any, error) {
 	names := assetstore.CDKNames(r.Qualifier, anyAccount, anyRegion)
 	if r.OwnStorage {
@@ -57,7 +59,8 @@ func Template(r Request) (any, error) {
 			},
 			"RoleRegion": object{"Type": "String", "Default": r.Regions[0], "Description": "The one region whose stack instance creates the role."},
 		}
-		// Skip the role in the control plane's own account. There it needs the Deny statements that `slipway bootstrap` and `slipway onboard` add.
+		// Don't create the role in the control plane's own account. In that account the role needs extra Deny statements, which `slipway
+		// bootstrap` and `slipway onboard` add.
 		template["Conditions"] = object{"HasRole": object{"Fn::And": []any{
 			object{"Fn::Equals": []any{object{"Ref": "AWS::Region"}, object{"Ref": "RoleRegion"}}},
 			object{"Fn::Not": []any{object{"Fn::Equals": []any{object{"Ref": "AWS::AccountId"}, r.PlaneAccount}}}},

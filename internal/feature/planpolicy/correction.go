@@ -41,7 +41,7 @@ func newTypeError(env *cel.Env, p plan.Policy, tree *ast.AST, mistakes []mistake
 		return &typeError{message: strings.Join(lines, "\n")}
 	}
 	e := &typeError{message: strings.Join(append(lines, "The expression is:", strings.TrimSpace(p.CEL)), "\n")}
-	// A correction is offered only if it passes the check.
+	// Suggest the corrected expression only if it passes the type check.
 	corrected := correct(p.CEL, tree.SourceInfo(), mistakes)
 	if again, issues := env.Compile(corrected); issues.Err() == nil && len(typeCheck(again.NativeRep())) == 0 {
 		e.corrected = strings.TrimSpace(corrected)
@@ -65,7 +65,7 @@ func correct(source string, positions *ast.SourceInfo, mistakes []mistake) strin
 		if found == nil || m.correction == "" {
 			continue
 		}
-		// A string keeps the quotes that its author chose.
+		// When correcting a string literal, keep the author's choice of single or double quotes.
 		source = head + tail[:found[0]] + strings.ReplaceAll(m.correction, "'", tail[found[0]:found[0]+1]) + tail[found[1]:]
 	}
 	return source

@@ -12,7 +12,8 @@ import (
 // unknown is the placeholder for a value that is not known until the deploy.
 const unknown = "(known after deploy)"
 
-// input has the variables of a policy. The type check takes its fields from these structs, and docs/plan-reference.md describes them.
+// input holds the variables that a policy's CEL expression can use. typeCheck derives the valid field names from this struct and its
+// nested structs. docs/plan-reference.md describes the fields.
 type input struct {
 	Command   string              `json:"command"`
 	Stack     stack               `json:"stack"`

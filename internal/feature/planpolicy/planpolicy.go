@@ -18,7 +18,8 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/plan"
 )
 
-// The cost limit of an evaluation: about a tenth of a second, plus a millisecond for each change.
+// These constants set the CEL cost limit for evaluating a policy. The limit corresponds to about a tenth of a second, plus a millisecond
+// for each change in the plan.
 const (
 	baseCost   = 1_000_000
 	changeCost = 10_000
@@ -60,7 +61,8 @@ func unusable(p plan.Policy, err error) diag.Diagnostic {
 	return d
 }
 
-// compile parses and checks a policy. CEL sees the items of the lists as dynamic values, and typeCheck checks how they are used.
+// compile parses and checks a policy. List items in the input are declared to CEL as dynamically typed, so their use is checked by
+// typeCheck instead.
 func compile(p plan.Policy, changes int) (cel.Program, error) {
 	list := cel.ListType(cel.DynType)
 	env, err := cel.NewEnv(

@@ -35,7 +35,7 @@ type checker struct {
 	mistakes []mistake
 }
 
-// scope has the types of the variables that an expression sees.
+// scope maps the name of each variable in scope to its type.
 type scope = map[string]*valueType
 
 func (c *checker) report(at literal, correction, format string, args ...any) {
@@ -169,8 +169,8 @@ func (c *checker) index(e ast.Expr, of, key *valueType) *valueType {
 	return c.key(of, key, true)
 }
 
-// key checks that every string to which an index expression can evaluate is a field of the object. If there is only one such string, it
-// returns the type of that field.
+// key checks an index expression such as c["action"]. Every possible value of the index must be a field of the object. If there is only
+// one possible value, key returns the type of that field.
 func (c *checker) key(of, key *valueType, quoted bool) (t *valueType) {
 	if key == nil || of == nil || of.kind != kindObject {
 		return nil
@@ -204,7 +204,7 @@ func (c *checker) field(of *valueType, name literal, quoted bool) *valueType {
 	return t
 }
 
-// compare checks that two values can be equal.
+// compare records a mistake if values of the types a and b can never be equal.
 func (c *checker) compare(e ast.Expr, a, b *valueType) {
 	if a == nil || b == nil || a.kind == kindNothing || b.kind == kindNothing {
 		return

@@ -52,7 +52,8 @@ func TestMistakesAreReportedWithTheirCorrection(t *testing.T) {
 	}
 }
 
-// Release 0.2.0 accepted all of these, and CEL's own checker would reject many of them if it were given the types.
+// Release 0.2.0 accepted all the policies in this test. CEL's own checker would reject many of them if the input's types were declared to
+// it.
 func TestCorrectPoliciesOfEarlierReleasesKeepTheirResults(t *testing.T) {
 	view := plan.StackView{
 		Stack: "Prod", Command: "deploy",

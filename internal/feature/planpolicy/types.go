@@ -42,7 +42,7 @@ type literal struct {
 	id   int64
 }
 
-// allowedValues lists the values of the input's enumerations, by the name of their field.
+// allowedValues returns the possible values of the given input field, if the field is an enumeration.
 func allowedValues(field string) []string {
 	switch field {
 	case "action":
@@ -82,7 +82,7 @@ func typeOf(t reflect.Type, field string) *valueType {
 	}
 }
 
-// union is the type of a value that has one of two types.
+// union returns the type of a value that may have either type a or type b.
 func union(a, b *valueType) *valueType {
 	switch {
 	case a == nil || b == nil:

@@ -67,7 +67,7 @@ func rulesOverlap(a, b admission.Rule, own string) bool {
 		(len(a.Accounts)+len(b.Accounts) == 0 || overlap(accountsOf(a, own), accountsOf(b, own)))
 }
 
-// changingCommands returns the commands of a rule that can need an approval.
+// changingCommands returns the commands that a rule allows and that change a stack or its state. Only such commands can need an approval.
 func changingCommands(r admission.Rule) []string {
 	if len(r.Commands) == 0 {
 		return []string{"deploy"}
@@ -102,7 +102,7 @@ func accountsOf(r admission.Rule, own string) []string {
 	return withRole
 }
 
-// accountOf returns the account of a role's ARN, which ParsePolicy has checked.
+// accountOf returns the account ID in a role ARN. ParsePolicy has already validated the ARN.
 func accountOf(role string) string { return strings.Split(role, ":")[4] }
 
 // overlap reports whether any string matches both a pattern in a and a pattern in b.
@@ -130,7 +130,7 @@ func symbols(pattern string) []rune {
 }
 
 func patternsOverlap(a, b []rune) bool {
-	// below[j] is true if a[i+1:] overlaps b[j:]. row[j] is true if a[i:] overlaps b[j:].
+	// below[j] is true if some string matches both patterns a[i+1:] and b[j:]. row[j] is the same for a[i:] and b[j:].
 	below := make([]bool, len(b)+1)
 	row := make([]bool, len(b)+1)
 	for i := len(a); i >= 0; i-- {

@@ -44,7 +44,7 @@ func Check(body []byte, t Target) (admission.Policy, diag.Diagnostics) {
 	return p, found
 }
 
-// Missing is the warning for a control plane that has no policy.
+// Missing returns the warning for a control plane that has no admission policy.
 func Missing() diag.Diagnostic {
 	return warning("there is no "+admission.PolicyKey,
 		"every caller may do everything in the control plane's account, with the functions' own permissions",

@@ -13,8 +13,8 @@ const (
 	maxCells = 1 << 22
 )
 
-// Diff returns the lines that differ between two files, with a few around them. Each begins with "- ", "+ " or two spaces, and "…"
-// stands for lines that are left out. The result is empty if the files have the same lines.
+// Diff returns the lines that differ between two files, with a few lines of context. Each line begins with "- ", "+ " or two spaces, and
+// "…" stands for omitted lines. The result is empty if the files have the same lines.
 func Diff(before, after []byte) []string {
 	lines := align(linesOf(before), linesOf(after))
 	var shown []string
@@ -37,7 +37,7 @@ func linesOf(text []byte) (lines []string) {
 	return lines
 }
 
-// align marks the lines of two files along their longest common subsequence.
+// align marks each line of two files as removed, added or unchanged, based on their longest common subsequence.
 func align(a, b []string) (lines []string) {
 	mark := func(sign string, these ...string) {
 		for _, line := range these {

@@ -58,7 +58,7 @@ func IAM(cfg aws.Config, account string) Directory {
 	}}
 }
 
-// ID returns the aws:userid of the user, role or session with an ARN. For a role, it returns a pattern for all its sessions.
+// ID converts the ARN of a user, role or session to its aws:userid. For a role, it returns a pattern that matches all the role's sessions.
 func (d Directory) ID(ctx context.Context, principal string) (string, error) {
 	id, err := d.id(ctx, principal)
 	if err != nil {
@@ -127,7 +127,8 @@ func (d Directory) Resolve(ctx context.Context, body []byte) ([]byte, error) {
 	return root.Pack(), problems.Err()
 }
 
-// find returns the values at a path, in which "*" is every element of an array. Keys match in any case, as in encoding/json.
+// find returns the JSON values at the given key path. The key "*" selects every element of an array. Keys are matched case-insensitively,
+// as in encoding/json.
 func find(v *hujson.Value, keys ...string) (found []*hujson.Value) {
 	if len(keys) == 0 {
 		return []*hujson.Value{v}

@@ -18,7 +18,7 @@ func ReleasedCommands() []string {
 
 const releasedOptions = "* forceStatefulRecreation replace removeProtection deleteRetained skipFinalSnapshot force recreateVia noRollback"
 
-// unknownTo returns an error if a policy uses a key or a value that is newer than the control plane.
+// unknownTo returns an error if a policy uses a key or a value that the given control plane release does not support yet.
 func unknownTo(release string, p admission.Policy) diag.Diagnostics {
 	var unknown []string
 	if len(p.CloudFormation) > 0 && version.Older(release, "0.4.0-dev") {

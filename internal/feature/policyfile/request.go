@@ -46,8 +46,8 @@ func Options(command string, names []string) (run.Options, error) {
 	return options, nil
 }
 
-// set sets the option whose JSON key is name to an arbitrary value of its type. A rule checks only whether an option is
-// set.
+// set gives an option an arbitrary value of the right type. The option is identified by its JSON key. The value doesn't matter, because an
+// admission rule checks only whether an option is set.
 func set(options *run.Options, name string) bool {
 	for _, value := range []string{`true`, `"set"`, `["set"]`, `{"set": "set"}`} {
 		dec := json.NewDecoder(strings.NewReader(fmt.Sprintf(`{%q: %s}`, name, value)))

@@ -10,7 +10,7 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/runlog"
 )
 
-// Key returns a hash that is equal for two plans that apply the same actions to the same resources.
+// Key returns a hash of a plan. Two plans have the same hash if they apply the same actions to the same resources.
 func Key(list []plan.StackView) string {
 	sum := sha256.New()
 	for _, v := range list {
@@ -30,8 +30,7 @@ type Comparison struct {
 	FurthestTook float64
 }
 
-// Compare compares the events of the stacks' runs with the prediction. ok is false if the events show that none of the predicted steps has
-// completed.
+// Compare compares the events of a real deploy with the prediction. ok is false if none of the predicted steps has completed.
 func (r Rehearsal) Compare(events []runlog.Event) (c Comparison, ok bool) {
 	steps := map[[5]string]Step{}
 	for _, s := range r.Stacks {
@@ -42,7 +41,7 @@ func (r Rehearsal) Compare(events []runlog.Event) (c Comparison, ok bool) {
 	var first, last time.Time
 	for _, e := range events {
 		step, predicted := steps[[5]string{e.Account, e.Stack, e.Region, e.LogicalID, e.Action}]
-		// Events and rehearsals of release 0.2.0 have no account.
+		// Release 0.2.0 recorded no account in events and rehearsals, so ignore the account if either side lacks it.
 		for _, s := range r.Stacks {
 			if !predicted && (e.Account == "" || s.Account == "") {
 				step, predicted = steps[[5]string{s.Account, e.Stack, e.Region, e.LogicalID, e.Action}]

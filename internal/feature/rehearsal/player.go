@@ -12,7 +12,7 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/state"
 )
 
-// player simulates the stacks of a deployment once.
+// player runs one simulation of a deployment.
 type player struct {
 	Input
 	failing resource

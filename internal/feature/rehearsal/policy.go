@@ -53,7 +53,8 @@ func size(policy iampolicy.Document) int {
 	return len(text)
 }
 
-// widened replaces a generated name in an ARN with the pattern for all generated names of its stack.
+// widened generalizes an ARN pattern for one generated resource name so that it matches all generated names in the stack. For example,
+// "MyStack-Queue-*" becomes "MyStack-*".
 func widened(stack, resource string) string {
 	parts := strings.SplitN(resource, ":", 6)
 	if len(parts) < 6 {
@@ -66,7 +67,7 @@ func widened(stack, resource string) string {
 	return strings.Join(parts, ":")
 }
 
-// merge returns one statement for each set of resources, with all the actions that need exactly that set.
+// merge builds one policy from the permissions that the plans need. Actions that apply to exactly the same resources share a statement.
 func merge(plans []plan.StackView, pattern func(stack, resource string) string) iampolicy.Document {
 	resources := map[string][]string{}
 	for _, v := range plans {

@@ -19,7 +19,7 @@ import (
 // Version is the version of the format in which a Rehearsal is printed and stored.
 const Version = 1
 
-// Rehearsal is the prediction for a deploy. Times are in seconds from the start of its first resource.
+// Rehearsal is the prediction for a deploy. Times are in seconds since the first resource operation started.
 type Rehearsal struct {
 	// Version is the version of this format.
 	Version int `json:"version"`
@@ -43,7 +43,7 @@ type Stack struct {
 	Region  string `json:"region"`
 	// Outcome is "deployed", "not begun", "not compared", "left behind", "failed" or "rolled back".
 	Outcome string `json:"outcome"`
-	// Steps are the operations that start, by wave. Rollback has the operations that revert them.
+	// Steps lists the operations that would start, ordered by Step.Wave. Rollback lists the operations that would revert them.
 	Steps    []Step `json:"steps,omitempty"`
 	Rollback []Step `json:"rollback,omitempty"`
 	// NotBegun are the logical IDs of the resources that are skipped.
@@ -52,7 +52,7 @@ type Stack struct {
 	Irreversible []plan.Irreversible `json:"irreversible,omitempty"`
 }
 
-// The outcomes of stacks.
+// These are the values of Stack.Outcome.
 const (
 	Deployed    = "deployed"
 	NotBegun    = "not begun"
@@ -74,7 +74,7 @@ type Step struct {
 	// Start is when the step starts, and Seconds is how long it takes.
 	Start   float64 `json:"start"`
 	Seconds float64 `json:"seconds"`
-	// Fails is true for the step that was chosen to fail, and for the nested stacks that contain it.
+	// Fails is true for the step that Input.FailAt selects, and for the nested stacks that contain that step.
 	Fails bool `json:"fails,omitempty"`
 }
 
@@ -87,11 +87,11 @@ type Input struct {
 	Plan    []plan.StackView
 	Options request.Options
 	Latency Latency
-	// FailAt names a resource whose operation fails: "ID", "STACK/ID" or "ACCOUNT/STACK/ID". If it is "", nothing fails.
+	// FailAt selects a resource whose operation fails in the simulation: "ID", "STACK/ID" or "ACCOUNT/STACK/ID". If it is "", nothing fails.
 	FailAt string
 }
 
-// Play simulates a deploy. The error is diag.Diagnostics.
+// Play simulates a deploy. Any error is of type diag.Diagnostics.
 func Play(in Input) (Rehearsal, error) {
 	r := Rehearsal{Version: Version}
 	for _, v := range in.Plan {

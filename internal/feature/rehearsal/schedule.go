@@ -12,7 +12,8 @@ import (
 type timed struct {
 	plan.Operation
 	start, end time.Duration
-	// wave is cause.wave + 1. The cause field is the operation whose completion allowed this operation to start.
+	// wave is the operation's depth in the schedule, and equals cause.wave + 1. The cause field is the operation whose completion allowed this
+	// operation to start.
 	wave   int
 	cause  *timed
 	failed bool
@@ -38,11 +39,12 @@ type scheduler struct {
 	// last is the operation that ended last. Once stopped is true, no more operations start.
 	last    *timed
 	stopped bool
-	// inEffect maps an operation to the time at which its IAM policies, and those of its dependencies, have propagated.
+	// inEffect holds, for each operation, the time when IAM changes have finished propagating. It covers the policies of the operation and of
+	// its dependencies.
 	inEffect map[string]time.Duration
 }
 
-// delay postpones an operation that runs code until the IAM policies that it depends on have propagated.
+// delay models IAM propagation. If an operation runs code, it has to wait until the IAM policies that it depends on are in effect.
 func (s *scheduler) delay(t *timed, takes time.Duration) {
 	for _, id := range t.DependsOn {
 		s.inEffect[t.ID] = max(s.inEffect[t.ID], s.inEffect[id])

@@ -15,19 +15,19 @@ import (
 )
 
 const (
-	// runsPerBatch and filesPerBatch limit the size of one batch of a pass.
+	// runsPerBatch and filesPerBatch limit how many runs and files the garbage collection handles in one batch.
 	runsPerBatch  = 1000
 	filesPerBatch = 5000
-	// templatesEvery is the minimum time between two passes that delete templates. Such a pass reads the documents of
+	// templatesEvery is the minimum time between two garbage collection passes that delete templates. Such a pass has to read the documents of
 	// all runs.
 	templatesEvery = 7 * 24 * time.Hour
-	// clockSkew is the margin for processes whose clocks differ. The margin "outliving" is longer, because a stack's run can still start
-	// nested stacks after its deployment was closed as interrupted.
+	// clockSkew is a safety margin for clock differences between processes. The constant "outliving" is a longer margin for runs that outlive
+	// their deployment: a stack's run can still start nested stacks after the deployment was closed as interrupted.
 	clockSkew = time.Hour
 	outliving = 24 * time.Hour
 )
 
-// The phases of a pass, in their order.
+// These are the phases of a garbage collection pass, in order.
 const (
 	deletingRuns      = "runs"
 	findingTemplates  = "references"
@@ -61,7 +61,7 @@ func (p *Pass) Begin(now time.Time, age time.Duration) {
 	}
 }
 
-// Continue processes one batch, and then more until the given time. It returns how many runs it has deleted.
+// Continue processes batches until the given deadline, and always at least one. It returns the number of runs that it deleted.
 func (p *Pass) Continue(ctx context.Context, objects objectstore.Store, log runlog.Store, now func() time.Time, until time.Time) (deleted int, err error) {
 	c := newCollection(objects, log)
 	c.listNewRuns = func(ctx context.Context) ([]objectstore.Info, error) { return c.listRunsSince(ctx, p.TemplatesAt) }
@@ -84,8 +84,9 @@ func (p *Pass) Continue(ctx context.Context, objects objectstore.Store, log runl
 	return len(c.Runs), err
 }
 
-// scanStacks reads the stack and rollout documents that can protect a run from deletion. It skips state that is stored under other key
-// prefixes. The janitor has no permission to read that state, and that state never refers to a control plane's runs.
+// scanStacks reads the documents of stacks and rollouts, because a run that they refer to must not be deleted. It skips state that is
+// stored under other key prefixes. The janitor (the control plane's cleanup function) has no permission to read that state, which never
+// refers to a control plane's runs anyway.
 func (c *Collection) scanStacks(ctx context.Context) error {
 	bounds := listing.Bounds{Delimiter: layout.HistoryDelimiter, Folders: []string{
 		layout.RunFolder.Prefix(), layout.LogPrefix, layout.Template.Prefix(), layout.Audit.Prefix(), layout.AuditOfRead.Prefix(),

@@ -33,7 +33,7 @@ func TestAPassInBatchesDeletesTheSameAsOneSearch(t *testing.T) {
 	random := rand.New(rand.NewPCG(1, 2))
 	template := func(n int) string { return fmt.Sprintf("slipway/templates/%064d.json", n) }
 	for n := range 2 * runsPerBatch {
-		now = now.Add(time.Duration(random.IntN(3)) * time.Hour) // some deployments begin together
+		now = now.Add(time.Duration(random.IntN(3)) * time.Hour) // the increment may be zero, so some deployments have the same start time
 		root := state.DeploymentRunID(now, uint32(2*n))
 		child := state.DeploymentRunID(now, uint32(2*n+1))
 		end := now.Add(time.Duration(random.IntN(100)) * time.Hour)
@@ -75,7 +75,7 @@ func TestAPassInBatchesDeletesTheSameAsOneSearch(t *testing.T) {
 		return do(bucket)
 	})
 	var pass Pass
-	// A failure can delete a deployment and leave some of its runs. The second pass finds those runs.
+	// A failed pass may delete a deployment but leave some of its runs behind. The second pass finds those runs.
 	for range 2 {
 		pass = Pass{}
 		pass.Begin(now, age)

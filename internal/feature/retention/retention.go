@@ -2,11 +2,11 @@
 // uploaded for them.
 //
 // A deployment is deleted as a whole, under two conditions: all its runs ended before the cutoff, and no lock, rollback journal, sidecar
-// or rollout refers to any of them. The last change of every stack is therefore kept. If another plane shares the bucket, that plane
-// deletes its own runs.
+// or rollout refers to any of them. The run that last changed each stack is therefore kept. If another mode or control plane shares the
+// bucket, it is responsible for deleting its own runs.
 //
-// Find searches everything at once, so that a user can confirm the result. A Pass works in batches, for a function with
-// a time limit.
+// Find searches everything at once, so that a user can confirm the result. A Pass works in batches, to fit within a Lambda function's
+// timeout.
 package retention
 
 import (
@@ -25,8 +25,8 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/runlog"
 )
 
-// MinAge is the minimum age of anything that is deleted. The notification of an upload can be redelivered for more than a day. The run's
-// header must exist for that long, because it prevents the upload from being admitted twice.
+// MinAge is the minimum age of anything that is deleted. The notification for an uploaded run request can be redelivered for more than a
+// day. The run's header must exist for that long, because it prevents the same request from being accepted twice.
 const MinAge = 48 * time.Hour
 
 // concurrency is how many objects are read or deleted at once.
@@ -55,14 +55,14 @@ type Collection struct {
 	Found
 	objects objectstore.Store
 	log     runlog.Store
-	// expired has the headers of the runs to delete, and keys has the keys of their objects, both by run ID.
+	// expired maps the ID of each run to be deleted to its header. The field "keys" maps the same IDs to the runs' object keys.
 	expired map[string]runlog.Header
 	keys    map[string][]string
 
 	// needed is the set of runs and templates that documents refer to. The map "read" has the ETags of the documents that have been scanned.
 	needed map[string]bool
 	read   map[string]string
-	// listNewRuns lists the files of runs that may have added a reference to a template after the search.
+	// listNewRuns lists the files of recent runs. Such a run may have started to use a template after the template was selected for deletion.
 	listNewRuns func(context.Context) ([]objectstore.Info, error)
 }
 
@@ -130,7 +130,7 @@ func (c *Collection) chooseRuns(newestFirst []runlog.Header, before time.Time) {
 	}
 }
 
-// runOf returns the ID of the run that an object outside the run log belongs to, or "".
+// runOf returns the ID of the run that owns the object with the given key, or "". It applies only to objects outside the run log.
 func runOf(key string) string {
 	if r := layout.Lookup(key).Retention; r == layout.WithRun || r == layout.AfterLog {
 		return runID().FindString(key)

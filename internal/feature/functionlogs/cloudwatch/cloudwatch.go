@@ -22,7 +22,7 @@ const (
 	maxPages  = 20
 )
 
-// Reader returns a log reader that uses cfg and the role in the given Acting.
+// Reader returns a log reader that calls AWS with cfg, using the IAM role that the second argument specifies.
 func Reader(cfg aws.Config, as acting.Acting) functionlogs.Reader {
 	client := cloudwatchlogs.NewFromConfig(cfg)
 	return func(ctx context.Context, group string, since time.Time) (events []functionlogs.Event, more bool, err error) {
