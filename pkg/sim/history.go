@@ -20,7 +20,7 @@ func runOf(x asl.Execution) string {
 func (w *world) direct() {
 	commands := 2 + w.rng.IntN(3)
 	if w.manualRollback {
-		commands = max(commands, 3) // at least a deploy, a failing deploy and a rollback
+		commands = max(commands, 3) // leave room for a deploy, a failing deploy and a rollback
 	}
 	w.oldRelease = w.legacy
 	if w.legacy {
@@ -64,7 +64,7 @@ func (w *world) next(phase int) {
 	w.s.mu.Unlock()
 }
 
-// quiesce waits until nothing else can happen.
+// quiesce waits until no other goroutine of the simulation can make progress.
 func (w *world) quiesce() {
 	p := w.process("director")
 	w.s.park(&gate{p: p, method: "quiesce", idle: true})
@@ -73,7 +73,7 @@ func (w *world) quiesce() {
 	}
 }
 
-// pause lets time pass.
+// pause sleeps for d in virtual time.
 func (w *world) pause(d time.Duration) { _ = w.s.sleep(context.Background(), w.process("director"), d) }
 
 // command runs a user's next command, sometimes concurrently with others.
@@ -109,7 +109,7 @@ func (w *world) command(i int) {
 	}
 	destroys := 8
 	if w.legacy && i == 1 {
-		destroys = 3 // make a destroy more likely now, before the state that release 0.2.0 wrote is moved
+		destroys = 3 // make a destroy more likely while the state from release 0.2.0 is still at its old keys
 	}
 	if i > 0 && w.rng.IntN(destroys) == 0 && !w.manualRollback {
 		o.command = runlog.CommandDestroy
@@ -160,7 +160,7 @@ func (w *world) command(i int) {
 	}
 }
 
-// revive starts a new process if the last one has died. The new process recovers the interrupted runs.
+// revive starts a new simulated CLI process if the previous process has died. The new process recovers the interrupted runs.
 func (w *world) revive() {
 	if !w.plane.local || !w.plane.p.isDead() {
 		return
@@ -203,7 +203,7 @@ func (w *world) recoverDead(pl *plane) {
 	}
 }
 
-// sweep runs the janitor's scheduled sweep, which recovers the runs whose failure event was lost. The index that it reads may be stale.
+// sweep runs the janitor, the scheduled job that recovers runs whose failure event was lost. The janitor may read a stale index of runs.
 func (w *world) sweep() {
 	pl := w.plane
 	if pl.p.isDead() {

@@ -33,14 +33,14 @@ const (
 
 const inboxKey = "inbox/pipeline/app.zip"
 
-// inbox tracks the uploads to one key of an inbox. An upload is identified by deploymentOf(runID), which increases with each upload.
+// inbox tracks the uploads to one object key in an inbox. An upload's ID is deploymentOf(runID). Later uploads have greater IDs.
 type inbox struct {
 	// used is true if a pipeline submits some of this simulation's deploys through the inbox.
 	used bool
-	// announced has an entry for each upload that the trigger function has recorded by storing a notice. If a newer upload had already changed
-	// one of the same stacks at that time, the value is the newer upload's ID. Otherwise the value is "".
+	// announced has an entry for each upload that the trigger function has recorded. The value is normally "". If a newer upload had already
+	// changed one of the same stacks when the entry was added, the value is that newer upload's ID.
 	announced map[string]string
-	// uploads has all uploads, in their order.
+	// uploads lists all uploads, oldest first.
 	uploads []*inboxUpload
 }
 
@@ -49,8 +49,8 @@ type inboxUpload struct {
 	stacks []runlog.StackRef
 	// changed is true once the upload has changed a resource.
 	changed bool
-	// overwrittenBy is set if an older upload overwrote this one, and holds the older upload's run ID. An overwrite is any resource change by
-	// the older upload after this upload has changed a resource or has succeeded.
+	// overwrittenBy is the run ID of an older upload that overwrote this upload's work, or "". Once this upload has changed a resource or
+	// succeeded, any resource change by an older upload counts as an overwrite.
 	overwrittenBy string
 }
 
@@ -64,8 +64,8 @@ func (b *inbox) newer(id string) []*inboxUpload {
 	return slices.DeleteFunc(slices.Clone(b.uploads), func(u *inboxUpload) bool { return u.id <= id || !slices.ContainsFunc(u.stacks, shared) })
 }
 
-// choosesInbox reports whether a deploy is submitted by the pipeline, through the inbox. A deploy that is bound to a plan can't use the
-// inbox.
+// choosesInbox reports whether the simulated pipeline submits a deploy through the inbox. A deploy that must follow an approved plan can't
+// use the inbox.
 func (w *world) choosesInbox(id string, o order) bool {
 	return w.inbox.used && !w.s.faults.off && o.command == runlog.CommandDeploy && o.planRun == "" && hashed(w.seed, "pipeline", id)%5 > 0
 }
@@ -90,8 +90,8 @@ func (w *world) uploadToInbox(id string, at time.Time, o order) {
 	}
 }
 
-// deliver invokes the trigger once. The trigger may die after it stores the notice but before it starts the execution. The janitor must
-// then start the execution.
+// deliver sends an upload event to the trigger function once. The function may die after it records the upload but before it starts the
+// execution. The janitor must then start the execution.
 func (w *world) deliver(p *process, event trigger.Event, delay time.Duration) {
 	ctx := context.Background()
 	_ = p.Sleep(ctx, delay) // Sleep can't fail, because the context is never cancelled
@@ -105,7 +105,8 @@ func (w *world) deliver(p *process, event trigger.Event, delay time.Duration) {
 	})
 }
 
-// outage reports whether a service stays down throughout the delivery or admission of an upload. The janitor must then take over.
+// outage reports whether a service is down for the whole time that an upload is being delivered or admitted. In that case, the janitor
+// must process the upload later.
 func (w *world) outage(service, runID string) bool {
 	w.s.mu.Lock()
 	defer w.s.mu.Unlock()
@@ -129,8 +130,8 @@ func (w *world) watchNotice(runID string) {
 	}
 }
 
-// checkUploadOrder is called when a run changes a resource. It reports a violation if a newer inbox upload had changed a resource before
-// this run's upload was announced.
+// checkUploadOrder is called when a run changes a resource. It reports a violation if a newer inbox upload had already changed a resource
+// when the trigger function recorded this run's upload.
 func (w *world) checkUploadOrder(runID string) {
 	id := deploymentOf(runID)
 	newest, fromInbox := w.inbox.announced[id]
@@ -169,7 +170,7 @@ func (w *world) checkInbox(when string) {
 	}
 }
 
-// checkSuccessor checks the run that is recorded as the successor of a superseded upload. The caller holds the scheduler's mutex.
+// checkSuccessor checks the run that, according to the engine, superseded the upload u. The caller must hold the scheduler's mutex.
 func (w *world) checkSuccessor(when string, u *inboxUpload, successor string) {
 	w.s.met[supersededUpload] = true
 	covers := func(newer *inboxUpload) bool {

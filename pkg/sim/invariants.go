@@ -15,7 +15,7 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/state"
 )
 
-// watchObject checks the invariants after each write to the object store, such as that the object contains no secret.
+// watchObject checks the invariants after each write to the object store. For example, the object must contain no secret.
 func (w *world) watchObject(key string, was, body []byte, conditional bool) {
 	w.checkForSecrets(key, body)
 	if strings.HasPrefix(key, objects.Prefix) {
@@ -23,7 +23,7 @@ func (w *world) watchObject(key string, was, body []byte, conditional bool) {
 		return
 	}
 	ofRun := strings.HasPrefix(key, "slipway/runs/") || strings.HasPrefix(key, "slipway/heads/")
-	// Content-addressed objects need no condition, because every writer writes the same bytes.
+	// Content-addressed objects need no conditional write, because every writer writes the same bytes.
 	written := body != nil && !ofRun && !strings.HasPrefix(key, "slipway/templates/") && strings.HasSuffix(key, ".json")
 	if (written || strings.HasSuffix(key, "/state.json")) && !conditional {
 		w.violate("every write of a stack's documents is conditional", "%s is written without a condition", key)
@@ -103,7 +103,7 @@ func (w *world) watchLock(key string, was, body []byte) {
 	}
 	h, err := w.log.Header(context.Background(), runID)
 	if f, _ := parseKey(key); f.prefix != "" && slices.Contains(h.Moving, f.in(f.prefix)) {
-		return // the lock at a stack's new address is held only while the state is being moved
+		return // skip the lock at the destination of a state move, which is held only during the move
 	}
 	if err == nil && h.Status != runlog.StatusClosed {
 		w.violate("a lock is freed after the end of its run has been told", "run %s is %s and its lock goes", runID, h.Status)
@@ -144,7 +144,7 @@ func (w *world) checkSettled(when string) {
 	}
 }
 
-// checkEnvironment compares the state of an environment's stacks with its cloud.
+// checkEnvironment compares the stored state of an environment's stacks with the resources in that environment's fake cloud.
 func (w *world) checkEnvironment(env environment, when string) {
 	named := map[string]string{}
 	for _, s := range stacksIn(env, w.all()) {
@@ -206,7 +206,7 @@ func (w *world) checkLocks(s *stack, when string) {
 	}
 }
 
-// checkStack checks the files of a stack and collects the resources that they refer to.
+// checkStack checks a stack's files in the state store. Every resource that the files mention is added to the given map.
 func (w *world) checkStack(s *stack, when string, named map[string]string) {
 	ctx := context.Background()
 	store := w.storeOf(s)
@@ -258,13 +258,13 @@ func (w *world) checkStack(s *stack, when string, named map[string]string) {
 }
 
 // undetectablyDeleted reports whether a custom resource may have been deleted by another tool, or by a concurrent run after a forced
-// unlock. Only its handler could detect that, so the state still lists the resource.
+// unlock. Only the resource's handler could detect the deletion, so the state still lists the resource.
 func (w *world) undetectablyDeleted(s *stack, id, typ string) bool {
 	return kindOf(typ).custom && (w.forced[s.id()] || w.touched[s.id()+"/"+id])
 }
 
-// leftByDeadProcess reports whether a process died after it closed its run but before it released the lock. Without a control plane there
-// is no sweep, and the next run takes the lock over.
+// leftByDeadProcess reports whether a lock's holder died after closing its run but before releasing the lock. Without a control plane, no
+// janitor removes such a lock. The next run takes it over instead.
 func (w *world) leftByDeadProcess(lock state.StandingLock) bool {
 	runID, ours := state.RunOfOwner(lock.Owner)
 	if !ours || !w.local || w.s.phase != phaseUnsettled {

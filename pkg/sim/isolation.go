@@ -22,7 +22,7 @@ const (
 	storedOnce     = "a stack's state is stored at one address"
 )
 
-// watchRead checks a read that has succeeded.
+// watchRead checks, after a successful read from the store, that the process was allowed to read the file.
 func (w *world) watchRead(p *process, c intercept.Call) {
 	f, ok := parseKey(c.Of)
 	if !ok || p.writesBehind {
@@ -57,29 +57,29 @@ func (w *world) mayRead(p *process, f stackFile, owner string) bool {
 	case w.mayMove(p, r, f):
 		return true
 	case f.prefix != "" && f.name == stateName:
-		return w.mayMove(p, r, stackFile{prefix: f.prefix}) // moving a stack's state also rebuilds the account's exports index if that is missing
+		return w.mayMove(p, r, stackFile{prefix: f.prefix}) // moving a stack's state also rebuilds the account's exports index if the index is missing
 	case f.prefix != "":
 		return false
 	case f.name == sidecarName || f.name == stateName && !w.sidecarNamesAccount(p, f):
 		return true // the key has no account ID, so the engine must read the sidecar to learn the account
 	case f.name == journalName && r.inAccount(second.account) && p.id <= w.lastTenancy(f):
-		return true // the process was checking another stack's claim, and that stack's state has moved since the lookup
+		return true // the process was checking another stack's claim, and that stack's state moved after the process located it
 	case f.name == journalName && r.inAccount(account) && w.lastTenancy(f) == 0:
 		return true // the process is checking another stack's claim; release 0.2.0 left this journal, but no state, under that stack's keys
 	case f.name == stateName && r.searching && (r.inAccount(account) || w.legacy && r.inAccount(second.account)):
-		// A process may search the keys without an account prefix, or rebuild their exports index, if its account stores state there. The engine
-		// reads each state file before it checks which account owns the file.
+		// A process may search the keys that have no account prefix if its account stores state there. It may also rebuild the exports index for
+		// those keys. The engine reads each state file before it checks which account owns the file.
 		return true
 	}
 	if f.isHistory() {
-		return w.usesSharedKeys(r, f) && (w.tenant(f.stack, f.region) != owner || w.wasTenant(p, r, f)) // writeShared makes the same exception for history files
+		return w.usesSharedKeys(r, f) && (w.tenant(f.stack, f.region) != owner || w.wasTenant(p, r, f)) // history files are exempt from the ownership rule here, as they are in writeShared
 	}
-	// The planner loads all files under a stack's keys at once. Only afterwards can it tell that they belong to another account.
+	// The planner loads all files under a stack's keys at once. It can't tell that the files belong to another account until it has read them.
 	return w.usesSharedKeys(r, f) && (f.name == stateName || f.name == journalName)
 }
 
-// sidecarNamesAccount reports whether a stack's sidecar has contained an account ID since before the process started. It applies to keys
-// without an account prefix.
+// sidecarNamesAccount reports whether a stack's sidecar already contained an account ID when the process started. It applies to object
+// keys without an account prefix.
 func (w *world) sidecarNamesAccount(p *process, f stackFile) bool {
 	sidecar, err := w.objects.Get(context.Background(), w.states.SidecarKey(f.stack, f.region))
 	w.access.mu.Lock()
@@ -105,8 +105,8 @@ func (w *world) usesSharedKeys(r rights, f stackFile) bool {
 	return slices.Contains(r.reads, f.in(account)) || w.isLegacy(legacy) && slices.Contains(r.reads, legacy)
 }
 
-// mayLock reports whether a process may use a lock or the queue of runs that wait for it. Both belong to a location in the bucket, not to
-// an account. watchLock separately checks when a lock is released or taken over.
+// mayLock reports whether a process may access a lock, or the queue of runs that wait for the lock. Locks and queues belong to a location
+// in the bucket, not to an account. Releases and takeovers of locks are checked separately, by watchLock.
 func (w *world) mayLock(p *process, r rights, f stackFile) bool {
 	switch {
 	case p.action == "sweep":
@@ -168,7 +168,8 @@ func (w *world) watchWrite(p *process, c intercept.Call, was, body []byte) {
 			p.moving = body != nil
 		}
 	case f.prefix != "":
-		// The bucket's own account stores no state under its account prefix. Only the history of a run that had nothing to do is written there.
+		// The account that owns the bucket stores no state under its account prefix. The only files written there are history files of runs that
+		// had nothing to do.
 		allowed = slices.Contains(r.writes, f.in(f.prefix)) && (f.prefix != account || f.isHistory()) || w.mayMove(p, r, f) && w.isCopy(f, body)
 	default:
 		allowed = w.writeShared(p, r, f, was, body)
@@ -255,15 +256,15 @@ func (w *world) accountOfRunIn(text string) string {
 	return h.Stack.Account
 }
 
-// wasTenant reports whether a process acts for a stack from release 0.2.0 whose state had not yet moved to an account prefix when the
-// process started. Such a process may write history to the old keys. A run writes its history even if it fails to acquire the lock, so the
-// state can move between the run's lookup of the keys and its write.
+// wasTenant reports whether a process may write history files to the old keys of a stack that release 0.2.0 deployed. The process must act
+// for that stack, and must have started before the stack's state moved to an account prefix. This exception is needed because a run writes
+// its history even if it fails to acquire the lock. Without the lock, the state can move after the run has looked up the keys.
 func (w *world) wasTenant(p *process, r rights, f stackFile) bool {
 	return slices.Contains(r.reads, f.in(second.account)) && p.id <= w.lastTenancy(f)
 }
 
-// lastTenancy returns when the stack that release 0.2.0 deployed was last written under f's keys, or 0 if that stack never had state. The
-// timestamp is a process ID; see accessLog.vacated.
+// lastTenancy returns the time of the last write under f's keys for a stack that release 0.2.0 deployed. It returns 0 if that stack never
+// had state. The time is expressed as a process ID; see accessLog.vacated.
 func (w *world) lastTenancy(f stackFile) int {
 	w.access.mu.Lock()
 	defer w.access.mu.Unlock()
@@ -290,7 +291,7 @@ func (w *world) isCopy(f stackFile, body []byte) bool {
 		key = w.states.SidecarKey(f.stack, f.region)
 	}
 	original, err := w.objects.Get(context.Background(), key)
-	// The history is written without the lock, so it can change during the move.
+	// Don't compare the contents of history files. They are written without the lock, so they can change while the state is being moved.
 	return err == nil && w.creator(key) == f.prefix && (f.isHistory() || slices.Equal(original.Body, body))
 }
 

@@ -66,7 +66,7 @@ func TestTheMutantsStillApply(t *testing.T) {
 
 func TestMutants(t *testing.T) {
 	if *mutants == 0 {
-		return // this takes many minutes; run make sim-mutants
+		return // mutation testing takes many minutes; use "make sim-mutants" to run it
 	}
 	fmt.Printf("%-26s %-10s %-8s %-62s %s\n", "mutant", "seed", "history", "invariant", "seconds")
 	tree := t.TempDir() // all mutants share this directory, so that unpatched packages are compiled only once
@@ -117,12 +117,12 @@ func copySources(from, to string) error {
 	return nil
 }
 
-// caught describes the first simulation that fails with a mutant.
+// caught describes the first simulation that detected a deliberately introduced bug.
 type caught struct{ seed, history, invariant string }
 
 var firstViolation = regexp.MustCompile(`(?m)^violated by seed (\d+), history (\d+): (.*)$`)
 
-// hunt applies a mutant's patch to a copy of the source tree, and runs simulations there.
+// hunt applies a patch with a deliberate bug to a copy of the source tree, and runs simulations in the copy to detect the bug.
 func hunt(from, to, patch string) (caught, error) {
 	if err := copySources(from, to); err != nil {
 		return caught{}, err

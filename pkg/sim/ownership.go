@@ -11,7 +11,7 @@ import (
 // This file determines which stack owns a key, based on the key itself and on who created the file. It relies neither on package
 // stackstate nor on the account ID in a sidecar, because both are under test.
 
-// The names of a stack's files that the invariants tell apart.
+// The names of the files in a stack's state that the invariant checks treat specially.
 const (
 	stateName   = "state.json"
 	sidecarName = "sidecar.json"
@@ -24,11 +24,12 @@ type stackFile struct {
 	key string
 	// prefix is the account ID in the key's prefix. It is empty for cdkd's keys, which have no account ID and are also called the shared keys.
 	prefix string
-	// stack may be a nested stack. It is empty for a key that belongs to no stack, such as that of an index.
+	// stack is the name of the file's stack, which may be a nested stack. It is empty if the file belongs to no stack, as with an index.
 	stack, region, name string
 }
 
-// parseKey returns false for a key outside the state store, such as that of a run or a template.
+// parseKey splits an object key of the state store into its parts. It returns false for any other key, such as the key of a run or a
+// template.
 func parseKey(key string) (stackFile, bool) {
 	f := stackFile{key: key}
 	rest, ok := strings.CutPrefix(key, "slipway/stacks/")
@@ -73,8 +74,8 @@ func (w *world) creator(key string) string {
 	return w.access.creators[key]
 }
 
-// noteCreator records a stack's account as the creator of the stack's files under the shared keys. It is needed for files that the
-// simulation itself writes before the first run, because watchWrite does not see those writes.
+// noteCreator records that a stack's account created those of the stack's files that have no account prefix. It is needed for files that
+// the simulation itself writes before the first run, because watchWrite does not see those writes.
 func (w *world) noteCreator(s *stack) {
 	if s.env.account != account && !w.isLegacy(s.ref()) {
 		return
@@ -90,8 +91,8 @@ func (w *world) noteCreator(s *stack) {
 	}
 }
 
-// tenant returns the account whose state or sidecar is stored for this stack name and region without an account prefix, or "" if there is
-// none. For a nested stack, it checks the keys of the root stack.
+// tenant returns the account that occupies the unprefixed object keys for a stack name and region, or "" if none does. An account occupies
+// the keys if its state or sidecar is stored there. For a nested stack, tenant checks the keys of the root stack.
 func (w *world) tenant(name, region string) string {
 	name = state.OutermostStack(name)
 	if of := w.creator(w.states.StateKey(name, region)); of != "" {
@@ -108,8 +109,8 @@ func (w *world) storeAt(at runlog.StateAddress) *state.Store {
 	return w.states
 }
 
-// storeOf returns the store that has a stack's state now. For a stack of the bucket's own account, it returns an empty store while another
-// account occupies the stack's keys.
+// storeOf returns the store that currently holds a stack's state. It returns an empty store if the stack is in the bucket's own account
+// and another account's state occupies the stack's keys.
 func (w *world) storeOf(s *stack) *state.Store {
 	prefixed := w.states.OfAccount(s.env.account)
 	tenant := w.tenant(s.name, s.env.region)

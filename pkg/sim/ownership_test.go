@@ -14,7 +14,7 @@ func TestTheEarlierRunsOfALegacyStackBelongToItsAccount(t *testing.T) {
 	w := &world{objects: &memory.Objects{}, access: newAccessLog(), legacy: true, stacks: []*stack{{name: "S1", env: second}}}
 	w.states = &state.Store{Objects: w.objects, Account: account}
 	for rng := rand.New(rand.NewPCG(1, 1)); len(w.objects.Bodies("")) == 0; {
-		w.addPastRuns(rng) // addPastRuns stores earlier runs only one time in eight
+		w.addPastRuns(rng) // call addPastRuns repeatedly, because each call has only a one in eight chance of storing runs
 	}
 	for key := range w.objects.Bodies("") {
 		if got := w.creator(key); got != second.account {

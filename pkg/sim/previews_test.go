@@ -61,7 +61,7 @@ func withPreviews(w *world) func() {
 func (h *previewHistory) play() {
 	permanent := []*stack{h.permanent}
 	h.submit(order{command: runlog.CommandDeploy, stacks: permanent})
-	h.deploy(permanent) // The deploy that creates the stack decides whether it is permanent or a preview.
+	h.deploy(permanent) // A stack's first deploy determines whether the stack is permanent or a preview.
 	h.quiesce()
 	for range 1 + h.rng.IntN(2) {
 		h.edit()

@@ -37,7 +37,7 @@ func (w *world) cloudOf(account, region string) *cloud {
 	return newCloud(w, env)
 }
 
-// mutations counts the changes in all clouds.
+// mutations returns the total number of creates, updates and deletes in all simulated environments.
 func (w *world) mutations() (n int) {
 	for _, c := range w.clouds {
 		n += c.mutations
@@ -45,8 +45,8 @@ func (w *world) mutations() (n int) {
 	return n
 }
 
-// call simulates a request to a service. It adds the account and region to the call's description. Without them, the scheduler would treat
-// calls to different environments as identical, and release them together.
+// call simulates a request to a service. It adds the account and region to the detail string, by which the scheduler tells calls apart.
+// Otherwise the scheduler would treat calls to different environments as identical, and resume them together.
 func (c *cloud) call(p *process, kind callKind, method, detail string, a faultResponses, do func() error) error {
 	return p.call(kind, method, c.env.qualify(detail), a, do)
 }

@@ -24,9 +24,9 @@ type queue struct {
 	limit int
 	// runs holds the queue's entries as of its last write.
 	runs []runqueue.Entry
-	// served records whether each queued run has been granted capacity, keyed by deploymentOf(runID).
+	// served records whether the queue has allowed each run to start, keyed by deploymentOf(runID).
 	served map[string]bool
-	// sweeping is true while the janitor's schedule is simulated.
+	// sweeping is true while sweepWhileRunsWait is running the janitor's scheduled sweeps.
 	sweeping bool
 }
 
@@ -34,7 +34,7 @@ func (q *queue) hasWaitingRun() bool {
 	return slices.ContainsFunc(q.runs, func(e runqueue.Entry) bool { return e.Slots == 0 })
 }
 
-// watchQueue checks every write of the run queue, and records which runs have been granted capacity.
+// watchQueue checks every write of the run queue, and records which runs the queue has allowed to start.
 func (w *world) watchQueue(body []byte) {
 	var stored struct{ Runs []runqueue.Entry }
 	q := &w.queue

@@ -27,8 +27,8 @@ type race struct {
 	// deployments holds all requested deploys, by run ID. The field "writes" lists the changes to the stack's resources, in order.
 	deployments map[string]deployment
 	writes      []cloudWrite
-	// discarded is the number of leading entries in "writes" that a user agreed to lose by approving a revert. The count extends through the
-	// revert's own last write.
+	// discarded marks the changes that a user agreed to lose by approving a revert: they are writes[:discarded]. That range includes the
+	// revert's own writes.
 	discarded int
 	// requested has the IDs of all runs that rollouts have requested, including plans.
 	requested map[string]bool
@@ -36,10 +36,10 @@ type race struct {
 	versions, requests int
 }
 
-// racer is a rollout, or the hotfix.
+// racer is one competitor for the stack: either a rollout, or the hotfix, which represents all changes made outside of rollouts.
 type racer struct {
 	id, kind string
-	// of is set if this rollout is a retry. It points to the original rollout.
+	// of points to the original rollout if this rollout is a retry, and is nil otherwise.
 	of *racer
 	// app is the app version that the rollout deploys. It is nil for a revert.
 	app *stack
@@ -54,7 +54,7 @@ type racer struct {
 	planFailed           bool
 	// failing is true if the rollout's smoke test fails. The flag "retried" is set once a user has retried the rollout.
 	failing, retried bool
-	// deployed is true once a deploy step has succeeded. revertApproved is true once somebody has tried to approve its revert.
+	// deployed is true once a deploy step has succeeded. revertApproved is true once a user has tried to approve a revert of the rollout.
 	deployed, revertApproved bool
 }
 
@@ -72,13 +72,13 @@ func (w *world) prepareRace() {
 	w.stacks = []*stack{s}
 	w.lagging = w.log
 	w.s.faults.rate[ForceUnlock] = 0
-	// A race has many steps. At their usual rates, these faults would leave few rollouts undisturbed.
+	// Lower the rates of these faults. A simulation of competing rollouts is long, so at the usual rates they would disrupt most rollouts.
 	w.s.faults.rate[SecondWriter] /= 4
 	w.s.faults.rate[Abort] /= 4
 	w.race = &race{hotfix: &racer{kind: "a deploy without a rollout"}, deployments: map[string]deployment{}, requested: map[string]bool{}}
 }
 
-// playRace runs the simulation of a race.
+// playRace runs a simulation in which two rollouts and a hotfix compete for one stack.
 func (w *world) playRace() {
 	live := w.stacks[0]
 	if w.rng.IntN(6) > 0 {
@@ -114,7 +114,7 @@ func (w *world) playRace() {
 		if round%8 == 7 {
 			w.startSweep(false)
 		}
-		// A deploy takes a few seconds, so the short pauses are the ones that make runs overlap.
+		// Vary the maximum pause. A deploy takes a few seconds, so only short pauses make runs overlap.
 		longest := []time.Duration{100 * time.Millisecond, time.Second, 4 * time.Second}[w.rng.IntN(3)]
 		w.pause(time.Duration(1+w.rng.Int64N(int64(longest))) + time.Duration(max(0, round-15)*max(0, round-15))*time.Second)
 	}
@@ -136,8 +136,8 @@ func (w *world) suspendFaults(off bool) {
 	w.s.faults.off = off
 }
 
-// nextVersion returns a changed copy of an app. The text property of the first resource differs in every version. A few versions fail to
-// deploy.
+// nextVersion returns a changed copy of an app. One property of the first resource has a different value in every version. A few versions
+// fail to deploy.
 func (w *world) nextVersion(of *stack) *stack {
 	app := *of
 	app.resources = nil
@@ -195,7 +195,7 @@ func (w *world) beginRelease(kind string, app *stack) {
 
 // begin starts a rollout, and retries the command until it succeeds or is rejected. If r.age is not set, r becomes the newest rollout.
 func (w *world) begin(r *racer, o *rollouts.Order) {
-	w.pause(time.Millisecond) // rollouts are ordered by their start time in milliseconds
+	w.pause(time.Millisecond) // give each rollout a distinct start time, because rollouts are ordered by that time in milliseconds
 	w.race.racers = append(w.race.racers, r)
 	r.id = fmt.Sprintf("2611292100000000%02d", len(w.race.racers))
 	o.ID = r.id
@@ -226,7 +226,7 @@ func (w *world) begin(r *racer, o *rollouts.Order) {
 		return
 	}
 	if isNew {
-		r.start.writes = len(w.race.writes) // a write that overlaps the command may count as either before or after the rollout's start
+		r.start.writes = len(w.race.writes) // a resource change made while the start command was running may count as either before or after the start
 	}
 	w.supervise(r.id)
 }
@@ -272,7 +272,7 @@ func (w *world) attend(r *racer) {
 	}
 }
 
-// racer returns the rollout with an ID.
+// racer returns the rollout with the given ID.
 func (r *race) racer(id string) *racer {
 	return r.racers[slices.IndexFunc(r.racers, func(one *racer) bool { return one.id == id })]
 }

@@ -15,10 +15,10 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/state"
 )
 
-// This file is the test oracle for races. It relies only on the order of the changes to the simulated cloud, and on the users' requests.
-// It does not use the engine's ranks, baselines or version records.
+// This file is the test oracle for simulations of competing rollouts. It relies only on the order of the changes to the simulated cloud,
+// and on the users' requests. It does not use the engine's own bookkeeping (ranks, baselines and version records).
 
-// The invariants of a race.
+// The invariants that must hold when rollouts compete for a stack.
 const (
 	keepsNewerWork = "no rollout writes over a newer rollout, or over a deploy that came after it began"
 	staysDeployed  = "once a newer rollout has deployed, no older one writes"
@@ -45,7 +45,7 @@ type planned struct {
 // cloudWrite is one change that a deployment makes to a resource. The field "before" describes all resources just before the change.
 type cloudWrite struct {
 	runID, before string
-	// cleanup is true for the delete of an old resource that the stored state no longer has.
+	// cleanup is true if the change deletes an old resource that is no longer in the stored state.
 	cleanup bool
 }
 
@@ -68,8 +68,8 @@ func (w *world) moment() moment {
 	return m
 }
 
-// since returns the index of the first write that counts as a change after m. If the stack did not exist at m, and was later created and
-// destroyed again, those writes don't count.
+// since returns the index in r.writes of the first resource change after m. If the stack did not exist at m, and was later created and
+// destroyed again, the changes up to the end of that destroy are skipped.
 func (r *race) since(m moment) int {
 	for i := len(r.writes) - 1; m.absent && i > m.writes; i-- {
 		if r.writes[i].before == "" {
@@ -118,7 +118,7 @@ func (w *world) noteOtherTool(p *process) {
 	}
 }
 
-// describe returns a description of all resources. The description changes whenever a resource changes.
+// describe returns a snapshot of all resources as a string. The string changes whenever a resource changes.
 func (c *cloud) describe() string {
 	var b strings.Builder
 	for _, key := range slices.Sorted(maps.Keys(c.live)) {
@@ -270,7 +270,7 @@ func (w *world) judgeEvent(r *racer, e eventlog.Event) {
 	}
 }
 
-// judgeStale checks that, if a rollout was reported as stale, another deployment could have been the cause.
+// judgeStale checks a rollout that failed as stale. Some other deployment must exist that could have made the rollout out of date.
 func (w *world) judgeStale(r *racer, e eventlog.Event) {
 	for _, cause := range []string{"the newer rollout", "after this rollout began", "after the plan"} {
 		if strings.Contains(e.Data.Error, cause) {
@@ -287,7 +287,7 @@ func (w *world) judgeStale(r *racer, e eventlog.Event) {
 		plan = r.revertPlan
 	}
 	if r.planFailed && strings.Contains(e.Data.Error, "were not known") {
-		return // the approver saw no plan, so the step may delete nothing
+		return // this failure is legitimate: planning failed, so the approver saw no plan and the step may delete nothing
 	}
 	for id, d := range w.race.deployments {
 		newer := d.by.age > r.age || d.by == w.race.hotfix && !r.start.ended[id]

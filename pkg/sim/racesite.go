@@ -12,8 +12,8 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/run"
 )
 
-// raceSite provides the fake dependencies of the rollouts in a race. It deploys the version that a rollout requests, and tells the test
-// oracle which rollout each run belongs to.
+// raceSite provides the fake dependencies for a simulation of competing rollouts. It deploys the version that a rollout requests, and
+// tells the test oracle which rollout each run belongs to.
 type raceSite struct{ site }
 
 // Keep stores only the manifest of a version, because the engine checks for the manifest before a revert. The templates stay in the

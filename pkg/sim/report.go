@@ -9,7 +9,7 @@ import (
 	"time"
 )
 
-// History formats the history, with one numbered line per step: the virtual time, the process, the call and its outcome.
+// History formats the simulation's log, with one numbered line per step: the virtual time, the process, the call and its outcome.
 func (r Result) History() string {
 	var b strings.Builder
 	for i, s := range r.history {
@@ -69,7 +69,8 @@ func (r *Report) Write(w io.Writer, sites []Site) {
 	}
 }
 
-// A test is considered thorough if it simulates at least 20,000 histories. It must then reach each scenario at least 100 times.
+// A test is considered thorough if it runs at least 20,000 simulations. Each scenario (a situation that the test must cover) must then
+// occur at least 100 times.
 const (
 	thorough = 20000
 	often    = 100

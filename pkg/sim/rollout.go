@@ -24,7 +24,7 @@ type staged struct {
 	receiver *callbacktest.Receiver
 	// away is the start of a one-hour outage of the endpoint that receives the rollout's events.
 	away time.Time
-	// called is the set of inputs that the rollout's function has received.
+	// called is the set of inputs with which the rollout's steps have invoked the fake function.
 	called map[string]bool
 	// disturbed is true once a user has tried to cancel or abort the rollout.
 	disturbed bool
@@ -85,7 +85,7 @@ func (w *world) rollOut() {
 	w.finishRollouts(w.judgeRollout)
 }
 
-// finishRollouts stops fault injection, releases the delayed calls, and checks the outcome.
+// finishRollouts stops fault injection, lets the delayed calls proceed, and checks the outcome with the callback.
 func (w *world) finishRollouts(judge func()) {
 	w.quiesce()
 	w.recover()
@@ -128,8 +128,8 @@ func (w *world) somebody(do func(*durable.Engine) error) bool {
 	}
 }
 
-// supervise runs a sweep if there is a control plane. In the other modes, it simulates a CLI command that watches the rollout. That
-// command exits if the rollout's execution has failed.
+// supervise runs a janitor sweep if there is a control plane. With --local or --direct, it simulates a CLI command that watches the
+// rollout. That command exits if the rollout's execution has failed.
 func (w *world) supervise(id string) {
 	w.somebody(func(e *durable.Engine) error {
 		if !w.local {
@@ -190,7 +190,8 @@ func (w *world) judgeRollout() {
 		end = f.Reason
 	}
 	end = end[strings.LastIndexByte(end, '.')+1:]
-	// Another tool may have changed a stack, or a user may have destroyed the stack after aborting a run.
+	// A rollout may legitimately fail as stale: another tool may have changed a stack, or a user may have destroyed the stack after aborting a
+	// run.
 	overtaken := end == "stale" && (w.s.met[OtherTool] || w.runs > 0)
 	switch {
 	case !good || !s.Over() || s.Stage != nil || s.Step != nil || s.Service != nil:

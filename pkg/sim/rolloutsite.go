@@ -33,7 +33,8 @@ func (pl *plane) rollouts(e *run.Engine, p *process) *durable.Engine {
 	return engine
 }
 
-// site fakes all dependencies of a rollout except the stores. Its calls wait at scheduler gates. It permits every action.
+// site fakes all dependencies of a rollout except the stores. Its calls block until the simulation's scheduler lets them proceed. It
+// permits every action.
 type site struct {
 	durable.InProcess
 	pl *plane

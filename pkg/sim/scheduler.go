@@ -12,8 +12,8 @@ import (
 	"time"
 )
 
-// scheduler decides which goroutine runs next. The fields below mu are shared with the simulated goroutines. Only the goroutines that the
-// last step released are running at any time.
+// scheduler decides which goroutine runs next. The fields below mu are shared with the simulated goroutines. All of those goroutines are
+// blocked, except for those that the scheduler resumed in its latest step.
 type scheduler struct {
 	mu  sync.Mutex
 	now time.Time
@@ -30,7 +30,7 @@ type scheduler struct {
 	// phase is the simulation's current phase. A delayed call may wait for a later phase.
 	phase int
 	steps []step
-	// met is the set of scenarios that the simulation has reached.
+	// met is the set of scenarios (situations that the tests must cover) that have occurred in this simulation.
 	met map[string]bool
 	// ending is set when the simulation is over. From then on, a goroutine exits instead of waiting for the scheduler.
 	ending   bool
@@ -46,7 +46,7 @@ type scheduler struct {
 // 68,000 steps.
 const maxSteps = 200000
 
-// slowCall is the maximum duration of a call without a fault.
+// slowCall is the longest that a call can take if no fault is injected.
 const slowCall = 5 * time.Second
 
 // gate represents a blocked goroutine that is waiting for the scheduler to release it.
@@ -55,12 +55,12 @@ type gate struct {
 	method string
 	detail string
 	kind   callKind
-	// idle is true if the gate is released only when nothing else can happen.
+	// idle is true if the goroutine must stay blocked until no other goroutine can make progress.
 	idle bool
 	// turn is true if the goroutine blocks only so that the scheduler can control the order of execution. No call is involved, so no fault is
 	// injected and nothing is logged.
 	turn bool
-	// until is the time that a delayed call waits for. The next field is the phase that it waits for.
+	// until is the time at which a delayed call may proceed. The next field is the simulation phase in which the call may proceed.
 	until time.Time
 	phase int
 	// late is true if the call has already been delayed.
@@ -133,7 +133,7 @@ func (s *scheduler) step() bool {
 	ready := s.ready()
 	soonest := s.soonest()
 	if leap := s.choose.IntN(100) == 0; leap && len(ready) > 0 && soonest != nil && soonest.due.Sub(s.now) < slowCall {
-		// Let a sleeping goroutine wake before the pending calls proceed. This simulates slow calls.
+		// Wake a sleeping goroutine first, although other goroutines are ready to make their calls. This simulates slow calls.
 		s.wakeAt(soonest.due)
 		return true
 	}
@@ -183,7 +183,7 @@ func (s *scheduler) stopDead() bool {
 	return buried
 }
 
-// ready lists the gates that may be released now, in an order that does not depend on their order of arrival.
+// ready lists the blocked goroutines that may be resumed now. Their order does not depend on when they blocked.
 func (s *scheduler) ready() []*gate {
 	var out []*gate
 	for _, g := range s.parked {
@@ -194,11 +194,11 @@ func (s *scheduler) ready() []*gate {
 	slices.SortStableFunc(out, func(a, b *gate) int {
 		return cmp.Or(cmp.Compare(a.p.id, b.p.id), cmp.Compare(a.method, b.method), cmp.Compare(a.detail, b.detail), a.until.Compare(b.until), cmp.Compare(a.phase, b.phase))
 	})
-	// Identical calls count as one choice.
+	// Remove duplicates, because goroutines that make identical calls are resumed together.
 	return slices.CompactFunc(out, same)
 }
 
-// same reports whether two calls are identical. A delayed call differs from its retry.
+// same reports whether two calls are identical. A delayed call and its retry do not count as identical.
 func same(a, b *gate) bool {
 	return a.p == b.p && a.method == b.method && a.detail == b.detail && a.until.Equal(b.until) && a.phase == b.phase
 }
@@ -282,8 +282,8 @@ func (s *scheduler) release(chosen *gate) {
 	})
 }
 
-// sweptWhile reports whether to delay a call, so that a janitor sweep can run in the meantime. That applies to the first call that a
-// process makes after it marks a run as finished.
+// sweptWhile reports whether to delay a call, so that a janitor sweep can run in the meantime. The only call delayed in this way is the
+// first that a process makes after it marks a run as finished.
 func (s *scheduler) sweptWhile(g *gate) bool {
 	return g.p.closing.Swap(false) && s.eagerSweep && !g.late && !g.p.steady && !g.p.prompt
 }
@@ -309,7 +309,7 @@ func (s *scheduler) drain() {
 	}
 }
 
-// delay holds a call back: for seconds, for longer than any lease, or until a later phase.
+// delay postpones a call. The delay lasts for some seconds, or until every lease has expired, or until a later phase of the simulation.
 func (s *scheduler) delay(g *gate) {
 	g.late = true
 	g.p.zombie = !g.p.host
@@ -352,7 +352,7 @@ func (s *scheduler) parkAny(g *gate) verdict {
 	return <-g.verdict
 }
 
-// sleep waits until a time, or until ctx ends.
+// sleep waits for d in virtual time, or until ctx is done.
 func (s *scheduler) sleep(ctx context.Context, p *process, d time.Duration) error {
 	if d <= 0 || ctx.Err() != nil {
 		return ctx.Err()
@@ -397,7 +397,7 @@ func (s *scheduler) setOutcome(n int, outcome string) {
 	}
 }
 
-// note adds a line to the history for an event that is not a call.
+// note adds a line to the simulation's log for an event that is not a call.
 func (s *scheduler) note(who, what, detail string) {
 	s.mu.Lock()
 	defer s.mu.Unlock()

@@ -10,8 +10,8 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/state"
 )
 
-// forceUnlock removes a stack's lock, like a user who runs force-unlock in the belief that its owner is dead. Sometimes another tool takes
-// the lock immediately.
+// forceUnlock removes a stack's lock, like a user who believes that the lock's holder is dead and runs force-unlock. Sometimes another
+// tool takes the lock immediately.
 func (w *world) forceUnlock() {
 	rng := w.s.faults.rng
 	s := w.stacks[rng.IntN(len(w.stacks))]
@@ -54,15 +54,15 @@ func (w *world) secondWriter() {
 	w.second(w.stacks[w.s.faults.rng.IntN(len(w.stacks))])
 }
 
-// second simulates another tool. If the lock is free, the tool takes it in its own format, changes one resource, saves the state
-// conditionally, and releases the lock.
+// second simulates another deployment tool, cdkd. If the stack is not locked, the tool writes a lock in its own format, changes one
+// resource, saves the state with a conditional write, and releases the lock.
 func (w *world) second(s *stack) {
 	rng := w.s.faults.rng
 	what := rng.IntN(4)
 	at := rng.IntN(100)
 	tag := number(rng.IntN(1 << 20))
 	if w.others[s.id()] {
-		return // conflicts between two other tools are not Slipway's concern
+		return // another tool is already working on the stack, and conflicts between two other tools are not under test
 	}
 	p := w.process("cdkd on " + s.id())
 	p.steady = true
@@ -81,19 +81,19 @@ func (w *world) second(s *stack) {
 		if err != nil {
 			return
 		}
-		defer lock.Release(ctx) //nolint:errcheck // the lock may already have been removed, which is harmless
+		defer lock.Release(ctx) //nolint:errcheck // ignore the error, because it is harmless if the lock has already been removed
 		if w.storeOf(s).OwnPrefix() != prefix {
-			return // cdkd is unaware of account prefixes, so its user has to notice that the state has moved
+			return // the state has moved to an account prefix; cdkd can't detect that, so assume that its user notices and stops
 		}
 		w.s.met[OtherTool] = true
-		removed := "" // the resource that an earlier attempt deleted from the account
+		removed := "" // the key of the resource that an earlier attempt deleted from the account, if any
 		for range 6 {
 			rec, etag, err := states.Load(ctx, s.name, s.env.region)
 			if err != nil || len(rec.Resources) == 0 {
 				return
 			}
 			if w.storeOf(s).OwnPrefix() != prefix {
-				return // this state belongs to another account, whose first deploy saved it after the tool took over the lock
+				return // the state now belongs to another account, whose first deploy saved it after the other tool took over the lock
 			}
 			w.s.park(&gate{p: p, method: "works", detail: s.name})
 			w.s.mu.Lock()
@@ -123,7 +123,8 @@ func forget(rec *state.Record, key string) bool {
 	return false
 }
 
-// work changes one resource in both the state and the account. If it deletes the resource, it returns its key.
+// work makes the other tool's change to one resource, in both the state and the account. If the change is a deletion, the result is the
+// deleted resource's key.
 func (w *world) work(s *stack, rec *state.Record, what, at int, tag string) (removed string) {
 	ids := slices.Sorted(maps.Keys(rec.Resources))
 	id := ids[at%len(ids)]

@@ -36,7 +36,7 @@ const (
 	passwordParameter = "Password"
 	// storedSecret is the name of the secret in Secrets Manager.
 	storedSecret = "database"
-	// secretAttribute is the attribute that a handler returns with NoEcho.
+	// secretAttribute is the name of the attribute that a custom resource's handler returns with NoEcho.
 	secretAttribute = "Token"
 )
 
@@ -47,7 +47,8 @@ type secrets struct {
 	mu sync.Mutex
 	// renamed maps the original key of each vault entry to the key that stableVaultKeys has assigned.
 	renamed map[string]string
-	// sealed maps existing vault entries to the IDs of their runs. It includes only entries that were stored before the run had a result.
+	// sealed records the run ID of each existing entry in the vault, where runs store their secrets. It includes only entries that were stored
+	// before the run had a result.
 	sealed map[string]string
 }
 
@@ -108,12 +109,13 @@ func (s *stack) secretSourceOf(r *resource) secretSource {
 	return []secretSource{fromParameter, fromSecretsManager, fromParameter, noSecret}[hashed(0, s.name, r.id, r.typ)%4]
 }
 
-// returnsSecret reports whether a resource has a handler that responds with NoEcho.
+// returnsSecret reports whether r is a custom resource whose handler sets NoEcho in its response.
 func (s *stack) returnsSecret(r *resource) bool {
 	return s.password > 0 && kindOf(r.typ).custom && hashed(0, "returns a secret", s.name, r.id)%4 > 0
 }
 
-// generatorOf returns the logical ID of the first secret-returning custom resource among r's references, or "".
+// generatorOf searches the resources that r refers to for a custom resource that returns a secret. It returns the logical ID of the first
+// match, or "".
 func (s *stack) generatorOf(r *resource) string {
 	for _, other := range s.resources {
 		if s.returnsSecret(other) && slices.Contains(r.refs, other.id) {

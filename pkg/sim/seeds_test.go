@@ -16,8 +16,8 @@ var bugSeeds = []uint64{
 	1798600059, // A recovery wrote a rollback journal for a nested stack that had been rolled back and deleted.
 	1798603551,
 	1798700862, // After a force-unlock, a save dropped the pending deletion that a recovery had just written to the sidecar.
-	1798711159, // AWS rejected the later of two invocations of a create, and then accepted the earlier one.
-	1798712726, // The vault mistook a conflict error from an earlier background write for a conflict of its own write, and did not store a secret.
+	1798711159, // A create was invoked twice. AWS rejected the second request and then accepted the first.
+	1798712726, // An earlier background write failed with a conflict. The vault attributed that error to its own write, and did not store a secret.
 }
 
 func TestSeedsThatHaveFoundABug(t *testing.T) {

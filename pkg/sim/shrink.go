@@ -1,7 +1,7 @@
 package sim
 
-// Shrink minimizes the faults of a failing simulation, and uses the callback to run each trial. It first finds the shortest prefix of the
-// faults that still fails, and then tries to omit each of those faults.
+// Shrink reduces a failing simulation to as few injected faults as possible. It uses the callback to rerun the simulation. It first finds
+// the smallest n for which the first n faults still cause a failure, and then tries to omit each of those faults.
 func Shrink(failing Result, play func(seed uint64, opts Options) Result) (Result, Options) {
 	best := failing
 	opts := Options{Faults: failing.Faults}

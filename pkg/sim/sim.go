@@ -39,7 +39,7 @@ const (
 	refusing   = 32
 )
 
-// The scenarios that a long test run must cover.
+// The scenarios: situations that must each occur during a long test run.
 const (
 	ZombieAfterAbort = "zombie after abort"
 	DuplicateNext    = "concurrent duplicate Next"
@@ -64,9 +64,9 @@ type Options struct {
 	Skip map[int]bool
 	// Coverage, if not nil, counts the calls at each call site.
 	Coverage *Coverage
-	// Rollout simulates a rollout.
+	// Rollout, if true, makes the simulation run a single rollout.
 	Rollout bool
-	// Race simulates two rollouts and a hotfix that compete for one stack.
+	// Race, if true, makes the simulation run two rollouts and a hotfix that compete for one stack.
 	Race bool
 	// scenario lets a test customize the simulation. It returns a function that performs the users' actions.
 	scenario func(*world) func()
@@ -83,7 +83,7 @@ type Result struct {
 	Elapsed time.Duration
 	Faults  int
 	Counts  [numFaults]int
-	// Scenarios are the situations that occurred.
+	// Scenarios is the set of situations that occurred in the simulation, among those that the tests must cover.
 	Scenarios map[string]bool
 	history   []step
 	start     time.Time
@@ -113,12 +113,13 @@ type world struct {
 	// command has finished.
 	legacy, oldRelease bool
 	access             *accessLog
-	// rng chooses the users' actions.
+	// rng is the random source for the simulated users' actions.
 	rng    *rand.Rand
 	stacks []*stack
-	// nestedRand chooses the changes to nested stacks.
+	// nestedRand is the random source for changes to nested stacks.
 	nestedRand *rand.Rand
-	// manualRollback disables automatic rollback. Every second command replaces a resource and then fails, and the next command rolls back.
+	// manualRollback is true if automatic rollback is disabled. The user's commands then alternate between a deploy that fails after replacing
+	// a resource, and a rollback.
 	manualRollback bool
 	local          bool
 	// history is the engine's limit on the number of events in an execution history.
@@ -132,9 +133,9 @@ type world struct {
 	commands  int
 	// shown holds the approved plan of each deployment, keyed by deploymentOf(runID).
 	shown map[string]*shownPlan
-	// onDelete lets a scenario check every delete. It may be nil.
+	// onDelete is an optional hook with which a test can check every deletion of a resource.
 	onDelete func(runID string, t *liveResource)
-	// forced is the set of IDs of the stacks that were force-unlocked. The field "touched" is the set of resources that another tool changed
+	// forced is the set of force-unlocked stacks, keyed by stack ID. The field "touched" is the set of resources that another tool changed
 	// when it was not entitled to.
 	forced map[string]bool
 	// others is the set of stacks that another tool is currently working on.
@@ -290,7 +291,7 @@ func (w *world) addPastRuns(rng *rand.Rand) {
 	}
 	for _, s := range w.stacks {
 		if w.legacy && s.env == home {
-			continue // a stack of the same name from release 0.2.0 already uses these keys
+			continue // skip the stack, because release 0.2.0 stores another stack of the same name under the same object keys
 		}
 		store := w.storeAt(runlog.StateAddress{StackRef: s.ref(), AccountPrefix: s.env.account != account && !w.isLegacy(s.ref())})
 		for i := range state.KeptDeployments {
@@ -347,14 +348,14 @@ func (w *world) violate(what, why string, args ...any) {
 	}
 }
 
-// meet records that the simulation has covered a scenario.
+// meet records that a situation which the tests must cover has occurred.
 func (w *world) meet(situation string) {
 	w.s.mu.Lock()
 	defer w.s.mu.Unlock()
 	w.s.met[situation] = true
 }
 
-// duplicate notes that an invocation happens twice.
+// duplicate records that the two processes are duplicates of the same function invocation.
 func (w *world) duplicate(one, two *process) {
 	w.s.mu.Lock()
 	defer w.s.mu.Unlock()
@@ -376,7 +377,7 @@ func (w *world) meanwhile() {
 		w.s.note(w.plane.p.name, "kill", "the process is gone")
 		w.s.met["dead process"] = true
 		w.plane.kill()
-		synctest.Wait() // the kill may wake the simulation's main goroutine, which must not run concurrently with this function
+		synctest.Wait() // wait, because killing a process may wake the simulation's main goroutine, which must not run concurrently with this function
 	}
 	if f.happens(ForceUnlock) {
 		w.forceUnlock()
@@ -432,8 +433,8 @@ func (w *world) abort() {
 	go executor.Stop(context.Background(), x.ARN, "Aborted", "somebody has aborted it") //nolint:errcheck // the simulation continues even if Stop fails
 }
 
-// holdCall delays a call that is about to change a resource, and returns the call's execution. The delay is shorter than the call's lease.
-// If there is no such call, holdCall returns its last argument.
+// holdCall looks for a call that is about to change a resource, and delays it, but not long enough for its lease to expire. It returns the
+// execution that made the call. If there is no such call, holdCall returns its last argument.
 func (w *world) holdCall(running []asl.Execution, other asl.Execution) asl.Execution {
 	w.s.mu.Lock()
 	defer w.s.mu.Unlock()

@@ -163,7 +163,7 @@ func TestHistories(t *testing.T) {
 func TestOneSeedIsOneHistory(t *testing.T) {
 	n := runtime.GOMAXPROCS(0)
 	defer runtime.GOMAXPROCS(n)
-	seeds := []uint64{26, 30} // unlike the lowest seeds, these include a stack that release 0.2.0 deploys
+	seeds := []uint64{26, 30} // these seeds produce a stack that release 0.2.0 deploys, unlike the low seeds added below
 	for seed := range uint64(sample.Count(t, 10)) {
 		seeds = append(seeds, seed)
 	}

@@ -10,7 +10,7 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/run"
 )
 
-// stepFunctions is one process's client for the run state machine.
+// stepFunctions is a simulated process's client for the state machine that executes runs.
 type stepFunctions struct {
 	pl *plane
 	p  *process

@@ -11,7 +11,7 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/runlog/objects"
 )
 
-// errStore is a store error with an unknown outcome.
+// errStore is the error for a store call that may or may not have taken effect.
 var errStore = errors.New("the store did not answer")
 
 var storeFaults = faultResponses{broken: errStore, throttled: errStore, refused: errStore}

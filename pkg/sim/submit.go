@@ -34,8 +34,9 @@ func (w *world) newRunID() (string, time.Time) {
 	return state.DeploymentRunID(at, uint32(w.runs)), at
 }
 
-// submit requests a run as the CLI or a pipeline does, and returns the run ID. The CLI process may die while it submits the run. For a run
-// that comes from an inbox, the trigger chooses the real ID. Only the part of the result that deploymentOf extracts is then valid.
+// submit requests a run as the CLI or a pipeline does, and returns the run ID. The CLI process may die while it submits the run. If the
+// run is submitted through an inbox, the trigger function chooses the real ID. The returned ID is then useful only as an argument to
+// deploymentOf.
 func (w *world) submit(o order) string {
 	id, at := w.newRunID()
 	w.shown[deploymentOf(id)] = o.shown
@@ -101,7 +102,7 @@ func (w *world) submitInProcess(p *process, id string, o order) {
 	})
 }
 
-// cancel asks a run to end.
+// cancel requests the cancellation of a run.
 func (w *world) cancel(runID string) {
 	for _, h := range w.runsOf(deploymentOf(runID)) {
 		runID = h.RunID
@@ -120,7 +121,7 @@ func (w *world) cancel(runID string) {
 	p.run(func() error { return other.engine(p).Cancel(context.Background(), runID, "somebody") })
 }
 
-// runsOf returns the root runs for which deploymentOf returns the given value. There should be at most one.
+// runsOf returns the top-level runs whose IDs satisfy deploymentOf(id) == deployment. There should be at most one such run.
 func (w *world) runsOf(deployment string) (roots []runlog.Header) {
 	for _, h := range must(w.log.ListRuns(context.Background(), runlog.Filter{})) {
 		if h.RunID == h.Root && deploymentOf(h.RunID) == deployment {

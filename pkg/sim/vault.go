@@ -13,7 +13,7 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/upload/uploadtest"
 )
 
-// sealer is a fake KMS. It encodes values instead of encrypting them. That needs no randomness, and is enough to hide the values from
+// sealer is a fake KMS. It encodes values instead of encrypting them. Encoding needs no randomness, and is enough to hide the values from
 // checkForSecrets.
 type sealer struct{ p *process }
 
@@ -48,7 +48,8 @@ func (s sealer) request(method string) error {
 // secretsManager resolves dynamic references.
 type secretsManager struct{ p *process }
 
-// SecretString implements secret.Source. It does not wait at a scheduler gate, because the resolver holds a mutex during the call.
+// SecretString implements secret.Source. It does not wait for the simulation's scheduler, because the resolver holds a mutex during the
+// call.
 func (m secretsManager) SecretString(_ context.Context, _ secret.Where, id, _, _ string) (string, error) {
 	s := m.p.s
 	s.mu.Lock()

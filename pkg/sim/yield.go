@@ -34,8 +34,8 @@ func (s *scheduler) yield(p *process, at string) {
 	<-resumed
 }
 
-// runYielded resumes the goroutines that have yielded, in an order that the seed determines. It returns once every goroutine is waiting at
-// a gate or sleeping.
+// runYielded resumes the goroutines that have yielded, in an order that the seed determines. It returns once every goroutine is either
+// sleeping or blocked until a later scheduler step.
 func (s *scheduler) runYielded() {
 	synctest.Wait()
 	for s.resumeOne() {
@@ -56,7 +56,7 @@ func (s *scheduler) resumeOne() bool {
 	return true
 }
 
-// yieldAround yields before and after a call of a store that the goroutines of a process share.
+// yieldAround yields to the scheduler before and after a store call. It is used for stores that several goroutines of one process share.
 func (p *process) yieldAround(c intercept.Call, do func() error) error {
 	at := c.Name + " " + c.Run + " " + c.Of
 	p.s.yield(p, at)
