@@ -1,5 +1,5 @@
-// Package alarms reads the CloudWatch alarms that a bake step watches, and simulates them for --local. The subpackage cloudwatch makes the
-// AWS calls.
+// Package alarms reads CloudWatch alarms for a rollout's bake step, which monitors alarms for a set time after a deploy. It also simulates
+// alarms for --local. The subpackage cloudwatch makes the AWS calls.
 package alarms
 
 import (
@@ -41,7 +41,8 @@ type Alarm struct {
 // is a diag.Diagnostics.
 type Reader func(ctx context.Context, names []string, since time.Time) ([]Alarm, error)
 
-// Simulated has the alarms of the sandbox. The sandbox has no metrics, so every alarm is OK until somebody sets it.
+// Simulated stores the alarms of the sandbox (the simulated AWS of --local). The sandbox has no metrics, so every alarm is OK until Set
+// changes its state.
 type Simulated struct {
 	Objects objectstore.Store
 	Clock   clock.Clock
@@ -52,7 +53,7 @@ type stored struct {
 	Alarm
 	Entered time.Time `json:"entered,omitzero"`
 	Cleared time.Time `json:"cleared,omitzero"`
-	// AfterDeploy is true if every bake step should treat the alarm as having started to fire after the preceding deploy.
+	// AfterDeploy is true if the alarm simulates a bad deploy: it always appears to have started firing after the latest deploy.
 	AfterDeploy bool `json:"afterDeploy,omitempty"`
 }
 

@@ -1,5 +1,5 @@
 // Package builtin defines the built-in functions of rollouts and validates calls to them against the rollout's spec, without any request
-// to AWS. The calls come from the driver stacks.star in pkg/rollout, and package durable executes them.
+// to AWS. The Starlark script stacks.star in pkg/rollout makes the calls, and package durable executes them.
 package builtin
 
 import (
@@ -23,8 +23,8 @@ const (
 	Deploy   = Prefix + "deploy"   // Inputs: environment, service, options. Output: run. The driver of release 0.2.0 uses it to deploy one stack at a time.
 	Destroy  = Prefix + "destroy"  // The inputs and the output are the same as for Deploy.
 	Verify   = Prefix + "verify"   // Inputs: environment, service. Output: run.
-	Smoke    = Prefix + "smoke"    // Inputs: either function, or environment + service + output. Further inputs: payload, repeatable.
-	Probe    = Prefix + "probe"    // Inputs: either url, or environment + service + output. Further inputs: path, status, contains.
+	Smoke    = Prefix + "smoke"    // Inputs: payload, repeatable, and either function or a stack output (environment, service, output).
+	Probe    = Prefix + "probe"    // Inputs: path, status, contains, and either url or a stack output (environment, service, output).
 	// DeployAll runs one deployment in each environment, all at once.
 	DeployAll = Prefix + "deploy_all" // Inputs: environments, services, options. Output: failures, by environment and service.
 	Bake      = Prefix + "bake"       // Inputs: environments, services, alarms, seconds, interval, allowNoData.
@@ -60,15 +60,15 @@ type Alarm struct{ Name, Service, Output string }
 
 // Need is the access that a call requires. Exactly one field is set.
 type Need struct {
-	// Work lists the runs that the call starts, one for each environment. For a test or a bake it lists plan runs, because permission to plan
-	// a stack also grants permission to read the stack's outputs and alarms.
+	// Work lists the runs that the call starts, one for each environment. A call that only runs a test or monitors alarms is represented by
+	// plan runs, because permission to plan a stack includes permission to read its outputs and alarms.
 	Work     []Work
 	Function *spec.Function
 	// Origin is the scheme, host and port of the URL to probe.
 	Origin string
 }
 
-// Need returns the access that the call requires. The error is a *spec.Failure.
+// Need returns the access that the call requires. Any error is of type *spec.Failure.
 func (c Call) Need(o *spec.Order) (Need, error) {
 	in := c.Inputs
 	command := runlog.CommandPlan
@@ -121,7 +121,7 @@ func checkAlarms(list []Alarm, w Work) error {
 	return nil
 }
 
-// Declared returns the function that the spec declares under name. The error is a *spec.Failure.
+// Declared looks up a function by name in the rollout's spec. Any error is of type *spec.Failure.
 func Declared(o *spec.Order, name string) (spec.Function, error) {
 	f, ok := o.Functions[name]
 	if !ok {
@@ -158,7 +158,8 @@ func Checked(calls []Call, check func(Call) error) (any, error) {
 	return map[string]any{"failures": failures}, nil
 }
 
-// Offline returns a host that implements only the Check function, using nothing but the spec.
+// Offline returns a rollout.Host that can validate calls against the spec but can't execute them. It implements only the built-in function
+// Check.
 func Offline(o *spec.Order) rollout.Host {
 	return rollout.HostFunc(func(_ context.Context, c rollout.Call) (any, error) {
 		var in Inputs

@@ -32,7 +32,7 @@ const (
 	RevertDrift = "revert"
 )
 
-// readOptions applies StepOptions. The error is a *spec.Failure.
+// readOptions parses w.StepOptions and sets the corresponding fields of w. Any error is of type *spec.Failure.
 func (w *Work) readOptions() error {
 	for _, name := range slices.Sorted(maps.Keys(w.StepOptions)) {
 		var err error
@@ -88,8 +88,8 @@ func checkRunOptions(o *run.Options) error {
 	return nil
 }
 
-// ContextSetting is a key in spec.Order.Settings. Its value is the digest of the CDK context given on the command line. It is set only if
-// a step has a group.
+// ContextSetting is a key in spec.Order.Settings. Its value is the digest of the CDK context given on the command line. The key is present
+// only if a step sets the "group" option.
 const ContextSetting = "contextDigest"
 
 // readGroup reads the options "group" and "prune". Each environment has its own group, so that a step can't prune the stacks of another
@@ -128,7 +128,8 @@ func (w *Work) readMoves(value any) error {
 	return nil
 }
 
-// address resolves "Service.LogicalID" or "Service~Nested.LogicalID". The stack's name can stand for the service.
+// address resolves a resource address of the form "Service.LogicalID" or "Service~Nested.LogicalID". A stack name may be used in place of
+// the service name.
 func (w *Work) address(text string) (versions.Address, bool) {
 	dot := strings.LastIndexByte(text, '.')
 	if dot < 0 || dot == len(text)-1 {
@@ -147,11 +148,11 @@ func (w *Work) address(text string) (versions.Address, bool) {
 	return at, true
 }
 
-// commandOrFlag matches a command in backquotes, or a flag with the verb before it.
+// commandOrFlag matches a command in backquotes, or a command-line flag that is optionally preceded by the word "pass".
 var commandOrFlag = lazy.Regexp("`[^`]*`|(?:[Pp]ass )?--[a-z-]+")
 
-// Advice adapts the advice from a deploy or destroy to a rollout, where the user sets step options instead of command-line flags. It also
-// reports whether following the advice requires a change to the flow.
+// Advice rewrites the advice in a deploy or destroy error for use in a rollout, where the user sets step options instead of command-line
+// flags. It also reports whether the user must edit the rollout's flow definition to follow the advice.
 func Advice(next string) (advice string, changesFlow bool) {
 	advice = commandOrFlag().ReplaceAllStringFunc(next, func(match string) string {
 		verb, flag, _ := strings.Cut(match, "--")

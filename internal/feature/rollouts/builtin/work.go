@@ -25,12 +25,13 @@ type Work struct {
 	// that they had before.
 	Version   string
 	Returning bool
-	// Inherits holds each stack's parameter values from the version that is being restored. It is keyed by runlog.StackRef.String.
+	// Inherits holds the parameter values that each stack had in the version being restored. Its keys are the results of
+	// runlog.StackRef.String.
 	Inherits map[string]*request.Inherited
 	// StepOptions holds the step's options, merged with the settings from cdk.json.
 	StepOptions map[string]any
-	// Moves and OnDrift are the step options that require a separate command before the deploy: a refactor and a drift check. The Resource
-	// field of each move is unset.
+	// Moves and OnDrift are step options that require a separate command before the deploy. Moves requires a refactor, and OnDrift requires a
+	// drift check. The Resource field of each move is unset.
 	Moves   []versions.Move
 	OnDrift string
 	run.Submission
@@ -98,7 +99,7 @@ func (w Work) Readiness() Work {
 	return w
 }
 
-// Task returns a Work that runs a state command, such as a drift check, on the same stacks as w.
+// Task returns a Work that runs a command on the state of w's stacks, for example a drift check.
 func (w Work) Task(command runlog.Command, input any) Work {
 	body, _ := json.Marshal(input) // This can't fail, because the inputs contain only strings and booleans.
 	w.Command = command
@@ -113,8 +114,8 @@ func (w Work) Task(command runlog.Command, input any) Work {
 // Changes reports whether the work may write the state of its stacks.
 func (w Work) Changes() bool { return w.Command != runlog.CommandPlan && w.Command != tasks.Drift }
 
-// Locate returns the target whose role is used to read an alarm, and the alarm's name. The target's region is set to the alarm's region.
-// If the alarm is specified by a service's output, the target is that service. The error is a *spec.Failure.
+// Locate determines where to read an alarm. It returns a target, which supplies the IAM role and has the alarm's region, and the alarm's
+// name. If the alarm is specified by a service's stack output, the target is that service. Any error is of type *spec.Failure.
 func (w Work) Locate(a Alarm) (spec.Target, string, error) {
 	account, region := w.Home()
 	name := a.Name

@@ -1,4 +1,4 @@
-// Package callback sends one event of a rollout to its receiver, in the format of GitLab's rollouts API. The outbox in package durable
+// Package callback sends rollout events to an HTTP endpoint, called the receiver, in the format of GitLab's rollouts API. Package durable
 // decides when events are sent and retried.
 package callback
 
@@ -21,7 +21,7 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/rollout"
 )
 
-// The longest values that a receiver accepts, in characters.
+// These are the maximum lengths of event fields that a receiver accepts, in characters.
 const (
 	MaxName  = 255
 	MaxText  = 2000
@@ -54,7 +54,7 @@ func Origin(address string) (string, error) {
 // ErrRefused means that the receiver has rejected the event, and a retry would not help.
 var ErrRefused = errors.New("the receiver refuses it")
 
-// Receiver is where the events of one rollout go.
+// Receiver is the HTTP endpoint to which a rollout's events are sent.
 type Receiver struct {
 	Client web.Client
 	// URL is the part of the address before /api/v4. Rollout is the receiver's ID for the rollout, and Token its bearer token.
@@ -83,8 +83,8 @@ func (r Receiver) Send(ctx context.Context, key string, e rollout.Event) error {
 
 type object = map[string]any
 
-// encode returns the request body for an event. An approval request is sent as a typed value with a token for its reply channel. That
-// token is not a secret: it is the value that `slipway runs approve --reply` takes.
+// encode returns the request body for an event. An approval request has a different format: it is encoded by the function "typed", and
+// includes a token for replying. That token is not a secret: it is the value that `slipway runs approve --reply` takes.
 func encode(e rollout.Event) ([]byte, error) {
 	flat, err := format.Marshal(object{"topic": rollout.Topic, "type": e.Type, "data": e.Data})
 	if err != nil || e.Type != rollout.ApprovalRequested {

@@ -59,7 +59,8 @@ func same(t *testing.T, got []string, want ...string) {
 	}
 }
 
-// refused checks that an event is accepted as sent, and permanently rejected after one modification.
+// refused checks that the receiver accepts the unmodified event, and permanently rejects it when the string old is replaced with new in
+// the request.
 func refused(t *testing.T, status int, e rollout.Event, old, new string) {
 	t.Helper()
 	w := newWire(t).takes(e)

@@ -31,9 +31,9 @@ type watched struct {
 	names []string
 }
 
-// bake executes a bake call. While the bake time has not elapsed, it returns a *step that waits. It returns a *spec.Failure as soon as an
-// alarm has fired. The bake time is measured from the start of the call. The alarms' history reveals any alarm that fired while no process
-// was running.
+// bake monitors alarms for a set time, measured from the start of call c. Until that time has elapsed, it returns a *step that tells the
+// state machine to wait. It returns a *spec.Failure as soon as an alarm has fired. The alarms' history reveals any alarm that fired while
+// no process was running.
 func (t *turn) bake(ctx context.Context, c builtin.Call) error {
 	need, err := t.allowed(ctx, c)
 	if err != nil {
@@ -81,7 +81,7 @@ const alarmWasFiring = "alarm_was_firing"
 // Neither kind ends the bake early.
 type reading struct{ noData, stillFiring []string }
 
-// watch reads some alarms once. It returns a *spec.Failure if one has fired or does not exist.
+// watch checks the alarms in g once. It returns a *spec.Failure if any of them has fired or does not exist.
 func (t *turn) watch(ctx context.Context, w builtin.Work, g watched, seen *reading) error {
 	list, err := t.readAlarms(ctx, g, t.j.Pending.Since)
 	if err != nil {
@@ -165,7 +165,8 @@ func (t *turn) readAlarms(ctx context.Context, g watched, since time.Time) ([]al
 	return list, asFailure("not_allowed", err)
 }
 
-// checkAlarmAccess fails if the rollout may not read the alarms of a bake step. The alarms themselves may not exist before the first step.
+// checkAlarmAccess fails if the rollout lacks permission to read the alarms of a bake step. It does not require the alarms to exist,
+// because the rollout might not have deployed them yet.
 func (t *turn) checkAlarmAccess(ctx context.Context, work []builtin.Work) error {
 	for _, w := range work {
 		at, _, err := w.Locate(builtin.Alarm{})

@@ -19,8 +19,8 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/rollout"
 )
 
-// Begin stores a new rollout. It fails if the receiver, a function or a policy of the rollout can't be used. It is idempotent, and reports
-// a rejection as diag.Diagnostics.
+// Begin stores a new rollout. It fails if the rollout's event receiver, or any of its functions or policies, can't be used. It is
+// idempotent, and reports a rejection as diag.Diagnostics.
 func (e *Engine) Begin(ctx context.Context, o *spec.Order, secrets spec.Secrets) error {
 	stored, _, err := read[spec.Order](ctx, e, orderKey(o.ID))
 	if err == nil && stored == nil {
@@ -45,7 +45,8 @@ func (e *Engine) Begin(ctx context.Context, o *spec.Order, secrets spec.Secrets)
 // longestSubject limits the length of a commit's subject line, because the subject is read whenever rollouts are listed.
 const longestSubject = 200
 
-// create completes a spec, and stores it with its version. It returns the spec that is stored.
+// create fills in the remaining fields of a new rollout's spec, and stores the spec and the app version to deploy. It returns the stored
+// spec.
 func (e *Engine) create(ctx context.Context, o *spec.Order, secrets spec.Secrets) (*spec.Order, error) {
 	o.Start = &spec.Start{Version: o.ID}
 	o.Origin.Commit = audit.Commit(o.Origin.Commit)
@@ -82,8 +83,9 @@ func (e *Engine) create(ctx context.Context, o *spec.Order, secrets spec.Secrets
 	return write(ctx, e, orderKey(o.ID), o, "")
 }
 
-// prepareRetry fills in the spec of a retry from the failed rollout. Only the receiver, the approval timeout and the credentials come from
-// the caller. A caller therefore can't use a retry to send another rollout's secret parameters to the caller's own stack.
+// prepareRetry builds the spec for a retry by copying from the failed rollout. Only the event receiver, the approval timeout and the
+// credentials come from the caller. This prevents a caller from using a retry to send another rollout's secret parameters to the caller's
+// own stack.
 func (e *Engine) prepareRetry(ctx context.Context, o *spec.Order) error {
 	if !spec.ValidID(o.Retry.Of) {
 		return refusal("the retry names no rollout", "", "")
@@ -191,7 +193,8 @@ func (e *Engine) prepareRevert(ctx context.Context, o *spec.Order) error {
 	return nil
 }
 
-// checkReturn assigns the caller's roles to a revert, and checks that the caller may deploy it.
+// checkReturn checks that the caller is allowed to revert one environment as r describes. It also updates r.Targets to use the caller's
+// roles.
 func (e *Engine) checkReturn(ctx context.Context, o *spec.Order, r *spec.Return) error {
 	w, err := e.returnWork(ctx, o, *r)
 	if failed, ok := errors.AsType[*spec.Failure](err); ok {
@@ -217,7 +220,7 @@ func started(o *spec.Order) eventlog.Event {
 	return fitted(e)
 }
 
-// Usable returns an error unless the receiver, the functions and the policies of a rollout can be used here.
+// Usable returns an error if this engine can't use the rollout's event receiver, or any of its functions or policies.
 func (e *Engine) Usable(ctx context.Context, o *spec.Order) error {
 	var functions []spec.Function
 	for _, name := range slices.Sorted(maps.Keys(o.Functions)) {

@@ -19,8 +19,8 @@ import (
 
 var contested = runlog.StackRef{Account: "111111111111", Region: "eu-west-1", Name: "Web"}
 
-// claimAs claims the contested stack for a new run of a rollout that has the given rank. It returns the new run's ID, and the IDs of the
-// runs that the new run must wait for.
+// claimAs claims the test's stack for a new run, on behalf of a rollout with the given rank (newer rollouts have higher ranks). It returns
+// the new run's ID, and the IDs of the runs that the new run must wait for.
 func (w *world) claimAs(rank string) (runID string, earlier []string) {
 	w.t.Helper()
 	t := &turn{Engine: w.engine, order: &spec.Order{ID: rank, Start: &spec.Start{Rank: rank}}, j: &replaylog.Log{}}

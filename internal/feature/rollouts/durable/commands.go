@@ -108,7 +108,8 @@ func (e *Engine) IsOpen(ctx context.Context, id string) (bool, error) {
 	return c != nil, err
 }
 
-// IsEnding reports whether a rollout will start no further step, because it was told to stop or its approval was not given.
+// IsEnding reports whether a rollout will start no more steps. That is the case after a stop request, or after an approval request has
+// ended without approval.
 func (e *Engine) IsEnding(ctx context.Context, id string) (bool, error) {
 	if stop, err := e.Stopped(ctx, id); err != nil || stop != nil {
 		return stop != nil, err

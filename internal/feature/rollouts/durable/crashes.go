@@ -16,7 +16,8 @@ const maxCrashes = 10
 // retry the planner after these errors. If a user stops a run's execution, that is not a crash, and the rollout's step fails.
 var crashErrors = []string{"Runtime.ExitError", "Sandbox.Timedout", "Lambda.Unknown"}
 
-// crashed reports whether a run has failed only because a function crashed, in the run itself or in the runs of its stacks.
+// crashed reports whether a Lambda function crash is the only reason that a run failed. The crash may have happened in the run itself or
+// in the child run of a stack.
 func (e *Engine) crashed(ctx context.Context, h runlog.Header) (bool, error) {
 	if h.Result != runlog.ResultFailed {
 		return false, nil

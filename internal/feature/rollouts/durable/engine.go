@@ -51,7 +51,7 @@ import (
 // Engine executes rollouts. It keeps their state in the object store and uses conditional writes instead of locks, so several processes can
 // work on the same rollout. Each turn reads the spec and the whole replay log. Engine is safe for concurrent use.
 type Engine struct {
-	// Runs provides the stores, the vault and the clock, and accepts the runs that rollouts submit.
+	// Runs is the engine that executes the runs that rollouts submit. It also provides the stores, the secrets vault and the clock.
 	Runs       *run.Engine
 	Site       Site
 	Executions Executions
@@ -65,8 +65,9 @@ type Engine struct {
 	Random rand.Source
 }
 
-// Site is the part that differs between modes: what a rollout is allowed to do, and where its assembly is stored. The engine checks
-// permissions before the first step and again at every use. A denial is a diag.Diagnostics; any other error is treated as transient.
+// Site abstracts the differences between --local, --direct and a control plane: what a rollout is allowed to do, and where its cloud
+// assembly is stored. The engine checks permissions before the first step and again at every use. A denial is a diag.Diagnostics; any
+// other error is treated as transient.
 type Site interface {
 	// MayWork returns an error unless the rollout may submit the run. Request builds the request for the run.
 	MayWork(ctx context.Context, o *spec.Order, w builtin.Work) error
@@ -79,7 +80,7 @@ type Site interface {
 	MayReach(ctx context.Context, o *spec.Order, origin string) error
 	// Function returns a callable function, or an error if the rollout may not call it.
 	Function(ctx context.Context, o *spec.Order, f spec.Function) (invoke.Function, error)
-	// Release frees the data that the site stored for a rollout, after the rollout has ended.
+	// Release frees the data that was stored for a rollout. It is called after the rollout has ended.
 	Release(id string) error
 }
 

@@ -23,8 +23,9 @@ const (
 	leaseTime = callTime + time.Minute
 )
 
-// function executes a gl_run or get_object call. For get_object, it invokes the function named "get_object". A built-in function returns
-// its failure to the program as a result. The failure of any other function ends the rollout, as the driver contract requires.
+// function executes a call to gl_run or get_object from the rollout's program. For get_object, it invokes the function named "get_object".
+// If a built-in function fails, the program receives the failure as the call's result. If any other function fails, the rollout ends, as
+// the driver contract requires.
 func (t *turn) function(ctx context.Context, c rollout.Call) (any, error) {
 	name := fmt.Sprint(c.Input["function"])
 	inputs := c.Input["inputs"]
@@ -50,7 +51,8 @@ func (t *turn) function(ctx context.Context, c rollout.Call) (any, error) {
 	return result, err
 }
 
-// calling reports whether a function call may still be in progress: its lease has not expired and its holder is alive.
+// calling reports whether a function call may still be in progress. That is the case if the call's lease has not expired and the process
+// that holds the lease is alive.
 func (t *turn) calling(ctx context.Context) bool {
 	p := t.j.Pending
 	return p != nil && p.Lease != nil && t.now().Before(p.Lease.Until) && t.Runs.Executions.HolderAlive(ctx, p.Lease.Holder)

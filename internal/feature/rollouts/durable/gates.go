@@ -19,10 +19,11 @@ const (
 	expired = "expired"
 )
 
-// left returns how much of a duration remains, counted from the start of the pending call.
+// left returns the given duration minus the time that the rollout's program has spent in its current call.
 func (t *turn) left(of time.Duration) time.Duration { return t.j.Pending.Since.Add(of).Sub(t.now()) }
 
-// sleep executes a sleep call. It returns a *step that waits, or nil once the time has elapsed.
+// sleep executes a sleep call from the rollout's program. It returns a *step that tells the state machine to wait, or nil once the time
+// has elapsed.
 func (t *turn) sleep(c rollout.Call) error {
 	var seconds float64
 	if err := c.Argument("seconds", &seconds); err != nil {
@@ -35,8 +36,8 @@ func (t *turn) sleep(c rollout.Call) error {
 	return nil
 }
 
-// wait returns a step that waits until the given length of time has passed since the start of the pending call. A single step waits no
-// longer than atMost. Once the time has passed, wait returns nil. Simulated AWS shortens both durations.
+// wait returns a step that tells the state machine to wait, or nil if the wait is over. The total wait is length, measured from the start
+// of the program's current call. A single step waits no longer than atMost. Both durations are shortened if AWS is simulated.
 func (t *turn) wait(length, atMost time.Duration) *step {
 	wall := clock.Wall(t.Runs.Clock)
 	switch left := min(t.left(wall(length)), wall(atMost)); {
@@ -49,7 +50,7 @@ func (t *turn) wait(length, atMost time.Duration) *step {
 	}
 }
 
-// ask executes the program's request for an approval. It first plans the steps that the approval would allow to run.
+// ask requests an approval on behalf of the rollout's program. It first plans the steps that the approval covers.
 func (t *turn) ask(ctx context.Context, c rollout.Call) error {
 	e, err := c.Event()
 	if err != nil {
@@ -67,15 +68,15 @@ func (t *turn) requestApproval(request rollout.Data) {
 	t.emit(eventlog.Event{Type: rollout.ApprovalRequested, Data: request, Time: now, Until: now.Add(time.Duration(t.order.ApprovalTimeout) * time.Second)})
 }
 
-// approvalDeadline returns the expiry time of the approval request that has the given reply channel. Events written by release 0.2.0 don't
-// record that time.
+// approvalDeadline returns the expiry time of an approval request. The reply argument identifies the request. Events written by release
+// 0.2.0 don't record the expiry time.
 func approvalDeadline(o *spec.Order, j *replaylog.Log, reply string) time.Time {
 	request := j.Events[slices.IndexFunc(j.Events, func(e eventlog.Event) bool { return e.Type == rollout.ApprovalRequested && e.Data.Reply == reply })]
 	return request.Time.Add(time.Duration(o.ApprovalTimeout) * time.Second)
 }
 
 // decision returns the decision on the open approval request. If the request has timed out, the decision's Result is "expired". If there
-// is no decision yet, the error is a *step that parks the execution.
+// is no decision yet, the error is a *step that tells the state machine to wait for one.
 func (t *turn) decision(ctx context.Context) (*spec.Decision, error) {
 	request := *t.summary.Approval
 	key := decisionKey(t.order.ID, request.Reply)
@@ -94,7 +95,8 @@ func (t *turn) decision(ctx context.Context) (*spec.Decision, error) {
 	return d, nil
 }
 
-// approval executes the program's wait for a decision. It returns nil if the request has expired.
+// approval handles the call with which the rollout's program waits for an approver's decision. It returns nil if the approval request has
+// expired.
 func (t *turn) approval(ctx context.Context) (any, error) {
 	request := *t.summary.Approval
 	d, err := t.decision(ctx)

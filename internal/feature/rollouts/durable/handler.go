@@ -13,32 +13,33 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/run"
 )
 
-// Input is the payload of the function.
+// Input is the payload of the Lambda function that executes rollouts.
 type Input struct {
 	// Action is "advance", "park", "admit" or "sweep". The first two apply to one rollout. The last two are used only by a control plane.
 	Action  string `json:"action"`
 	Rollout string `json:"rollout,omitempty"`
-	// Execution is the name of the calling execution. Turn is the number of turns so far, including the turns of earlier executions that this
-	// execution continues.
+	// Execution is the name of the calling state machine execution. Turn counts the turns ("advance" requests) so far. The count carries over
+	// when a new execution continues an earlier one.
 	Execution string `json:"execution,omitempty"`
 	Turn      int    `json:"turn,omitempty"`
-	// Token is the task token, for "park". Upload is the key of a message, for "admit".
+	// Token is the Step Functions task token for the "park" action. Upload is the object key of the uploaded message for the "admit" action.
 	Token  string `json:"token,omitempty"`
 	Upload string `json:"upload,omitempty"`
 }
 
-// The kinds of step, which say what the state machine does before the next turn.
+// These are the kinds of step. Each tells the state machine what to do before it sends the next "advance" request.
 const (
-	kindAgain    = "AGAIN"    // start the next turn at once
+	kindAgain    = "AGAIN"    // advance the rollout again immediately
 	kindRun      = "RUN"      // execute the run RunID in the execution named Execution
 	kindRuns     = "RUNS"     // execute all Runs at once
 	kindWait     = "WAIT"     // wait for Seconds; the wait is shorter if AWS is simulated
-	kindPark     = "PARK"     // wait for a signal, for at most Seconds of real time
+	kindPark     = "PARK"     // wait for a decision or a stop request, for at most Seconds of real time
 	kindContinue = "CONTINUE" // continue in a new execution named Execution
 	kindEnded    = "ENDED"
 )
 
-// step is the response to "advance". It is also an error, so that a call that has to wait can interrupt the program and end the turn.
+// step is the response to the "advance" action, and tells the state machine what to do next. It implements error so that a call that has
+// to wait can return it to interrupt the rollout's program.
 type step struct {
 	Rollout string `json:"rollout"`
 	Turn    int    `json:"turn"`
@@ -48,7 +49,7 @@ type step struct {
 	Runs []launch `json:"runs,omitempty"`
 }
 
-// launch is a run with the name of its execution.
+// launch identifies a run to start and the state machine execution that will execute it.
 type launch struct {
 	RunID     string `json:"runId,omitempty"`
 	Execution string `json:"execution,omitempty"`

@@ -22,7 +22,8 @@ import (
 // maxAttempts limits how many times a job is submitted. A job is resubmitted if another run changed one of its stacks first.
 const maxAttempts = 5
 
-// job is a deployment, destroy or plan that the pending call needs. Its progress is the replaylog.Job with the same key.
+// job is a deployment, destroy or plan that is needed to complete the current call of the rollout's program. Its progress is stored in the
+// replaylog.Job with the same key.
 type job struct {
 	key  string
 	work builtin.Work
@@ -47,8 +48,8 @@ func (t *turn) progress(key string) *replaylog.Job {
 	return p.Jobs[len(p.Jobs)-1]
 }
 
-// runJobs runs jobs with the given concurrency limit. While any job is unfinished, it returns a *step. Afterwards, each job's result is in
-// its entry in the replay log.
+// runJobs runs jobs with the given concurrency limit. While any job is unfinished, the error is a *step that tells the state machine what
+// to do next. Once all jobs have finished, their results are in the replay log.
 func (t *turn) runJobs(ctx context.Context, jobs []job, limit int) error {
 	var launches []launch
 	var waiting *step
@@ -216,7 +217,7 @@ func (t *turn) runOf(ctx context.Context, j job, p *replaylog.Job) (runlog.Heade
 	return t.submit(ctx, j, p, states)
 }
 
-// about returns event data with the environment of w. If w has exactly one service, the data includes that service.
+// about returns event data that identifies the environment of w. If w has exactly one service, the data also identifies that service.
 func about(w builtin.Work) rollout.Data {
 	d := rollout.Data{Environment: w.Environment()}
 	if len(w.Targets) == 1 {

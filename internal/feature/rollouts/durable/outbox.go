@@ -14,7 +14,8 @@ import (
 )
 
 const (
-	// maxOutage is how long the events for an unavailable receiver are retried. longestRetry is the longest delay between two attempts.
+	// maxOutage is how long event delivery is retried while the receiver is unavailable. longestRetry is the longest delay between two
+	// attempts.
 	maxOutage    = 24 * time.Hour
 	longestRetry = 5 * time.Minute
 )
@@ -43,8 +44,8 @@ func (t *turn) flush(ctx context.Context) error {
 	}
 }
 
-// deliver sends events in order until the receiver is unavailable or the turn is out of time. An unavailable receiver never blocks or
-// fails a step.
+// deliver sends the rollout's events to the receiver in order. It stops if the receiver is unavailable or this invocation runs out of
+// time. An unavailable receiver never blocks or fails a step.
 func (t *turn) deliver(ctx context.Context) error {
 	j := t.j
 	if t.order.Callback == "" || !slices.ContainsFunc(j.Events[j.Sent:], eventlog.Event.Reported) {

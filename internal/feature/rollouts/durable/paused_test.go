@@ -8,7 +8,7 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/run"
 )
 
-// oneDead reports that the process "dead" has ended, and that all others are alive.
+// oneDead is a fake run.Executions in which the process named "dead" has exited and all other processes are alive.
 type oneDead struct{ run.Executions }
 
 func (oneDead) HolderAlive(_ context.Context, holder string) bool { return holder != "dead" }

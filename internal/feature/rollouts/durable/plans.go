@@ -24,12 +24,12 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/state"
 )
 
-// plansAtOnce is how many plans for an approval are made at the same time.
+// plansAtOnce is the maximum number of plans that are computed concurrently for an approval request.
 const plansAtOnce = 10
 
 func planKey(position []int, environment string) string { return fmt.Sprint(position, environment) }
 
-// planOf returns the plan with a key, or nil.
+// planOf returns the plan with the given key, or nil if there is none.
 func (t *turn) planOf(key string) *replaylog.Plan {
 	if i := slices.IndexFunc(t.j.Plans, func(p replaylog.Plan) bool { return p.Key == key }); i >= 0 {
 		return &t.j.Plans[i]
@@ -37,8 +37,8 @@ func (t *turn) planOf(key string) *replaylog.Plan {
 	return nil
 }
 
-// preview is a plan to compute. The field "own" lists the stacks that the plan is for. The job may also include stacks from which those
-// stacks import values.
+// preview is a plan to compute for approvers. The field "own" lists the stacks under review. The job may include additional stacks that
+// export values to them.
 type preview struct {
 	job
 	step rollout.Data
@@ -72,8 +72,8 @@ func (t *turn) approvedPlan(ctx context.Context, w builtin.Work) (*replaylog.Pla
 	return p, err
 }
 
-// planReleased plans the deploy and destroy steps that an approval request covers. It returns a *step while planning is in progress, and a
-// *spec.Failure if one of the steps is certain to fail.
+// planReleased plans the deploy and destroy steps that an approval request covers. While planning is in progress, the error is a *step for
+// the state machine. If a deploy or destroy is certain to fail, the error is a *spec.Failure.
 func (t *turn) planReleased(ctx context.Context, request rollout.Data) error {
 	var previews []preview
 	earlier := map[string][]spec.Target{}
@@ -132,8 +132,8 @@ func (t *turn) checkNotBlocked(ctx context.Context, released []spec.Step, p prev
 	return spec.Failf("plan_refused", "no approval was requested, because the %s in %s would fail: %s", p.work.Of, p.step.Environment, made.Blocked.Message)
 }
 
-// strictJobs returns one job for each finished preview that has warnings. The job repeats the plan without Options.Lenient, and so fails
-// if the real run would be rejected.
+// strictJobs returns one job for each finished preview that has warnings. A preview sets Options.Lenient, which turns blocking errors into
+// warnings. The job repeats the plan without that option, so it fails if the real run would be rejected.
 func (t *turn) strictJobs(ctx context.Context, previews []preview) ([]job, error) {
 	var jobs []job
 	for _, p := range previews {
@@ -284,8 +284,8 @@ func (t *turn) announce(ctx context.Context, request eventlog.Event) error {
 	return nil
 }
 
-// Plans returns the plans of the approval that a rollout is waiting for. It withholds a plan if the callback returns false for any of the
-// plan's stacks.
+// Plans returns the plans that belong to a rollout's open approval request. It withholds a plan if the callback returns false for any of
+// the plan's stacks.
 func (e *Engine) Plans(ctx context.Context, id string, visible func(runlog.StackRef) bool) (review.Request, error) {
 	request := review.Request{Plans: []review.Plan{}}
 	o, err := e.Order(ctx, id)

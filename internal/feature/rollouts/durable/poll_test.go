@@ -60,7 +60,7 @@ func TestACancellationEndsAPoll(t *testing.T) {
 
 func TestAnAttemptWhoseResultIsLostIsRepeated(t *testing.T) {
 	play(t, func(w *world) {
-		var cut atomic.Bool // if true, the object store fails; set from the first read until the next turn
+		var cut atomic.Bool // true during a simulated object store outage, from the first read until the rollout next advances
 		objects := w.engine.Runs.Objects
 		w.engine.Runs.Objects = intercept.Objects(func(c intercept.Call, do func(objectstore.Store) error) error {
 			if cut.CompareAndSwap(true, c.Writes) {

@@ -16,7 +16,7 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/runlog"
 )
 
-// runDeploys is like runJobs, but for deploys. Before each deploy it runs the state commands that the deploy needs: a drift check, a
+// runDeploys is like runJobs, but for deploys. Before each deploy it runs any preparatory commands that are needed: a drift check, a
 // revert of drift, and a refactor. If one of those commands fails, the deploy fails with the same error.
 func (t *turn) runDeploys(ctx context.Context, deploys []job) error {
 	var next []job
@@ -50,8 +50,7 @@ func (t *turn) begun(key string) *replaylog.Job {
 	return nil
 }
 
-// nextOf returns the next job for a deploy. That is the first unfinished state command that must precede the deploy, or the deploy itself
-// if none is left.
+// nextOf returns the next job for a deploy: the first unfinished preparatory command, such as a drift check, or else the deploy itself.
 func (t *turn) nextOf(ctx context.Context, deploy job) (job, error) {
 	if t.begun(deploy.key) != nil {
 		return deploy, nil
@@ -67,7 +66,7 @@ func (t *turn) nextOf(ctx context.Context, deploy job) (job, error) {
 	return deploy, nil
 }
 
-// taskJob returns the job of a state command that precedes a deploy.
+// taskJob returns a job for a command that must run before a deploy, such as a drift check or a refactor.
 func taskJob(deploy job, command runlog.Command, input any) *job {
 	return &job{key: deploy.key + "\n" + string(command), work: deploy.work.Task(command, input), approved: deploy.approved}
 }

@@ -10,7 +10,7 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/runlog"
 )
 
-// check executes the call that the built-in driver makes to validate all its steps before any step runs.
+// check validates all steps of a rollout. The built-in driver script calls it before running the first step.
 func (t *turn) check(ctx context.Context, calls []builtin.Call) (any, error) {
 	refused := false
 	result, err := builtin.Checked(calls, func(c builtin.Call) error {

@@ -19,15 +19,16 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/runlog"
 )
 
-// retryTime is how long a rollout's version is kept after the rollout ends, even if the version is not in any stack's version record.
+// retryTime is how long a rollout's cloud assembly and parameters are kept after the rollout ends, even if no stack's version record
+// refers to them.
 const retryTime = 7 * 24 * time.Hour
 
 func recordKey(stack runlog.StackRef) string {
 	return layout.RolloutVersions.Key(stack.Account, stack.Region, stack.Name)
 }
 
-// recordOf returns the version record of a stack and its ETag. The record is empty if no rollout has worked on the
-// stack.
+// recordOf returns a stack's version record, which lists the versions that rollouts have deployed to it, and the record's ETag. The record
+// is empty if no rollout has worked on the stack.
 func (e *Engine) recordOf(ctx context.Context, stack runlog.StackRef) (*versions.Record, string, error) {
 	r, etag, err := read[versions.Record](ctx, e, recordKey(stack))
 	return cmp.Or(r, &versions.Record{Stack: stack}), etag, err
@@ -82,7 +83,8 @@ func (e *Engine) observeRecord(ctx context.Context, stack runlog.StackRef) (vers
 	return e.compare(ctx, r)
 }
 
-// compare compares a record with the state of its stack. Unreadable state counts as changed.
+// compare checks whether a stack's current state still matches its version record. If the state can't be read, the stack is treated as
+// changed.
 func (e *Engine) compare(ctx context.Context, r *versions.Record) (versions.Observed, error) {
 	now, err := e.observe(ctx, r.Stack)
 	if err != nil {
@@ -103,8 +105,8 @@ func (e *Engine) Versions(ctx context.Context, visible func(runlog.StackRef) boo
 	return versions.Describe(stacks), err
 }
 
-// forgetVersions deletes the assemblies and parameters that nothing needs: no version record lists them, no open
-// rollout deploys them, and their rollout ended more than retryTime ago.
+// forgetVersions deletes the cloud assemblies and parameters of unused versions. A version is unused if no version record lists it, no
+// open rollout deploys it, and its rollout ended more than retryTime ago.
 func (e *Engine) forgetVersions(ctx context.Context) error {
 	before := e.now().Add(-retryTime)
 	old, err := kept.Of(e.Runs).StoredBefore(ctx, before)
@@ -182,7 +184,7 @@ func (e *Engine) openVersions(ctx context.Context) (map[string]bool, error) {
 	return open, nil
 }
 
-// recordsIn returns the version records of all the flow's stacks in an environment.
+// recordsIn returns the version records of all stacks that the rollout has in the given environment.
 func (t *turn) recordsIn(ctx context.Context, environment string) ([]*versions.Record, error) {
 	targets := slices.DeleteFunc(t.order.Targets(), func(target spec.Target) bool { return target.Environment != environment || target.Stack.Removed })
 	return readAll(targets, func(target spec.Target) (*versions.Record, error) {
@@ -191,7 +193,8 @@ func (t *turn) recordsIn(ctx context.Context, environment string) ([]*versions.R
 	})
 }
 
-// appOf returns the versions.Record.App for the stacks of an environment.
+// appOf returns the value to store in versions.Record.App for the stacks of an environment. It is the minimum of this rollout's version
+// and the App values already in those stacks' records.
 func (t *turn) appOf(ctx context.Context, environment string) (string, error) {
 	records, err := t.recordsIn(ctx, environment)
 	if err != nil {

@@ -98,7 +98,7 @@ func TestARolloutHaltsIfItsReplayDiffers(t *testing.T) {
 func TestAFunctionWhoseResponseIsLostIsRetriedOnlyIfIdempotent(t *testing.T) {
 	for calls, end := range map[int]string{1: "outcome_unknown", 2: "SUCCEEDED"} {
 		play(t, func(w *world) {
-			var cut atomic.Bool // if true, the object store fails; set from the function call until the next turn
+			var cut atomic.Bool // true during a simulated object store outage, from the function call until the rollout next advances
 			objects := w.engine.Runs.Objects
 			w.engine.Runs.Objects = intercept.Objects(func(c intercept.Call, do func(objectstore.Store) error) error {
 				if cut.CompareAndSwap(true, c.Writes) {
@@ -144,7 +144,8 @@ func TestTwoHundredStepsKeepEveryHistoryShort(t *testing.T) {
 	})
 }
 
-// BenchmarkReplay reads 2,000 calls of the built-in driver from the local database and replays them in a new process.
+// BenchmarkReplay measures reading a log of 2,000 calls from the local database and replaying it in a new process. The calls were made by
+// the built-in driver script.
 func BenchmarkReplay(b *testing.B) {
 	w := newWorld(b)
 	db, err := localdb.Open(filepath.Join(b.TempDir(), "db"))

@@ -127,8 +127,8 @@ func (t *turn) restorationOfReturn(ctx context.Context, w builtin.Work) (version
 	return out, unlessFailure(denied)
 }
 
-// pendingMoves returns the moves of a step that remain to be done, because the resource is still at its old address. Every other move is
-// either done already, or is for a resource that this environment never had.
+// pendingMoves returns the resource moves in w whose resource is still at its old address. Every other move is either done already, or is
+// for a resource that this environment never had.
 func (t *turn) pendingMoves(ctx context.Context, w builtin.Work) ([]versions.Move, error) {
 	var pending []versions.Move
 	for _, m := range w.Moves {
@@ -149,7 +149,8 @@ func (t *turn) pendingMoves(ctx context.Context, w builtin.Work) ([]versions.Mov
 	return pending, nil
 }
 
-// specsOf returns the restore.Spec of each stack of a job. A plan shows the stacks as they will be after their moves.
+// specsOf returns a restore.Spec for each stack in a job. For a preview, the specs include the pending resource moves, so that the plan
+// shows the stacks as they will be after the moves.
 func (t *turn) specsOf(ctx context.Context, j job) (map[runlog.StackRef]*restore.Spec, error) {
 	if j.work.Command != runlog.CommandDeploy && (!j.preview || j.work.Of != runlog.CommandDeploy) {
 		return nil, nil

@@ -27,7 +27,8 @@ import (
 // program. For a revert command, it runs instead of the program. Because the revert is not part of the program, it runs even after a
 // failure that aborts the program.
 
-// afterFailure marks the versions that a failed stage has deployed as unhealthy. It returns the revert that the stage asks for, or nil.
+// afterFailure handles a failed stage by marking the versions that it deployed as unhealthy. If the stage is configured to revert on
+// failure, afterFailure returns the revert to perform. Otherwise it returns nil.
 func (t *turn) afterFailure(ctx context.Context) (*replaylog.Revert, error) {
 	failure := t.summary.Failure
 	if failure == nil || failure.Stage == "" || t.order.Start == nil || strings.HasSuffix(failure.Reason, "."+alarmWasFiring) {
@@ -64,8 +65,8 @@ func (t *turn) begunIn(stage int, stepType string) (targets []spec.Target) {
 	return targets
 }
 
-// revertOf returns the revert that rolls stacks back from this rollout's version. It skips the environments that the version has not
-// changed.
+// revertOf returns a revert that undoes this rollout's changes to the given stacks. It skips environments in which the rollout's version
+// changed nothing.
 func (t *turn) revertOf(ctx context.Context, targets []spec.Target) (*replaylog.Revert, error) {
 	revert := &replaylog.Revert{}
 	for len(targets) > 0 {
@@ -126,8 +127,8 @@ func (e *Engine) returnWork(ctx context.Context, o *spec.Order, r spec.Return) (
 
 func returnKey(i int) string { return fmt.Sprint("revert/", i) }
 
-// revert continues the revert. It returns the step to wait for, or nil when the revert has ended. If one environment
-// fails to revert, the others are still reverted.
+// revert advances a revert that is in progress. It returns the state machine's next step, or nil when the revert has ended. If one
+// environment fails to revert, the others are still reverted.
 func (t *turn) revert(ctx context.Context) (*step, error) {
 	r := t.j.Revert
 	for r.Open() {

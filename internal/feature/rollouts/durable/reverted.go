@@ -10,8 +10,8 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/rollout"
 )
 
-// revertedBefore describes the environments that this rollout deployed before the given position and that have since
-// been reverted. It leaves out the stacks that a later step deploys again.
+// revertedBefore describes the environments that this rollout deployed and that have since been reverted. It considers only steps before
+// the given position in the flow. It omits stacks that a later step deploys again.
 func (e *Engine) revertedBefore(ctx context.Context, o *spec.Order, position []int) ([]string, error) {
 	if o.Start == nil {
 		return nil, nil
@@ -28,7 +28,7 @@ func (e *Engine) revertedBefore(ctx context.Context, o *spec.Order, position []i
 	return slices.DeleteFunc(slices.Compact(found), func(sentence string) bool { return sentence == "" }), err
 }
 
-// revertedBeforeApproval is revertedBefore for an approval request.
+// revertedBeforeApproval is like revertedBefore, but takes the position from an approval request.
 func (e *Engine) revertedBeforeApproval(ctx context.Context, o *spec.Order, request rollout.Data) ([]string, error) {
 	if request.Reply == eventlog.RevertReply {
 		return nil, nil

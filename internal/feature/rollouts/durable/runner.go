@@ -25,14 +25,15 @@ type Executions interface {
 // ErrNotStarted means that there is no execution with the given name.
 var ErrNotStarted = errors.New("the execution was not started")
 
-// runner records which execution runs a rollout. It is stored only while the rollout is open, so the secrets in it are deleted when the
-// rollout ends.
+// runner records which state machine execution is assigned to a rollout. It is stored only while the rollout is open, so the secrets in it
+// are deleted when the rollout ends.
 type runner struct {
-	// Execution is the name of the execution, or "" until one is assigned. The name must be unguessable, because any caller that may send
-	// messages may also start executions. Holder identifies the process that started the execution.
+	// Execution is the name of the execution, or "" until one is assigned. The name must be unguessable, because anyone who is allowed to send
+	// messages to the control plane can also start executions. Holder identifies the process that started the execution.
 	Execution string `json:"execution,omitempty"`
 	Holder    string `json:"holder,omitempty"`
-	// Token is the task token of the last parked task. Awaits lists the keys of the objects whose creation wakes that task.
+	// Token is the task token with which the execution most recently began to wait. Awaits lists object keys; the execution is woken when any
+	// of those objects is created.
 	Token  string   `json:"token,omitempty"`
 	Awaits []string `json:"awaits,omitempty"`
 	Sealed []byte   `json:"sealed,omitempty"`
@@ -57,8 +58,8 @@ func (e *Engine) start(ctx context.Context, id, name string) error {
 	return e.Executions.Start(ctx, name, []byte(`{"rollout":"`+id+`","turn":0}`))
 }
 
-// ensureRunning starts the runner's execution if necessary, and wakes it if a signal has arrived. If the execution has ended, it returns
-// the final status.
+// ensureRunning starts the execution recorded in c if necessary, and wakes it if an approval decision or a stop request has arrived. If
+// the execution has ended, ensureRunning returns its final status.
 func (e *Engine) ensureRunning(ctx context.Context, id string, c *runner) (string, error) {
 	status, err := e.Executions.Ending(ctx, c.Execution)
 	switch {
@@ -90,8 +91,8 @@ func (e *Engine) Reconcile(ctx context.Context, id string) error {
 	return e.takeOver(ctx, id, c, etag)
 }
 
-// Sweep reconciles the open rollouts that have events in this engine's run log. The others belong to --direct or to another control plane
-// with the same state bucket. Sweep continues after an error.
+// Sweep calls Reconcile for each open rollout that has events in this engine's run log. Rollouts without such events were started with
+// --direct or by another control plane that shares the state bucket. Sweep continues after an error.
 func (e *Engine) Sweep(ctx context.Context) error {
 	infos, err := e.Runs.Objects.List(ctx, openPrefix)
 	for _, info := range infos {
@@ -131,15 +132,16 @@ func (e *Engine) Resume(ctx context.Context, id string, ready func() error) (boo
 	return true, e.takeOver(ctx, id, c, etag)
 }
 
-// idle reports whether the runner is waiting for a decision that has not been made. An idle runner has no more events to emit until the
-// decision arrives.
+// idle reports whether the rollout's execution is waiting for an approval decision that has not been made. An idle execution emits no more
+// events until the decision arrives.
 func (e *Engine) idle(ctx context.Context, id string, c *runner) bool {
 	signaled, err := e.signaled(ctx, c)
 	return err == nil && !signaled && slices.ContainsFunc(c.Awaits, func(key string) bool { return key != stopKey(id) })
 }
 
-// park stores the token of a task that waits for a signal, and then checks for signals. The sender of a signal does the reverse: it writes
-// the signal and then reads the token. At least one side therefore sees both the token and the signal, so no wake-up is lost.
+// park stores the task token of an execution that waits for a signal (an approval decision or a stop request), and then checks for
+// signals. The sender of a signal does the reverse: it writes the signal and then reads the token. At least one side therefore sees both
+// the token and the signal, so no wake-up is lost.
 func (e *Engine) park(ctx context.Context, in Input) error {
 	c, etag, err := read[runner](ctx, e, openKey(in.Rollout))
 	if err != nil {
@@ -169,7 +171,7 @@ func (e *Engine) park(ctx context.Context, in Input) error {
 	return e.wakeIfSignaled(ctx, c)
 }
 
-// wakeIfSignaled wakes the runner's parked task if an object that it awaits exists.
+// wakeIfSignaled wakes the waiting execution if any of the objects listed in c.Awaits exists.
 func (e *Engine) wakeIfSignaled(ctx context.Context, c *runner) error {
 	if signaled, err := e.signaled(ctx, c); err != nil || !signaled {
 		return err

@@ -63,7 +63,7 @@ func (t *turn) deployAll(ctx context.Context, c builtin.Call) (any, error) {
 		p := t.progress(j.key)
 		failed := map[string]*spec.Failure{}
 		for _, target := range j.work.Targets {
-			// A deployment can fail after it has deployed all its stacks. The step has to fail then too.
+			// A deployment can fail even after all its stacks were deployed. In that case, mark every service as failed so that the step fails too.
 			if p.Failure != nil && (!slices.Contains(p.Deployed, target.Service) || len(p.Deployed) == len(j.work.Targets)) {
 				failed[target.Service] = p.Failure
 			}
@@ -100,7 +100,7 @@ func (t *turn) startingStates(ctx context.Context, j job) ([]observed, error) {
 	})
 }
 
-// submit submits the run of a job. states are the states of its stacks.
+// submit submits the run for a job. The last argument holds the current state of each stack in the job.
 func (t *turn) submit(ctx context.Context, j job, p *replaylog.Job, states []observed) (runlog.Header, error) {
 	req, err := t.request(ctx, j.work, p.Run)
 	if err != nil {
@@ -177,7 +177,7 @@ func (t *turn) request(ctx context.Context, w builtin.Work, runID string) (run.R
 	return req, nil
 }
 
-// stacksByPlace returns pointers to the stacks of a request.
+// stacksByPlace indexes the stacks of a request by StackRef. The values point into req.Stacks.
 func stacksByPlace(req run.Request) map[runlog.StackRef]*request.Stack {
 	stacks := make(map[runlog.StackRef]*request.Stack, len(req.Stacks))
 	for i, s := range slices.Backward(req.Stacks) {
@@ -259,8 +259,8 @@ func (t *turn) claimAll(ctx context.Context, w builtin.Work, req run.Request, st
 	return "", pause(kindPark, pollInterval) // a run can wait for only one other run
 }
 
-// recordResult updates the version records of the stacks that a closed run has worked on. If the run's plan was not shown to anyone,
-// recordResult also reports the plan's warnings.
+// recordResult updates the version record of each stack in a finished run. If the run's plan was not shown to anyone, recordResult also
+// reports the plan's warnings.
 func (t *turn) recordResult(ctx context.Context, j job, p *replaylog.Job, h runlog.Header) error {
 	if j.work.Command == runlog.CommandPlan || j.work.Options.Task != nil && h.Result != runlog.ResultFailed {
 		return nil
@@ -304,7 +304,7 @@ func (t *turn) succeededStacks(ctx context.Context, w builtin.Work, h runlog.Hea
 	return succeeded, nil
 }
 
-// childRuns returns the headers of the runs that the operations of a run have started.
+// childRuns returns the headers of the child runs that the given run has started.
 func (e *Engine) childRuns(ctx context.Context, runID string) ([]runlog.Header, error) {
 	ops, err := e.Runs.Log.Ops(ctx, runID)
 	if err != nil {
@@ -357,7 +357,7 @@ func (t *turn) recordStack(ctx context.Context, w builtin.Work, stack runlog.Sta
 	})
 }
 
-// maxWarnings is how many warnings of one job become events of the rollout.
+// maxWarnings is the maximum number of warnings per job that are emitted as rollout events.
 const maxWarnings = 20
 
 // reportWarnings emits the warnings of a job's run. It skips warnings that an earlier run of the same job already reported.

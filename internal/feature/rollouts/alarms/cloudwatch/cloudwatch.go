@@ -36,8 +36,8 @@ type API interface {
 	sdk.DescribeAlarmHistoryAPIClient
 }
 
-// Reader returns a reader that uses the account, region and role of the given Acting. The config function returns the AWS configuration
-// for an account and region.
+// Reader returns an alarm reader for the account, region and IAM role that the second argument specifies. The config function returns the
+// AWS configuration for an account and region.
 func Reader(config func(account, region string) aws.Config, as acting.Acting) alarms.Reader {
 	// The SDK's default protocol for CloudWatch is CBOR. Like Slipway's CloudWatch provider, this client uses JSON, which the AWS emulators
 	// also support.

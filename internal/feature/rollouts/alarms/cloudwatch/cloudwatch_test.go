@@ -35,7 +35,7 @@ func (c change) time() *time.Time { return aws.Time(since.Add(time.Duration(c.mi
 // alarm. Every response page has one item.
 type account struct {
 	alarms map[string][]change
-	// summariesOnly leaves out HistoryData, whose format AWS does not document.
+	// summariesOnly is true if responses should omit HistoryData, whose format AWS does not document.
 	summariesOnly bool
 	historyErr    error
 }
@@ -49,7 +49,7 @@ func listed(name string, wanted []types.AlarmType) bool {
 }
 
 func page[T any](all []T, token *string) (items []T, next *string) {
-	at, _ := strconv.Atoi(aws.ToString(token)) // the first page has no token
+	at, _ := strconv.Atoi(aws.ToString(token)) // the token for the first page is empty, which yields index 0
 	if at+1 < len(all) {
 		next = aws.String(strconv.Itoa(at + 1))
 	}
@@ -154,7 +154,7 @@ func (s status) Do(r *http.Request) (*http.Response, error) {
 	return &http.Response{StatusCode: int(s), Header: http.Header{}, Body: http.NoBody, Request: r}, nil
 }
 
-// A rollout fails on diag.Diagnostics, and retries any other error.
+// The error type matters: a rollout treats diag.Diagnostics as a permanent failure, and retries after any other error.
 func TestOnlyADenialIsPermanent(t *testing.T) {
 	for code, permanent := range map[status]bool{http.StatusForbidden: true, http.StatusServiceUnavailable: false} {
 		config := func(_, region string) aws.Config {

@@ -16,13 +16,15 @@ import (
 type Receiver struct {
 	Rollout, Token string
 	Expired        bool
-	// States holds the state of "rollout", of each known environment and of each known "environment/service". "" means pending.
+	// States holds the current states of the rollout and its parts. A key is the literal "rollout", an environment name, or a name of the form
+	// ENVIRONMENT/SERVICE. An empty value means pending.
 	States map[string]string
 
 	// Events lists the types of the accepted events, without their prefix and without redeliveries. Data holds their data.
 	Events []string
 	Data   []map[string]any
-	// Changes lists the changes to States. Gates lists the positions that waited for approval. Channels maps channels to tokens.
+	// Changes lists the changes to States. Gates lists the positions in the flow at which the rollout waited for approval. Channels maps the
+	// reply channel of each approval request to its token.
 	Changes, Gates []string
 	Channels       map[string]string
 
@@ -163,7 +165,7 @@ func (r *Receiver) take(m message) {
 	r.move("rollout", map[string]string{"step_failed": "failed", "stage_failed": "failed", "rollout_succeeded": "completed"}[event])
 }
 
-// move changes the state of a known item, unless the item has reached a final state.
+// move updates an existing entry in r.States, unless the entry is already in a final state.
 func (r *Receiver) move(what, to string) {
 	if from, known := r.States[what]; known && to != "" && to != from && slices.Contains([]string{"", "in_progress", "deploying"}, from) {
 		r.States[what] = to
