@@ -1,5 +1,6 @@
-// Package approval stores the approval request of a run for which an admission rule requires approval. The request has the plan to approve
-// and the reviews received so far. The engine writes the request and waits. Package admission decides who may review the request.
+// Package approval stores approval requests. A run gets a request when a rule in the admission policy requires approval. The request
+// contains the plan to approve and the reviews received so far. The engine writes the request and waits. Package admission decides who may
+// review the request.
 package approval
 
 import (
@@ -19,10 +20,10 @@ import (
 
 // Request is a run's approval request, stored at slipway/runs/{id}/approval.json. Only its reviews change after it is stored.
 type Request struct {
-	// Stacks lists the stacks that need approval. It is empty if the rules require approval for none of the changes in the plan.
+	// Stacks lists the stacks that need approval. It is empty if no change in the plan needs approval under the admission rules.
 	Stacks  []runlog.StackRef `json:"stacks"`
 	Expires time.Time         `json:"expires"`
-	// Plans are the redacted plans of a deploy, destroy or rollback. Task is the dry run of any other command.
+	// Plans holds the redacted plans of a deploy, destroy or rollback. For any other command, Task holds the result of a dry run instead.
 	Plans   []plan.StackView   `json:"plans,omitempty"`
 	Task    request.TaskReport `json:"task,omitzero"`
 	Reviews []runlog.Review    `json:"reviews,omitempty"`
@@ -40,7 +41,8 @@ const (
 type Decision struct {
 	Verdict string `json:"verdict,omitempty"`
 	Comment string `json:"comment,omitempty"`
-	// Digest, if set, is the Request.Digest that the reviewer has seen. The control plane refuses the approval if the digests differ.
+	// Digest, if set, is the Request.Digest that the reviewer has seen. The control plane refuses the approval if the current request has a
+	// different digest.
 	Digest string `json:"digest,omitempty"`
 }
 

@@ -1,5 +1,5 @@
 // Package audit keeps the audit trail: one record for each finished run, in the state bucket. A record is the run's header without its
-// diagnostics. It is written once, nothing deletes it, and the callers of a control plane can't reach it.
+// diagnostics. Records are written once and never deleted. The callers of a control plane have no direct access to them.
 //
 // Read-only commands are recorded in a separate part of the trail, because the console sends thousands of them a day.
 package audit
@@ -22,13 +22,14 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/runlog"
 )
 
-// Prefix is where the records are stored, except those of read-only commands.
+// Prefix is the S3 key prefix of the audit records. Read-only commands use a different prefix.
 var Prefix = layout.Audit.Prefix()
 
 // reads lists the read-only commands.
 var reads = []runlog.Command{tasks.StatePull, tasks.StateVersions, tasks.StateList, tasks.StackView, tasks.Audit}
 
-// FileOf returns the bucket layout entry for a command's audit records. Read-only commands have a separate entry.
+// FileOf returns the layout.Entry that defines where a command's audit records are stored in the bucket. Read-only commands have a
+// separate location.
 func FileOf(command runlog.Command) *layout.Entry {
 	if slices.Contains(reads, command) {
 		return layout.AuditOfRead
@@ -101,7 +102,7 @@ func (f Filter) list(ctx context.Context, objects objectstore.Store, folder stri
 		files = append(files, layout.AuditOfRead)
 	}
 	var found []objectstore.Info
-	names := map[string]string{} // Without their prefixes, the keys sort by time.
+	names := map[string]string{} // names holds each key without its prefix. In that form, the keys sort by time.
 	for _, file := range files {
 		infos, err := objects.List(ctx, file.Prefix()+folder)
 		if err != nil {

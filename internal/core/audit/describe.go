@@ -18,8 +18,8 @@ func OptionNames(o request.Options) []string {
 		names = append(names, "dryRun")
 	}
 	o.Task = nil
-	o.Outline = false // The CLI sets this option without the user asking for it.
-	o.Context = ""    // The CLI always sends this option.
+	o.Outline = false // Omit this option, because the CLI sets it automatically.
+	o.Context = ""    // Omit this option, because the CLI always sends it.
 	if o.Group.Preview {
 		names = append(names, "preview")
 	}
@@ -27,7 +27,7 @@ func OptionNames(o request.Options) []string {
 		names = append(names, "prune")
 	}
 	if o.Concurrency == plan.MapWidth {
-		o.Concurrency = 0 // the command line always sends the default
+		o.Concurrency = 0 // Omit the default value, which the CLI sends even if the user did not set the option.
 	}
 	if o.Stacks == request.StacksAtOnce {
 		o.Stacks = 0
@@ -40,7 +40,7 @@ func OptionNames(o request.Options) []string {
 
 var commitPattern = lazy.Regexp(`^[0-9a-f]{7,64}(-dirty)?$`)
 
-// Commit returns a git commit in lower case, or "" if the text is not a valid commit.
+// Commit returns a git commit hash in lower case, or "" if text is not a valid hash.
 func Commit(text string) string {
 	if text = strings.ToLower(strings.TrimSpace(text)); commitPattern().MatchString(text) {
 		return text

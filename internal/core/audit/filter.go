@@ -10,9 +10,9 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/runlog"
 )
 
-// Filter selects runs. An empty field selects all.
+// Filter selects runs from the audit trail. An empty field matches every run.
 type Filter struct {
-	// RunID selects one run, and then Since is not needed.
+	// RunID selects a single run. If RunID is set, the Since field is not needed.
 	RunID string    `json:"runId,omitempty"`
 	Since time.Time `json:"since,omitzero"`
 	Until time.Time `json:"until,omitzero"`
@@ -54,13 +54,13 @@ func (f Filter) Matches(h runlog.Header) bool {
 		begins(a.Commit, f.Commit) && begins(a.Assembly, f.Assembly)
 }
 
-// firstRecord is a time before every record.
+// firstRecord is the lower bound for searches. No audit record is older.
 var firstRecord = time.Date(2026, time.January, 1, 0, 0, 0, 0, time.UTC)
 
-// folders returns the folders of the trail that can have matching records, newest first.
+// folders returns the date-based key prefixes under which matching records may be stored, newest first.
 func (f Filter) folders(now time.Time) (list []string) {
 	if f.RunID != "" {
-		// A run is admitted within a day of the time in its ID.
+		// Records are stored by admission time, which is within a day of the timestamp in the run ID. Search the adjacent days too.
 		day, err := time.Parse("20060102", f.RunID[:min(len(f.RunID), 8)])
 		if err != nil {
 			return nil

@@ -26,15 +26,15 @@ func (s Subject) Accepted(live map[string]any, properties []string) *state.Resou
 	return &accepted
 }
 
-// Completed returns the resource with its baseline completed: the live value of each recordable Gap is added. Drifted values are not
-// accepted into the baseline.
+// Completed returns the resource after filling the gaps in its baseline. For each Gap that has Recordable set, it adds the property's live
+// value. It does not copy drifted values into the baseline.
 func (s Subject) Completed(live map[string]any, gaps []Gap) *state.Resource {
 	completed := *s.Resource
 	baseline := map[string]any{}
 	complete, _ := s.Baseline()
 	for name, was := range s.ObservedProperties {
-		// Drop a baseline property that another tool recorded but Slipway does not read. If it stayed in a complete baseline, drift detection
-		// would report it as removed.
+		// Drop a property that another tool recorded in the baseline but that Slipway does not read. Once the baseline is marked complete, drift
+		// detection would otherwise report the property as removed.
 		_, returned := live[name]
 		foreign := !complete && !returned && s.Properties[name] == nil && s.Unread[name] == "" && !s.knownUnset(name)
 		if !foreign || off(s.shape().normalize([]string{name}, was)) {
@@ -59,7 +59,7 @@ func (s Subject) Completed(live map[string]any, gaps []Gap) *state.Resource {
 	return &completed
 }
 
-// Update has the previous and the desired properties of the provider request that reverts drift.
+// Update describes a provider request that reverts drift. It holds the previous and the desired properties.
 type Update struct {
 	Previous map[string]any `json:"previous"`
 	Desired  map[string]any `json:"desired"`
@@ -92,9 +92,9 @@ func (s Subject) Revert(live map[string]any, properties []string) Update {
 	return u
 }
 
-// baseline returns the baseline of a property in a form that can be sent. It returns the template's value instead in
-// four cases: the baseline lacks the property, the two values are equivalent, the baseline's value is entirely
-// redacted, or the property has write-only parts.
+// baseline returns a property's baseline value in a form that can be sent to AWS. It returns the template's value instead in four cases:
+// the baseline lacks the property, the baseline and template values are equivalent, the baseline value is entirely redacted, or the
+// property has write-only parts.
 func (s Subject) baseline(name string) any {
 	t := s.shape()
 	path := []string{name}

@@ -45,8 +45,8 @@ func (s Subject) withAdjustedIndexes(name string, value, live any) any {
 	return indexes
 }
 
-// minorUpgrade reports whether a property is a database engine version that differs from the baseline only in the minor version, on a
-// database that RDS upgrades automatically. RDS can't go back to an earlier version.
+// minorUpgrade reports whether the change to a property can be explained by an automatic minor version upgrade in RDS. That requires
+// automatic upgrades to be enabled, and the engine's major version to match the baseline. RDS can't go back to an earlier version.
 func (s Subject) minorUpgrade(name string, live map[string]any) bool {
 	if name != "EngineVersion" || !resourcetype.UpgradesMinorVersions(s.ResourceType) || text(live["AutoMinorVersionUpgrade"]) != text(true) {
 		return false

@@ -69,8 +69,9 @@ func (s Subject) attached(name string, v any) (own any, others []any) {
 	}), others
 }
 
-// createdBy reports whether resource r added a list item. That is the case if the item is r's ID, a group to which r adds users, or an
-// object whose fields are all properties of r. If r is a custom resource, a managed policy that appears in its properties also counts.
+// createdBy reports whether resource r added the given item to another resource's list property. The item counts as added by r if it is
+// r's physical ID, a group to which r adds users, or an object whose fields are all properties of r. If r is a custom resource, a managed
+// policy ARN that appears in r's properties also counts.
 func createdBy(item any, r *state.Resource) bool {
 	fields, ok := item.(map[string]any)
 	if !ok {

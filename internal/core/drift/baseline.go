@@ -14,14 +14,15 @@ import (
 // AlsoRead lists the properties that drift detection asks the provider to read even if the template does not set them.
 func (s Subject) AlsoRead() []string {
 	if s.byCloudControl() {
-		return nil // Cloud Control always returns the whole model.
+		return nil // There is nothing extra to request, because Cloud Control always returns all properties.
 	}
 	return resourcetype.Of(s.ResourceType).InitiallyUnset
 }
 
 func (s Subject) byCloudControl() bool { return s.ProvisionedBy == "cc-api" }
 
-// knownUnset reports whether a property that is missing from the baseline was unset, as opposed to not read.
+// knownUnset reports whether a property is missing from the baseline because it was not set in AWS, and not because the provider did not
+// read it.
 func (s Subject) knownUnset(name string) bool {
 	if slices.Contains(resourcetype.Of(s.ResourceType).AccessLists, name) {
 		return true
@@ -76,7 +77,8 @@ func AfterUpdate(before, after *state.Resource, drifted, unread []string) {
 		return
 	}
 	u := update{Subject: Subject{Resource: before}, sentBefore: before.ResolvedProperties(), sent: after.ResolvedProperties()}
-	// Cloud Control returns properties that an SDK provider does not, so their absence from the old baseline means nothing.
+	// Check whether the same kind of provider read the resource before and after the update. Cloud Control returns more properties than an SDK
+	// provider, so after a switch, a property that is missing from the old baseline was not necessarily unset.
 	sameReader := u.byCloudControl() == Subject{Resource: after}.byCloudControl()
 	t := u.shape()
 	baseline := maps.Clone(live)
@@ -113,7 +115,7 @@ func (u update) baselineOf(name string, was, now any) any {
 	written := text(u.sentBefore[name]) != text(sent) || slices.Contains(u.UnsettledProperties, name)
 	switch {
 	case was != nil && redacted(now) && !redacted(was):
-		return now // The old baseline may contain a value that is now known to be secret.
+		return now // Use the redacted live value, because the old baseline may contain the secret in plain text.
 	case t.isTags([]string{name}) && u.ObservedProperties != nil:
 		return u.mergeTags(name, was, now)
 	case written && slices.Contains(itemLists, name):
@@ -128,7 +130,8 @@ func (u update) baselineOf(name string, was, now any) any {
 	return was
 }
 
-// mergeTags keeps the baseline of each tag that the update did not write. Providers add and remove tags one by one.
+// mergeTags returns the new baseline of a tags property. Tags that the update did not write keep their old baseline, because providers add
+// and remove tags one by one.
 func (u update) mergeTags(name string, was, now any) any {
 	old := tagsByKey(was)
 	live := tagsByKey(now)
@@ -176,8 +179,8 @@ func tagsByKey(v any) map[string]any {
 	return byKey
 }
 
-// mergeItems keeps the baseline of the items that the update did not write. Providers add and remove policies and rules one by one, so
-// an item that somebody added outside of Slipway survives the update.
+// mergeItems returns the new baseline of a list property. Items that the update did not write keep their old baseline. Providers add and
+// remove policies and rules one by one, so an item that somebody added outside of Slipway survives the update.
 func (u update) mergeItems(name string, was, now any) any {
 	t := u.shape()
 	path := []string{name, "*"}
@@ -193,7 +196,7 @@ func (u update) mergeItems(name string, was, now any) any {
 	}
 	for _, want := range sent {
 		if (len(old) == 0 || !among(sentBefore, want)) && !slices.ContainsFunc(live, func(item any) bool { return t.satisfies(path, want, item) }) {
-			return now // AWS returns the new item in a different form, so it can't be distinguished from an item that was added outside of Slipway.
+			return now // Use the whole live list. AWS has reformatted the new item, so it can't be distinguished from an item added outside of Slipway.
 		}
 	}
 	merged := slices.DeleteFunc(slices.Clone(live), func(item any) bool { return !declared(sent, item) && !among(old, item) })

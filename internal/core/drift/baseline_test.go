@@ -7,7 +7,7 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/state"
 )
 
-// created returns a resource as a deploy records it after its creation.
+// created returns a Subject for a newly created resource, with the state entry that a deploy would store.
 func created(t *testing.T, typeName, sent, observed string, unread ...string) Subject {
 	s := Subject{Resource: subject(t, typeName, sent, observed).Resource}
 	s.PhysicalID = "the-id"
@@ -15,7 +15,8 @@ func created(t *testing.T, typeName, sent, observed string, unread ...string) Su
 	return s
 }
 
-// outcome lists the paths of the differences, and then the gaps with their reasons.
+// outcome compares s with the live properties and summarizes the result: first the paths that differ, then each property that was not
+// compared, with the reason.
 func outcome(s Subject, live map[string]any) string {
 	found, gaps := s.Compare(live)
 	var parts []string

@@ -1,5 +1,5 @@
-// Package drift compares a live resource with its baseline, and maintains that baseline. It does no I/O, and the live models that it
-// receives have their secrets redacted.
+// Package drift compares a resource's current properties in AWS (the live model) with their expected values (the baseline), and maintains
+// that baseline. It does no I/O. Secrets are already redacted in the live models that it receives.
 //
 // The baseline is the model that was read after the resource was created. An update refreshes the baseline only for the properties that
 // the update changes, and `drift --accept` refreshes it for the rest. If the template sets a property that the baseline lacks, the
@@ -49,17 +49,18 @@ type Subject struct {
 	// Dependents has the resources of the same stack that depend on this resource, and the resources of other stacks that are attached to it
 	// (see AttachedTo). Changes that they make to this resource are not drift.
 	Dependents []*state.Resource
-	// Unread maps each property that is wholly or partly missing from the live model to the reason.
+	// Unread explains why properties are wholly or partly missing from the live model. The key is the property name, and the value is the
+	// reason.
 	Unread map[string]string
 }
 
-// Gap is a property that was not compared.
+// Gap describes a property that drift detection could not compare.
 type Gap struct {
 	Property string `json:"property"`
 	Reason   string `json:"reason"`
 	// Recordable is true if `drift --accept` adds the property to the baseline, so that it is compared from then on.
 	Recordable bool `json:"recordable,omitempty"`
-	// Actual is the live value of a recordable property.
+	// Actual is the property's live value. It is set only if Recordable is true.
 	Actual any `json:"actual,omitempty"`
 }
 
@@ -138,7 +139,7 @@ func (s Subject) compare(name string, live map[string]any) ([]Difference, Gap) {
 	return differences(nil, name, was, now), Gap{}
 }
 
-// added compares a property that neither the template nor the baseline has.
+// added checks a property that is set in AWS but is in neither the template nor the baseline.
 func (s Subject) added(name string, now any) ([]Difference, Gap) {
 	if _, unread := s.Baseline(); off(now) && !slices.Contains(unread, name) {
 		return nil, Gap{}
@@ -201,12 +202,12 @@ func (s Subject) asSent(name string, live any) bool {
 	return sent != nil && text(sent) == text(t.normalize(path, live))
 }
 
-// same reports whether two values of a property mean the same.
+// same reports whether two values of a property are equivalent.
 func (s shape) same(name string, a, b any) bool {
 	return text(s.normalize([]string{name}, a)) == text(s.normalize([]string{name}, b))
 }
 
-// satisfies reports whether a live value has everything that was sent. AWS may have filled in more.
+// satisfies reports whether a live value contains everything that was sent to AWS. Extra fields that AWS filled in are allowed.
 func (s shape) satisfies(path []string, sent, live any) bool {
 	return covers(s.normalize(path, sent), s.normalize(path, live))
 }

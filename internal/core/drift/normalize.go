@@ -15,17 +15,17 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/secret"
 )
 
-// managed matches the fields that AWS maintains itself, even if no schema says so.
+// managed matches the names of fields that AWS maintains itself, such as CreationDate, even if the schema does not mark them as read-only.
 var managed = lazy.Regexp(`^(Creat(ion|ed?)(Date|Time|Timestamp|At)|Last(Modified|Updated?)(Date|Time|Timestamp|At|By)?|(Updated|Modified)At|OwnerId|RevisionId)$`)
 
-// identifier matches an ARN or an ID in the style of EC2.
+// identifier matches an ARN or an EC2-style ID, such as sg-0123abcd.
 var identifier = lazy.Regexp(`^(arn:|[a-z]+-[0-9a-f]{8,17}$)`)
 
 // foreignTag matches the keys of the tags that AWS, Slipway and cdkd put on resources. AmazonECSManaged is the tag that an ECS capacity
 // provider puts on its Auto Scaling group.
 var foreignTag = lazy.Regexp(`^((aws|slipway|cdkd):|AmazonECSManaged$)`)
 
-// shape interprets values with the schema of their resource type.
+// shape wraps the schema of a resource type, with methods that normalize and compare property values.
 type shape struct{ *schema.Type }
 
 func below(path []string, name string) []string { return append(slices.Clip(path), name) }
@@ -45,7 +45,7 @@ func (s shape) ignored(path []string) bool {
 		return len(s.Properties) > 0 || managed().MatchString(path[0])
 	}
 	if len(path) > 1 && s.At(path) == nil && !s.isTags(path[:1]) {
-		// Another tool's baseline may have fields of the service's API that the schema lacks.
+		// A baseline written by another tool may contain fields that exist in the service's API but not in the resource schema.
 		if parent := s.At(path[:len(path)-1]); parent != nil && parent.Kind == schema.KindObject && path[len(path)-1] != "*" {
 			of := s.Definitions[parent.Ref]
 			return of != nil && !of.Open && len(of.Properties) > 0
@@ -84,7 +84,7 @@ func (s shape) normalizeObject(path []string, v map[string]any) any {
 	out := map[string]any{}
 	for name, field := range v {
 		if s.isReplica(path) && off(field) {
-			continue // Ignore a replica's disabled features. A deploy doesn't read features that the template omits, but drift detection does.
+			continue // Skip the disabled features of a global table replica. If the template omits a feature, drift detection reads it but a deploy doesn't.
 		}
 		if field = s.normalize(below(path, name), field); field != nil && !(s.isTags(path) && foreignTag().MatchString(name)) {
 			out[name] = field
@@ -105,7 +105,7 @@ func (s shape) normalizeList(path []string, v []any) any {
 	switch {
 	case len(out) == 0:
 		return nil
-	case len(out) == 1 && policy: // IAM treats a list of one item as that item.
+	case len(out) == 1 && policy: // In an IAM policy, ["x"] is equivalent to "x".
 		return out[0]
 	case !policy && !s.unordered(path, v):
 		return out
@@ -152,7 +152,7 @@ func tags(list []any) (map[string]any, bool) {
 	return byKey, true
 }
 
-// text returns the same string for normalized values that mean the same, such as 5, 5.0 and "5".
+// text encodes a normalized value as a string for comparison. Equivalent values, such as 5, 5.0 and "5", give the same string.
 func text(v any) string {
 	body, _ := json.Marshal(secret.Leaves(v, func(leaf any) any { // All leaves are strings, so this can't fail.
 		if n, ok := leaf.(json.Number); ok && strings.ContainsAny(string(n), ".eE") {

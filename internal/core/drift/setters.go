@@ -8,8 +8,9 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/state"
 )
 
-// setBy returns the type of a managed resource that sets the given property, or "" if there is none. A custom resource is assumed to set
-// the property if its input mentions both this resource and the property, as the parameters of an AwsCustomResource do.
+// setBy looks for another managed resource that sets the given property on this resource. It returns the other resource's type, or "" if
+// there is none. A custom resource is assumed to set the property if its input mentions both this resource and the property, as the
+// parameters of an AwsCustomResource do.
 func (s Subject) setBy(name string) string {
 	for _, r := range s.Dependents {
 		if sets := resourcetype.Of(r.ResourceType).Sets; sets.Target != "" {
@@ -23,8 +24,8 @@ func (s Subject) setBy(name string) string {
 	return ""
 }
 
-// mayBeAddedBy returns the possible source of a property that neither the template nor the baseline has: "AWS" or a resource type. It
-// returns "" if the property can only have been added outside of Slipway. Any plausible source is accepted, because a revert would
+// mayBeAddedBy guesses who set a live property that is in neither the template nor the baseline. It returns "AWS" or the type of another
+// resource, or "" if the property can only have been added outside of Slipway. Any plausible source is accepted, because a revert would
 // otherwise remove the property.
 func (s Subject) mayBeAddedBy(name string) string {
 	facts := resourcetype.Of(s.ResourceType)
@@ -33,7 +34,7 @@ func (s Subject) mayBeAddedBy(name string) string {
 		return "AWS"
 	}
 	if slices.Contains(itemLists, name) || s.shape().isTags([]string{name}) {
-		return "" // The list items that belong to other resources have already been removed.
+		return "" // No other resource explains these list items, because the items of other resources have already been filtered out.
 	}
 	service := s.ResourceType[:strings.LastIndex(s.ResourceType, ":")+1]
 	for _, r := range s.Dependents {

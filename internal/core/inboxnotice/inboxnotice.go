@@ -1,6 +1,6 @@
-// Package inboxnotice lets the trigger function tell the planner about an upload to an inbox. Any caller can write an execution's input,
-// so the planner trusts only the notice that the trigger has stored in the state bucket. A notice is kept until its run has ended, so that
-// the janitor can find an upload whose execution was never started.
+// Package inboxnotice lets the trigger Lambda function tell the planner that an app was uploaded to an inbox. Any caller can supply the
+// input of a Step Functions execution, so the planner trusts only the notice that the trigger has stored in the state bucket. A notice is
+// kept until its run has ended, so that the janitor function can find an upload whose execution was never started.
 package inboxnotice
 
 import (
@@ -16,12 +16,12 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/runlog"
 )
 
-// Prefix is where the notices are stored.
+// Prefix is the S3 key prefix of the notices.
 var Prefix = layout.InboxNotice.Prefix()
 
 // Notice is one upload to an inbox.
 type Notice struct {
-	// Plane is the ARN of the run state machine. Several control planes can share a state bucket.
+	// Plane identifies the control plane, because several can share a state bucket. It is the ARN of the state machine that executes runs.
 	Plane     string           `json:"plane"`
 	Execution execution.Upload `json:"execution"`
 	Uploader  runlog.Uploader  `json:"uploader"`
@@ -59,7 +59,7 @@ func Read(ctx context.Context, objects objectstore.Store, runID string) (*Notice
 	return &n, nil
 }
 
-// Before returns the IDs of the runs whose notices were stored before a time.
+// Before returns the run IDs of the notices that were stored before t.
 func Before(ctx context.Context, objects objectstore.Store, t time.Time) (runIDs []string, err error) {
 	infos, err := objects.List(ctx, Prefix)
 	if err != nil {

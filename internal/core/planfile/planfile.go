@@ -91,7 +91,7 @@ func (f File) CheckTarget(account, region string, simulated bool) error {
 	}}
 }
 
-// CheckAccount returns an error if the plan has a stack outside the given account. An empty account allows all.
+// CheckAccount returns an error if the plan has a stack outside the given account. If account is "", nothing is checked.
 func (f File) CheckAccount(account string) error {
 	for _, v := range f.Plan {
 		if account != "" && v.Account != account {

@@ -12,7 +12,7 @@ import (
 
 // Grant is an IAM or security group change in human-readable form. Its values refer to resources by construct path.
 type Grant struct {
-	// Resource is the construct path of the resource that grants the access, or its logical ID.
+	// Resource identifies the resource that grants the access, by construct path or else by logical ID.
 	Resource string
 	diff.Broadening
 }

@@ -1,4 +1,4 @@
-// Package planrisk finds the changes of a plan that may need approval, for the command line and for the control plane.
+// Package planrisk finds the changes in a plan that may need approval. Both the CLI and the control plane use it.
 package planrisk
 
 import (
@@ -17,7 +17,7 @@ type Risks struct {
 	Broadened int
 	// Destructive are the changes that delete, replace or orphan a resource, or may do so.
 	Destructive []StackChange
-	// NotCompared are the stacks that the deploy may change and that the plan can't compare.
+	// NotCompared lists the stacks that the deploy may change, but whose changes can't be computed in advance.
 	NotCompared []NotCompared
 }
 
@@ -30,11 +30,11 @@ type StackChange struct {
 // NotCompared is a stack whose changes are not known before the deploy.
 type NotCompared struct {
 	Stack, Why string
-	// New is true for a nested stack that the deploy creates. It has no resources to lose.
+	// New is true for a nested stack that the deploy creates. Such a stack has no existing resources that the deploy could destroy.
 	New bool
 }
 
-// Of finds the risks in the plans of all stacks.
+// Of returns the risks found in the given stack plans.
 func Of(list []plan.StackView) Risks {
 	var r Risks
 	among := planaddrs.Set(list)
@@ -101,7 +101,7 @@ func (r Risks) AtRisk(matches func(diff.Change) bool) (names []string) {
 	return names
 }
 
-// Undecided returns why a stack can't be compared before the deploy, or "" if it can.
+// Undecided returns the reason why a stack's changes can't be computed before the deploy, or "" if they can.
 func Undecided(v plan.StackView) string {
 	if v.Nested != nil && v.Nested.Undecided != "" {
 		return v.Nested.Undecided

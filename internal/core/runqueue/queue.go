@@ -29,8 +29,8 @@ type Queue struct {
 
 // Position is where a run is in the queue. Both fields are 0 for a run that is not in it.
 type Position struct {
-	// Slots is the run's capacity in concurrent invocations, or 0 while it waits. Place is its place in the queue, or 0
-	// once it has capacity.
+	// Slots is the number of concurrent invocations granted to the run, or 0 while the run waits. Place is the run's place in line, or 0 once
+	// it has been granted capacity.
 	Slots, Place int
 }
 
@@ -59,13 +59,13 @@ func (list entries) position(runID string) Position {
 	}
 }
 
-// Position returns where a run is.
+// Position returns the position of a run in the queue.
 func (q Queue) Position(ctx context.Context, runID string) (Position, error) {
 	list, _, err := q.read(ctx)
 	return list.position(runID), err
 }
 
-// Join adds a run unless it is in the queue, and returns where it is.
+// Join adds a run to the queue unless it is already there, and returns the run's position.
 func (q Queue) Join(ctx context.Context, e Entry) (Position, error) {
 	return q.JoinUnlessServed(ctx, e, e.RunID)
 }
@@ -95,7 +95,8 @@ func (q Queue) Leave(ctx context.Context, runIDs ...string) error {
 	return err
 }
 
-// Prune removes the runs that ended without leaving the queue, and applies any change to Limit. It returns how many runs were waiting.
+// Prune removes the runs that ended without leaving the queue. If Limit has changed, the new value takes effect. Prune returns how many
+// runs were waiting.
 func (q Queue) Prune(ctx context.Context, ended func(runID string) (bool, error)) (waiting int, err error) {
 	list, _, err := q.read(ctx)
 	if err != nil || len(list) == 0 {

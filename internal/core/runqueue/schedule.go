@@ -1,6 +1,6 @@
-// Package runqueue limits how many operations a control plane runs at once. Capacity is counted in concurrent function invocations. A
-// deployment gets its capacity before it takes any lock, and releases the capacity whenever it has to wait for anything else. Its stacks
-// rejoin the queue when they have work again. Because those stacks hold locks, they have priority over runs that have not started.
+// Package runqueue limits how many operations a control plane runs at once. Capacity is counted in concurrent Lambda invocations. A
+// deployment is granted capacity before it takes any lock, and releases the capacity whenever it is blocked for another reason. Its stacks
+// rejoin the queue when they can continue. Because those stacks hold locks, they have priority over runs that have not started.
 //
 // Three rules keep the queue fair. Callers take turns, so that one caller's backlog does not delay the others. A
 // quarter of the capacity is reserved for small runs, which therefore never wait for large ones. Scheduled runs start
@@ -28,18 +28,18 @@ const SmallRun = 5
 // Entry is a run that has capacity or is waiting for it.
 type Entry struct {
 	RunID string `json:"runId"`
-	// Caller identifies who requested the run. Callers take turns.
+	// Caller identifies who requested the run. The queue serves callers in round-robin order.
 	Caller string `json:"caller"`
 	Class  Class  `json:"class"`
 	// Wants is how many concurrent invocations the run can use. Slots is how many it was granted, which is 0 while it
 	// waits.
 	Wants int `json:"wants"`
 	Slots int `json:"slots,omitempty"`
-	// Begun is true if the run is for one stack of a deployment that has already been granted capacity once.
+	// Begun is true if the entry is for a stack that is rejoining the queue, after its deployment was granted capacity earlier.
 	Begun bool `json:"begun,omitempty"`
 }
 
-// entries are in the order of their arrival.
+// entries lists the runs in the queue, in order of arrival.
 type entries []Entry
 
 func (list entries) index(runID string) int {
@@ -48,7 +48,7 @@ func (list entries) index(runID string) int {
 
 // waiting returns the indexes of the waiting runs, in the order in which they get capacity.
 func (list entries) waiting() []int {
-	ahead := map[string]int{} // for each caller, the number of runs that are ahead of the caller's next waiting run
+	ahead := map[string]int{} // ahead counts, for each caller, the runs that precede the caller's next waiting run.
 	for _, e := range list {
 		if e.Slots > 0 {
 			ahead[e.Caller]++
@@ -105,7 +105,7 @@ func (list entries) grant(limit int) (granted []string) {
 	for n, i := range order {
 		e := &list[i]
 		free := limit - used[Large] - used[Small] - used[Scheduled]
-		spare := min(free, max(reserved-used[Small], 0)) // the free capacity that is reserved for small runs
+		spare := min(free, max(reserved-used[Small], 0)) // spare is the unused part of the capacity reserved for small runs.
 		// Leave a share of the capacity for the runs further back in the queue and for runs that arrive later.
 		share := func(of int) int { return min(e.Wants, max(least, of/(len(order)-n+1))) }
 		switch {

@@ -12,11 +12,11 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/state"
 )
 
-// maxSiblings limits how many other stacks of the app a sidecar lists, so that the total size of the sidecars grows
-// linearly with the app.
+// maxSiblings is the maximum length of App.Siblings. Every stack stores that list in its sidecar file, so the limit keeps the total size
+// linear in the number of stacks.
 const maxSiblings = 32
 
-// App is what a stack's sidecar records about the app that deployed the stack.
+// App describes the CDK app that deployed a stack. It is stored in the stack's sidecar, the metadata file next to the state.
 type App struct {
 	// Context is the digest of the CDK context values given on the command line.
 	Context string `json:"context"`
@@ -56,13 +56,14 @@ func Names(stacks []runlog.StackRef) map[string]bool {
 	return collections.Set(collections.Map(stacks, func(s runlog.StackRef) string { return s.Name }))
 }
 
-// Unrelated reports whether it is certain that the app contained none of the named stacks. The receiver may be nil.
+// Unrelated reports whether the app is known to contain none of the given stacks. It returns false if a is nil or if a.Siblings may have
+// been truncated.
 func (a *App) Unrelated(names map[string]bool) bool {
 	return a != nil && len(a.Siblings) < maxSiblings && !slices.ContainsFunc(a.Siblings, func(s runlog.StackRef) bool { return names[s.Name] })
 }
 
-// TakenFrom reports whether the stack has moved to another app. That is the case if it once shared an app with one of the named stacks,
-// but was last deployed by an app that has none of those stacks.
+// TakenFrom reports whether the stack that stores this App has moved to another CDK app. That is the case if the stack once shared an app
+// with one of the named stacks, but was last deployed by an app that has none of those stacks.
 func (a *App) TakenFrom(names map[string]bool) bool {
 	return a.Unrelated(names) && slices.ContainsFunc(a.Left, func(s runlog.StackRef) bool { return names[s.Name] })
 }

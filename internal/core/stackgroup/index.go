@@ -21,7 +21,7 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/runlog"
 )
 
-// Group is the index's entry for one group of stacks.
+// Group describes one group of stacks in the Index file.
 type Group struct {
 	Name    string `json:"name"`
 	Preview bool   `json:"preview,omitempty"`
@@ -30,7 +30,8 @@ type Group struct {
 	// Deployed is when a preview was last deployed, and Expires is when it may be destroyed.
 	Deployed time.Time `json:"deployed,omitzero"`
 	Expires  time.Time `json:"expires,omitzero"`
-	// Plane is the control plane that has admitted a preview and will destroy it. It is empty for --local and --direct.
+	// Plane is the control plane that accepted the preview's deploy and will destroy the preview when it expires. It is empty for --local and
+	// --direct.
 	Plane   string  `json:"plane,omitempty"`
 	Cleanup Cleanup `json:"cleanup,omitzero"`
 	Stacks  []Entry `json:"stacks"`
@@ -59,7 +60,7 @@ func (g Group) Expired(now time.Time) bool {
 	return g.Preview && !g.Expires.IsZero() && !now.Before(g.Expires)
 }
 
-// Groups is the content of the index, by name.
+// Groups holds all groups in the Index file, keyed by group name.
 type Groups map[string]Group
 
 // Sorted returns the groups in the order of their names.
@@ -103,8 +104,8 @@ type Joining struct {
 	Now     time.Time
 }
 
-// Join adds a stack to its group, removes it from other permanent groups, and extends the expiry of a preview. It never
-// moves the expiry to an earlier time.
+// Join adds a stack to its group, and removes the stack from any other group that is not a preview. If the group is a preview, Join also
+// extends its expiry. The expiry never moves to an earlier time.
 func (all Groups) Join(j Joining) {
 	for name, other := range all {
 		if name != j.Spec.Name && !other.Preview {
@@ -148,7 +149,7 @@ func (all Groups) Remove(name string, stack runlog.StackRef) {
 }
 
 // Index is the file that lists all groups. Because it is a single file, the limit on previews can be enforced across concurrent deploys,
-// and a sweep needs only one read.
+// and the periodic search for expired previews needs only one read.
 type Index struct {
 	Objects objectstore.Store
 	States  stackstate.Bucket

@@ -6,7 +6,7 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/state"
 )
 
-// These are keys in the sidecar. Earlier releases preserve them unchanged.
+// A stack's group and app are stored under these keys in its sidecar file. Earlier Slipway releases preserve the values unchanged.
 const (
 	memberKey = "group"
 	appKey    = "app"
@@ -16,8 +16,8 @@ const (
 type Membership struct {
 	Name    string `json:"name"`
 	Preview bool   `json:"preview,omitempty"`
-	// Instance is the stack's instance ID. A sidecar can outlive its stack. The ID prevents a later stack with the same name from inheriting
-	// the membership.
+	// Instance is the stack's instance ID. The sidecar file that stores the membership can outlive its stack, and the ID prevents a later
+	// stack with the same name from inheriting the membership.
 	Instance string `json:"instance,omitempty"`
 	// Context is the digest of the CDK context values given on the command line when the stack was last deployed with the group.
 	Context string `json:"context,omitempty"`
@@ -59,7 +59,7 @@ func MemberOf(rec *state.Record, sidecar *state.Sidecar) Member {
 	return *m
 }
 
-// Store puts the membership into a sidecar. The zero value removes it.
+// Store writes the membership to a sidecar. If m is the zero value, Store removes the membership from the sidecar.
 func (m Member) Store(sidecar *state.Sidecar) error {
 	if m.Name == "" {
 		return write[Member](sidecar, memberKey, nil)

@@ -1,5 +1,6 @@
-// Package stackgroup describes groups and previews. A group is a named set of stacks that are deployed together. A
-// preview is a group that expires. Destroying a preview overrides the protections of the resources that it created.
+// Package stackgroup describes groups and previews. A group is a named set of stacks that are deployed together. A preview is a group that
+// expires. When a preview is destroyed, the resources that it created are deleted even if they are protected, for example by a deletion
+// policy.
 //
 // A stack's sidecar is the source of truth for the stack's group (member.go). The index is used only to find the stacks of a group and to
 // store the group's expiry (index.go). A run adds its stack to the index before the first operation, and removes the stack only after the
@@ -19,7 +20,7 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/runlog"
 )
 
-// ContextKey is the context key under which an app gets the name of its preview.
+// ContextKey is the CDK context key that passes the preview's name to the app.
 const ContextKey = "slipway:preview"
 
 // MaxLife is the longest time from the deploy of a preview to its expiry.
@@ -86,7 +87,8 @@ func Title(name string, preview bool) string {
 	return "group " + name
 }
 
-// Limit is how many previews an admission rule allows. A preview counts if it has a stack that matches the rule's patterns.
+// Limit is an admission rule's cap on the number of previews. A preview counts toward Max if one of its stacks matches the patterns in
+// Stacks and Accounts.
 type Limit struct {
 	Stacks   []string `json:"stacks"`
 	Accounts []string `json:"accounts"`
@@ -99,11 +101,11 @@ func (l Limit) counts(g Group) bool {
 	})
 }
 
-// Part has the fields of a request that relate one stack to its app and its group.
+// Part holds the app and group information for one stack in a request.
 type Part struct {
-	// Pruned is true if a deploy destroys the stack, because the app no longer has it.
+	// Pruned is true if the stack was removed from the app and this deploy destroys it.
 	Pruned bool `json:"pruned,omitempty"`
-	// DependsOn has the names of the stacks that the app declares as dependencies, whether or not they are selected.
+	// DependsOn lists the stacks that this stack depends on in the CDK app, including those that are not selected for this deploy.
 	DependsOn []string `json:"dependsOn,omitempty"`
 	// App describes the CDK app that contains the stack. It is set when the deployment is planned, and the stack's run stores it.
 	App *App `json:"app,omitempty"`

@@ -15,7 +15,7 @@ import (
 // concurrentReads is how many stacks are read at once.
 const concurrentReads = 16
 
-// Stored is the information about a stack's group and app that is stored in the stack's files.
+// Stored holds a stack's group and app information, as read from its state and sidecar files.
 type Stored struct {
 	// Exists is true if the stack has a state.
 	Exists bool
@@ -67,7 +67,8 @@ func (x Index) Members(ctx context.Context, g Group) ([]Entry, error) {
 	return ordered(members), nil
 }
 
-// Forget removes a group for which Members found no stacks. It does nothing if the group has been deployed again since g was read.
+// Forget removes an empty group from the index. It is called after the Members method has returned no stacks. It does nothing if the group
+// has been deployed again since g was read.
 func (x Index) Forget(ctx context.Context, g Group) error {
 	return x.Update(ctx, func(all Groups) error {
 		if now := all[g.Name]; now.Preview && now.Deployed.Equal(g.Deployed) {

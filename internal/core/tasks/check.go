@@ -90,8 +90,9 @@ func VerdictOf(findings []CheckFinding) string {
 	return VerdictReady
 }
 
-// Shareable returns the result without names, IDs and values. It copies only counts, Slipway's own constants, and names that appear in
-// AWS's public schemas. A new field is therefore omitted until this function is changed to copy it.
+// Shareable returns a copy of the result without the user's names, IDs and values. It copies only counts, Slipway's own constants, and
+// names that appear in AWS's public schemas. A field that is later added to CheckedStack is omitted until this function is changed to copy
+// it.
 func (s CheckedStack) Shareable() CheckedStack {
 	out := CheckedStack{Verdict: s.Verdict, Compared: s.Compared, Resources: []CheckedResource{}, Findings: []CheckFinding{}}
 	for _, r := range s.Resources {

@@ -20,7 +20,7 @@ const (
 
 // DriftInput is the input of Drift, DriftAccept and DriftRevert.
 type DriftInput struct {
-	// SkipAbsent skips stacks that have no state, and those of an account for which there are no credentials.
+	// SkipAbsent skips a stack if it has no state or if there are no credentials for its account.
 	SkipAbsent bool `json:"skipAbsent,omitempty"`
 	// Approved has the fingerprints of the findings that may be accepted or reverted. An empty list approves all findings.
 	Approved []string `json:"approved,omitempty"`
@@ -50,7 +50,7 @@ type NotCompared struct {
 	LogicalID  string      `json:"logicalId"`
 	Type       string      `json:"type"`
 	Properties []drift.Gap `json:"properties"`
-	// Recorded is true if --accept has added the recordable properties to the baseline.
+	// Recorded is true if --accept has added these properties to the baseline. Only properties with Recordable set are added.
 	Recorded bool `json:"recorded,omitempty"`
 }
 
@@ -59,7 +59,7 @@ func (n NotCompared) Recordable() bool {
 	return slices.ContainsFunc(n.Properties, func(g drift.Gap) bool { return g.Recordable })
 }
 
-// Fingerprint identifies the values that --accept would record. It ignores the properties that are not recordable, because their Reason
+// Fingerprint returns a hash of the values that --accept would add to the baseline. It ignores the other properties, because their Reason
 // can contain a request ID.
 func (n NotCompared) Fingerprint() string {
 	n.Properties = slices.DeleteFunc(slices.Clone(n.Properties), func(g drift.Gap) bool { return !g.Recordable })

@@ -5,7 +5,7 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/state"
 )
 
-// The commands that change the owner of a resource.
+// The commands that change which stack or tool manages a resource.
 const (
 	Import   runlog.Command = "import"
 	Migrate  runlog.Command = "migrate"
@@ -36,7 +36,7 @@ type Selector struct {
 type HandoverInput struct {
 	// Name is the stack's name in CloudFormation, if it differs from the name in Slipway.
 	Name string `json:"name,omitempty"`
-	// Abort rolls back the partial work of an interrupted run.
+	// Abort rolls back an interrupted migration or export.
 	Abort bool `json:"abort,omitempty"`
 	// Custom allows an export to recreate custom resources.
 	Custom bool `json:"custom,omitempty"`
@@ -51,11 +51,11 @@ type OrphanInput struct {
 // RefactorInput is the input of Refactor.
 type RefactorInput struct {
 	Moves []Move `json:"moves,omitempty"`
-	// Only, if true, applies just the listed Moves and infers no others.
+	// Only restricts the refactor to the listed Moves. If it is true, no other moves are inferred.
 	Only bool `json:"only,omitempty"`
 }
 
-// Move has the old and the new location of a resource, as "Stack.LogicalID". An empty account or region matches any.
+// Move holds the old and the new location of a resource, each as "Stack.LogicalID". An empty Account or Region is a wildcard.
 type Move struct {
 	From    string `json:"from"`
 	To      string `json:"to"`
@@ -72,8 +72,8 @@ const (
 	Aborted   = "abort"
 )
 
-// History reads the past runs that are stored next to a stack's state, on behalf of a caller who has no access to the state bucket. The
-// runs of cdkd are stored only in that bucket.
+// History is the command that reads a stack's past runs from the state bucket, on behalf of a caller who has no access to that bucket.
+// Runs of the cdkd tool are recorded nowhere else.
 const History runlog.Command = "events"
 
 // PastRun is a past run in cdkd's format. The report of History is a list of them.

@@ -2,9 +2,10 @@ package tasks
 
 import "github.com/slipway-cdk/slipway/pkg/runlog"
 
-// The commands that a control plane executes during admission. They need no rule in the admission policy.
+// A control plane executes these commands immediately, in the step that authorizes a request (admission). They need no rule in the
+// admission policy.
 const (
-	// Approve reviews a run that waits for approval.
+	// Approve is the command that submits a review for a run that is waiting for approval.
 	Approve runlog.Command = "approve"
 	// StateList lists the deployed stacks that an admission rule lets the caller access.
 	StateList runlog.Command = "state-list"

@@ -18,7 +18,7 @@ const (
 	Scrub       runlog.Command = "scrub"
 )
 
-// MoveInput is the input of StateMove. In this and the other inputs, Stack may name a nested stack.
+// MoveInput is the input of StateMove. As in the inputs of the other state commands, Stack may be a nested stack.
 type MoveInput struct {
 	Stack string `json:"stack"`
 	From  string `json:"from"`
@@ -67,7 +67,7 @@ type PullInput struct {
 	Stack string `json:"stack"`
 }
 
-// PullReport has a state exactly as it is stored. The state may be damaged.
+// PullReport is the result of StatePull. It contains the stack's state exactly as stored, even if the state is damaged.
 type PullReport struct {
 	Record []byte `json:"record"`
 }

@@ -12,7 +12,7 @@ const (
 	StateRestore  runlog.Command = "state-restore"
 )
 
-// MaxVersions is the highest Limit of a VersionsInput. The task reads every version that it lists.
+// MaxVersions is the maximum value of VersionsInput.Limit. There is a maximum because the command reads every version that it lists.
 const MaxVersions = 1000
 
 // VersionsInput is the input of StateVersions.
@@ -36,7 +36,7 @@ type StateVersion struct {
 	// Status is "current" or "earlier" for a version that can be restored. Otherwise it is "deleted", "unreadable" or "other-account".
 	Status    string `json:"status"`
 	Resources int    `json:"resources"`
-	// RunID is the run that saved the version. It is absent if another tool wrote it.
+	// RunID is the ID of the run that saved the version. It is absent if another tool wrote the version.
 	RunID string `json:"runId,omitempty"`
 }
 

@@ -1,8 +1,8 @@
-// Package accounts creates the AWS clients that work in a stack's account and region, under the stack's role. The control
-// plane's functions and --direct share it.
+// Package accounts creates the AWS clients that work in a stack's account and region, under the stack's role. Both the control plane's
+// Lambda functions and the CLI in --direct mode use this package.
 //
-// Package controlplane exports the same types under their released names. The command line imports this package instead,
-// because controlplane links the Lambda runtime.
+// Package controlplane re-exports these types under the names of the public API. The CLI imports this package instead, because importing
+// controlplane would link in the Lambda runtime.
 package accounts
 
 import (
@@ -33,8 +33,9 @@ import (
 // an entry in Profiles or Roles. Without an entry, requests fail with a RoleError.
 type Accounts struct {
 	Base aws.Config
-	Own  string // the account of Base's credentials
-	// Direct is true if Base has the user's own credentials. Errors then suggest --role-arn instead of a control plane's policy.
+	Own  string // Own is the AWS account that the credentials in Base belong to.
+	// Direct is true if Base holds the user's own credentials. Error messages then suggest passing --role-arn instead of editing a control
+	// plane's policy.
 	Direct bool
 	// Profiles has the credentials of other accounts, by account. Roles has the ARNs of roles in other accounts. Both fields are set only with
 	// --direct, and are used for a stack that was given no role.
@@ -81,7 +82,7 @@ func (a *Accounts) withDestinationRole(ctx context.Context) context.Context {
 	return run.WithActing(ctx, acting)
 }
 
-// Facts returns the reader of the AWS values that a plan needs, such as availability zones and SSM parameters.
+// Facts returns a run.Facts that looks up values in AWS during planning, such as availability zones and SSM parameters.
 func (a *Accounts) Facts() run.Facts { return facts{aws: a} }
 
 // Secrets returns the source that resolves dynamic references.

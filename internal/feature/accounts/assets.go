@@ -121,7 +121,7 @@ func (b *AssetStorage) Exists(ctx context.Context, bucket, key string) (bool, er
 	}
 	_, err = client.HeadObject(ctx, &sdk.HeadObjectInput{Bucket: &bucket, Key: &key, ExpectedBucketOwner: &owner})
 	if awscall.Status(err) == http.StatusNotFound {
-		return false, nil // b.client has already found the bucket, so it is the object that is missing
+		return false, nil // The object is missing, not the bucket: b.client has already verified that the bucket exists.
 	}
 	if err != nil {
 		return false, fmt.Errorf("looking for an object in bucket %s: %w", bucket, err)
