@@ -72,8 +72,7 @@ func attribute(ctx context.Context, client *ec2.Client, typeName, id, name strin
 	return "", fmt.Errorf("a %s has no such attribute", typeName)
 }
 
-// only applies a function to the single item of a list and returns the result. It returns an error if the list is empty or has several
-// items.
+// only expects a list with exactly one item, and returns read(item). It returns an error if the list is empty or has several items.
 func only[T any](found []T, read func(T) string) (string, error) {
 	if len(found) != 1 {
 		return "", fmt.Errorf("found %d resources instead of one", len(found))

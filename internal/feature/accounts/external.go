@@ -79,7 +79,8 @@ func (f facts) StateBucketOf(ctx context.Context, account, role, region, prefix 
 	return &s3.Store{Client: s3.NewClient(cfg, found.Region), Bucket: found.Name, Owner: found.Owner, Clock: clock.Real{}}, nil
 }
 
-// AssumeRole checks whether the stack may assume a role that is specified in its template. If not, the string result is the reason.
+// AssumeRole checks whether the stack may assume a role that is specified in its template. If the stack may not, AssumeRole returns the
+// reason as a string.
 func (f facts) AssumeRole(ctx context.Context, account, role, region string) (denied string, err error) {
 	_, err = f.configForRole(ctx, account, role, region)
 	if why, ok := errors.AsType[notAssumed](err); ok {

@@ -19,7 +19,7 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/run"
 )
 
-// facts reads the AWS values that a plan needs.
+// facts implements run.Facts. It looks up values in AWS during planning, such as availability zones and SSM parameters.
 type facts struct{ aws *Accounts }
 
 var _ run.Facts = facts{}
@@ -77,7 +77,8 @@ func (f facts) TypeSchema(ctx context.Context, account, region, typeName string)
 	return []byte(*out.Schema), nil
 }
 
-// Connect sets the fields through which an engine reads from AWS. See Macros for the remaining arguments.
+// Connect configures the engine to use these accounts for AWS lookups, roles, secrets, templates and macros. The other arguments are the
+// same as for the Macros method.
 func (a *Accounts) Connect(e *run.Engine, templates macro.Templates, clk clock.Clock, denied string) {
 	f := facts{aws: a}
 	m := macros{aws: a, templates: templates, clock: clk, denied: denied}

@@ -15,8 +15,8 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/runlog"
 )
 
-// formation adds a fake CloudFormation to tokenService. A change set exists only after it was created. If denies is
-// set, every request is denied.
+// formation extends the tokenService fake with CloudFormation. It finds a change set only after the change set has been created. If the
+// denies field is set, every request is denied.
 type formation struct {
 	*tokenService
 	denies bool
@@ -51,7 +51,7 @@ func (f *formation) RoundTrip(r *http.Request) (*http.Response, error) {
 	return &http.Response{StatusCode: status, Header: http.Header{}, Body: io.NopCloser(strings.NewReader(body)), Request: r, ProtoMajor: 1, ProtoMinor: 1}, nil
 }
 
-// ownRoleMacros is the advice for a stack without a role.
+// ownRoleMacros is the advice shown when a stack without an execution role is denied access while expanding macros.
 const ownRoleMacros = "Name an execution role for the stack."
 
 func macrosWorld() (run.Macros, *formation) {

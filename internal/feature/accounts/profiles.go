@@ -10,8 +10,8 @@ import (
 	"github.com/aws/smithy-go"
 )
 
-// Profile is a named profile of the caller's AWS configuration that is meant for one account. It is loaded when that account is first
-// used. It is safe for concurrent use.
+// Profile is a named profile in the user's AWS configuration that supplies the credentials for one account. The profile is loaded when
+// that account is first used. A Profile is safe for concurrent use.
 type Profile struct {
 	Name string
 	// Load reads the profile's configuration.

@@ -18,7 +18,8 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/provider/services"
 )
 
-// Providers returns the SDK providers, Cloud Control for every other type that it can provision, and CloudFormation as the last resort.
+// Providers returns the registry of resource providers. A type uses its SDK provider if it has one, and otherwise Cloud Control if that
+// supports the type. CloudFormation is the last resort.
 func (a *Accounts) Providers(clk clock.Clock, responses custom.Responses) *provider.Registry {
 
 	handlers := &custom.Provider{Functions: a.functions, Topics: a.topics, Responses: responses, Clock: clk}
@@ -42,7 +43,7 @@ func (a *Accounts) Providers(clk clock.Clock, responses custom.Responses) *provi
 	}
 }
 
-// ownStacks returns the client for lastresort.Provider.
+// ownStacks returns the CloudFormation client with which lastresort.Provider manages its single-resource stacks.
 func (a *Accounts) ownStacks(account, region string, creates bool) lastresort.Service {
 	return client.Client{API: cloudformation.NewFromConfig(a.Config(account, region)), Account: account, RetainExceptOnCreate: creates}
 }

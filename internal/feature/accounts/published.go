@@ -15,7 +15,8 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/unused"
 )
 
-// Published returns the bucket and the repository of an asset storage in the process's own account, for listing and deleting assets.
+// Published returns the S3 bucket and the ECR repository that hold published assets in the process's own account, so that the caller can
+// list and delete assets.
 func (a *Accounts) Published(region string, in assetstore.Storage) []unused.Storage {
 	return []unused.Storage{
 		publishedFiles{client: s3.NewClient(a.Config(a.Own, region), region), bucket: in.Bucket, owner: a.Own},
@@ -23,7 +24,7 @@ func (a *Accounts) Published(region string, in assetstore.Storage) []unused.Stor
 	}
 }
 
-// publishedFiles are the objects of a bucket.
+// publishedFiles lists and deletes the file assets in an S3 bucket.
 type publishedFiles struct {
 	client        *sdk.Client
 	bucket, owner string
@@ -50,7 +51,7 @@ func (f publishedFiles) Delete(ctx context.Context, a unused.Asset) error {
 	return nil
 }
 
-// publishedImages are the tagged images of a repository.
+// publishedImages lists and deletes the tagged images in an ECR repository.
 type publishedImages struct {
 	client     *ecr.Client
 	repository string

@@ -23,8 +23,8 @@ import (
 // These session tags are set when a role is assumed. The role's policies can refer to them, as in ${aws:PrincipalTag/slipway:stack}, and
 // they appear in CloudTrail.
 const (
-	StackTag = "slipway:stack" // The stack's name. A nested stack uses the name of its outermost stack, because its own name has a "~", which STS does not allow.
-	RunTag   = "slipway:run"   // the run's ID, which is also the session name
+	StackTag = "slipway:stack" // StackTag holds the stack's name. A nested stack uses the name of its root stack, because its own name has a "~", which STS does not allow.
+	RunTag   = "slipway:run"   // RunTag holds the run's ID, which is also the role session name.
 )
 
 // RoleError reports that a role can't be used. An AWS call that needs the role fails with this error before the request is sent. RoleError
@@ -33,7 +33,7 @@ type RoleError struct {
 	// Role is the ARN of the role. It is "" if the stack is in another account and was given no role.
 	Role    string
 	Account string // the stack's account
-	Own     string // the control plane's account, or the user's account with --direct
+	Own     string // Own is the control plane's account or, with --direct, the user's account.
 	// ExternalID is true if the request to assume the role had an external ID.
 	ExternalID bool
 	// SourceIdentity is true if the request to assume the role had a source identity.
@@ -42,7 +42,7 @@ type RoleError struct {
 	Foreign bool
 	// Direct is true if the user's own process, and not a control plane, tried to use the role.
 	Direct bool
-	Err    error // the error from STS, if it was called
+	Err    error // Err is the error from STS, or nil if STS was not called.
 }
 
 var _ smithy.APIError = (*RoleError)(nil)
@@ -102,7 +102,8 @@ func retryDelays() []time.Duration {
 }
 
 const (
-	// denialTTL is how long a denial is cached, so that the many requests of a run do not each wait for the retries.
+	// denialTTL is how long an AccessDenied error from AssumeRole is cached. Without the cache, every request in a run would wait through the
+	// same retries.
 	denialTTL = time.Minute
 	// maxSessions is how many sessions are cached. There is one for each combination of role, stack and run.
 	maxSessions = 64
@@ -132,7 +133,7 @@ type session struct {
 	until  time.Time
 }
 
-// retrieve returns credentials for the role in the given Acting.
+// retrieve returns credentials for the role that the run.Acting argument specifies.
 func (s *sessions) retrieve(ctx context.Context, a run.Acting) (aws.Credentials, error) {
 	c, err := s.session(a).retrieve(ctx, s.clock)
 	if isDenied(err) {
@@ -208,7 +209,7 @@ func isDenied(err error) bool {
 	return errors.As(err, &api) && (api.ErrorCode() == "AccessDenied" || api.ErrorCode() == "AccessDeniedException")
 }
 
-// newSessions returns sessions that assume roles with the credentials of cfg, through STS in the region of cfg.
+// newSessions returns a cache of role sessions. It calls STS with the credentials and the region of cfg.
 func newSessions(cfg aws.Config, clk clock.Clock) *sessions {
 	return &sessions{client: sts.NewFromConfig(cfg), clock: clk}
 }

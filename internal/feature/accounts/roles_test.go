@@ -32,7 +32,7 @@ type tokenService struct {
 	asked   []url.Values
 	// signers lists the access keys that signed the requests to services other than STS.
 	signers []string
-	// owners are the expected bucket owners of the S3 requests.
+	// owners records the ExpectedBucketOwner of each S3 request.
 	owners []string
 }
 
@@ -68,7 +68,7 @@ func (s *tokenService) RoundTrip(r *http.Request) (*http.Response, error) {
 	return &http.Response{StatusCode: status, Header: http.Header{"X-Amz-Bucket-Region": {"eu-west-1"}}, Body: io.NopCloser(strings.NewReader(body)), Request: r, ProtoMajor: 1, ProtoMinor: 1}, nil
 }
 
-// theirs is an account whose role this control plane assumes.
+// theirs is a second AWS account, in which the control plane under test assumes a role.
 const theirs = "222222222222"
 
 func rolesWorld(denials int) (*Accounts, *tokenService) {
@@ -186,7 +186,7 @@ func TestADeniedRoleIsAnErrorWithANextStep(t *testing.T) {
 	if asked != 1+len(retryDelays()) {
 		t.Errorf("STS was asked %d times", asked)
 	}
-	// Later calls send one request to STS, and do not retry its denial.
+	// Each later call sends one request to STS, and does not retry when the request is denied.
 	if err := get(ctx, a, theirs); err == nil || len(s.asked) != asked+1 {
 		t.Errorf("STS was asked %d times more: %v", len(s.asked)-asked, err)
 	}

@@ -56,7 +56,7 @@ func (t templates) Template(ctx context.Context, address string) ([]byte, error)
 	case query.Has("X-Amz-Signature") || query.Has("Signature"): // the Serverless Application Repository uses presigned URLs
 		body, err = getPresigned(ctx, cfg, u)
 	case acting.Role.ARN == "" && !t.aws.Direct:
-		// Never read with the function's own role, because that role can read the state of every stack.
+		// Never read the template with the Lambda function's own role, because that role can read the state of every stack.
 		return nil, unreadable("the stack has no execution role, and a control plane does not read objects for callers with its own",
 			"Name an execution role for the stack in the admission policy, and allow it s3:GetObject on the template.")
 	default:

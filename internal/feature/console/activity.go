@@ -14,19 +14,19 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/state"
 )
 
-// concurrentReads is how many headers, or lists of events, are read at once.
+// concurrentReads is the maximum number of run headers or event lists that are read concurrently.
 const concurrentReads = 32
 
-// activity caches the runs that a page of stacks is built from. A closed run never changes, so it is read once. An
+// activity caches the runs from which the console derives the status of stacks. A finished run never changes, so it is read only once. An
 // activity is not safe for concurrent use.
 type activity struct {
 	log     runlog.Store
 	headers map[string]runlog.Header
-	// absent is the set of run IDs that were not found in the run log. These are cdkd's runs and expired runs.
+	// absent is the set of run IDs that were not found in the run log. Such a run has expired or was performed by the cdkd tool.
 	absent map[string]bool
-	// findings has the results of closed drift checks, by the ID of the stack's run.
+	// findings holds the results of finished drift checks. The key is the ID of the run that checked the stack.
 	findings map[string]findings
-	// abandoned has the open runs whose process has died, and examined is the time of the last search for them.
+	// abandoned holds the IDs of the unfinished runs whose process has died. The examined field is the time of the last search for such runs.
 	abandoned map[string]bool
 	examined  int64
 	// changes is the number of finished runs that are known to have changed a stack.
@@ -57,7 +57,8 @@ func (a *activity) list(ctx context.Context, f runlog.Filter) ([]runlog.Header, 
 	return list, nil
 }
 
-// fetch reads the headers of the given runs and of their parent deployments. It skips runs that are already known to be closed or absent.
+// fetch reads the headers of the given runs and of their parent deployments. It skips runs that are known to have finished or to be
+// missing from the run log.
 func (a *activity) fetch(ctx context.Context, ids []string) error {
 	if err := a.read(ctx, ids); err != nil {
 		return err
@@ -118,7 +119,8 @@ func (a *activity) open() (list []runlog.Header) {
 	return list
 }
 
-// examine looks for abandoned runs, at most once per examineEvery. The function argument is plane.Capabilities.Dead.
+// examine looks for unfinished runs whose process has died, at most once per examineEvery. The callback, plane.Capabilities.Dead, lists
+// those runs.
 func (a *activity) examine(ctx context.Context, dead func(context.Context) ([]runlog.Header, error), now int64) error {
 	if dead == nil || now-a.examined <= examineEvery || len(a.open()) == 0 {
 		return nil

@@ -17,8 +17,8 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/runlog"
 )
 
-// runApproval is the approval that the admission policy requires for a run. It has only the part of the plan that the
-// caller may review.
+// runApproval describes an approval that the admission policy requires for a run. It contains only the part of the plan that the caller
+// may review.
 type runApproval struct {
 	// Digest identifies the plan. An approval must include this digest.
 	Digest string   `json:"digest"`
@@ -73,7 +73,7 @@ func (s *Server) review(ctx context.Context, id string, d approval.Decision) (an
 	return out, nil
 }
 
-// plan returns the result of a plan run. A control plane shows the result only to the caller who requested the plan.
+// plan returns the plan that a run of `slipway plan` computed. A control plane shows the plan only to the caller who requested it.
 func (s *Server) plan(ctx context.Context, r *http.Request) (any, error) {
 	views, err := s.plane.PlanViews(ctx, r.PathValue("id"))
 	return planOf(views), err
@@ -96,9 +96,9 @@ func planOf(views []plan.StackView) stepPlan {
 	return p
 }
 
-// dryRunOf shows the report of a state command as a plan.
+// dryRunOf converts the dry-run report of a state command to a plan that the page can display.
 func dryRunOf(command runlog.Command, body []byte) (stepPlan, error) {
-	// The reports of the commands have no key in common, so one struct can decode all of them.
+	// Each command's report uses different JSON keys, so one struct can decode any of the reports.
 	var report struct {
 		tasks.EditReport
 		tasks.DriftReport

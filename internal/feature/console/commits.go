@@ -16,13 +16,13 @@ import (
 
 const (
 	gitTimeout = 2 * time.Second
-	// longestSubject is how many bytes of a commit's subject are shown.
+	// longestSubject is the maximum displayed length of a commit's subject line, in bytes.
 	longestSubject = 200
 )
 
 // commits finds the subjects of commits in the user's git checkout, because a run records only the hash. It is safe for concurrent use.
 type commits struct {
-	// dir is a directory of the checkout. If it is "", no subject is known.
+	// dir is a directory in the git checkout. If it is "", commit subjects are not looked up.
 	dir string
 
 	mu sync.Mutex
@@ -58,7 +58,7 @@ func (c *commits) read(ctx context.Context, hashes []string) {
 	git := exec.CommandContext(ctx, "git", "--no-optional-locks", "log", "--no-walk", "--ignore-missing", "--no-show-signature", "--format=%H %s", "--stdin")
 	git.Dir, git.Stdin = c.dir, strings.NewReader(strings.Join(hashes, "\n")+"\n")
 	git.Env = append(os.Environ(), "GIT_NO_LAZY_FETCH=1") // without this setting, a partial clone would fetch each missing commit from its remote
-	out, _ := git.Output()                                // without git or a repository, the page shows only the hashes
+	out, _ := git.Output()                                // The error is ignored: without git or a repository, the page shows only the commit hashes.
 	lines := strings.Split(string(out), "\n")
 	if c.subjects == nil {
 		c.subjects = map[string]string{}

@@ -1,7 +1,8 @@
-// Package console serves the web page of `slipway console`, and the JSON API through which the page reads a plane.
+// Package console serves the web page of `slipway console` and the page's JSON API. The data comes from a plane.Plane, the backend for the
+// current mode (--local, --direct or a control plane).
 //
-// The page is in web/page and is served as written, without a build step. It polls for changes, so the plane is read only while a page is
-// open. The tests in web/test drive the page in Chromium.
+// The page is in web/page and is served as written, without a build step. It polls for changes, so the server reads from the backend only
+// while a page is open. The tests in web/test drive the page in Chromium.
 //
 //   - home.go lists the stacks, and stack.go serves the page of one. Both join what package stackview reads of the bucket (view.go) with
 //     the headers of runs (activity.go), into a row for each stack (row.go, drift.go).
@@ -28,9 +29,9 @@ import (
 )
 
 const (
-	// minPollInterval is the polling interval for planes whose reads cost nothing.
+	// minPollInterval is the polling interval when reading from the backend is free of charge.
 	minPollInterval = 150 * time.Millisecond
-	// requestTimeout is how long the plane may take to serve one request.
+	// requestTimeout is how long the backend may take to serve one request.
 	requestTimeout = time.Minute
 	// largestBody is the size limit of a request body, in bytes.
 	largestBody = 16 << 10
@@ -40,7 +41,7 @@ const (
 type Options struct {
 	// Address is the host and port that the console is served at.
 	Address string
-	// Place is the display name of the plane.
+	// Place is the name that the page displays for the backend.
 	Place string
 	// AllowActions lets the page approve, reject and cancel runs on behalf of Caller.
 	AllowActions bool
@@ -52,7 +53,7 @@ type Options struct {
 	NextLink func(link string)
 }
 
-// Server is the console of one plane. It is safe for concurrent use.
+// Server serves the web console for one backend (a plane.Plane). It is safe for concurrent use.
 type Server struct {
 	options  Options
 	plane    plane.Plane
@@ -67,7 +68,7 @@ type Server struct {
 	commits  commits
 }
 
-// New returns the console of a plane.
+// New returns a console server that uses p as its backend.
 func New(p plane.Plane, o Options) *Server {
 	s := &Server{options: o, plane: p, can: p.Capabilities(), keys: newKeys(), routes: http.NewServeMux()}
 	s.runs.most, s.stacks.most, s.rollouts.most = 8, 8, 2*rolloutsListed
@@ -123,7 +124,7 @@ func (s *Server) Serve(ctx context.Context, l net.Listener) error {
 	}
 }
 
-// clientError is an error in the request, as opposed to an error from the plane.
+// clientError is an error caused by the HTTP request, as opposed to an error from the backend.
 type clientError struct {
 	status int
 	why    string
@@ -137,7 +138,7 @@ type jsonHandler func(ctx context.Context, r *http.Request) (any, error)
 func (a jsonHandler) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 	ctx := r.Context()
 	if r.Method == http.MethodPost {
-		ctx = context.WithoutCancel(ctx) // closing the tab must not interrupt an action
+		ctx = context.WithoutCancel(ctx) // Closing the browser tab must not interrupt an action, such as approving a run.
 	}
 	ctx, stop := context.WithTimeout(ctx, requestTimeout)
 	defer stop()

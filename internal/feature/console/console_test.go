@@ -16,7 +16,7 @@ import (
 
 const address = "127.0.0.1:7070"
 
-// world is a console whose plane has the open run "r".
+// world is the test fixture: a console server whose backend has an unfinished run with the ID "r".
 type world struct {
 	plane.Plane
 	t         *testing.T
@@ -41,7 +41,8 @@ func newWorld(t *testing.T, actions bool) *world {
 	return w
 }
 
-// ask sends "METHOD path body" as the page does, with one header overridden.
+// ask sends an HTTP request as the web page would. The request argument has the form "METHOD path body", and the header argument overrides
+// one header.
 func (w *world) ask(request, header string) *httptest.ResponseRecorder {
 	words := append(strings.SplitN(request, " ", 3), "")
 	r := httptest.NewRequest(words[0], "http://"+address+words[1], strings.NewReader(words[2]))

@@ -14,7 +14,8 @@ import (
 
 // drift is the result of the last drift check of a stack and of its nested stacks.
 type drift struct {
-	// Status is "in sync", "drifted", "incomplete" if a resource could not be read, or "unknown" if the check has failed.
+	// Status is "in sync", "drifted", "incomplete" or "unknown". It is "incomplete" if a resource could not be read, and "unknown" if the
+	// check failed.
 	Status string `json:"status"`
 	// Count is the number of drifted resources.
 	Count int `json:"count,omitempty"`
@@ -28,7 +29,8 @@ type drift struct {
 type findings struct {
 	// complete is false if the check did not finish, or if its events have expired.
 	complete bool
-	// drifted has the resources that still differed at the end of the run, and skipped counts those that could not be read.
+	// drifted holds an event for each resource that still had drift at the end of the run. The skipped field counts the resources that could
+	// not be read.
 	drifted []runlog.Event
 	skipped int
 }
@@ -65,7 +67,7 @@ func (s *history) lastCheck() []runlog.Header {
 	return append([]runlog.Header{*own}, slices.DeleteFunc(slices.Clone(s.nested), func(h runlog.Header) bool { return h.Root != own.Root || !isClosedCheck(h) })...)
 }
 
-// readFindings reads the events of the checks that have not been read yet.
+// readFindings loads the results of the given drift checks from their events. It skips checks that are already cached.
 func (a *activity) readFindings(ctx context.Context, checks []runlog.Header) error {
 	var ids []string
 	for _, h := range checks {

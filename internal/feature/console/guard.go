@@ -10,8 +10,8 @@ import (
 	"sync"
 )
 
-// keys holds the token of the unused sign-in link, and the session key that a browser gets in exchange. The session key is not a cookie,
-// because a browser would send a cookie to every other port of this machine.
+// keys holds the token of the unused sign-in link, and the session key that a browser receives in exchange for the token. The session key
+// is not a cookie, because a browser would also send a cookie to servers on other ports of this machine.
 type keys struct {
 	session string
 
@@ -40,7 +40,8 @@ func (k *keys) spend(token string) bool {
 
 func same(a, b string) bool { return subtle.ConstantTimeCompare([]byte(a), []byte(b)) == 1 }
 
-// ServeHTTP implements http.Handler. It rejects cross-origin requests and, to prevent DNS rebinding, any host but the local one.
+// ServeHTTP implements http.Handler. It rejects cross-origin requests. To prevent DNS rebinding, it also rejects requests whose Host
+// header is not local.
 func (s *Server) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 	h := w.Header()
 	h.Set("Cache-Control", "no-store")
@@ -73,10 +74,11 @@ func (s *Server) signIn(_ context.Context, r *http.Request) (any, error) {
 	return map[string]string{"key": s.keys.session}, nil
 }
 
-// plainID matches the IDs that a request may contain. They are restricted because they become part of object keys.
+// plainID matches the IDs that a request may contain. The allowed characters are restricted because the IDs become part of S3 object keys.
 var plainID = regexp.MustCompile(`^[\w-]{0,100}$`)
 
-// guarded requires a signed-in browser and a valid ID. It allows methods other than GET only with AllowActions.
+// guarded wraps a handler with checks that the browser is signed in and that the ID in the request is valid. It allows methods other than
+// GET only if AllowActions is set.
 func (s *Server) guarded(next jsonHandler) jsonHandler {
 	return func(ctx context.Context, r *http.Request) (any, error) {
 		switch {

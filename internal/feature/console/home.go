@@ -26,25 +26,26 @@ const (
 	// fewestSearched in total.
 	headersPerStack = 4
 	fewestSearched  = 1000
-	// stacksPerStep limits how many stacks have their last deploy or their drift loaded for one response.
+	// stacksPerStep limits the work for one response: the last deploy or the drift result is loaded for at most this many stacks.
 	stacksPerStep = 500
 	// mostKept is the maximum number of cached headers. A cache that grows larger is discarded to free memory.
 	mostKept = 50_000
-	// recentFailure is how long a failure stays in the list of stacks if the failed run saved no state.
+	// recentFailure is how long a stack without saved state stays in the list after its run has failed.
 	recentFailure = 24 * time.Hour
 )
 
-// home builds the list of stacks. Its first response needs one listing of the bucket and the newest runs. Each later
-// response loads more details, until every stack has its last deploy and its drift. After that, a response reads only
-// the newest and the open runs.
+// home builds the list of stacks for the home page. For the first response, it lists the state bucket once and reads the newest runs. Each
+// later response loads more details, until the last deploy and the drift result of every stack are known. After that, only new and
+// unfinished runs are read.
 type home struct {
 	mu sync.Mutex
 	*activity
 	query   cachedQuery
 	listing stackview.Listing
-	// named is the set of stacks that appear in recent runs. The value is true once a listing has checked the caller's access to the stack.
+	// named has an entry for each stack that appears in recent runs. The value becomes true once the stack has been included in a list query,
+	// which checks whether the caller may see the stack.
 	named map[runlog.StackRef]bool
-	// searched is true once older runs have been searched. checked is true once the states of the listed stacks have
+	// searched is true once the search through older runs is done. The checked field is true once the state files of the listed stacks have
 	// been checked for damage.
 	searched, checked bool
 	// checks caches the result of checking each stack's state. A result is valid until the state's ETag changes.
@@ -60,7 +61,7 @@ type overview struct {
 	Runs []heading `json:"runs,omitempty"`
 	// Partial is true if the page should repeat the request at once for further details.
 	Partial bool `json:"partial,omitempty"`
-	// Problems are the errors of the sources that could not be read. The list is built from the remaining sources.
+	// Problems holds an error message for each data source that could not be read. The list of stacks is built from the remaining sources.
 	Problems []string `json:"problems,omitempty"`
 }
 
@@ -109,7 +110,7 @@ func lastDeploys(rows []row) (list []*heading) {
 	return list
 }
 
-// poll reads the open runs. It also reads the newest runs until it reaches one that is already cached.
+// poll rereads the unfinished runs. It also reads new runs, newest first, until it reaches a run that is already cached.
 func (h *home) poll(ctx context.Context) error {
 	wasOpen := h.open()
 	open, err := h.list(ctx, runlog.Filter{Open: true})
@@ -165,7 +166,8 @@ func (s *Server) list(ctx context.Context, h *home, forced bool) {
 	for ref, asked := range h.named {
 		unknown = unknown || !asked && !listed[ref]
 	}
-	// Refresh the listing early for an unknown stack. Otherwise the page can't show that a new stack is waiting for approval.
+	// Refresh early if a recent run mentions a stack that is not listed yet, so that the page can show that the new stack is waiting for
+	// approval.
 	forced = forced || unknown && s.time().Sub(h.query.at) > queryInterval/3
 	if !s.due(h.query, h.changes, forced) {
 		return
@@ -177,11 +179,11 @@ func (s *Server) list(ctx context.Context, h *home, forced bool) {
 		h.checked = false
 	}
 	for _, ref := range named {
-		h.named[ref] = true // Mark the stack as checked even after an error. Without the mark, the query would be retried constantly, and each retry starts an execution.
+		h.named[ref] = true // Mark the stack as queried even after an error, to prevent constant retries. Each retry would start a Step Functions execution.
 	}
 }
 
-// step loads the next batch of details, and reports whether more remain.
+// step loads more details for the list of stacks, such as last deploys and drift results. It reports whether more remain to be loaded.
 func (s *Server) step(ctx context.Context, h *home) (more bool, err error) {
 	if !h.searched {
 		older, err := h.list(ctx, runlog.Filter{Limit: min(max(headersPerStack*len(h.listing.Stacks), fewestSearched), mostListed)})

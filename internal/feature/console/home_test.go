@@ -16,7 +16,7 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/runlog"
 )
 
-// controlPlane responds to the console's queries with a fixed listing, and has a clock that the test moves.
+// controlPlane is a fake that responds to the console's queries with a fixed list of stacks. The test advances its clock.
 type controlPlane struct {
 	plane.Queries
 	plane.Reports
@@ -66,7 +66,7 @@ func (w *world) run(command runlog.Command, stack string, at time.Time, result r
 	return own.RunID
 }
 
-// overview requests the list until it is complete, and summarizes it.
+// overview requests the list of stacks until the response is no longer partial, and returns a text summary of the list.
 func (w *world) overview() string {
 	for {
 		var o overview

@@ -49,7 +49,7 @@ type change struct {
 	Name   string `json:"name"`
 	Type   string `json:"type"`
 	Action string `json:"action"`
-	// Data says what happens to the data of a stateful resource. Only destructive changes have it.
+	// Data says what happens to the data of a stateful resource. It is set only for destructive changes.
 	Data       string       `json:"data,omitempty"`
 	Notes      []string     `json:"notes,omitempty"`
 	Properties []difference `json:"properties,omitempty"`

@@ -19,7 +19,8 @@ type kept[T any] struct {
 	value T
 }
 
-// hold locks and returns the entry for id, which starts as the zero value. Other callers for that entry block until release is called.
+// hold locks and returns the cache entry for id, creating a zero entry if there is none. Other callers that request the same entry block
+// until the returned function is called.
 func (r *recent[T]) hold(id string) (value *T, release func()) {
 	k := &kept[T]{id: id}
 	r.mu.Lock()

@@ -101,7 +101,8 @@ func (s *Server) cancelRollout(ctx context.Context, r *http.Request) (any, error
 	return s.signalRollout(ctx, r, func(to plane.Rollouts, id string) error { return to.Cancel(ctx, id, s.options.Caller) })
 }
 
-// signalRollout sends a decision or a cancellation to a rollout, and makes sure that the rollout continues without the console.
+// signalRollout sends an approval, a rejection or a cancellation to a rollout. It also ensures that the rollout keeps running after the
+// console exits.
 func (s *Server) signalRollout(ctx context.Context, r *http.Request, send func(to plane.Rollouts, id string) error) (any, error) {
 	if s.can.Rollouts == nil {
 		return nil, clientError{http.StatusNotFound, "this control plane has no rollouts"}

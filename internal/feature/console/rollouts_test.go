@@ -23,7 +23,7 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/schema"
 )
 
-// queries is a plane.RolloutQueries with fixed responses. It records what it was asked for.
+// queries is a fake plane.RolloutQueries that returns fixed responses and records the requests.
 type queries struct {
 	request  review.Request
 	versions []versions.Deployed

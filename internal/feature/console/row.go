@@ -11,7 +11,7 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/state"
 )
 
-// row is the summary of a stack, in the list and at the top of its page.
+// row is the summary of a stack. It is shown in the list of stacks and at the top of the stack's page.
 type row struct {
 	runlog.StackRef
 	Status string `json:"status"`
@@ -26,7 +26,7 @@ type row struct {
 	Lock     *lock    `json:"lock,omitempty"`
 }
 
-// lock is a stack's lock. Run is set if a run of Slipway holds it.
+// lock describes a stack's lock. The Run field is set if a Slipway run holds the lock.
 type lock struct {
 	Owner   string `json:"owner"`
 	Run     string `json:"run,omitempty"`
@@ -34,7 +34,8 @@ type lock struct {
 	Expired bool   `json:"expired,omitempty"`
 }
 
-// doing maps a command to the status of a stack while the command runs. The map "done" has the status after the command has succeeded.
+// doing holds, for each command, the stack status to display while the command runs. The second map holds the status to display after the
+// command has succeeded.
 var (
 	doing = map[runlog.Command]string{runlog.CommandDeploy: "deploying", runlog.CommandDestroy: "destroying", runlog.CommandRollback: "rolling back"}
 	done  = map[runlog.Command]string{runlog.CommandDestroy: "destroyed", runlog.CommandRollback: "rolled back"}
@@ -51,13 +52,13 @@ func (a *activity) lastDeploy(s *history) *runlog.Header {
 	)
 }
 
-// rowOf combines a stack's entry in the bucket listing with the stack's runs. listed is the time of the listing, and
-// the runs may be newer.
+// rowOf combines a stack's entry in the bucket listing with the stack's runs. The listed argument is the time at which the bucket was
+// listed. The runs may be newer than that time.
 func (a *activity) rowOf(e stackview.Entry, s *history, listed, now time.Time) row {
 	r := row{StackRef: e.StackRef, Group: e.Group, Status: "deployed", Drift: a.driftOf(e.StackRef, s), Lock: a.lockOf(e, s, listed, now)}
 	last := a.lastDeploy(s)
 	if _, known := a.headers[e.LastRun]; last != nil && !known && last.Status == runlog.StatusClosed && timeOfRun(e.LastRun).After(last.FinishedAt) {
-		last = nil // cdkd deployed the stack after this run
+		last = nil // This run is not the last deploy, because the cdkd tool deployed the stack later.
 	}
 	if last != nil {
 		r.Last, r.Status = new(a.headingOf(*last)), a.statusAfter(*last)
@@ -112,14 +113,14 @@ func (a *activity) lockOf(e stackview.Entry, s *history, listed, now time.Time) 
 // releaseTime is how long a run may take to release its lock after the run has ended.
 const releaseTime = 5 * time.Second
 
-// timeOfRun returns the time at the beginning of a run's ID, or the zero time.
+// timeOfRun parses the timestamp prefix of a run ID. It returns the zero time if the prefix is invalid.
 func timeOfRun(id string) time.Time {
 	const seconds = "20060102T150405"
 	t, _ := time.Parse(seconds, id[:min(len(id), len(seconds))]) // Parse returns the zero time on error
 	return t
 }
 
-// headingOf describes a run, with the commit and the purpose of its deployment.
+// headingOf returns the summary of a run for the page. The commit and the purpose come from the deployment that the run belongs to.
 func (a *activity) headingOf(h runlog.Header) heading {
 	return headingOf(&timeline.Run{Header: h, Abandoned: a.abandoned[h.RunID]}, a.root(h))
 }

@@ -22,32 +22,32 @@ const causesSent = 20
 // is eventually consistent, so AWS usually rejects the first use of a new role.
 const routineAttempts = 3
 
-// examineEvery is the interval between checks for abandoned runs, in milliseconds.
+// examineEvery is the interval, in milliseconds, between checks for unfinished runs whose process has died.
 const examineEvery = 10_000
 
 type watchedRun struct {
 	*timeline.Timeline
-	// reading is a random ID for this copy of the timeline. The revisions of different copies are not comparable.
+	// reading is a random ID for this in-memory copy of the run's timeline. Revision numbers can be compared only within the same copy.
 	reading string
-	// sources caches the source locations as resolved in the user's checkout.
+	// sources caches source code locations after they have been resolved against the user's git checkout.
 	sources map[string]string
-	// examined is the time of the last check for abandoned runs.
+	// examined is the time of the last check for unfinished runs whose process has died.
 	examined int64
-	// root is the header of the parent deployment, if the watched run is the run of a single stack.
+	// root is the header of the parent deployment. It is set only if the watched run covers a single stack of that deployment.
 	root runlog.Header
 	// changes caches the property changes requested from a control plane, by run. An entry is nil if the control plane
 	// returned none.
 	changes map[string][]diff.Change
 }
 
-// update holds the changes to a run since a given revision. If the page's revision belongs to another copy of the timeline, the update
-// holds the whole run.
+// update is the response to a poll for a run. It holds the changes since the revision that the page already has. If that revision came
+// from a different in-memory copy of the run's timeline, the update holds the whole run.
 type update struct {
 	Reading  string `json:"reading"`
 	Revision int    `json:"revision"`
 	Now      int64  `json:"now"`
 	Over     bool   `json:"over"`
-	// Problem is the read error, if there was one. The update may then be out of date.
+	// Problem is the error message if the run could not be read. The update may then be out of date.
 	Problem string            `json:"problem,omitempty"`
 	Links   plane.RunLinks    `json:"links,omitzero"`
 	Runs    []heading         `json:"runs,omitempty"`
@@ -57,7 +57,7 @@ type update struct {
 	Events []line `json:"events,omitempty"`
 }
 
-// line is an event as the page lists it.
+// line is one entry in the page's list of events.
 type line struct {
 	Time int64            `json:"time"`
 	Type runlog.EventType `json:"type"`

@@ -15,20 +15,20 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/runlog"
 )
 
-// The initial and the maximum number of run headers that are read for the list.
+// These are the initial and the maximum number of run headers that are read to build the list of runs.
 const (
 	fewestListed = 100
 	mostListed   = 6400
 )
 
-// heading is the part of a run's header that the page gets. Times are in Unix milliseconds.
+// heading is the summary of a run that is sent to the web page. It is derived from the run's header. Times are in Unix milliseconds.
 type heading struct {
 	ID       string          `json:"id"`
 	Parent   string          `json:"parent,omitempty"`
 	Command  runlog.Command  `json:"command"`
 	Standing string          `json:"standing"`
 	Stack    runlog.StackRef `json:"stack"`
-	// Label is the stack's name with its account, if the runs that are shown together are in several accounts.
+	// Label is the stack's name together with its account. It is set if the displayed runs span several accounts.
 	Label   string          `json:"label,omitempty"`
 	Owner   string          `json:"owner"`
 	Start   int64           `json:"start"`
@@ -69,11 +69,13 @@ const (
 	planning purpose = "plan"
 	dryRun   purpose = "dry run"
 	reading  purpose = "read-only"
-	// query is a control plane request that involves no stacks of its own. The page never lists such requests.
+	// query marks a control plane request that does not itself work on any stack, such as a cancellation or an approval. The page never lists
+	// such requests.
 	query purpose = "query"
 )
 
-// purposeOf classifies a run. Only the header of a deployment shows that it is a dry run, and only since release 0.3.0.
+// purposeOf classifies a run. A dry run can be recognized only from the header of the top-level deployment, and only if release 0.3.0 or
+// later wrote that header.
 func purposeOf(h runlog.Header) purpose {
 	switch h.Command {
 	case runlog.CommandPlan:
@@ -89,7 +91,7 @@ func purposeOf(h runlog.Header) purpose {
 	return changing
 }
 
-// headingOf describes a run. root is the header of its deployment.
+// headingOf returns the summary of a run for the page. The root argument is the header of the deployment that the run belongs to.
 func headingOf(h *timeline.Run, root runlog.Header) heading {
 	out := heading{
 		ID: h.RunID, Parent: h.Parent, Command: h.Command, Standing: h.DisplayStatus(), Stack: h.Stack, Owner: h.Owner, Purpose: purposeOf(root),
@@ -107,8 +109,8 @@ func headingOf(h *timeline.Run, root runlog.Header) heading {
 	return out
 }
 
-// describeWait records in the heading why the given run is waiting, if it is. The given run is either the run that the heading describes,
-// or the run of one of its stacks.
+// describeWait adds to h the reason why the given run is waiting, if there is such a reason. The given run is either the run that h
+// describes or one of its per-stack runs.
 func (h *heading) describeWait(of runlog.Header) {
 	w := of.Waiting
 	if w == nil || of.Result != "" || of.Status == runlog.StatusSettling {

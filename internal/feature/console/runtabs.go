@@ -23,7 +23,7 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/state"
 )
 
-// stackRuns returns the runs of the individual stacks in a run, without their operations.
+// stackRuns returns the per-stack runs that make up the given run, without their resource operations.
 func (s *Server) stackRuns(ctx context.Context, id string) (list []timeline.Run, err error) {
 	w, release, err := s.watch(ctx, id)
 	defer release()
@@ -78,7 +78,7 @@ func (s *Server) diff(ctx context.Context, r *http.Request) (any, error) {
 	read := map[string][]plan.StackView{}
 	byRun := map[string][]diff.Change{}
 	for _, run := range runs {
-		planRun = cmp.Or(run.PlanRun, planRun) // A nested stack has no plan run of its own, so it uses the plan run of an earlier stack in the list.
+		planRun = cmp.Or(run.PlanRun, planRun) // A nested stack is not planned in a separate run, so reuse the PlanRun of an earlier stack in the list.
 		if byRun[run.RunID], err = s.changesOf(ctx, run, planRun, read); err != nil {
 			return nil, err
 		}
@@ -157,7 +157,7 @@ type stateRow struct {
 	Value string `json:"value"`
 }
 
-// state lists the current state of the stacks of a run.
+// state returns the current state of each stack that a run covers.
 func (s *Server) state(ctx context.Context, r *http.Request) (any, error) {
 	runs, err := s.stackRuns(ctx, r.PathValue("id"))
 	if err != nil {
@@ -193,7 +193,7 @@ func (s *Server) state(ctx context.Context, r *http.Request) (any, error) {
 	return list, nil
 }
 
-// readState returns as much of a stack's state as the caller can read. note explains what is missing.
+// readState returns as much of a stack's state as the caller may read, and a note that explains any missing parts.
 func (s *Server) readState(ctx context.Context, h runlog.Header) (rec *state.Record, note string, err error) {
 	if s.can.Reports != nil {
 		outputs, err := s.can.Reports.Outputs(ctx, h.RunID)

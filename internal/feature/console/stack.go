@@ -20,7 +20,7 @@ import (
 )
 
 const (
-	// fewestOfStack is the number of a stack's runs that are read initially. newestOfStack is the number that each poll reads.
+	// fewestOfStack is how many runs are read when a stack's page is opened. newestOfStack is how many runs each later poll reads.
 	fewestOfStack = 50
 	newestOfStack = 5
 	// mostNested is how many nested stacks are searched for the results of a drift check.
@@ -32,10 +32,10 @@ type watchedStack struct {
 	*activity
 	query   cachedQuery
 	details *stackview.Stack
-	// depth is the number of the stack's runs that have been requested. older is true if there are more runs.
+	// depth is how many runs of the stack's history have been requested. The older field is true if the history has more runs.
 	depth int
 	older bool
-	// driftRun is the run ID of a drift check, and drifted holds that check's findings.
+	// driftRun is the run ID of the drift check whose findings are cached in the drifted field.
 	driftRun string
 	drifted  []driftedResource
 }
@@ -46,7 +46,7 @@ type stackPage struct {
 	Digest  string           `json:"digest"`
 	Row     *row             `json:"row,omitempty"`
 	Details *stackview.Stack `json:"details,omitempty"`
-	// Links has the resources' pages in the AWS console, by logical ID.
+	// Links maps each logical ID to the URL of the resource in the AWS console.
 	Links   map[string]string `json:"links,omitempty"`
 	Drifted []driftedResource `json:"drifted,omitempty"`
 	// History has the stack's runs, newest first. Older is true if the run log has more.
@@ -135,8 +135,8 @@ func (w *watchedStack) poll(ctx context.Context, ref runlog.StackRef, depth int)
 	return w.read(ctx, ids)
 }
 
-// readPast reads the earlier deploys, which frequent drift checks can push out of the list of newest runs. It also
-// reads the findings of the last check.
+// readPast reads a stack's earlier deploys. They need a separate read because frequent drift checks can fill the list of newest runs. It
+// also reads the findings of the last drift check.
 func (s *Server) readPast(ctx context.Context, w *watchedStack, ref runlog.StackRef) error {
 	details := cmp.Or(w.details, &stackview.Stack{})
 	changes := w.changes
@@ -172,7 +172,7 @@ func (s *Server) driftedResources(ctx context.Context, a *activity, checks []run
 	var report tasks.DriftReport
 	if s.can.TaskReport != nil {
 		if r, err := s.can.TaskReport(ctx, checks[0].Root); err == nil {
-			_ = format.Unmarshal(r.Body, &report) // if there is no report, the property names are taken from the events
+			_ = format.Unmarshal(r.Body, &report) // The error is ignored: without a drift report, the property names are taken from the run's events.
 		}
 	}
 	for _, h := range checks {
@@ -195,7 +195,8 @@ func (s *Server) driftedResources(ctx context.Context, a *activity, checks []run
 	return list
 }
 
-// driftDifferences converts a drift finding. Old is the expected value, and New is the actual value.
+// driftDifferences converts a drift finding to the differences that the page shows. In each difference, Old is the expected value and New
+// is the actual value.
 func driftDifferences(f tasks.Finding) (list []difference) {
 	for _, d := range f.Differences {
 		list = append(list, difference{Path: d.Path, Old: valueText(d.Expected), New: valueText(d.Actual)})

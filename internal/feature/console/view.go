@@ -12,8 +12,8 @@ const (
 	// queryInterval is the minimum time before a query to a control plane is automatically repeated. Each query starts a state machine
 	// execution.
 	queryInterval = 15 * time.Second
-	// pollsPerListing is the number of polling intervals between routine listings, when the console reads the bucket
-	// itself. These listings find changes that create no run, such as a deploy by cdkd.
+	// pollsPerListing is how many polling intervals pass between listings of the state bucket. It applies when the console reads the bucket
+	// directly. The listings detect changes that create no run, such as a deploy by the cdkd tool.
 	pollsPerListing = 60
 	// unknownETag is the placeholder ETag for a stack whose state can't be listed.
 	unknownETag = "unknown"
@@ -21,7 +21,7 @@ const (
 
 var errOldPlane = clientError{http.StatusNotFound, "This control plane is of release 0.2.0, so the console knows its stacks only from their runs. `slipway bootstrap` upgrades it."}
 
-// listsStacks reports whether the plane can list stacks. A control plane of release 0.2.0 can't.
+// listsStacks reports whether the backend can list stacks. A control plane that runs release 0.2.0 can't.
 func (s *Server) listsStacks() bool { return s.can.Queries != nil || s.can.Reports == nil }
 
 // view responds to a query about stacks. A control plane decides what the caller may see. In the other modes the console reads the bucket.

@@ -1,6 +1,6 @@
-// Package delivery checks that EventBridge reaches a control plane's functions. It also lists and retries the events that EventBridge
-// could not deliver. The package finds all resources through the descriptor, so it also works for a control plane that was installed with
-// CloudFormation.
+// Package delivery checks that EventBridge can invoke a control plane's Lambda functions. It also lists and retries the events that
+// EventBridge could not deliver. The package finds all AWS resources through the control plane's stored description (Plane.Descriptor), so
+// it also works for a control plane that was installed with CloudFormation.
 package delivery
 
 import (
@@ -25,13 +25,15 @@ type Plane struct {
 	Descriptor descriptor.Descriptor
 }
 
-// sweepTarget and inboxTarget are the target IDs in the EventBridge rules for the sweep and for inbox uploads.
+// sweepTarget and inboxTarget are EventBridge target IDs. The first belongs to the rule for the periodic cleanup (the sweep), and the
+// second to the rule for uploads to an inbox.
 const (
 	sweepTarget = "sweep"
 	inboxTarget = "deploy"
 )
 
-// function returns the ARN of the control plane's Lambda function that has the given role.
+// function returns the ARN of one of the control plane's Lambda functions. The role argument, such as layout.Janitor, selects the
+// function. It is not an IAM role.
 func (p Plane) function(role layout.Role) string {
 	return strings.TrimSuffix(p.Descriptor.Janitor, string(layout.Janitor)) + string(role)
 }
@@ -52,7 +54,7 @@ func (p Plane) rule(ctx context.Context, role layout.Role, targetID string) (str
 	return "", types.Target{}, nil
 }
 
-// target returns a rule's target for a function, or the zero value.
+// target returns the EventBridge target through which a rule invokes the given Lambda function, or the zero value if there is none.
 func (p Plane) target(ctx context.Context, rule, function string) (types.Target, error) {
 	out, err := eventbridge.NewFromConfig(p.Config).ListTargetsByRule(ctx, &eventbridge.ListTargetsByRuleInput{Rule: &rule})
 	if err != nil {
@@ -66,7 +68,7 @@ func (p Plane) target(ctx context.Context, rule, function string) (types.Target,
 	return types.Target{}, nil
 }
 
-// CheckRules checks that the rules for the sweep and for inboxes are enabled.
+// CheckRules checks that the EventBridge rules for the periodic cleanup (the sweep) and for inbox uploads are enabled.
 func (p Plane) CheckRules(ctx context.Context) []finding.Check {
 	return []finding.Check{p.checkRule(ctx, "sweep rule", layout.Janitor, sweepTarget), p.checkRule(ctx, "inbox rule", layout.Trigger, inboxTarget)}
 }
@@ -93,7 +95,8 @@ func unknown(check string, err error) finding.Check {
 	return finding.Check{Name: check, Verdict: finding.Unknown, Detail: "it could not be checked: " + err.Error()}
 }
 
-// CheckSweep checks the janitor's log for a successful sweep within the last three sweep intervals.
+// CheckSweep checks that the periodic cleanup (the sweep) has succeeded within its last three intervals, according to the log of the
+// janitor Lambda function.
 func (p Plane) CheckSweep(ctx context.Context, now time.Time) finding.Check {
 	const check = "sweep"
 	_, function, _ := strings.Cut(p.Descriptor.Janitor, ":function:")

@@ -36,7 +36,8 @@ const (
 // (https://docs.aws.amazon.com/lambda/latest/dg/invocation-async-retain-records.html).
 type message struct {
 	receipt *string
-	// target is the ARN of the function or state machine. rule is "" in a message from Lambda.
+	// target is the ARN of the function or state machine that should have received the event. The rule field is "" if the message came from
+	// Lambda instead of EventBridge.
 	target, rule string
 	payload      []byte
 	cause        string
@@ -81,7 +82,8 @@ type queue struct {
 	held  []message
 }
 
-// receive reads messages until it has roughly the given number. The caller must release the messages, even after an error.
+// receive reads messages from the dead-letter queue until it has about as many as the limit. The caller must call q.release afterwards,
+// even after an error.
 func (q *queue) receive(ctx context.Context, p Plane, limit int) error {
 	_, target, err := p.rule(ctx, layout.Janitor, sweepTarget)
 	if err != nil || target.DeadLetterConfig == nil {
@@ -119,7 +121,7 @@ func (q *queue) receive(ctx context.Context, p Plane, limit int) error {
 	return nil
 }
 
-// release makes the held messages visible again. If that fails, they reappear after hiddenSeconds.
+// release makes the received messages visible in SQS again. If that fails, they reappear after hiddenSeconds.
 func (q *queue) release(ctx context.Context) {
 	for _, m := range q.held {
 		if _, err := q.client.ChangeMessageVisibility(context.WithoutCancel(ctx), &sqs.ChangeMessageVisibilityInput{QueueUrl: q.url, ReceiptHandle: m.receipt}); err != nil {
@@ -190,8 +192,8 @@ func (p Plane) Retry(ctx context.Context, confirm func([]string) error) ([]findi
 func (p Plane) deliver(ctx context.Context, m message, sent map[string]bool) error {
 	switch {
 	case m.target == strings.TrimSuffix(p.Descriptor.StateMachine, "run")+"died":
-		// The event reports an interrupted execution. Start a sweep instead of redelivering the event, because a sweep recovers every interrupted
-		// run.
+		// The event reports an interrupted Step Functions execution. Instead of redelivering the event, start the janitor's cleanup (a sweep),
+		// which recovers every interrupted run.
 		m = message{target: p.Descriptor.Janitor, payload: []byte(`{"action":"sweep"}`)}
 	case !slices.Contains([]string{p.function(layout.Trigger), p.function(layout.Janitor), p.function(layout.Rollout)}, m.target):
 		return errors.New("it is not for this control plane")

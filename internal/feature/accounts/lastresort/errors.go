@@ -20,7 +20,7 @@ func failure(code, format string, args ...any) error {
 	return &provider.Error{Kind: provider.KindFailed, Code: code, Message: fmt.Sprintf(format, args...)}
 }
 
-// classify turns the error of a step into a provider's error.
+// classify converts an error from a step of the operation to a provider error.
 func (o *operation) classify(err error) error {
 	if _, ok := errors.AsType[*provider.Error](err); ok {
 		return err

@@ -1,4 +1,5 @@
-// Package lastresort provisions a resource through a CloudFormation stack of its own.
+// Package lastresort is the fallback provider. It provisions each resource through a dedicated CloudFormation stack that contains only
+// that resource.
 //
 // Slipway's engine, not CloudFormation, still decides on replacement, retention and rollback. The resource's DeletionPolicy and
 // UpdateReplacePolicy are therefore Retain, except while the resource is being deleted, and a stack policy forbids replacing it. To
@@ -32,21 +33,21 @@ type Service interface {
 
 // Provider implements provider.Provider. Every request must have its OwnStack field set.
 type Provider struct {
-	// Connect returns the service. If the boolean argument is true, rolling back a failed change set deletes the resources that the change set
-	// created.
+	// Connect returns the CloudFormation client for an account and region. The boolean argument sets RetainExceptOnCreate: if it is true,
+	// rolling back a failed change set deletes the resources that the change set created.
 	Connect func(account, region string, creates bool) Service
 }
 
 const handleName = "cloudformation"
 
-// position is the progress of an operation, which is stored in its handle.
+// position records the progress of an operation. It is stored in the polling handle between calls.
 type position struct {
 	Phase phase `json:"phase"`
 	// Stack is the stack's name or ID.
 	Stack   string            `json:"stack"`
 	Deletes bool              `json:"deletes,omitempty"`
 	Begun   map[string]string `json:"begun"`
-	// Polls counts the steps of the current phase.
+	// Polls is the number of steps taken so far in the current phase.
 	Polls int `json:"polls,omitempty"`
 }
 
@@ -74,7 +75,8 @@ func (p Provider) Poll(ctx context.Context, req provider.Request, h provider.Han
 	return p.step(ctx, req, at)
 }
 
-// Read implements provider.Provider. A stack does not know the live properties of its resources, so the type's usual provider reads them.
+// Read implements provider.Provider. It delegates to the resource type's usual provider, because a CloudFormation stack does not know the
+// live properties of its resources.
 func (Provider) Read(ctx context.Context, req provider.Request) (provider.Snapshot, error) {
 	if req.OwnStack == nil || req.OwnStack.Reader == nil {
 		return provider.Snapshot{}, &provider.Error{Kind: provider.KindUnsupported, Message: "no provider can read " + req.Type}
@@ -82,7 +84,7 @@ func (Provider) Read(ctx context.Context, req provider.Request) (provider.Snapsh
 	return req.OwnStack.Reader.Read(ctx, req)
 }
 
-// step advances an operation, and returns its result or a new handle.
+// step advances an operation by one step. It returns the result if the operation has finished, and otherwise a handle for the next poll.
 func (p Provider) step(ctx context.Context, req provider.Request, at position) (provider.Progress, error) {
 	if at.Begun == nil {
 		at.Begun = map[string]string{}
@@ -112,7 +114,8 @@ func (p Provider) step(ctx context.Context, req provider.Request, at position) (
 	return provider.Progress{Handle: &provider.Handle{Version: provider.HandleVersion, Provider: handleName, Data: data}, RetryAfter: wait}, nil
 }
 
-// stackName returns a name that shows the resource's stack and logical ID, and is unique for the given key.
+// stackName returns a name for the resource's dedicated CloudFormation stack. The name includes the user's stack name and the logical ID,
+// and is unique for the given key.
 func stackName(req provider.Request, key ...string) string {
 	rule := provider.NameRule{Prefix: ownstack.Prefix, MaxLen: 128}
 	return provider.StableName(rule, req.Stack, req.LogicalID, hash(key...), nil)

@@ -10,7 +10,7 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/provider"
 )
 
-// phase is a part of an operation.
+// phase is one stage of a create, an update or a delete.
 //
 //	create:  creating, reading
 //	update:  locating, [releasing, importing,] updating, reading
@@ -38,7 +38,7 @@ type operation struct {
 	req     provider.Request
 	service Service
 	driver  cfn.Driver
-	// stack is the stack at the start of the step, or nil if it does not exist.
+	// stack is the CloudFormation stack as it was read at the start of the step, or nil if it does not exist.
 	stack  *cfn.Stack
 	result provider.Progress
 }
@@ -102,8 +102,8 @@ func (o *operation) create(ctx context.Context) error {
 	return err
 }
 
-// discard removes the stack of a failed create, and then reports the failure. The reason is not kept in the handle, because it may quote a
-// secret.
+// discard deletes the CloudFormation stack after a failed create, and then reports the failure. The failure reason is not stored in the
+// polling handle, because the reason may contain a secret.
 func (o *operation) discard(ctx context.Context) error {
 	done, err := o.driver.Remove(ctx, o.Stack)
 	if !done && !permanent(err) {
@@ -167,7 +167,8 @@ func (o *operation) deletedWithStack(ctx context.Context) (bool, error) {
 	return current.DeletionPolicy == "Delete" || current.DeletionPolicy == "Snapshot", err
 }
 
-// importName returns the name of the stack that an existing resource is imported into. Every operation on the resource gets the same name.
+// importName returns the name of the CloudFormation stack that an existing resource is imported into. The name is always the same for a
+// given resource.
 func (o *operation) importName() string {
 	return stackName(o.req, o.req.Type, fmt.Sprint(o.req.OwnStack.Identifier))
 }
@@ -208,8 +209,8 @@ func (o *operation) stuck() error {
 	return failure("StackStatus", "the stack %[1]s is %s: run `aws cloudformation %s --stack-name %[1]s`, and try again", o.stack.Name, o.stack.Status, command)
 }
 
-// release deletes a stack whose template may not match the resource, and retains the resource. It first deletes the stale stack that the
-// state records, and then any stack left by an earlier import.
+// release deletes a CloudFormation stack whose template may be out of date, without deleting the resource in it. It first deletes the
+// stack that is recorded in the state, and then any stack left by an earlier import.
 func (o *operation) release(ctx context.Context) error {
 	switch {
 	case o.stack == nil && o.Stack == o.importName():
@@ -297,7 +298,8 @@ func (o *operation) delete(ctx context.Context) error {
 		}
 		return cmp.Or(err, failure("NoStack", "someone else has deleted the stack %s, and has kept the resource: try again", cfn.Name(o.Stack)))
 	}
-	// The DeletionPolicy is set on every resource of the stack, so check that nobody has added another resource.
+	// A change to the DeletionPolicy applies to every resource in the CloudFormation stack, so first check that nobody has added another
+	// resource.
 	if _, err := o.deployed(ctx); err != nil {
 		return err
 	}

@@ -16,8 +16,8 @@ import (
 // maxReads is the maximum number of attempts to read a resource that is not readable yet.
 const maxReads = 5
 
-// readResult ends a create or an update. The stack's outputs supply every value that the user's template needs. If the resource can't be
-// read, only the drift baseline is lost.
+// readResult is the last step of a create or an update. The CloudFormation stack's outputs supply every value that the user's template
+// needs. If the resource itself can't be read, the only consequence is a missing baseline for drift detection.
 func (o *operation) readResult(ctx context.Context) error {
 	if o.stack == nil || o.stack.Outputs[refOutput] == "" {
 		return failure("NoOutputs", "the stack %s has lost its outputs: its events name the resource", cfn.Name(o.Stack))
@@ -68,7 +68,7 @@ func (o *operation) attribute(name string) any {
 	text := o.stack.Outputs[outputName(name)]
 	switch {
 	case o.echoesSecret(name):
-		return jsonvalue.Attribute(o.req.Properties, name) // The attribute repeats a secret property, so return the property's value. The engine redacts it.
+		return jsonvalue.Attribute(o.req.Properties, name) // The attribute has the same name as a secret property, so return the property's value. The engine redacts that value.
 	case !o.isList(name):
 		return text
 	case text == "":

@@ -20,11 +20,11 @@ import (
 )
 
 const (
-	// logicalID is the logical ID of the resource in its own stack. It is a constant, so that a refactor does not
-	// affect it.
+	// logicalID is the logical ID of the resource in its dedicated CloudFormation stack. It is a constant, so that renaming the resource in
+	// the user's app does not affect that stack.
 	logicalID = "Resource"
 	refOutput = "Reference"
-	// separator joins the items of a list in an output.
+	// separator is the delimiter used to encode a list as a single CloudFormation output string.
 	separator = "|;|"
 )
 
@@ -58,8 +58,8 @@ func (o *operation) deployed(ctx context.Context) (resource, error) {
 	return doc.Resources[logicalID], nil
 }
 
-// withName copies the resource's generated name from the known properties into the new ones. Otherwise the update would remove the name,
-// which would replace the resource.
+// withName copies the resource's generated name from its existing properties into the new properties. Without the name, the update would
+// replace the resource.
 func (o *operation) withName(properties, known object) object {
 	rule, ok := provider.NameRuleOf(o.req.Type)
 	name, named := known[rule.Property].(string)
@@ -141,7 +141,7 @@ func (o *operation) change(properties, redacted, outputs object) (cfn.Change, er
 type writer struct {
 	// secrets has the values of the NoEcho parameters, by name.
 	secrets map[string]string
-	// function is set if a key in the properties has the same name as an intrinsic function. It holds the path of that key.
+	// function is the path of a property key that has the same name as a CloudFormation intrinsic function, or "" if there is no such key.
 	function string
 }
 
@@ -184,7 +184,7 @@ func (w *writer) value(path string, v, redacted any) any {
 	return object{"Ref": name}
 }
 
-// escape writes JSON in ASCII, because GetTemplate returns "?" for every other character.
+// escape replaces the non-ASCII characters in JSON with escape sequences, because GetTemplate returns them as "?".
 func escape(body []byte) []byte {
 	out := make([]byte, 0, len(body))
 	for _, r := range string(body) {

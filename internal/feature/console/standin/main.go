@@ -1,6 +1,6 @@
-// Command standin serves the console for the browser tests. It uses a local plane in the working directory. The test writes the run log
-// and the bucket directly, so it can fake a one-hour deploy of 5,000 resources in a moment. The command prints the current sign-in link at
-// startup and after each instruction from standard input.
+// Command standin serves the console for the browser tests. It uses the --local backend in the working directory. A test writes the run
+// log and the bucket directly, so it can instantly fake a one-hour deploy of 5,000 resources. The command prints the current sign-in link
+// at startup and after each instruction from standard input.
 package main
 
 import (
@@ -36,16 +36,16 @@ type instruction struct {
 	// replaced with that object's ETag.
 	Objects map[string]string
 	Headers []runlog.Header
-	// Denied, if set, is a key prefix whose objects can't be read from now on.
+	// Denied, if set, is a key prefix. All later reads of objects under that prefix fail.
 	Denied *string
 	// Count makes the command print a number instead of the sign-in link: how many state files were read since the previous Count.
 	Count bool
-	// Away makes every call to the run log fail until the next instruction.
+	// Away simulates an outage. If it is true, every call to the run log fails until the next instruction.
 	Away bool
 	// Rollout is the ID of the rollout that RolloutEvents are added to.
 	Rollout       string
 	RolloutEvents []eventlog.Event
-	// Request and Versions, if set, are the responses to queries from now on.
+	// Request and Versions, if set, become the responses to later queries for a rollout's approval request and for the deployed versions.
 	Request  *review.Request
 	Versions *[]versions.Deployed
 }
@@ -59,8 +59,8 @@ type standin struct {
 	versions   atomic.Pointer[[]versions.Deployed]
 }
 
-// Capabilities returns only RolloutQueries. With the local plane's other capabilities, the console would report the test's fake runs as
-// abandoned.
+// Capabilities returns only RolloutQueries. With the other capabilities of the --local backend, the console would report the test's fake
+// runs as abandoned, because no process is running them.
 func (s *standin) Capabilities() plane.Capabilities { return plane.Capabilities{RolloutQueries: s} }
 
 func (s *standin) Plans(context.Context, string) (review.Request, error) {
@@ -106,7 +106,7 @@ func (s *standin) store(ctx context.Context, o instruction) (err error) {
 	for _, h := range o.Headers {
 		h.StateETag = etags[h.StateETag]
 		if _, err = log.CreateRun(ctx, h); errors.Is(err, runlog.ErrExists) {
-			stored, _ := log.Header(ctx, h.RunID) // if this read fails, the update below fails too
+			stored, _ := log.Header(ctx, h.RunID) // The error is ignored: if this read fails, the update below fails too.
 			h.Version = stored.Version
 			_, err = log.UpdateHeader(ctx, h)
 		}
