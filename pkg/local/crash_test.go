@@ -78,7 +78,10 @@ func (spec childSpec) run(ctx context.Context) (h runlog.Header, err error) {
 			}
 			time.Sleep(2 * time.Millisecond)
 		}
-		if step == spec.Die {
+		// The number of decisions depends on the order in which operations finish. A run that ends before the chosen decision is killed
+		// when it closes instead.
+		missed := strings.HasPrefix(spec.Die, "header stack OPEN ") && strings.HasPrefix(step, "header stack CLOSED")
+		if step == spec.Die || missed {
 			_ = syscall.Kill(os.Getpid(), syscall.SIGKILL)
 			select {} // block, so that nothing else happens before the signal arrives
 		}
