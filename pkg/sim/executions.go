@@ -132,6 +132,14 @@ func (pl *plane) Invoke(ctx context.Context, function string, payload []byte) ([
 	}
 	inv := pl.invocation(function, payload)
 	pl.p.s.setOutcome(v.step, "as "+inv.name)
+	failsAtOnce := v.fault == Lost && v.step%2 == 0
+	if failsAtOnce {
+		// The executor cancels the context when Invoke returns, which would race with the start of an in-process handler. Cancelling it
+		// first keeps the history repeatable. A Lambda function does not get this context.
+		cancelled, cancel := context.WithCancel(ctx)
+		cancel()
+		ctx = cancelled
+	}
 	result := pl.runHandler(ctx, inv, function, payload)
 	if v.fault == Duplicate {
 		twin := pl.invocation(function, payload)
@@ -140,8 +148,8 @@ func (pl *plane) Invoke(ctx context.Context, function string, payload []byte) ([
 		pl.runHandler(ctx, twin, function, payload)
 	}
 	lost := &asl.FunctionError{Type: "Lambda.ServiceException", Message: "the answer was lost"}
-	if v.fault == Lost && v.step%2 == 0 {
-		return nil, lost // the caller gets an error, but the function keeps running
+	if failsAtOnce {
+		return nil, lost // the caller gets an error, but a Lambda function keeps running
 	}
 	select {
 	case a := <-result:
