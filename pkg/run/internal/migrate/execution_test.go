@@ -79,7 +79,7 @@ func (w *world) invoke(f functionroles.Function, handler func(context.Context, [
 func (w *world) finish(h runlog.Header) runlog.Header {
 	w.Helper()
 	w.execute(h.Execution, h.RunID)
-	h, err := w.World.Log.Header(w.Context(), h.RunID)
+	h, err := w.Log.Header(w.Context(), h.RunID)
 	w.must(err)
 	return h
 }

@@ -178,7 +178,7 @@ func (w *world) deployed(stacks ...request.Stack) {
 
 // messages returns the diagnostics and failures of a run and of its stacks.
 func (w *world) messages(h runlog.Header) string {
-	runs, err := w.World.Log.ListRuns(w.Context(), runlog.Filter{Root: h.RunID})
+	runs, err := w.Log.ListRuns(w.Context(), runlog.Filter{Root: h.RunID})
 	w.must(err)
 	var all []any
 	for _, r := range runs {
