@@ -237,7 +237,7 @@ func firstOutputOf(t *testing.T, args ...string) string {
 }
 
 func TestASchemaIsPrintedAndRefusesWhatDoesNotFit(t *testing.T) {
-	printed{t, firstOutputOf(t, "schema", "result")}.has(`"SUCCEEDED"`, "`plan` is there on a dry run")
+	printed{t, firstOutputOf(t, "schema", "result")}.has(`"SUCCEEDED"`, "`plan` is set for a dry run")
 	for _, document := range []string{`{"runs": []}`, `{"result": 1, "runs": []}`, `{"result": "FAILED", "runs": [{}]}`} {
 		if shapes.Check("result", []byte(document)) == nil {
 			t.Errorf("%s fits", document)
