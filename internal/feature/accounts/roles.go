@@ -169,8 +169,8 @@ func (s *sessions) session(a run.Acting) *session {
 			o.SourceIdentity = &a.Role.SourceIdentity
 		}
 	})
-	// When the SDK's cache wraps one of the SDK's own providers, it caches denials and keeps using expired credentials after a failed refresh.
-	// Passing the provider as a plain function avoids both behaviors, so a new role is retried and a revoked role stops working.
+	// Pass the provider as a plain function. Given one of the SDK's own provider types, the SDK's cache would cache denials, so a new role
+	// would not be retried. It would also keep using expired credentials after a failed refresh, so a revoked role would not stop working.
 	made := &session{cache: aws.NewCredentialsCache(aws.CredentialsProviderFunc(assume.Retrieve), func(o *aws.CredentialsCacheOptions) { o.ExpiryWindow = expiryWindow })}
 	s.kept[a] = made
 	s.order = append(s.order, a)

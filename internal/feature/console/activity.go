@@ -152,7 +152,8 @@ type history struct {
 	unreached []runlog.Header
 }
 
-// byStack groups the runs by stack. If the argument is not nil, all runs are attributed to the given stack, which may be a nested stack.
+// byStack groups the runs by stack. If the argument "only" is not nil, there is a single group: all runs are attributed to that stack,
+// which may be a nested stack.
 func (a *activity) byStack(only *runlog.StackRef) map[runlog.StackRef]*history {
 	type visit struct {
 		root  string

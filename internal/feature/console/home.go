@@ -22,8 +22,8 @@ const (
 	// response.
 	newestAtFirst = 100
 	newestPerPoll = 20
-	// Drift checks can be found only by listing runs. The listing reads headersPerStack headers for each stack, but no fewer than
-	// fewestSearched in total.
+	// The console can find past drift checks only by listing runs. That search reads headersPerStack run headers for each stack, and at least
+	// fewestSearched headers in total.
 	headersPerStack = 4
 	fewestSearched  = 1000
 	// stacksPerStep limits the work for one response: the last deploy or the drift result is loaded for at most this many stacks.
@@ -42,8 +42,8 @@ type home struct {
 	*activity
 	query   cachedQuery
 	listing stackview.Listing
-	// named has an entry for each stack that appears in recent runs. The value becomes true once the stack has been included in a list query,
-	// which checks whether the caller may see the stack.
+	// named has an entry for each stack that appears in recent runs. The value is true once the console has sent the stack in a
+	// stackview.List query, whose response says whether the caller may see the stack.
 	named map[runlog.StackRef]bool
 	// searched is true once the search through older runs is done. The checked field is true once the state files of the listed stacks have
 	// been checked for damage.

@@ -52,13 +52,13 @@ func (a *activity) lastDeploy(s *history) *runlog.Header {
 	)
 }
 
-// rowOf combines a stack's entry in the bucket listing with the stack's runs. The listed argument is the time at which the bucket was
-// listed. The runs may be newer than that time.
+// rowOf combines a stack's entry in the bucket listing with the stack's runs. The argument "listed" is the time of that listing. The runs
+// may be newer than the listing.
 func (a *activity) rowOf(e stackview.Entry, s *history, listed, now time.Time) row {
 	r := row{StackRef: e.StackRef, Group: e.Group, Status: "deployed", Drift: a.driftOf(e.StackRef, s), Lock: a.lockOf(e, s, listed, now)}
 	last := a.lastDeploy(s)
 	if _, known := a.headers[e.LastRun]; last != nil && !known && last.Status == runlog.StatusClosed && timeOfRun(e.LastRun).After(last.FinishedAt) {
-		last = nil // This run is not the last deploy, because the cdkd tool deployed the stack later.
+		last = nil // The cdkd tool deployed the stack after Slipway's last deploy.
 	}
 	if last != nil {
 		r.Last, r.Status = new(a.headingOf(*last)), a.statusAfter(*last)

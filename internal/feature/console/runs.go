@@ -109,8 +109,8 @@ func headingOf(h *timeline.Run, root runlog.Header) heading {
 	return out
 }
 
-// describeWait adds to h the reason why the given run is waiting, if there is such a reason. The given run is either the run that h
-// describes or one of its per-stack runs.
+// describeWait records in h why a run is waiting, and does nothing if the run is not waiting. The argument is the header of the run that h
+// describes, or of one of that run's per-stack runs.
 func (h *heading) describeWait(of runlog.Header) {
 	w := of.Waiting
 	if w == nil || of.Result != "" || of.Status == runlog.StatusSettling {

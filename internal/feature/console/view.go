@@ -43,8 +43,8 @@ type cachedQuery struct {
 	err     error
 }
 
-// due reports whether a query has to be sent again. The changes argument is the value of activity.changes. An idle page sends no queries
-// to a control plane.
+// due reports whether a query has to be sent again. The changes argument is the current value of activity.changes. Unless the refresh is
+// forced, a query to a control plane is repeated only after a run has changed a stack.
 func (s *Server) due(last cachedQuery, changes int, forced bool) bool {
 	age := s.time().Sub(last.at)
 	switch {

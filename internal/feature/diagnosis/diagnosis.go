@@ -82,8 +82,9 @@ type Reader struct {
 	Checkout fs.FS
 	// Home is the default account and region of the user's commands.
 	Home Home
-	// WithRequest adds the app, the CDK context and the parameters of the deployment runID to a command line. If the line selects no stacks,
-	// it also adds the deployment's stacks. The boolean result is false if these details are not known. WithRequest may be nil.
+	// WithRequest completes a command line with the app, the CDK context and the parameters that the deployment with the given run ID used.
+	// If the line selects no stacks, WithRequest also adds that deployment's stacks. The boolean result is false if these details are not
+	// known. WithRequest may be nil.
 	WithRequest func(runID, line string) (string, bool)
 	// Fetch fetches evidence with the user's own credentials. It may be nil.
 	Fetch Fetcher

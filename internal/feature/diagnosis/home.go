@@ -20,8 +20,8 @@ type Home struct {
 // argument holds all stacks of the same run.
 //
 // If all stacks of the run are in the same non-default region, the user may have passed --region, so the suggested command includes that
-// flag. The flag could also redirect a stack's dependencies to that region. To prevent this, the command excludes the dependencies of a
-// stack that was deployed alone.
+// flag. However, --region could also redirect the stack's dependencies to that region. If the run had only this stack, the command
+// therefore includes --exclusively too.
 func (h Home) AppFlags(stack runlog.StackRef, among *addrs.Set) []string {
 	flags := h.accountFlags(stack, among)
 	all := addrs.All(among)

@@ -128,8 +128,8 @@ func (t *Tail) poll(ctx context.Context, g *group) {
 		}
 	}
 	if more {
-		// Start the next request at the last event, and always move the start time forward. Waiting for late events would keep a busy group from
-		// catching up.
+		// More events remain. Start the next request at the time of the last event, and always later than this request started. Going back for
+		// late events would keep a busy log group from catching up.
 		next = g.since
 		if len(events) > 0 {
 			next = slices.MaxFunc([]time.Time{events[len(events)-1].Time, g.since.Add(time.Millisecond)}, time.Time.Compare)

@@ -139,7 +139,8 @@ func (c roleClient) wanted(ctx context.Context, r Request, have *existingRole) (
 	want.Tags = collections.Merge(want.Tags, r.Tags)
 	if want.PlaneAccount != "" {
 		want.ExternalID = cmp.Or(r.ExternalID, want.ExternalID, rand.Text())
-		// A trust policy that was edited directly in IAM is never replaced, so sts:SetSourceIdentity is not added to it.
+		// Allow sts:SetSourceIdentity if the role is new or its trust policy is as onboarding wrote it. A trust policy that somebody has edited
+		// directly in IAM is never replaced, so it does not get that permission.
 		want.SourceIdentity = want.SourceIdentity || have == nil || samePolicy(have.trustPolicy, have.document(c.partition))
 	}
 	if len(r.Principals) > 0 {

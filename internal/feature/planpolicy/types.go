@@ -98,7 +98,7 @@ func union(a, b *valueType) *valueType {
 	case a.literals != nil && b.literals != nil:
 		return &valueType{kind: kindString, literals: slices.Concat(a.literals, b.literals)}
 	case a.allowed != nil && b.literals != nil:
-		// A default, as in p.?replacement.orValue("never"), is added to the allowed values.
+		// The policy supplies a default for an enumeration, as in p.?replacement.orValue("never"). Add the default to the allowed values.
 		wider := &valueType{kind: kindString, field: a.field, allowed: slices.Clone(a.allowed)}
 		for _, l := range b.literals {
 			wider.allowed = append(wider.allowed, l.text)

@@ -39,8 +39,7 @@ type scheduler struct {
 	// last is the operation that ended last. Once stopped is true, no more operations start.
 	last    *timed
 	stopped bool
-	// inEffect holds, for each operation, the time when IAM changes have finished propagating. It covers the policies of the operation and of
-	// its dependencies.
+	// inEffect maps an operation's ID to the time by which the IAM policies of that operation and of its dependencies have propagated.
 	inEffect map[string]time.Duration
 }
 

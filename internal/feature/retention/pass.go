@@ -21,8 +21,8 @@ const (
 	// templatesEvery is the minimum time between two garbage collection passes that delete templates. Such a pass has to read the documents of
 	// all runs.
 	templatesEvery = 7 * 24 * time.Hour
-	// clockSkew is a safety margin for clock differences between processes. The constant "outliving" is a longer margin for runs that outlive
-	// their deployment: a stack's run can still start nested stacks after the deployment was closed as interrupted.
+	// clockSkew is a safety margin for clock differences between processes. The constant "outliving" is how long after a deployment's end its
+	// runs are still searched for. A stack's run can start nested stacks even after the deployment was closed as interrupted.
 	clockSkew = time.Hour
 	outliving = 24 * time.Hour
 )
@@ -221,8 +221,8 @@ func (p *Pass) deleteTemplates(ctx context.Context, c *Collection) error {
 	return nil
 }
 
-// listRunsSince lists the files that runs may have written since the given time. A run is admitted within a day of the timestamp in its
-// ID, so one listing of recent IDs covers all new runs. Only an older run that is still open needs a separate listing.
+// listRunsSince lists the files that runs may have written since the given time. A control plane admits a run within a day of the timestamp
+// in the run's ID, so one listing of the recent run IDs covers all new runs. Each older run that is still unfinished is listed separately.
 func (c *Collection) listRunsSince(ctx context.Context, since time.Time) ([]objectstore.Info, error) {
 	open, err := c.log.ListRuns(ctx, runlog.Filter{Open: true})
 	if err != nil {

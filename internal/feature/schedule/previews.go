@@ -128,8 +128,8 @@ func (p Previews) record(ctx context.Context, g *stackgroup.Group, next stackgro
 	})
 }
 
-// start starts a preview's destroy run, which is already recorded in the index of stack groups. The run uses the same roles as when the
-// control plane admitted the stacks.
+// start starts a preview's destroy run, which is already recorded in the index of stack groups. The run uses the roles that the control
+// plane assigned to the stacks when it admitted their deploy.
 func (p Previews) start(ctx context.Context, g stackgroup.Group) (string, error) {
 	policy, err := admission.ReadPolicy(ctx, p.Engine.Objects)
 	if err != nil {

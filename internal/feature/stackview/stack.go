@@ -62,7 +62,8 @@ type Import struct {
 	Name string `json:"name"`
 	// Output is true for Fn::GetStackOutput, and false for Fn::ImportValue.
 	Output bool `json:"output,omitempty"`
-	// Stack is the stack at the other end of the import. It is nil if the caller may not see that stack.
+	// Stack is the other stack: the exporter in a list of a stack's imports, and the importer in ImportedBy. It is nil if the caller may not
+	// see that stack.
 	Stack *runlog.StackRef `json:"stack,omitempty"`
 }
 

@@ -35,7 +35,8 @@ func (a Assets) Prepare(ctx context.Context, cfg aws.Config, apply func(*Plan) e
 	for _, read := range []func(context.Context, aws.Config) (*Plan, error){bucket.Plan, repository.Plan} {
 		p, err := read(ctx, cfg)
 		if marked && (awscall.Status(err) == http.StatusForbidden || err == nil && p.Unknown) {
-			continue // The storage was fully set up earlier, so an upgrade does not need to access it.
+			// Access was denied. That is harmless, because the marker file shows that the storage is already set up.
+			continue
 		}
 		if err == nil {
 			err = apply(p)

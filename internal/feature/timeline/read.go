@@ -107,8 +107,8 @@ func (c *Timeline) merge(r *Run, l poll) {
 	}
 }
 
-// FindAbandoned marks the runs whose process has died. The callback lists those runs; pass plane.Capabilities.Dead. The callback is nil if
-// such runs are recovered automatically.
+// FindAbandoned marks the runs whose process has died. The callback lists those runs, and is normally plane.Capabilities.Dead. It is nil if
+// the backend recovers such runs automatically.
 func (c *Timeline) FindAbandoned(ctx context.Context, dead func(context.Context) ([]runlog.Header, error)) error {
 	if dead == nil || c.Finished() {
 		return nil

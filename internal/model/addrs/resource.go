@@ -101,8 +101,8 @@ func matching(list []Resource, address string, fits func(r Resource, text string
 	return found
 }
 
-// hasPath reports whether text, from a user's address, refers to the given construct path. The path belongs to the resource or to an
-// enclosing construct.
+// hasPath reports whether the text that a user gave as an address refers to the given construct path. That path is the resource's own, or
+// the path of an enclosing construct.
 func (r Resource) hasPath(text, path string) bool {
 	if path == "" {
 		return false

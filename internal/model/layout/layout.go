@@ -53,7 +53,7 @@ const (
 )
 
 // Order says how the write of a file is ordered relative to other writes. It matters with --direct, which writes some files in the
-// background. The package named "behind" implements the ordering and exports these values.
+// background. Package objectstore/behind, the write-behind store, implements the ordering and exports these values.
 type Order int
 
 const (
@@ -116,8 +116,8 @@ const (
 	KeepsAssets
 	// KeepsAssetsWhileOpen acts like KeepsAssets, but only until the file's rollout ends. The file's key contains the rollout ID.
 	KeepsAssetsWhileOpen
-	// KeepsAssetsOfRun protects assets as long as the file's run is recent, is mentioned in another file, or is a saved plan that can still be
-	// deployed.
+	// KeepsAssetsOfRun protects the assets that a file refers to, under any of three conditions: the file's run is recent, another file
+	// refers to that run, or the run is a saved plan that can still be deployed.
 	KeepsAssetsOfRun
 )
 

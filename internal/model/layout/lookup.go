@@ -55,8 +55,8 @@ var candidates = sync.OnceValue(func() map[string][]*Entry {
 	return index
 })
 
-// rank sorts files with a fixed prefix before files whose prefix the user chooses. This way, the registry's file for a stack named "lock"
-// is not mistaken for a lock file.
+// rank returns a sort key that puts files with a fixed prefix first, then files whose prefix the user chooses, and then folders. This way,
+// the file in cdkd's stack registry for a stack named "lock" is not mistaken for a lock file.
 func (e *Entry) rank() int {
 	switch {
 	case e.IsFolder():

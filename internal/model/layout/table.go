@@ -9,7 +9,7 @@ const (
 	// HistoryDelimiter appears in the key of every DeploymentEvents file, and in no other key of a stack. The final "2" is the first digit of
 	// the year in a run ID. Without that digit, the delimiter would also match a stack named "deployments".
 	HistoryDelimiter = "/deployments/2"
-	// RemovedPlanePrefix takes the place of the prefix in RemovedPlaneState.
+	// RemovedPlanePrefix is the state prefix for the resources that were retained when a control plane was removed. See RemovedPlaneState.
 	RemovedPlanePrefix = "slipway/kept"
 	// OwnersStack and OwnersRegion identify the StackLock that a run acquires to import or move resources.
 	OwnersStack  = "_owners"
@@ -190,7 +190,8 @@ var (
 		Pattern: "slipway/runs/{run}/view.json", Order: Document, Immutable: true, Retention: WithRun, Keeps: KeepsTemplates,
 		Contents: "the plans as they are shown to the user",
 	})
-	// The store may skip list requests for a Private folder. A subfolder whose files are not Private therefore needs its own entry.
+	// The write-behind store may report a Private folder as empty without sending a list request. A subfolder whose files are not Private
+	// therefore needs its own entry.
 	_ = add(Entry{Pattern: "slipway/runs/{run}/waves/", Order: Document, Retention: WithRun})
 	_ = add(Entry{Pattern: "slipway/runs/{run}/decisions/", Order: Document, Retention: WithRun})
 
@@ -422,7 +423,8 @@ var (
 	})
 )
 
-// The uploads bucket. A caller's uploads are identified by key alone, and uploads to an inbox also by version ID.
+// These are the files of the uploads bucket. A caller's upload is identified by its key. An upload to an inbox is identified by its key and
+// its version ID.
 var (
 	_ = add(Entry{
 		Bucket: UploadsBucket, Pattern: "", Expires: true,

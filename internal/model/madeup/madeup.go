@@ -18,7 +18,8 @@ var (
 		for _, name := range schema.Names() {
 			words[strings.ToLower(name[strings.LastIndex(name, ":")+1:])] = true
 		}
-		delete(words, "subnet") // real IDs also start with "subnet" and "vpc"
+		// Real subnet and VPC IDs start with these two words, and must not be mistaken for placeholders.
+		delete(words, "subnet")
 		delete(words, "vpc")
 		return words
 	})

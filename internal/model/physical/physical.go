@@ -189,8 +189,8 @@ func (d Described) arn(name string) string {
 	return arn
 }
 
-// identifier builds the primary identifier from the properties. If the properties lack one part, the argument supplies that part. The
-// result is "" if the identifier can't be built.
+// identifier builds the primary identifier from the properties. If the properties lack one part of the identifier, the argument is used as
+// that part. The result is "" if the identifier can't be built.
 func (d Described) identifier(own string) string {
 	if strings.Contains(own, "|") {
 		return own

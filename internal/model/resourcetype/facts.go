@@ -13,8 +13,9 @@ type Facts struct {
 	// UniqueBy lists the properties whose combined values must be unique, starting with the name. It is set only if the schema doesn't provide
 	// this information.
 	UniqueBy []string
-	// IDFrom lists the properties that are joined to form the physical ID, for types whose ID in CloudFormation is different. "A/B" means A if
-	// it is set, and otherwise B. A leading "0" selects the first item of a list, and "=" introduces a default.
+	// IDFrom lists the properties that are joined to form the physical ID, for types whose ID in CloudFormation is different. An item "A/B"
+	// means property A if it is set, and otherwise property B. "0A" means the first item of the list A. "A/=x" means A if it is set, and
+	// otherwise the literal value x.
 	IDFrom []string
 	// IDScope is set if the physical ID is unique only within a parent resource. It is the property that identifies the parent. For example,
 	// every API may have a stage named "prod".
@@ -49,7 +50,8 @@ type Facts struct {
 	ARN ARN
 	// IAMResource is the resource type in the ARN of an IAM entity, such as "role".
 	IAMResource string
-	// ARNIsOfPart is true if the type's IAM actions apply to its parent and not to its own ARN, as for a version of a function.
+	// ARNIsOfPart is true if the type's IAM actions are authorized against the parent resource and not against the resource's own ARN. A
+	// version of a Lambda function is an example.
 	ARNIsOfPart bool
 	// ARNInOtherAccount is true if the account in the ARN may differ from the stack's account. For example, a subscription's ARN contains the
 	// topic's account.
@@ -76,7 +78,8 @@ type Facts struct {
 	ClusterProperty string
 	// ValueInTemplate is true if the Value property holds the resource's entire content, and the Value attribute returns that content.
 	ValueInTemplate bool
-	// ReadByName is true if templates can read the resource's content by its property Name, as dynamic references do.
+	// ReadByName is true if a template can read the resource's content by giving the value of its Name property, for example in a dynamic
+	// reference.
 	ReadByName bool
 	// StoresFiles and StoresImages are true if a resource can be the destination of file assets or of image assets.
 	StoresFiles, StoresImages bool
@@ -153,8 +156,8 @@ type Facts struct {
 
 	// Waiting and order.
 
-	// UnusableEarly is true if dependents can't be created, or attributes are unknown, until the resource is ready. --no-wait then applies
-	// only if nothing depends on the resource.
+	// UnusableEarly is true if the resource must be ready before its dependents can be created or its attributes are known. A deploy then
+	// waits for the resource despite --no-wait, unless nothing depends on it.
 	UnusableEarly bool
 	// ServesOldConfiguration is true if a resource goes on serving its old configuration for minutes after AWS has accepted an update.
 	ServesOldConfiguration bool
@@ -207,7 +210,8 @@ type Facts struct {
 	// AttachesTo is set if this resource attaches itself to other resources, and then appears in one of their list properties. It lists the
 	// properties that refer to those other resources.
 	AttachesTo []string
-	// ListedAs is the property by which the targets of AttachesTo list this resource. It is empty if they list the physical ID.
+	// ListedAs is the property whose value represents this resource in the lists of the resources that it attaches to (see AttachesTo). It is
+	// empty if those lists contain the physical ID.
 	ListedAs string
 	// Sets is used if this resource sets properties on another resource. It identifies that resource and the properties.
 	Sets Setter
@@ -226,6 +230,7 @@ type Facts struct {
 	// AllSettersListed is true if all the types that can modify this resource are known. Each of them declares its effect in AttachesTo or
 	// Sets.
 	AllSettersListed bool
-	// ContentOnly is true for the CDK's custom resources that work on the contents of a resource and leave its settings alone.
+	// ContentOnly is true for the CDK's custom resources that change only the contents of another resource, and never that resource's
+	// settings.
 	ContentOnly bool
 }

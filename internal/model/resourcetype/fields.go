@@ -83,7 +83,8 @@ const (
 // InlineSlot describes a list property in which each item has the same effect as a separate resource of another type.
 type InlineSlot struct {
 	Property string
-	// Like is the type that each item is equivalent to. Target is the property of that type that would refer to this resource.
+	// Like is the resource type that each item is equivalent to. Target is the property through which a resource of that type would refer to
+	// the resource that has the list.
 	Like, Target string
 }
 

@@ -114,7 +114,7 @@ var handlerRules = map[string]HandlerRules{
 			{"NumberOfWorkers", alongWith("AllocatedCapacity", "MaxCapacity")}, {"WorkerType", alongWith("AllocatedCapacity", "MaxCapacity")},
 		},
 	},
-	// GuardDuty keeps the features that an update leaves out.
+	// Removing these values from an update is safe, because GuardDuty keeps the features that an update leaves out.
 	"AWS::GuardDuty::Detector":                       {Source: updateMeasurements, Refused: []RefusedValue{{"DataSources", anyValue}, {"Features", anyValue}}},
 	"AWS::ImageBuilder::DistributionConfiguration":   {Source: refusedPatches, Refused: []RefusedValue{{"Distributions", anyValue}}},
 	"AWS::ImageBuilder::InfrastructureConfiguration": {Source: updateMeasurements, Refused: []RefusedValue{{"ResourceTags", turnedOff}}},

@@ -62,6 +62,6 @@ var appsyncTypes = []Facts{
 	},
 }
 
-// appsyncReplaces is based on a measurement of a resolver's MetricsConfig. The update calls for other AppSync resources also take the
-// whole definition.
+// appsyncReplaces is the source for AppSync updates resetting the settings that they omit. This was measured for a resolver's
+// MetricsConfig. It is applied to other AppSync resources too, because their update calls also take the whole definition.
 var appsyncReplaces = Source{Peer, "AppSync's update clears what it is not sent (measured for a resolver)", compared("appsync", 1948).URL, false}

@@ -61,7 +61,7 @@ var ecsTypes = []Facts{
 		ComparedWith: []Source{
 			recorded("4df2823b", "cloudformation__ecs/deploy_ecs_task_definition_read_back_and_deregistered").about("its status after a delete"),
 		},
-		// Every new image leaves an old task definition behind.
+		// Every new image replaces the task definition, and keeping the old one costs nothing.
 		FreeToKeep: true,
 	},
 }

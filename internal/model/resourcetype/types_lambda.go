@@ -75,8 +75,8 @@ var lambdaTypes = []Facts{
 }
 
 // functionFailsLate reports whether a new function can end up in the Failed state. A function is Pending while Lambda creates its network
-// interfaces or optimizes its image (https://docs.aws.amazon.com/lambda/latest/dg/functions-states.html). This matters for a replacement,
-// which takes over the old function's traffic.
+// interfaces or optimizes its image (https://docs.aws.amazon.com/lambda/latest/dg/functions-states.html). The result is always true for a
+// replacement, because the replacement takes over the old function's traffic.
 func functionFailsLate(w Write) bool {
 	code, _ := w.Properties["Code"].(map[string]any)
 	return w.Replaces || w.Creates && (w.Properties["VpcConfig"] != nil || code["ImageUri"] != nil)

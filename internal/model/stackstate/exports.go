@@ -37,7 +37,7 @@ func (f Files) accountStores(sameRegion bool) []searched {
 		return !other, err
 	}
 	if f.bucket.isOwn(f.Account) {
-		// Nearly all stacks under the shared keys are in scope, so only the matches are checked.
+		// Nearly all stacks under the shared keys belong to this account, so check a stack's account only if the stack matches the search.
 		return []searched{{Store: f.bucket.shared, scope: state.Scope{Read: inRegion, Match: inAccount}}}
 	}
 	inBoth := func(ctx context.Context, ref state.Ref) (bool, error) {

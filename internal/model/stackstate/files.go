@@ -119,7 +119,7 @@ func (f Files) LoadJournal(ctx context.Context) (*state.Journal, string, error) 
 	return f.store.LoadJournal(ctx, f.Name, f.Region)
 }
 
-// AppendSegment adds a segment to the rollback journal.
+// AppendSegment adds a segment, which describes one failed deploy, to the rollback journal.
 func (f Files) AppendSegment(ctx context.Context, seg state.Segment) error {
 	return f.store.AppendSegment(ctx, f.Name, f.Region, seg)
 }

@@ -97,7 +97,8 @@ func (f Files) Family(ctx context.Context) ([]Listed, error) {
 	return all, nil
 }
 
-// byStack groups the keys below the bucket's prefix by stack. version1 is true if a state has a key without a region.
+// byStack groups the keys below the bucket's prefix by stack. The result version1 is true if any state is in format version 1, whose keys
+// have no region.
 func (b Bucket) byStack(infos []objectstore.Info) (all []Listed, version1 bool) {
 	found := map[runlog.StateAddress]Listed{}
 	prefix := b.Prefix() + "/"

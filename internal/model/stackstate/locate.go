@@ -21,7 +21,7 @@ import (
 // the bucket's own account, Locate reads nothing. The caller must therefore use Files.Occupant to check that the state at the address
 // really belongs to the stack.
 //
-// Some states don't record their account. The argument assumed is the account that the user has specified for that case. If assumed is
+// Some states don't record their account. The argument "assumed" is the account that the user has specified for such states. If assumed is
 // empty, Locate still returns the address of such a state, but Occupant returns an error that asks the user for the account.
 func (b Bucket) Locate(ctx context.Context, ref runlog.StackRef, assumed string) (runlog.StateAddress, error) {
 	at := runlog.StateAddress{StackRef: ref}
@@ -49,8 +49,8 @@ func (b Bucket) Locate(ctx context.Context, ref runlog.StackRef, assumed string)
 	return at, err
 }
 
-// Find returns the files of a stack for read-only use. If the shared keys hold another account's stack, the returned files are empty. A
-// state that records no account is assumed to belong to the bucket's own account.
+// Find returns the files of a stack for read-only use. If the shared keys hold another account's stack with the same name and region, the
+// result points to an address that has no files. A state that records no account is assumed to belong to the bucket's own account.
 func (b Bucket) Find(ctx context.Context, ref runlog.StackRef) (Files, error) {
 	at, err := b.Locate(ctx, ref, b.Account())
 	if err != nil || !b.isOwn(ref.Account) {
@@ -67,7 +67,7 @@ func (b Bucket) heldByOtherAccount(ctx context.Context, account string, ref stat
 }
 
 // Occupant checks whether the stack stored at this address belongs to an account other than f.Account, and returns that account if so. The
-// caller passes the state and the sidecar that it loaded from the address. See Locate for the argument assumed.
+// caller passes the state and the sidecar that it loaded from the address. Locate describes the argument "assumed".
 func (f Files) Occupant(ctx context.Context, rec *state.Record, sidecar *state.Sidecar, assumed string) (string, error) {
 	if f.AccountPrefix {
 		return "", nil
@@ -100,7 +100,7 @@ func (f Files) unknownAccount() error {
 	}}
 }
 
-// Confirm checks that Locate would still return this address. The caller must hold the stack's lock. The argument exists says whether the
+// Confirm checks that Locate would still return this address. The caller must hold the stack's lock. The argument "exists" says whether the
 // address has state or a sidecar. A stack can be moved or deployed while a run waits for the lock. Without this check, the run could then
 // create a second copy of the stack.
 func (f Files) Confirm(ctx context.Context, exists bool) error {

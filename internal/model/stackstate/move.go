@@ -74,7 +74,7 @@ func (m Mover) Finish(ctx context.Context, h runlog.Header) error {
 	return nil
 }
 
-// ended reports whether a move that returned err is over, so that another attempt would change nothing.
+// ended reports whether a move is over, given the error that it returned. A move is over if another attempt would change nothing.
 func ended(err error) bool {
 	_, refused := errors.AsType[diag.Diagnostics](err)
 	return err == nil || refused || errors.Is(err, state.ErrLockLost)

@@ -209,8 +209,8 @@ func (o *operation) stuck() error {
 	return failure("StackStatus", "the stack %[1]s is %s: run `aws cloudformation %s --stack-name %[1]s`, and try again", o.stack.Name, o.stack.Status, command)
 }
 
-// release deletes a CloudFormation stack whose template may be out of date, without deleting the resource in it. It first deletes the
-// stack that is recorded in the state, and then any stack left by an earlier import.
+// release prepares a resource for import into a new CloudFormation stack. It deletes the old stack, whose template may be out of date, and
+// retains the resource. It does this first for the stack that the state records, and then for any stack left by an earlier import.
 func (o *operation) release(ctx context.Context) error {
 	switch {
 	case o.stack == nil && o.Stack == o.importName():

@@ -175,7 +175,7 @@ func (w *writer) value(path string, v, redacted any) any {
 		}
 		return out
 	}
-	// Only a generated resource name has no redacted form, and such a name is not a secret.
+	// If redacted is nil, v is a generated resource name, which is not a secret.
 	if redacted == nil || jsonvalue.Equal(v, redacted) {
 		return v
 	}

@@ -75,8 +75,8 @@ func (s Simulated) read(ctx context.Context, account, region, name string) (stor
 	return a, err
 }
 
-// Set changes the state of an alarm, as CloudWatch's SetAlarmState does. If to.Raised is true, every later deploy is treated as the cause
-// of the firing alarm.
+// Set changes the state of an alarm, as CloudWatch's SetAlarmState does. If the new state is ALARM and to.Raised is true, the alarm
+// simulates a bad deploy: it always appears to have started firing after the latest deploy.
 func (s Simulated) Set(ctx context.Context, account, region string, to Alarm) error {
 	a, err := s.read(ctx, account, region, to.Name)
 	if err != nil {

@@ -60,8 +60,8 @@ type Alarm struct{ Name, Service, Output string }
 
 // Need is the access that a call requires. Exactly one field is set.
 type Need struct {
-	// Work lists the runs that the call starts, one for each environment. A call that only runs a test or monitors alarms is represented by
-	// plan runs, because permission to plan a stack includes permission to read its outputs and alarms.
+	// Work lists the runs that the call starts, one for each environment. A call that only runs a test or monitors alarms starts no run, but
+	// lists a plan run here. The reason is that permission to plan a stack includes permission to read its outputs and alarms.
 	Work     []Work
 	Function *spec.Function
 	// Origin is the scheme, host and port of the URL to probe.

@@ -114,8 +114,9 @@ func (w Work) Task(command runlog.Command, input any) Work {
 // Changes reports whether the work may write the state of its stacks.
 func (w Work) Changes() bool { return w.Command != runlog.CommandPlan && w.Command != tasks.Drift }
 
-// Locate determines where to read an alarm. It returns a target, which supplies the IAM role and has the alarm's region, and the alarm's
-// name. If the alarm is specified by a service's stack output, the target is that service. Any error is of type *spec.Failure.
+// Locate determines where to read an alarm. It returns a target and the alarm's name. The target supplies the IAM role and the region for
+// reading the alarm. If the alarm's name comes from a service's stack output, the target is that service. Any error is of type
+// *spec.Failure.
 func (w Work) Locate(a Alarm) (spec.Target, string, error) {
 	account, region := w.Home()
 	name := a.Name

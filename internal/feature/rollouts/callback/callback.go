@@ -97,7 +97,8 @@ func encode(e rollout.Event) ([]byte, error) {
 	return format.Marshal(object{"value": typed(value), "channel_tokens": []any{object{"channel_name": e.Data.Reply, "token": e.Data.Reply}}})
 }
 
-// typed converts a JSON value of an event to the JSON form of AutoFlow's protobuf message Value.
+// typed converts a JSON value of an event to the form that the receiver expects in an approval request, in which each value is labeled with
+// its type. This is the JSON encoding of the protobuf message Value in GitLab's AutoFlow.
 func typed(v any) object {
 	items := []any{}
 	switch v := v.(type) {

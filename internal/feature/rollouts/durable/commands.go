@@ -91,7 +91,7 @@ func (e *Engine) Cancel(ctx context.Context, id, by string) error {
 	return err
 }
 
-// wasStopped reports whether the rollout has reacted to a request to stop.
+// wasStopped reports whether the rollout has acted on a stop request, that is, whether it has emitted an event with the request's reason.
 func wasStopped(j *replaylog.Log, stop *spec.Failure) bool {
 	return slices.ContainsFunc(j.Events, func(e eventlog.Event) bool { return e.Data.Reason == stop.Reason })
 }

@@ -23,9 +23,9 @@ const (
 	leaseTime = callTime + time.Minute
 )
 
-// function executes a call to gl_run or get_object from the rollout's program. For get_object, it invokes the function named "get_object".
-// If a built-in function fails, the program receives the failure as the call's result. If any other function fails, the rollout ends, as
-// the driver contract requires.
+// function executes a call to gl_run or get_object, the two Starlark functions through which the rollout's program calls external code.
+// gl_run takes the name of the function to invoke, and get_object invokes the function named "get_object". If a built-in function fails,
+// the program receives the failure as the call's result. If any other function fails, the rollout ends, as the driver contract requires.
 func (t *turn) function(ctx context.Context, c rollout.Call) (any, error) {
 	name := fmt.Sprint(c.Input["function"])
 	inputs := c.Input["inputs"]

@@ -36,8 +36,9 @@ func (t *turn) sleep(c rollout.Call) error {
 	return nil
 }
 
-// wait returns a step that tells the state machine to wait, or nil if the wait is over. The total wait is length, measured from the start
-// of the program's current call. A single step waits no longer than atMost. Both durations are shortened if AWS is simulated.
+// wait returns a step that tells the state machine to wait, or nil if the wait is over. The argument "length" is the total wait, measured
+// from the start of the program's current call. The argument atMost limits the wait of the returned step. Both durations are shortened if
+// AWS is simulated.
 func (t *turn) wait(length, atMost time.Duration) *step {
 	wall := clock.Wall(t.Runs.Clock)
 	switch left := min(t.left(wall(length)), wall(atMost)); {
@@ -68,8 +69,8 @@ func (t *turn) requestApproval(request rollout.Data) {
 	t.emit(eventlog.Event{Type: rollout.ApprovalRequested, Data: request, Time: now, Until: now.Add(time.Duration(t.order.ApprovalTimeout) * time.Second)})
 }
 
-// approvalDeadline returns the expiry time of an approval request. The reply argument identifies the request. Events written by release
-// 0.2.0 don't record the expiry time.
+// approvalDeadline returns the expiry time of an approval request. The reply argument identifies the request. The time is computed from the
+// approval timeout, because events written by release 0.2.0 don't record it.
 func approvalDeadline(o *spec.Order, j *replaylog.Log, reply string) time.Time {
 	request := j.Events[slices.IndexFunc(j.Events, func(e eventlog.Event) bool { return e.Type == rollout.ApprovalRequested && e.Data.Reply == reply })]
 	return request.Time.Add(time.Duration(o.ApprovalTimeout) * time.Second)

@@ -111,8 +111,9 @@ func (t *turn) advanceJob(ctx context.Context, j job, p *replaylog.Job) error {
 	if err != nil {
 		return err
 	}
-	// Check for a stop signal after creating the run. Cancel does the reverse: it writes the signal and then looks for the run. At least one
-	// side therefore sees both and cancels the run. The same ordering handles a race with a newer rollout that claims the stack.
+	// Check for a stop request only after creating the run. Cancel works in the opposite order: it writes the stop request and then looks for
+	// the run. Either this code or Cancel therefore sees both the request and the run, and cancels the run. The same ordering handles a race
+	// with a newer rollout that claims the stack.
 	stop, err := t.Stopped(ctx, t.order.ID)
 	if err == nil && stop == nil && j.work.Changes() && (h.Status == runlog.StatusNew || h.Result == runlog.ResultFailed) {
 		stop, err = t.supersededIn(ctx, j.work)

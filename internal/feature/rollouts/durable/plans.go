@@ -37,8 +37,8 @@ func (t *turn) planOf(key string) *replaylog.Plan {
 	return nil
 }
 
-// preview is a plan to compute for approvers. The field "own" lists the stacks under review. The job may include additional stacks that
-// export values to them.
+// preview is a plan to compute for approvers. The field "own" lists the stacks under review. The job may also plan other stacks, whose
+// exports the stacks under review import.
 type preview struct {
 	job
 	step rollout.Data
@@ -93,7 +93,8 @@ func (t *turn) planReleased(ctx context.Context, request rollout.Data) error {
 			if w, err := builtin.NewWork(t.order, command, slices.Clone(earlier[key]), s.Options); err == nil {
 				moves[key] = append(moves[key], w.Moves...)
 				w.Moves = slices.Clone(moves[key])
-				w.Options.Outline = true // Including an outline in the plan makes the later deploy fail if one of its input values has changed.
+				// Make the plan record its operations and its input values, so that the later deploy fails if one of those values has changed.
+				w.Options.Outline = true
 				previews = append(previews, preview{
 					job:  job{key: planKey(s.Position, environment), work: w.Preview(), preview: true},
 					step: rollout.Data{Position: s.Position, Stage: s.Stage, StepType: s.Type, Environment: environment}, own: own,
@@ -132,8 +133,8 @@ func (t *turn) checkNotBlocked(ctx context.Context, released []spec.Step, p prev
 	return spec.Failf("plan_refused", "no approval was requested, because the %s in %s would fail: %s", p.work.Of, p.step.Environment, made.Blocked.Message)
 }
 
-// strictJobs returns one job for each finished preview that has warnings. A preview sets Options.Lenient, which turns blocking errors into
-// warnings. The job repeats the plan without that option, so it fails if the real run would be rejected.
+// strictJobs returns one job for each finished plan for approvers that has warnings. Such a plan is computed with Options.Lenient, which
+// turns blocking errors into warnings. The job repeats the plan without that option, so the job fails if the real run would be rejected.
 func (t *turn) strictJobs(ctx context.Context, previews []preview) ([]job, error) {
 	var jobs []job
 	for _, p := range previews {

@@ -20,8 +20,8 @@ import (
 // policyTime is the timeout of one attempt to evaluate all policies.
 const policyTime = time.Minute
 
-// evaluate evaluates all policies for each location of a stage or a step, and returns the strictest verdict. A policy function that fails
-// is retried until the policy timeout. A policy that gives no verdict blocks the rollout.
+// evaluate evaluates all policies for each account and region that a stage or a step uses, and returns the strictest verdict. A policy
+// function that fails is retried until the policy timeout. A policy that gives no verdict blocks the rollout.
 func (t *turn) evaluate(ctx context.Context, c rollout.Call) (any, error) {
 	in := policy.Input{VersionSet: t.order.VersionSet, Caller: t.order.Caller, Time: t.now().Format(time.RFC3339)}
 	boundary, _ := c.Input["context"].(string)
@@ -63,8 +63,8 @@ func (t *turn) evaluate(ctx context.Context, c rollout.Call) (any, error) {
 	return map[string]any{"verdict": decided.Result, "decision_id": decided.Data.DecisionID}, nil
 }
 
-// policyInputs returns one input for each location of the stage or step that in.Resource identifies. If there are no locations, it returns
-// just the given input.
+// policyInputs returns one policy input for each account and region that a stage or a step uses. The field in.Resource identifies that
+// stage or step. If no account and region are known, the result is a single input.
 func policyInputs(o *spec.Order, in policy.Input) []policy.Input {
 	var position []int
 	for _, index := range strings.Split(in.Resource, "/steps/")[1:] {

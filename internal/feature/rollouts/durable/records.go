@@ -193,8 +193,8 @@ func (t *turn) recordsIn(ctx context.Context, environment string) ([]*versions.R
 	})
 }
 
-// appOf returns the value to store in versions.Record.App for the stacks of an environment. It is the minimum of this rollout's version
-// and the App values already in those stacks' records.
+// appOf returns the value to store in versions.Record.App for the stacks of an environment. The value is the lowest, and thus the oldest,
+// of these rollout IDs: the ID of the version being deployed, and the App values that are already in those stacks' records.
 func (t *turn) appOf(ctx context.Context, environment string) (string, error) {
 	records, err := t.recordsIn(ctx, environment)
 	if err != nil {

@@ -39,7 +39,8 @@ type runner struct {
 	Sealed []byte   `json:"sealed,omitempty"`
 }
 
-// is checks whether the named execution is assigned to the rollout, or continues the assigned execution.
+// is reports whether the named execution is the one assigned to the rollout, or a continuation of it. A continuation's name starts with the
+// name of the assigned execution.
 func (c *runner) is(execution string) bool {
 	return c != nil && c.Execution != "" && strings.HasPrefix(execution, c.Execution)
 }

@@ -115,7 +115,7 @@ func (t *turn) submit(ctx context.Context, j job, p *replaylog.Job, states []obs
 	for i := range req.Stacks {
 		s := &req.Stacks[i]
 		s.Restore = specs[s.StackRef]
-		// Use the ETag that was checked when the run was first submitted, because that earlier attempt may already have stored the request.
+		// Use the ETag that was checked in the first attempt to submit this run, because that attempt may already have stored the request.
 		if was, known := p.States[s.String()]; known {
 			s.ExpectedState = &was.ETag
 			seen[s.String()] = was.ETag
@@ -129,7 +129,9 @@ func (t *turn) submit(ctx context.Context, j job, p *replaylog.Job, states []obs
 	case asPlanned:
 		req.PlanRun = j.approved.Run
 	case j.work.Command == runlog.CommandDeploy:
-		req.ShownIn = j.approved.Run // This rollout changed a stack after the plan was approved, so the deploy can't follow the plan exactly. The plan only limits which resources may be deleted.
+		// This rollout changed a stack after the plan was approved, so the deploy can't follow the plan exactly. The approved plan then only
+		// limits which resources the deploy may delete.
+		req.ShownIn = j.approved.Run
 	}
 	if j.work.Changes() {
 		if req.After, err = t.claimAll(ctx, j.work, req, states); err != nil {
@@ -256,7 +258,8 @@ func (t *turn) claimAll(ctx context.Context, w builtin.Work, req run.Request, st
 		t.warn("run %s waits for the run %s of an older rollout", req.RunID, unfinished[0])
 		return unfinished[0], nil
 	}
-	return "", pause(kindPark, pollInterval) // a run can wait for only one other run
+	// Several older runs are unfinished, but a run can wait for only one other run. Check again later.
+	return "", pause(kindPark, pollInterval)
 }
 
 // recordResult updates the version record of each stack in a finished run. If the run's plan was not shown to anyone, recordResult also
@@ -374,8 +377,8 @@ func (t *turn) reportWarnings(ctx context.Context, p *replaylog.Job, runID strin
 	return err
 }
 
-// checkDependency checks one dependency of a stack. It fails if the dependency belongs only to other environments and is not deployed in
-// this environment. The last argument has the dependency's targets in all environments.
+// checkDependency checks one dependency of a stack. It fails if the flow deploys the dependency only to other environments, and the
+// dependency does not exist in this environment. The last argument lists the dependency's targets in all environments.
 func (t *turn) checkDependency(ctx context.Context, w builtin.Work, target spec.Target, dependency []spec.Target) error {
 	for _, other := range dependency {
 		here := runlog.StackRef{Name: other.Place.Name, Account: cmp.Or(other.Stack.Account, target.Place.Account), Region: target.Place.Region}

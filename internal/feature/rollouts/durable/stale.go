@@ -24,12 +24,13 @@ import (
 // A rollout must not overwrite work that is newer than itself, and must not deploy anything but the plan that was approved. Three
 // mechanisms ensure that.
 //
-//  1. Before each run, freshness.check compares the stack's state with the one at the rollout's start and the one of the approved plan. If it
-//     differs, the run that wrote it decides.
-//  2. The run's request has the ETag that was checked, and the run refuses any other state under the stack's lock.
-//  3. A rollout claims a stack in its versions.Record. That stops an older rollout even if the newer one had nothing to change, and so
-//     left no trace in the state. The older one submits its run and then reads the record again, while the newer one writes the record and
-//     then looks for earlier runs. So either the older run is cancelled, or the newer one waits for it.
+//  1. Before each run, freshness.check compares the stack's current state with its state when the rollout started, and with its state when
+//     the approved plan was computed. If the state has changed, whether the rollout may continue depends on who changed it.
+//  2. The run's request includes the ETag of the state that was checked. After acquiring the stack's lock, the run fails if the state has
+//     another ETag.
+//  3. A rollout claims a stack in the stack's versions.Record. The claim stops an older rollout even if the newer rollout had nothing to
+//     change, and so did not write the state. The older rollout submits its run and then reads the record again. The newer rollout writes
+//     the record and then looks for earlier runs. So either the older run is cancelled, or the newer run waits for it.
 
 // observed is the current state of a stack.
 type observed struct {
@@ -173,8 +174,8 @@ func (f freshness) superseded(r *versions.Record) error {
 	return nil
 }
 
-// stale returns the failure for a rollout that is out of date because a stack has changed. The argument newer is true if the change is
-// newer than the rollout; the message then suggests --allow-stale.
+// stale returns the failure for a rollout that is out of date because a stack has changed. The argument "newer" is true if the change was
+// made after the rollout began. The message then suggests --allow-stale.
 func (f freshness) stale(newer bool, format string, args ...any) error {
 	next := spec.StartNew
 	switch {
@@ -192,7 +193,9 @@ func (f freshness) stale(newer bool, format string, args ...any) error {
 // changedSinceStart reports whether a stack has changed since the rollout began. Rollouts started by release 0.2.0 have no stored
 // baseline, so for them it compares timestamps instead.
 func (f freshness) changedSinceStart(ctx context.Context, stack runlog.StackRef, now observed) (bool, error) {
-	if f.j.Revert.Open() { // Compare with the state when the revert was computed. The revert's approval request covers earlier changes.
+	// During a revert, compare with the state that the stack had when the revert was computed. Earlier changes don't count, because the
+	// revert's approval request covers them.
+	if f.j.Revert.Open() {
 		for _, r := range f.j.Revert.Returns {
 			if content, has := r.Baseline[stack.String()]; has {
 				return content != now.Content, nil

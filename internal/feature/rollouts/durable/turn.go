@@ -53,7 +53,9 @@ func (e *Engine) advance(ctx context.Context, id string, c *runner) (next *step,
 		return nil, err
 	}
 	if t.calling(ctx) {
-		return pause(kindPark, pollInterval), nil // A concurrent invocation is calling a function. It could not record the result if the replay log changed now.
+		// A concurrent invocation is calling a function. Wait, because that invocation could not record the function's result if this
+		// invocation changed the replay log.
+		return pause(kindPark, pollInterval), nil
 	}
 	if len(t.j.Events) == 0 {
 		t.emit(started(t.order))
@@ -244,8 +246,8 @@ func (t *turn) warnOnce(text string, args ...any) {
 	}
 }
 
-// print emits a line of output from a driver (Starlark code that implements steps). Lines that precede an unfinished call are dropped,
-// because the invocation that began the call has already emitted them.
+// print emits a line of output from a driver (Starlark code that implements steps). If the replay log has an unfinished call, the lines
+// that the program prints before it reaches that call are dropped. The invocation that began the call has already emitted them.
 func (t *turn) print(line string) {
 	if t.printed++; t.j.Pending == nil && t.printed <= maxPrinted {
 		t.emit(eventlog.Event{Type: eventlog.Printed, Message: line})

@@ -27,8 +27,8 @@ type finding struct {
 	// secret is true if the invalid key probably holds parameter values. Those values would be stored in clear text as part of the rollout's
 	// spec.
 	secret bool
-	// failsRollout is true for a problem that release 0.2.0 reported by failing the rollout, although the Starlark engine does not detect the
-	// problem.
+	// failsRollout is true if the Starlark engine does not detect the problem, but release 0.2.0 started the rollout and then failed it
+	// because of the problem. See LeftToRollout.
 	failsRollout bool
 }
 

@@ -91,7 +91,8 @@ func useOf(steps []step, environment string) use {
 
 func (u use) onlyBuiltin() bool { return u.builtin && !u.driver }
 
-// checkNames finds unknown names in a step's list of environments. The engine checks the name only if the step has a single environment.
+// checkNames finds unknown names in a step's list of environments. It skips steps with a single environment, because the Starlark engine
+// checks those itself.
 func checkNames(o *spec.Order, steps []step) []finding {
 	var out []finding
 	inFlow := spec.Members(o.Flow, "environments")

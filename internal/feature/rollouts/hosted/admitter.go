@@ -84,7 +84,7 @@ func (d Admitter) admit(ctx context.Context, key string) error {
 	return d.Engine.Reconcile(ctx, m.Rollout)
 }
 
-// respond executes a query and stores the response where the caller reads its run reports. Plans contain property values, so a stack's
+// respond executes a query and stores the response as a run report, which the caller can read. Plans contain property values, so a stack's
 // plan is included only if the caller may plan or approve that stack.
 func (d Admitter) respond(ctx context.Context, grant *admission.Grant, key string, m spec.Message) (err error) {
 	var response any

@@ -12,10 +12,10 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/secret"
 )
 
-// mayStorePlain reports whether an assembly may be stored unencrypted, after the attempt to store it encrypted has failed with err. That
-// is allowed if access was denied and no template mentions NoEcho. Users of --direct therefore need access to the encryption key only if
-// they have NoEcho parameters. The result is false in a control plane, which always has a key. A control plane passes a nil file system,
-// because it stores no asset sources.
+// mayStorePlain reports whether an assembly may be stored unencrypted, after the attempt to store it encrypted has failed with err. That is
+// allowed if access was denied and no template mentions NoEcho. Users of --direct therefore need access to the encryption key only if they
+// have NoEcho parameters. A control plane stores no asset sources, so it passes nil as the file system. The result is then false, because a
+// control plane always has a key.
 func mayStorePlain(err error, asm *assembly.Assembly, whole fs.FS) bool {
 	hasSecret := func(body []byte) bool { return bytes.Contains(body, []byte("NoEcho")) }
 	if whole == nil || awscall.Code(err) != "AccessDeniedException" ||

@@ -64,7 +64,7 @@ type Pending struct {
 type Job struct {
 	Key string `json:"key"`
 	// Run is the ID of the current run, and Execution is the name of the execution that submitted the run. Attempts counts the runs that were
-	// rejected because another run came first. Crashes counts the runs that ended because a function crashed.
+	// rejected because another run changed one of the stacks first. Crashes counts the runs that ended because a function crashed.
 	Run       string `json:"run,omitempty"`
 	Execution string `json:"execution,omitempty"`
 	Attempts  int    `json:"attempts,omitempty"`

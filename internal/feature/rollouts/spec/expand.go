@@ -11,11 +11,11 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/rollout"
 )
 
-// Expand sets the stacks of the spec from an assembly, and writes out what its flow leaves to the app. Afterwards each environment of a
-// built-in step lists its services by name, as the program and all drivers expect:
-//   - An environment without services gets the stacks of the Stage of its name, or else all stacks.
+// Expand sets the stacks of the spec from an assembly, and fills in the services that the flow does not list explicitly. Afterwards, each
+// environment that a built-in step uses lists its services by name, as the rollout's program and all drivers expect:
+//   - An environment without services gets the stacks of the CDK Stage with the same name. If there is no such Stage, it gets all stacks.
 //   - A pattern becomes one service for each stack that it matches.
-//   - A service that a destroy step names and the app lacks becomes a Stack that is Removed.
+//   - If a destroy step names a service that is not in the app, the spec gets a Stack for it with Removed set.
 //
 // Expand ignores malformed input, because the rollout's program reports it. If a pattern matches no stack, the error is diag.Diagnostics.
 func (o *Order) Expand(asm *assembly.Assembly) error {

@@ -158,7 +158,7 @@ type Origin struct {
 	Account string `json:"account"`
 	Region  string `json:"region"`
 	Role    string `json:"role,omitempty"`
-	// Roles overrides Role for individual accounts, as in package submit.
+	// Roles maps account IDs to roles, and overrides Role in those accounts. Package submit has the same setting.
 	Roles map[string]string `json:"roles,omitempty"`
 	// Commit is the git commit of the app, for the audit trail. Subject is the first line of the commit message. Both are supplied by the
 	// caller.

@@ -54,7 +54,7 @@ func (r *Record) Observe(family Family, rank string, reverted bool) {
 				replaced := *e.Resource
 				replaced.UpdateReplacePolicy = successor.UpdateReplacePolicy
 				if successor.UpdateReplacePolicy != "Retain" {
-					replaced.DeletionPolicy = "" // DeletionPolicy does not apply when a resource is replaced.
+					replaced.DeletionPolicy = "" // The resource was replaced, so its DeletionPolicy did not apply.
 				}
 				e.Resource = &replaced
 			}

@@ -63,8 +63,8 @@ func related(stacks []Observed) (app, rest []Observed) {
 	return app, rest
 }
 
-// Latest compares the current versions of the stacks, and returns the version that was started last. It ignores a stack's version if the
-// other stacks have been reverted from that version.
+// Latest returns the ID of the most recently started version among the stacks' current versions. It ignores a version that a stack still
+// has only because the stack had nothing to revert to when the rest of the app was reverted (see Version.Left).
 func Latest(stacks []Observed) string {
 	rank := func(o Observed) string {
 		if o.Versions[0].Left {
