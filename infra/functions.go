@@ -80,7 +80,8 @@ func newFunctions(s settings, storage stores, undelivered awssqs.CfnQueue, found
 			withAll(slices.Concat(planFacts(), findAssetStorage(), listRuns(storage, dynamo.OpenIndex, dynamo.RunsIndex))...)...),
 		provisioner: newFunction(s, storage, found, functionSpec{
 			"Provisioner", "provisioner", "Performs one operation on one resource", 512,
-			// A wave of operations lasts at most five minutes, and no call runs more than 30 seconds past that limit.
+			// The timeout allows for a wave of operations, which lasts at most five minutes, and for a last call that ends up to 30 seconds
+			// later.
 			360, 0,
 		}, []condition{s.stateKeyUse(), s.tableKeyUse()},
 			// A secret attribute, such as a secret access key, is stored in the run's encrypted vault. The run log gets only its digest.
@@ -103,7 +104,7 @@ func newFunctions(s settings, storage stores, undelivered awssqs.CfnQueue, found
 			withAll(append(listRuns(storage, dynamo.OpenIndex, dynamo.RunsIndex), s.startRuns(), sendDeadLetters(undelivered))...)...),
 		trigger: newFunction(s, storage, found, functionSpec{
 			"Trigger", "trigger", "Starts a deployment for each assembly that is uploaded to an inbox", 256,
-			// This function makes three calls, and is invoked again if they fail.
+			// The trigger function makes only three AWS calls, and is invoked again if one of them fails.
 			60, 0,
 		}, []condition{s.stateKeyUse(), s.uploadsKeyUse("kms:Decrypt")},
 			s.startRuns(), sendDeadLetters(undelivered)),

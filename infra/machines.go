@@ -11,8 +11,8 @@ import (
 )
 
 // diedDefinition defines a state machine that receives the EventBridge event for an interrupted execution and converts the event to the
-// input of the recovery state machine. The local executor does not share this definition, because the definition is not part of a run and
-// calls an intrinsic function.
+// input of the recovery state machine. Unlike the other definitions, this one is not run by Slipway's local executor for state machines,
+// because the definition is not part of a run and calls an intrinsic function.
 //
 //go:embed died.asl.json
 var diedDefinition []byte
@@ -26,7 +26,8 @@ func (m machines) all() []awsstepfunctions.CfnStateMachine {
 	return []awsstepfunctions.CfnStateMachine{m.run, m.settle, m.died, m.rollout}
 }
 
-// newMachines adds the state machines. If one machine starts another, it needs the other's ARN and is therefore added later.
+// newMachines adds the state machines. A machine that starts another machine needs that machine's ARN, so the machine that is started is
+// added first.
 func newMachines(s settings, fns functions) machines {
 	var m machines
 	m.settle = newMachine(s, "SettleMachine", "settle", statemachine.Settle,

@@ -62,8 +62,8 @@ func check(app awscdk.App) {
 	}
 }
 
-// suppressKeys suppresses cdk-nag's findings for the wildcard keys that package layout lets a role access in a bucket. Other wildcards are
-// still reported.
+// suppressKeys suppresses cdk-nag's findings about wildcards in a role's S3 permissions, but only for the key patterns that package layout
+// grants to the role. Other wildcards are still reported.
 func suppressKeys(role constructs.IConstruct, bucket string, grants []layout.Grant) {
 	var keys []string
 	for _, grant := range grants {

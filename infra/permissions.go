@@ -94,8 +94,8 @@ func bucketAccess(role layout.Role, bucket layout.Bucket, sid, arn string) []sta
 		}
 		statements = append(statements, s)
 	}
-	// If a policy requires the encryption header, a role that writes objects must read the bucket's default encryption. The role for custom
-	// resource responses is exempt, because its presigned URLs have no such header.
+	// A policy may require the server-side encryption header on uploads. A role that writes objects must then read the bucket's default
+	// encryption to fill in that header. The role for custom resource responses is exempt, because its presigned URLs have no such header.
 	if role != layout.Responses && slices.ContainsFunc(bucket.Grants(role), func(g layout.Grant) bool { return g.Actions&layout.Write != 0 }) {
 		statements = append(statements, statement{Sid: sid + "Encryption", Action: []string{readEncryption}, Resource: []any{arn}})
 	}
@@ -104,8 +104,8 @@ func bucketAccess(role layout.Role, bucket layout.Bucket, sid, arn string) []sta
 
 const readEncryption = "s3:GetEncryptionConfiguration"
 
-// selfProtection keeps a function from changing the admission policy and deleting audit records. Every function has these denials,
-// because users may attach further policies to its role.
+// selfProtection returns the statements that deny a function permission to change the admission policy or to delete audit records. Every
+// function has these denials, because users may attach further policies to its role.
 func (s settings) selfProtection() []statement {
 	bucket := bucketARN(*s.stateBucket)
 	admissionPolicy := bucket + "/" + layout.PolicyKey

@@ -27,7 +27,8 @@ func newRules(s settings, storage stores, fns functions, m machines, undelivered
 	rules := []awsevents.CfnRule{newRecoveryRule(s, m, queue), sweep, newInboxRule(s, storage, fns.trigger, queue)}
 	rules = append(rules, newRolloutRules(s, fns.rollout, m.rollout, queue)...)
 	rules = append(rules, newUpkeepRules(s, fns.janitor, queue)...)
-	// EventBridge stops retrying once Lambda has accepted an event. After that, these retry settings apply.
+	// EventBridge stops retrying once Lambda has accepted an event. If the function then fails, Lambda retries the asynchronous invocation
+	// with the following settings.
 	newFailureTarget(s, fns.trigger, queue, 6*60*60)
 	newFailureTarget(s, fns.janitor, queue, 5*60)
 	var sources []any
@@ -61,8 +62,8 @@ func retries(age, attempts float64) *awsevents.CfnRule_RetryPolicyProperty {
 	return &awsevents.CfnRule_RetryPolicyProperty{MaximumEventAgeInSeconds: jsii.Number(age), MaximumRetryAttempts: jsii.Number(attempts)}
 }
 
-// newRecoveryRule adds the rule that starts recovery when a run's execution fails, times out or is stopped. A run that failed normally has
-// already cleaned up, so recovering it changes nothing.
+// newRecoveryRule adds the rule that starts recovery when a run's execution fails, times out or is stopped. The rule also matches an
+// ordinary failed run. Such a run has already cleaned up, so recovering it changes nothing.
 func newRecoveryRule(s settings, m machines, queue *string) awsevents.CfnRule {
 	role := newRole(s, "RuleRole", eventsService, "Slipway: the role of the rule that starts the recovery of interrupted runs",
 		statement{Sid: "Start", Action: []string{"states:StartExecution"}, Resource: []any{m.died.AttrArn()}})
@@ -72,7 +73,8 @@ func newRecoveryRule(s settings, m machines, queue *string) awsevents.CfnRule {
 		Targets: []any{&awsevents.CfnRule_TargetProperty{
 			Id: jsii.String("settle"), Arn: m.died.AttrArn(), RoleArn: role.AttrArn(), InputPath: jsii.String("$.detail"),
 			DeadLetterConfig: deadLetters(queue),
-			// The stack stays locked until recovery. After four hours, an operator should investigate.
+			// The stack stays locked until the run is recovered. Retries stop after four hours, because by then an operator should
+			// investigate.
 			RetryPolicy: retries(4*60*60, 30),
 		}},
 	})

@@ -33,7 +33,7 @@ func newMonitoring(s settings, storage stores, fns functions, m machines, undeli
 			"AWS/SQS", "ApproximateNumberOfMessagesVisible", "QueueName", undelivered.AttrQueueName(), "Maximum", 1},
 	}
 	for _, fn := range fns.all() {
-		// The caller retries a failed invocation, so a single failure should not page anyone.
+		// A failed invocation is retried, so a single failure should not page anyone.
 		alarms = append(alarms, alarm{fn.id + "Errors", "Invocations keep failing. See the function's log.",
 			"AWS/Lambda", "Errors", "FunctionName", fn.Ref(), "Sum", 5})
 	}

@@ -84,10 +84,10 @@ func (g *globalFlags) checkAccounts(getenv func(string) string) error {
 	return nil
 }
 
-// The commands that have --state-account.
+// These variables list the commands that accept --state-account.
 var (
-	// For these commands, --account has always meant "the account of the stacks". It therefore also applies to old state that records no
-	// account.
+	// For these commands, --account names the account of the stacks. It therefore implies --state-account, which is the account assumed for
+	// old state that records no account.
 	stateAccountImplied = []string{"drift", "rollback", "scrub", "events prune", "state browse", "state pull", "state push", "state mv", "state rm"}
 	stateAccountOthers  = []string{
 		"deploy", "watch", "outputs", "diff", "plan", "rehearse", "destroy", "import", "migrate", "orphan", "refactor", "export", "state list", "state show", "force-unlock",

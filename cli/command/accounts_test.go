@@ -30,7 +30,7 @@ const (
 	staging     = "222222222222"
 	production  = "333333333333"
 	stagingRole = "arn:aws:iam::" + staging + ":role/deploy"
-	// productionRole is the role of the account for which the tests also have a profile.
+	// productionRole is a role in the production account. The tests also have a profile for that account.
 	productionRole = "arn:aws:iam::" + production + ":role/deploy"
 	tracker        = `{"Resources": {"Tracker": {"Type": "AWS::Location::Tracker", "Properties": {"TrackerName": "trucks"}}}}`
 )
@@ -88,7 +88,7 @@ func (o *organization) write(name, text string) {
 	}
 }
 
-// configure writes cdk.json with these accounts.
+// configure writes cdk.json. The argument is the JSON value of the "accounts" setting.
 func (o *organization) configure(accounts string) {
 	o.write("cdk.json", `{"app": "app", "context": {"slipway": {"stateBucket": "`+fakeplane.StateBucket+`", "accounts": `+accounts+`}}}`)
 }

@@ -59,8 +59,9 @@ type deployedResources struct {
 	// unused holds the logical and physical IDs of retained resources (orphans), and of replaced resources that await deletion. An address
 	// that equals one of these IDs is passed to the run unchanged, even if a construct has the same name.
 	unused map[string]bool
-	// complete is true if the unused map is known to contain every such ID. It is false with a control plane, because the CLI can't read the
-	// stack's sidecar file. In that case, an address that looks like an ID is never treated as a construct path.
+	// complete is true if the map named "unused" is known to list every orphan and every resource that awaits deletion. It is false with a
+	// control plane, because the CLI can't read the stack's sidecar file. In that case, an address that looks like an ID is never treated
+	// as a construct path.
 	complete bool
 }
 
@@ -144,8 +145,8 @@ func (d *deployedResources) isLiteral(address string) bool {
 	return d.unused[address] || !d.complete && mayBeID(address)
 }
 
-// logicalIDs converts resource addresses to logical IDs within the named stack. That stack is either the outermost stack or one of its
-// nested stacks.
+// logicalIDs converts resource addresses to logical IDs within the stack that has the given name. That stack is either the top-level stack
+// (the outermost argument) or one of its nested stacks.
 func (env *environment) logicalIDs(ctx context.Context, plane Plane, outermost *assembly.Stack, name string, addresses []string) ([]string, error) {
 	d := env.readResources(ctx, plane, []*assembly.Stack{outermost}, addresses)
 	own := slices.DeleteFunc(d.list, func(r addrs.Resource) bool { return r.Stack.Name != name })

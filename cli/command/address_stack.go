@@ -90,8 +90,8 @@ func (env *environment) withStack(ctx context.Context, global *globalFlags, addr
 	})
 }
 
-// eachStack resolves each stack address and calls the find callback within that address's account and region. It returns the stacks from
-// all calls, without duplicates.
+// eachStack resolves each stack address, and calls the find callback with a scope that is limited to the address's account and region. It
+// returns the stacks that the callback found, without duplicates.
 func (env *environment) eachStack(ctx context.Context, plane Plane, addresses []string,
 	find func(scope, context.Context, Plane, []string) ([]*assembly.Stack, error),
 ) (stacks []*assembly.Stack, err error) {
@@ -138,8 +138,8 @@ type addressedApp struct {
 }
 
 // appForAddresses runs the app, at most once per command. It uses a temporary directory, because a deploy in another terminal may be
-// reading cdk.out. It skips bundling unless withResources is true. In that case bundling is needed, because some logical IDs depend on
-// asset hashes.
+// reading cdk.out. It bundles assets only if withResources is true. Resource addresses need the bundling, because some logical IDs depend
+// on asset hashes.
 func (env *environment) appForAddresses(ctx context.Context, plane Plane, withResources bool) (app addressedApp, err error) {
 	if env.addressed != nil && (env.addressed.resources != nil || !withResources) {
 		return *env.addressed, nil

@@ -18,7 +18,8 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/synth"
 )
 
-// synthesize runs the app, or reads the assembly given by --app. plane supplies the app's default account and region, and may be nil.
+// synthesize runs the app, or reads the assembly given by --app. The plane argument supplies the app's default account and region, and may
+// be nil.
 func (env *environment) synthesize(ctx context.Context, plane Plane, a appFlags, g globalFlags) (*assembly.Assembly, error) {
 	opts, err := env.synthOptions(ctx, plane, a, g)
 	if err != nil {
@@ -63,14 +64,15 @@ func (env *environment) synthOptions(ctx context.Context, plane Plane, a appFlag
 	return opts, nil
 }
 
-// atHome sets the default account and region for environment-agnostic stacks in the selection options.
+// atHome returns the stack selection options with the default account and region filled in. These defaults apply to environment-agnostic
+// stacks.
 func (env *environment) atHome(opts assembly.SelectOptions) assembly.SelectOptions {
 	opts.Home = env.home.Account
 	opts.HomeRegion = env.home.Region
 	return opts
 }
 
-// ready waits for the plane's setup checks, which run in the background during synthesis, and prints their diagnostics.
+// ready waits for the Plane's setup checks, which run in the background during synthesis, and prints their diagnostics.
 func (env *environment) ready(ctx context.Context, plane Plane) error {
 	wait := plane.Capabilities().Ready
 	if wait == nil {
@@ -81,12 +83,12 @@ func (env *environment) ready(ctx context.Context, plane Plane) error {
 	return err
 }
 
-// chooseStacks selects stacks and reports those that are added as dependencies or dependents. With --account, stacks without an account are
-// assigned to it, and stacks of other accounts are left out. plane may be nil.
+// chooseStacks selects stacks, and prints a notice for each stack that is added as a dependency or a dependent. If --account is given,
+// stacks without an account are assigned to that account, and stacks of other accounts are left out. The plane argument may be nil.
 func (env *environment) chooseStacks(ctx context.Context, plane Plane, asm *assembly.Assembly, patterns []string, opts assembly.SelectOptions) ([]*assembly.Stack, error) {
 	asm.AssignAccount(env.scope.account)
 	opts = env.atHome(opts)
-	everywhere, _, _ := assembly.Select(asm, patterns, opts) // The second Select below reports any error.
+	everywhere, _, _ := assembly.Select(asm, patterns, opts) // Ignore the error, because the second call of Select below reports it.
 	opts.Account = env.scope.account
 	opts.Unambiguous = true
 	if plane != nil {

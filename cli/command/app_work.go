@@ -51,7 +51,7 @@ func (a appFlags) withoutFindings() appFlags {
 	return a
 }
 
-// noStacks is synth.Options.Needed for a command that needs no assets.
+// noStacks selects no stacks for bundling. A command that needs no assets uses it as synth.Options.Needed.
 func noStacks(*assembly.Assembly) ([]*assembly.Stack, error) { return nil, nil }
 
 // mayLeavePartial reports whether the command may skip bundling. An assembly with unbundled assets can't be deployed. Skipping is

@@ -452,7 +452,7 @@ func (env *environment) roleStack(ctx context.Context, plane Plane, in *installa
 	}.Stack(in.asm.Stacks[0].Name)
 }
 
-// plane sets the control plane's name from the NamePrefix parameter, or else from --plane.
+// plane sets the name of the control plane and of its stack. The name comes from the NamePrefix parameter, or else from --plane.
 func (in *installation) plane(g globalFlags) {
 	if in.parameters["NamePrefix"] == "" {
 		in.parameters["NamePrefix"] = g.Plane

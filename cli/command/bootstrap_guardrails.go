@@ -38,7 +38,8 @@ func (in *installation) applyGuardrailFlags() error {
 	return nil
 }
 
-// checkGuardrails validates the flags for an organization's guardrails, and parses the tags.
+// checkGuardrails validates the flags that make the control plane comply with an organization's rules, such as --role-path. It also parses
+// the tags.
 func (f *bootstrapFlags) checkGuardrails() (err error) {
 	if f.BucketOnly && f.RolePath+f.Boundary+f.Standby != "" {
 		return usage("--bucket-only creates no role", "Leave out --role-path, --permissions-boundary and --standby.")
@@ -69,7 +70,8 @@ func (in *installation) tags() map[string]string {
 	return in.before.Tags()
 }
 
-// readBefore reads the installed control plane, and checks the role path against it. states is nil if there is no state bucket yet.
+// readBefore reads the installed control plane's stack into in.before. It returns an error if the bootstrap would change the IAM path of
+// the existing roles. The states argument is nil if there is no state bucket yet.
 func (in *installation) readBefore(ctx context.Context, states *state.Store) (err error) {
 	if states != nil {
 		if in.before, err = installed.Read(ctx, states, bootstrap.StackName(in.name), in.region); err != nil {

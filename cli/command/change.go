@@ -78,7 +78,7 @@ type change struct {
 	saved bool
 	// ignoresDeleteRetained is true if the user has passed --delete-retained outside the sandbox.
 	ignoresDeleteRetained bool
-	// holds optionally checks that an earlier approval is still valid. It returns an error if the new plan differs from the approved plan.
+	// holds, if set, checks the new plan against a saved plan that was already reviewed. It returns an error if the two plans differ.
 	holds func([]plan.StackView) error
 }
 
@@ -214,7 +214,8 @@ func (env *environment) carryOut(ctx context.Context, plane Plane, asm *assembly
 	if c.command == runlog.CommandDeploy {
 		defer env.reportExpiry(ctx, plane, c.options.Group)
 	}
-	rehearsed := rehearsal.Key(p.views) // Computed now, so that the plan need not stay in memory during the run.
+	// Compute the key of the saved rehearsal now, so that the plan need not stay in memory during the run.
+	rehearsed := rehearsal.Key(p.views)
 	if err := env.follow(ctx, plane, stacks, runID, p, f, c, events); err != nil {
 		return err
 	}

@@ -31,7 +31,7 @@ func (o *onDrift) Set(word string) error {
 	return nil
 }
 
-// beforeDeploy runs a drift check on the stacks that are already deployed. Unless the flag is "warn", the deploy continues only if the
+// beforeDeploy runs a drift check on the stacks that are already deployed. Unless --on-drift is "warn", the deploy continues only if the
 // check confirms that there is no drift.
 func (o onDrift) beforeDeploy(ctx context.Context, env *environment, plane Plane, stacks []*assembly.Stack, f changeFlags) error {
 	if o == "" {

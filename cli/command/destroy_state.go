@@ -72,9 +72,9 @@ func (env *environment) stacksToDestroy(ctx context.Context, plane Plane, args [
 
 func isPattern(arg string) bool { return strings.ContainsAny(arg, "*?[{!") }
 
-// deployedStack returns the stack at an address, by default in the command's own account and region. It never falls back to another
-// account or region, because a stack there may belong to someone else. If the address was first looked up in the app, unmatched is the
-// error from that lookup.
+// deployedStack returns the stack at an address, by default in the command's own account and region. It never falls back to another account
+// or region, because a stack there may belong to someone else. If the address was first looked up in the app and not found, the unmatched
+// argument is the error from that lookup.
 func (env *environment) deployedStack(ctx context.Context, plane Plane, address string, fromState bool, unmatched error) (*assembly.Stack, error) {
 	a := addrs.ParseStack(address)
 	if a.Nested != "" {
@@ -175,7 +175,7 @@ func orderByState(ctx context.Context, plane Plane, stacks []*assembly.Stack) (o
 		}
 		rec, err := files.Look(ctx)
 		if state.IsNotFound(err) {
-			continue // The stack's first deploy was killed.
+			continue // The stack has no state, because its first deploy was killed.
 		}
 		if err != nil {
 			return nil, err
@@ -199,7 +199,7 @@ func orderByState(ctx context.Context, plane Plane, stacks []*assembly.Stack) (o
 				continue
 			}
 			visit(source)
-			if slices.Contains(ordered, source) { // false only if the stacks have a dependency cycle
+			if slices.Contains(ordered, source) { // this condition is false only in a dependency cycle
 				s.DependsOn = append(s.DependsOn, source.Name)
 			}
 		}

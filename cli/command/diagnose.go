@@ -167,7 +167,7 @@ func (env *environment) showEvidence(ctx context.Context, p Plane, root runlog.H
 	}
 	events := timeline.New(root.RunID)
 	if events.Refresh(ctx, p.Log()) != nil {
-		return // The errors have been shown, and the last line suggests `slipway diagnose`.
+		return // Ignore the read error. The run's errors have already been shown, and the command's last line suggests `slipway diagnose`.
 	}
 	reader := diagnosis.Reader{Home: env.home, Profile: env.global.Profile, Fetch: env.evidence(*env.global)}
 	causes := reader.Diagnose(events).Causes

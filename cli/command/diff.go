@@ -46,7 +46,7 @@ func (f *diffFlags) failLevels(fs *pflag.FlagSet) ([]string, error) {
 			return nil, err
 		}
 		if f.SecurityOnly && level == approveAnyChange {
-			levels[i] = approveBroadening // fail only on the differences that are shown
+			levels[i] = approveBroadening // With --security-only, fail only on the security changes, because no other changes are shown.
 		}
 	}
 	return levels, nil

@@ -29,7 +29,7 @@ type sharedLog struct {
 }
 
 // logWithCdkdRuns returns a sharedLog for the stack. With a control plane, the CLI can't read the state bucket and must start an extra run
-// to get the history. It starts that run only if the asked argument is true.
+// to get the history. It starts that run only if the last argument is true, which means that the user passed --cdkd.
 func (env *environment) logWithCdkdRuns(ctx context.Context, plane Plane, stack string, asked bool) (runlog.Store, error) {
 	log := sharedLog{Store: plane.Log(), states: statesOf(plane), others: map[string]runlog.Header{}, reported: map[string][]state.DeploymentEvent{}}
 	if plane.Capabilities().Reports == nil {

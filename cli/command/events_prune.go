@@ -60,7 +60,8 @@ Without STACK, "slipway events prune" shows the events of a stack that is named 
 	return cmd
 }
 
-// check validates the flags, and drops the default of --keep if --all or --older-than is given. keeps is true if --keep was passed.
+// check validates the flags. If --all or --older-than is given without --keep, it sets Keep to 0 instead of the default. The argument is
+// true if the user passed --keep.
 func (f *pruneFlags) check(keeps bool) error {
 	switch {
 	case f.Keep < 0 || f.OlderThan < 0:

@@ -12,7 +12,7 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/diag"
 )
 
-// globalFlags are the flags of every command: where runs happen and how much is shown.
+// globalFlags are the flags that every command accepts. They select where the command runs and how much it prints.
 type globalFlags struct {
 	Local       bool
 	LocalDir    string
@@ -37,7 +37,8 @@ type globalFlags struct {
 	// PlaneRegion is the control plane's region. It defaults to Region.
 	PlaneRegion string
 	Verbose     bool
-	// deploys is true for a command that runs the app first, and only then waits for the Plane's setup checks.
+	// deploys is true for a command that runs the app before it waits for the Plane's setup checks. The checks can then run in the
+	// background.
 	deploys bool
 	// login caches the command's credentials. It may be nil.
 	login *login

@@ -87,7 +87,8 @@ func (env *environment) follower(plane Plane, title string, expect views.Expecta
 	return &views.Follower{Log: plane.Log(), Clock: cmp.Or(can.Clock, env.clock), Every: can.FollowEvery, Renderers: renderers}, view
 }
 
-// report prints the result of a run, and returns it as an exitError. The watch argument is nil if another command started the run.
+// report prints the result of a run, and returns an exitError unless the run succeeded. The watch argument measures how long the user has
+// waited. It is nil if another command started the run.
 func (env *environment) report(ctx context.Context, plane Plane, root runlog.Header, outcomes []views.Outcome, view views.ProgressView, json bool, watch *stopwatch) error {
 	waited := watch.elapsed()
 	env.reports.Run = root
@@ -182,7 +183,7 @@ func watch(ctx context.Context, plane Plane, follower *views.Follower, runID str
 		}
 	}
 	stop(nil)
-	<-ended // Wait must return before the caller closes the plane.
+	<-ended // Wait must return before the caller closes the Plane.
 	return header, err
 }
 

@@ -26,7 +26,8 @@ type earlyOutcomes struct {
 	read    []views.Outcome
 }
 
-// newEarlyOutcomes wraps the follower's log if the plane is a control plane. The other modes have the outcomes in memory.
+// newEarlyOutcomes returns an earlyOutcomes. It wraps the follower's run log only with a control plane, because the other modes have the
+// outcomes in memory.
 func newEarlyOutcomes(plane Plane, stacks []*assembly.Stack, follower *views.Follower) *earlyOutcomes {
 	e := &earlyOutcomes{Plane: plane, RunSource: follower.Log, stacks: stacks, runs: map[string]bool{}}
 	if plane.Capabilities().Reports != nil {

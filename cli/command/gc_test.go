@@ -16,8 +16,8 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/state"
 )
 
-// assetApp is a stack that refers to its assets only in values that are redacted in the state. Only the asset lists in the sidecar can
-// stop gc from deleting these assets.
+// assetApp is a test fixture with one stack. The stack refers to its assets only in values that are redacted in the state, so only the
+// asset lists in the sidecar can stop gc from deleting the assets.
 type assetApp struct{ kept }
 
 func newAssetApp(t *testing.T) assetApp {

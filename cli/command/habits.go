@@ -22,7 +22,7 @@ type cdkFlags struct {
 	Tags []string
 }
 
-// register adds the flags of cdk deploy. --no-execute sets dryRun.
+// register adds the flags that `cdk deploy` also has. The flag --no-execute is stored in *dryRun.
 func (h *cdkFlags) register(cmd *cobra.Command, dryRun *bool) {
 	grouped(cmd.Flags(), groupRun, func(fs *pflag.FlagSet) {
 		fs.StringVar(&h.RequireApproval, "require-approval", approveAnyChange, "ask before `WHAT`: any-change, broadening (of permissions and network access), destructive, never")

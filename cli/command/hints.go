@@ -21,7 +21,7 @@ type modeFlags []modeFlag
 
 func modeFlagsOf(cmd *cobra.Command) (flags modeFlags) {
 	if cmd.Name() == "onboard" {
-		return nil // The onboard command and the commands that it suggests use credentials for different accounts.
+		return nil // Add no flags, because the commands that onboard suggests need credentials for a different account than onboard itself.
 	}
 	for _, name := range []string{"local", "local-dir", "direct", "plane", "plane-region", "profile", "account", "region", "role-arn", "state-bucket", "state-prefix"} {
 		switch f := cmd.Flags().Lookup(name); {
@@ -72,7 +72,7 @@ func takesFlag(words []string, name string) bool {
 	case words[0] == "sandbox":
 		return name == "local-dir"
 	case words[0] == "bootstrap":
-		// This command installs resources with the caller's own credentials, and in only one region.
+		// The bootstrap command installs resources with the caller's own credentials, and in only one region.
 		return !slices.Contains([]string{"direct", "account", "role-arn"}, name) && !(name == "plane-region" && has("region"))
 	case slices.Contains(words[:min(len(words), 2)], "list"):
 		return name != "account" // Omit --account, so that a suggested list command also shows the stacks of other accounts.
@@ -157,8 +157,8 @@ func (r appRequest) completeCommand(root *cobra.Command, line string) string {
 	return strings.Join(words, " ")
 }
 
-// stacksFor returns the stack selection arguments for a suggested command. It returns nil unless the original and the suggested command
-// are of the same kind: both destroy, or both deploy-like (such as diff and plan). If the suggested command already selects stacks, only
+// stacksFor returns the stack selection arguments for a suggested command. It returns nil unless both the original and the suggested
+// command are destroy, or both are deploy or a related command such as diff or plan. If the suggested command already selects stacks, only
 // --exclusively is carried over.
 func (r appRequest) stacksFor(command string, given []string) []string {
 	deploys := []string{"deploy", "diff", "plan", "rehearse", "watch"}

@@ -46,7 +46,8 @@ To take over a whole CloudFormation stack, use "slipway migrate".`,
 				return err
 			}
 			return env.changeOwners(cmd.Context(), global, args, f.ownershipFlags, t, question, func(_ Plane, d desired) error {
-				in, _ := t.input.(tasks.ImportInput) // for a migration the assertion fails, which leaves no resources to resolve
+				// For a migration, this type assertion fails. The input is then empty, so there are no resources to resolve.
+				in, _ := t.input.(tasks.ImportInput)
 				return resolveImports(env.declaredResources(d.asm, d.stacks), in.Resources)
 			})
 		},

@@ -61,14 +61,15 @@ type environment struct {
 	requests savedRequests
 	// scope limits the command to the stacks of an account or region.
 	scope scope
-	// home has the default account and region for stacks. It is set once the plane is open.
+	// home has the default account and region for stacks. It is set once the Plane is open.
 	home    diagnosis.Home
 	reports reports
 	// warned has the warnings that were already shown while following the run.
 	warned shownWarnings
 	// settings are the cdk.json settings that are in effect.
 	settings appliedSettings
-	// global and app are the flags used to run the app when an address must be looked up. The addressed field caches the result.
+	// The fields "global" and "app" hold the flags with which the app is run when an address must be looked up. The field "addressed"
+	// caches the stacks and resources of that app.
 	global    *globalFlags
 	app       appFlags
 	addressed *addressedApp
@@ -82,7 +83,7 @@ type environment struct {
 	waited *stopwatch
 	// interrupts reports a second Ctrl-C. It is nil if the command handles no signals.
 	interrupts *interrupts
-	// stop cancels the command. unfinished is the advice to print if the credentials expire while a run is being followed.
+	// stop cancels the command. The field "unfinished" holds the advice to print if the credentials expire while a run is being followed.
 	stop       context.CancelCauseFunc
 	unfinished string
 }

@@ -50,7 +50,7 @@ func (env *environment) withPlane(ctx context.Context, g *globalFlags, f func(Pl
 		if err == nil {
 			err = closing
 		}
-		// The plane may be able to explain the underlying cause of the error.
+		// The Plane may be able to explain the underlying cause of the error.
 		if can.Explain != nil {
 			err = can.Explain(err)
 		}

@@ -43,7 +43,8 @@ RESOURCE is a logical ID, NESTED/ID in a nested stack, or a construct path.`,
 	return cmd
 }
 
-// resolveOrphans returns the logical IDs of the deployed resources that the addresses cover.
+// resolveOrphans returns the logical IDs of the deployed resources that match the addresses. A construct path matches every resource in
+// that construct.
 func (env *environment) resolveOrphans(ctx context.Context, plane Plane, d desired, addresses []string) (ids []string, err error) {
 	declared := env.declaredResources(d.asm, d.stacks)
 	// The run can resolve logical IDs and full construct paths itself. For those addresses, the user needs no permission to read the state.

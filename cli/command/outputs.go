@@ -62,7 +62,7 @@ func storedOutputs(rec *state.Record) map[string]any {
 	return outputs
 }
 
-// printOutputs prints the stack output that the names argument selects, or all outputs if that argument is empty.
+// printOutputs prints the stack output that is named on the command line. If no name is given, it prints all outputs.
 func (env *environment) printOutputs(stack string, outputs map[string]any, names []string) error {
 	for _, name := range names {
 		v, ok := outputs[name]

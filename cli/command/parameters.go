@@ -39,11 +39,12 @@ func (f *parameterFlags) register(fs *pflag.FlagSet) {
 	})
 }
 
-// given is a parameter value from a flag or file. If stack is empty, it applies to every stack that declares the parameter.
+// given is a parameter value from a flag or file. If the stack field is empty, the value applies to every stack that declares the
+// parameter.
 type given struct {
 	stack, key, value string
 	from              string // the flag that supplied the value, for error messages
-	// meant holds the stacks that match the stack field. It is set when that field is resolved.
+	// meant holds the stacks that the value is meant for. The resolve method finds them from the address in the stack field.
 	meant []*assembly.Stack
 }
 

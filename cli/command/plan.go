@@ -20,7 +20,8 @@ import (
 // running it.
 type lookAhead func(ctx context.Context, plane Plane, d desired, c change) error
 
-// beforeDeploy makes cmd accept the same arguments as the deploy command. It also adds the deploy flags that determine what is deployed.
+// beforeDeploy makes cmd accept the same arguments as the deploy command, and the deploy flags that determine what is deployed. When cmd
+// runs, it prepares a deploy, but calls the given callback instead of deploying.
 func beforeDeploy(env *environment, global *globalFlags, cmd *cobra.Command, instead lookAhead) {
 	deploy, f := deployCommand(env, global)
 	f.change.instead = instead

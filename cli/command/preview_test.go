@@ -28,7 +28,7 @@ const (
 		"Properties": {"TemplateURL": "https://s3.amazonaws.com/assets/inner.json"}}`
 )
 
-// guardedTable returns a table that has every protection.
+// guardedTable returns a DynamoDB table that has deletion protection and Retain policies.
 func guardedTable(name string) string {
 	return `"Table": {"Type": "AWS::DynamoDB::Table", "DeletionPolicy": "Retain", "UpdateReplacePolicy": "Retain", "Properties": {
 		"TableName": "` + name + `", "DeletionProtectionEnabled": true, "BillingMode": "PAY_PER_REQUEST",
@@ -203,7 +203,7 @@ func TestTheExampleWorkflowsDeployAndDestroyAPreview(t *testing.T) {
 	}
 }
 
-// outsideSandbox hides the sandbox, so that the CLI treats the plane as real AWS.
+// outsideSandbox hides the sandbox, so that the CLI treats the Plane as real AWS.
 type outsideSandbox struct{ keptOpen }
 
 func (p outsideSandbox) Capabilities() plane.Capabilities {

@@ -27,8 +27,8 @@ import (
 // processTest is the environment variable that makes the test binary act as the slipway command.
 const processTest = "SLIPWAY_PROCESS_TEST"
 
-// project is a directory with an assembly of one stack, "line". It has a chain of three keys, each of which takes Cloud Control a few
-// seconds to create.
+// project is a directory with an assembly of one stack, "line". The stack has three API Gateway client certificates that are created one
+// after another. Cloud Control takes a few seconds to create each of them.
 type project struct {
 	testing.TB
 	dir string
@@ -150,13 +150,13 @@ func (p project) slipway(into any, args ...string) {
 	}
 }
 
-// slow returns the arguments for a command that runs with simulated latency. Each of the stack's three keys then takes between half a
+// slow returns the arguments for a command that runs with simulated latency. Each of the stack's three resources then takes between half a
 // second and two seconds.
 func slow(command string, more ...string) []string {
 	return append([]string{command, "line", "--yes", "--app", "app", "--sandbox-speed", "10"}, more...)
 }
 
-// journal is the stack's rollback journal, nil when there is none.
+// journal returns the stack's rollback journal, or nil if there is none.
 func (p project) journal() *state.Journal {
 	p.Helper()
 	plane, err := local.Open(p.Context(), local.Options{Dir: filepath.Join(p.dir, ".slipway")})
@@ -174,7 +174,7 @@ func (p project) journal() *state.Journal {
 	return j
 }
 
-// converges runs a deploy, and checks that each of the three keys exists exactly once and that no lock remains.
+// converges runs a deploy, and checks that each of the three resources exists exactly once and that no lock remains.
 func (p project) converges() views.ResultDocument {
 	p.Helper()
 	var doc views.ResultDocument

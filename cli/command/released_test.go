@@ -174,8 +174,8 @@ func exitLines() []string {
 	return lines
 }
 
-// documents lists the JSON documents that commands print with --json. A failed command prints the "failure" document, unless it normally
-// prints the "result" document. `make json-schemas` generates a schema for each entry.
+// documents lists the JSON documents that commands print with --json. Commands that print the "result" document do so even if they fail.
+// Any other command prints the "failure" document if it fails. `make json-schemas` generates a schema for each entry.
 var documents = map[string]struct {
 	shape    any
 	commands []string

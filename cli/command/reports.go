@@ -109,8 +109,8 @@ func (r *reports) guardLog(cmd *cobra.Command, streams *views.Streams) {
 	}
 }
 
-// quoting lists the commands whose standard output is human-readable and may include text from templates or from AWS. Other commands may
-// print the content of a file, so their output must not be altered.
+// quoting lists the commands whose standard output guardLog filters. Their output is human-readable, and may quote text from templates or
+// from AWS. Other commands may print the content of a file, so their output must not be altered.
 var quoting = slices.Concat(reportPlans, reportRuns, []string{"rehearse", "show", "outputs", "events", "runs show", "state show", "rollout show", "diagnose", "drift"})
 
 // prepare checks that each report can be written, before the command changes anything. It truncates the files, so that no old report

@@ -88,8 +88,9 @@ To roll back a single failed deploy, use "slipway rollback".`,
 	return cmd
 }
 
-// versionOf returns the version that a rollout deployed. The version is the rollout's ID, unless the rollout was a retry. An unabbreviated
-// rollout ID is accepted even if the rollout has expired from the run log, because a stack may still record that version.
+// versionOf returns the version that a rollout deployed. The version is the rollout's own ID, except that a retry keeps the version of the
+// rollout that it repeats. An unabbreviated rollout ID is accepted even if the rollout has expired from the run log, because a stack may
+// still record that version.
 func (env *environment) versionOf(ctx context.Context, p Plane, word string) (id string, err error) {
 	id = word
 	if word == "" {

@@ -31,8 +31,8 @@ func (env *environment) checkRollout(ctx context.Context, p Plane, o *spec.Order
 	if err != nil && !failed && !errors.Is(err, rollout.ErrCalls) {
 		return err
 	}
-	// If the driver's process died, don't rely on the rollout to reject the flow. The driver may succeed next time, and the rollout would then
-	// run despite the problems.
+	// If the child process that runs the drivers died, don't rely on the rollout to reject the flow. The driver may succeed next time, and
+	// the rollout would then run despite the problems.
 	if flowcheck.LeftToRollout(o, len(rejected) > 0 || failed && !failure.Lost) {
 		return nil
 	}

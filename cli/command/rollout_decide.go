@@ -90,8 +90,8 @@ func (env *environment) checkOnlyWaiting(ctx context.Context, p Plane, command s
 		"Name one: `slipway runs "+command+" ROLLOUT`. `slipway runs show ROLLOUT` prints its plans.")
 }
 
-// reviewPlans prints the plans that are awaiting approval. It then prompts for confirmation, unless there are no plans or the asks
-// argument is false.
+// reviewPlans prints the plans that are awaiting approval. If the last argument is true, it then prompts for confirmation. It skips the
+// prompt if there are no plans and no environment was reverted while the rollout waited.
 func (env *environment) reviewPlans(ctx context.Context, p Plane, r *views.RolloutDocument, asks bool) error {
 	if err := readPlans(ctx, p, r); err != nil {
 		return err

@@ -108,8 +108,8 @@ func hasGroup(flow any) bool {
 	return spec.Members(flow, "options")["group"] != nil || slices.ContainsFunc(steps, hasGroup)
 }
 
-// addApp synthesizes the app if the flow needs one or --app is given, and adds its stacks to o. It moves parameter values from o to the
-// returned secrets. p may be nil.
+// addApp synthesizes the app if the flow needs one or --app is given, and adds the app's stacks to the rollout request. It moves the
+// parameter values from the request to the returned secrets. The Plane may be nil.
 func (env *environment) addApp(ctx context.Context, p Plane, g globalFlags, f *flowFlags, o *spec.Order) (asm *assembly.Assembly, s spec.Secrets, err error) {
 	values, err := f.values(o)
 	if err != nil || f.app.App == "" && !needsApp(o.Flow) {

@@ -156,8 +156,8 @@ func TestARolloutKilledThirtyTimesFinishes(t *testing.T) {
 }
 
 // killed runs a test scenario: it rolls out the guestbook app, with a function call after each deploy, and kills the process at random
-// moments. It returns the number of kills. If a kill interrupts the function call, the rollout fails to avoid calling the function twice,
-// and the result is 0.
+// moments. It returns the number of kills. If a kill interrupts the function call, the rollout fails rather than call the function twice.
+// In that case, killed returns 0.
 func (e *example) killed(app string, most int, draw func(time.Duration) time.Duration) (kills int) {
 	ctx := e.Context()
 	for _, in := range []string{"staging", "production"} {
@@ -201,8 +201,8 @@ func (e *example) killed(app string, most int, draw func(time.Duration) time.Dur
 	return kills
 }
 
-// live runs a command. If mortal is true, it kills the command when d has passed since the command's first output. It reports whether the
-// command was killed.
+// live runs a command, and reports whether the command was killed. If the last argument is true, it kills the command once the given
+// duration has passed since the command's first output.
 func (e *example) live(cmd *exec.Cmd, d time.Duration, mortal bool) bool {
 	said, err := cmd.StderrPipe()
 	e.must(errors.Join(err, cmd.Start()))

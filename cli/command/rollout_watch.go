@@ -75,9 +75,9 @@ func (env *environment) offerPlans(ctx context.Context, p Plane, r *views.Rollou
 	}
 }
 
-// leaveRollout prints "Rollout <ID> <done>." and lets the rollout continue without this process. If the user has just approved or rejected
-// an approval request, the answered argument identifies that request. leaveRollout then waits up to 30 seconds for the request to close,
-// so that the next command does not see it as pending.
+// leaveRollout lets the rollout continue without this process. It prints "Rollout", the rollout's ID and the text in the argument "done".
+// If the user has just approved or rejected an approval request, the last argument identifies that request. leaveRollout then waits up to
+// 30 seconds for the request to close, so that the next command does not see it as pending.
 func (env *environment) leaveRollout(ctx context.Context, p Plane, r *views.RolloutDocument, done, answered string) error {
 	if !env.json {
 		env.streams.Text("Rollout %s %s.", r.ID, done)

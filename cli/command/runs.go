@@ -38,7 +38,7 @@ run of its own.`,
 // listedRuns is the number of recent runs that are read to resolve a partial ID, or to find the stacks of listed runs.
 const listedRuns = 500
 
-// withRun opens the Plane, looks up the run that a command-line argument (word) identifies, and calls f with the Plane and the run.
+// withRun opens the Plane, looks up the run that a command-line argument identifies, and calls f with the Plane and the run.
 func (env *environment) withRun(ctx context.Context, global *globalFlags, word string, f func(Plane, runlog.Header) error) error {
 	return env.withPlane(ctx, global, func(plane Plane) error {
 		h, err := env.findRun(ctx, plane, word)

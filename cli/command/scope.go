@@ -37,7 +37,7 @@ func (s scope) filter(name string) runlog.StackRef {
 	return runlog.StackRef{Account: s.account, Region: state.Region(s.region), Name: name}
 }
 
-// String returns the scope as the end of a sentence, such as " in eu-west-1", or "".
+// String describes the scope in a form that can be appended to a message, such as " in eu-west-1". It returns "" for an unlimited scope.
 func (s scope) String() string {
 	if s.account == "" {
 		return inRegion(s.region)
@@ -90,8 +90,8 @@ func (s scope) locks(ctx context.Context, states stackstate.Bucket, name string)
 	return s.list(ctx, states, func(ctx context.Context) ([]runlog.StateAddress, error) { return states.ListLocks(ctx, name) }, name)
 }
 
-// oneAccount returns an error if the stack name is used in more than one account. It considers both the stacks that the caller has found
-// and the deployed stacks.
+// oneAccount returns an error if the stack name is used in more than one account. It considers the deployed stacks and the stacks in the
+// last argument.
 func (s scope) oneAccount(ctx context.Context, states stackstate.Bucket, name string, found []runlog.StateAddress) error {
 	deployed, err := s.deployed(ctx, states, name)
 	if all := identities(slices.Concat(found, deployed)); err != nil || addrs.Of(all...).SeveralAccounts() {

@@ -69,8 +69,8 @@ func sentForms(kind string, round int) map[string]string {
 	return map[string]string{"Alone": v, "Joined": "has " + v, "Inside": "has " + v, "Encoded": base64.StdEncoding.EncodeToString([]byte(encoded)), "Part": part}
 }
 
-// secretsApp uses every kind of secret in every form: in nested objects, lists and tags, with every kind of provider, in AWS's responses,
-// in outputs and in exports. The Athena workgroups are deployed last.
+// secretsApp returns a template that uses every kind of secret in every form that secretForms lists. The secrets appear in nested objects,
+// lists, tags, outputs, exports and AWS's responses, and go through every kind of provider. The Athena workgroups are deployed last.
 func secretsApp(round int) object {
 	const function = "arn:aws:lambda:us-east-1:000000000000:function:f"
 	resources := object{"Handler": object{"Type": "Custom::Credentials", "Properties": object{"ServiceToken": function, "Round": object{"Ref": "Round"}}}}
@@ -225,8 +225,7 @@ func (s *searched) query(db *sql.DB, text string) (cells []string) {
 	return cells
 }
 
-// live checks that the sandbox's workgroups have the given version (round) of the secrets, and that no resource received a placeholder
-// instead.
+// live checks that the sandbox's workgroups have the given version of the secrets, and that no resource received a placeholder instead.
 func (s *searched) live(round int) {
 	s.Helper()
 	p, err := local.Open(s.Context(), local.Options{Dir: filepath.Join(s.dir, "local")})

@@ -189,8 +189,8 @@ func (env *environment) checkNotMoved(ctx context.Context, plane Plane, g global
 		if env.settings.region != "" {
 			g.Region = ""
 		}
-		// Open the plane without the settings, as an earlier release did. If that finds no credentials, bucket or control plane, the earlier
-		// release can't have deployed the stacks either.
+		// Open the Plane without the "profile" and "region" settings, as an earlier release did. If that fails for lack of credentials, a
+		// state bucket or a control plane, the earlier release can't have deployed the stacks either.
 		former, unusable := env.open(ctx, g)
 		if unusable != nil {
 			return ctx.Err()

@@ -35,7 +35,7 @@ Keep the file private. It has the stack's instance ID, from which the names of f
 	return cmd
 }
 
-// pullAddress opens the plane and reads the state file of the stack at an address.
+// pullAddress opens the Plane and reads the state file of the stack at an address.
 func (env *environment) pullAddress(ctx context.Context, global *globalFlags, address string) (body []byte, err error) {
 	err = env.withStack(ctx, global, address, func(plane Plane, stack string) error {
 		body, err = env.pull(ctx, plane, env.scope, stack)

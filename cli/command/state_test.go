@@ -17,8 +17,8 @@ import (
 
 const appRecord = "cdkd/App/us-east-1/state.json"
 
-// attended runs a command as if on a terminal, with the typed argument as the user's input. The clock is advanced by the given number of
-// days.
+// attended runs a command as if on a terminal, and supplies the given text as the user's input. The clock is advanced by the given number
+// of days.
 func (k kept) attended(days int, typed, command string, says ...string) {
 	k.Helper()
 	var out bytes.Buffer

@@ -194,8 +194,8 @@ func (env *environment) confirm(ctx context.Context, question string) error {
 	return err
 }
 
-// recordedStacks finds deployed stacks by name, without an app. For a nested stack it returns the root stack, because admission policies
-// and locks apply to root stacks.
+// recordedStacks finds deployed stacks by name, without running the app. For a nested stack it returns the root stack, because admission
+// policies and locks apply to root stacks.
 func (s scope) recordedStacks(ctx context.Context, plane Plane, wanted []string) ([]*assembly.Stack, error) {
 	var stacks []*assembly.Stack
 	for _, name := range wanted {

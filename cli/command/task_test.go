@@ -32,7 +32,7 @@ func newKept(t *testing.T, source string) kept {
 	return k
 }
 
-// does is a helper that runs a command line. An @ in the command line stands for the assembly's directory.
+// does runs a command line, and checks its exit code and output. An @ in the command line stands for the assembly's directory.
 func (k kept) does(command string, code int, says ...string) string {
 	k.Helper()
 	text, got := k.execute(strings.Fields(strings.ReplaceAll(command, "@", k.app))...)
@@ -63,7 +63,8 @@ func (k kept) store(key, body string) {
 	})
 }
 
-// byHand changes the live resources whose logical IDs have the suffix. If change is nil, it deletes them.
+// byHand changes the live resources whose logical IDs have the given suffix, as a person might outside of a deploy. If the callback is nil,
+// it deletes those resources.
 func (k kept) byHand(suffix string, change func(live object)) {
 	k.Helper()
 	k.behind(func(p *local.Plane, rec *state.Record) (err error) {

@@ -49,8 +49,8 @@ func mergeCommands(root *cobra.Command) {
 	}
 }
 
-// takeRollouts makes cmd accept a rollout ID as well as a run ID. Given a rollout ID, cmd delegates to the command passed as forRollouts,
-// whose flags are also added to cmd.
+// takeRollouts makes cmd accept a rollout ID as well as a run ID. For a rollout ID, cmd delegates to the second command. The second
+// command's flags are also added to cmd.
 func takeRollouts(cmd, forRollouts *cobra.Command) {
 	cmd.Use += "|ROLLOUT"
 	var borrowed []*pflag.Flag

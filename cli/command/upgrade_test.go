@@ -341,7 +341,8 @@ func (u *upgrade) appWith(stack, template, account, region string) string {
 	return app
 }
 
-// retainedResourcesStayListed causes an entry to be added to retained.json, because Slipway reads that file only when it adds entries.
+// retainedResourcesStayListed checks that the old release's entries in retained.json are preserved. It adds an entry, because Slipway reads
+// that file only when it adds entries.
 func (u *upgrade) retainedResourcesStayListed() {
 	u.withStores(func(states *state.Store, _ runlog.Store) {
 		u.check(states.KeepRetained(u.Context(), "retained", fakeaws.Region, []state.Retained{{LogicalID: "Later", PhysicalID: "later"}}))

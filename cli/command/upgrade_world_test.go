@@ -45,7 +45,7 @@ type upgrade struct {
 	// dir holds the extracted archive. Its "project" subdirectory is the working directory.
 	dir   string
 	clock clock.Clock
-	// cloud and sandbox are nil with --local. plane is nil without a control plane.
+	// The fields "cloud" and "sandbox" are nil with --local. The field "plane" is nil without a control plane.
 	cloud   *fakeaws.Cloud
 	sandbox *sandbox.Sandbox
 	plane   *fakeplane.Plane

@@ -55,7 +55,8 @@ func withValues(list diag.Diagnostics, stacks []*assembly.Stack, given map[strin
 	return list
 }
 
-// mayBeIn reports whether the name of s, combined with the given account, could refer to s. An empty account matches every stack.
+// mayBeIn reports whether stack s may be in the given account. An empty account matches every stack. A stack without an account matches,
+// unless another stack with the same name specifies the given account.
 func mayBeIn(s *assembly.Stack, account string, all []*assembly.Stack) bool {
 	named := func(other *assembly.Stack) bool { return other.Name == s.Name && other.Account == account }
 	return account == "" || named(s) || s.Account == "" && !slices.ContainsFunc(all, named)

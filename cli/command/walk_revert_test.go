@@ -229,7 +229,7 @@ func (w *revertWalk) remembered() []string {
 			count[id] += len(slices.DeleteFunc(slices.Clone(d.Stacks), func(name string) bool { return name == "Extra" }))
 		}
 	}
-	// IDs created within the same second sort randomly, so order them by the walk's log.
+	// Version IDs that were created within the same second sort randomly, so sort the IDs by their position in the walk's log.
 	ids := slices.DeleteFunc(slices.Collect(maps.Keys(count)), func(id string) bool { return count[id] < 2 })
 	position := func(id string) int { return slices.Index(w.log, "that is version "+id) }
 	slices.SortFunc(ids, func(a, b string) int { return position(a) - position(b) })

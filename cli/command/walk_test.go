@@ -201,7 +201,8 @@ func (w *walk) withApp(failing string, args ...string) []string {
 		for _, account := range walkAccounts {
 			for _, id := range w.held[walkPlace{account, r.stack, r.id}] {
 				at := walkPlace{account: account, id: id}
-				// A replacement uses the retention policy in the template, and that policy may not be in the state yet.
+				// Record the template's retention policy now. A replacement applies that policy to the old resource, even if the state does
+				// not have the policy yet.
 				w.released[at], w.deletable[at] = w.released[at] || r.retain, w.deletable[at] || !r.retain
 			}
 		}

@@ -55,7 +55,7 @@ type walkWorld struct {
 	sent      []provider.Request
 }
 
-// keptOpen is a plane that stays open across commands, because opening a plane takes longer than most commands do.
+// keptOpen is a Plane that stays open across commands, because opening a Plane takes longer than most commands do.
 type keptOpen struct{ Plane }
 
 func (keptOpen) Close() error { return nil }

@@ -18,8 +18,8 @@ type ownOutput struct {
 	// pending returns the files that have changed since the last call.
 	pending func(context.Context) ([]string, error)
 	streams *views.Streams
-	// previous is the set of files that changed during the app's last run. The edited set has the files that triggered a deploy. The reported
-	// set has the files that were already mentioned in a notice.
+	// The field "previous" has the files that changed during the app's last run. The field "edited" has the files that triggered a deploy.
+	// The field "reported" has the files that a notice has already mentioned.
 	previous, edited, reported map[string]bool
 }
 

@@ -24,7 +24,8 @@ const driftNames = 3
 // compared.
 func (s *Streams) Drift(w io.Writer, r tasks.DriftReport) { s.DriftAmong(w, r) }
 
-// DriftAmong is like Drift, but also takes the stacks that the user selected. Some of those stacks may not have been checked for drift.
+// DriftAmong is like Drift, but also takes the stacks that the user selected. Those stacks only help to decide how the report labels
+// accounts and regions, and need not have been checked for drift.
 func (s *Streams) DriftAmong(w io.Writer, r tasks.DriftReport, asked ...runlog.StackRef) {
 	s.drift(w, r, asked, s.Verbose)
 }

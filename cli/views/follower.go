@@ -34,7 +34,8 @@ const (
 	// followInterval is the time between polls. It is short enough for the display to look live, and long enough to put negligible load on a
 	// local store.
 	followInterval = 60 * time.Millisecond
-	// followPerRun is the poll interval per followed run. It slows polling when many stacks deploy at once, which limits the rate of reads.
+	// followPerRun, multiplied by the number of followed runs, is a lower bound for the time between polls. It limits the rate of reads
+	// when many stacks deploy at once.
 	followPerRun = 4 * time.Millisecond
 	// A run with at most followWhole events is read in full at every poll. A larger run is read in full at most once every followSweep polls.
 	followWhole = 256

@@ -117,7 +117,9 @@ func (p *progress) take(e runlog.Event) (l line, ok bool) {
 		return p.opLine(e, toneWarn, "retrying "+e.Action), true
 	case runlog.OpDone, runlog.AssetPublished:
 		p.end(e)
-		if e.ChildRun != "" && plan.RoleOf(e.Subject()) == (plan.Role{Old: true}) { // The nested stack's own progress lines list the deleted resources.
+		// This operation deleted a nested stack's old resources. Label it a cleanup, because the nested stack's own progress lines list
+		// those resources.
+		if e.ChildRun != "" && plan.RoleOf(e.Subject()) == (plan.Role{Old: true}) {
 			return p.opLine(e, toneGood, "cleaned up"), true
 		}
 		return p.opLine(e, toneGood, past(e.Action)), true
@@ -186,7 +188,7 @@ func (p *progress) drop(runID string) {
 func (p *progress) counts() (ended, total int) {
 	for _, r := range p.runs {
 		if r.deployment {
-			// A deployment counts only its assets here. Each stack is counted by its own run.
+			// For a deployment's run, count only the asset operations. The operations of each stack are counted under that stack's run.
 			ended += r.ended
 			total += r.ended
 			continue
@@ -293,7 +295,8 @@ func (p *progress) finished(e runlog.Event) line {
 	return l
 }
 
-// never is the duration that is reported in the final event if a run never started. The value results from an overflow.
+// never is the duration, in milliseconds, that the final event reports for a run that never started. The value is the largest
+// time.Duration, and results from an overflow.
 const never = math.MaxInt64 / int64(time.Millisecond)
 
 func (p *progress) stackName(e runlog.Event) string {

@@ -198,7 +198,7 @@ func (s *Streams) EventTree(stack string, list []runlog.Event) {
 	s.table(header, rows)
 }
 
-// within returns an event's logical ID. For an event of a nested stack, it prepends the path from stack to the nested stack.
+// within returns an event's logical ID. For an event of a nested stack, it prepends the nested stack's path, relative to the given stack.
 func within(stack string, e runlog.Event) string {
 	way, nested := strings.CutPrefix(e.Stack, stack+"~")
 	if !nested {

@@ -70,7 +70,7 @@ func fitEnd(s string, width int) string {
 	return s
 }
 
-// pad fills s with blanks up to width columns.
+// pad appends spaces to s until s is as wide as the given number of columns.
 func pad(s string, width int) string {
 	if n := width - ansi.StringWidth(s); n > 0 {
 		return s + strings.Repeat(" ", n)
@@ -83,7 +83,7 @@ func indent(s, prefix string) string {
 	return prefix + strings.ReplaceAll(strings.TrimRight(s, "\n"), "\n", "\n"+prefix)
 }
 
-// Elapsed writes a duration for people: "0.4 s", "12 s", "3m 05s", "1h 02m".
+// Elapsed formats a duration in human-readable form: "0.4 s", "12 s", "3m 05s", "1h 02m".
 func Elapsed(d time.Duration) string {
 	switch {
 	case d < 0:
@@ -107,7 +107,8 @@ func plural(n int, noun string) string {
 	return fmt.Sprintf("%d %ss", n, noun)
 }
 
-// value writes a JSON value on one line, without control characters, cut to limit columns (0: no limit).
+// value formats a JSON value on one line, without control characters. It truncates the text to the given number of columns, unless that
+// number is 0.
 func value(v any, limit int) string {
 	text, err := jsonvalue.Encode(v, "")
 	if err != nil {

@@ -50,7 +50,7 @@ type verbosity struct {
 	// oneStack is true if the plan has a single stack, so labels can omit its name.
 	oneStack bool
 
-	// estimate caches the result of timeLeft, which is recomputed once a second. asOf is when it was computed.
+	// estimate caches the result of timeLeft, which is recomputed once a second. The field asOf is the time of the last computation.
 	estimate string
 	asOf     time.Time
 }

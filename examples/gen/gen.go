@@ -23,7 +23,8 @@ type Spec struct {
 	// The templates contain no AWS::CDK::Metadata.
 	Resources int
 	Live      int
-	// Intrinsics lists the intrinsic functions used, sorted: "Fn::Join", "Ref", and "AWS::NoValue".
+	// Intrinsics is the sorted list of the intrinsic functions that the templates use, such as "Fn::Join" and "Ref". "AWS::NoValue" counts
+	// too.
 	Intrinsics []string
 	// LeavesBehind lists the resources that a DeletionPolicy retains after a destroy, as "stack/LogicalId".
 	LeavesBehind []string

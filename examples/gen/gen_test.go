@@ -278,7 +278,7 @@ func TestAssembliesAreAlwaysTheSame(t *testing.T) {
 	}
 }
 
-// tree is every file below dir: "path\ncontent", sorted.
+// tree returns a sorted list of the files below dir. Each item has the form "path\ncontent".
 func tree(t *testing.T, dir string) []string {
 	t.Helper()
 	var out []string

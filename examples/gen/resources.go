@@ -46,14 +46,14 @@ func (s *stack) table(id, key string, properties object, opts ...option) string 
 	return s.add(id, "AWS::DynamoDB::Table", p, append([]option{deletionPolicy("Delete")}, opts...)...)
 }
 
-// trust is the trust policy of a role that a service assumes.
+// trust returns the trust policy for a role that the given service assumes.
 func trust(service any) object {
 	return object{"Version": "2012-10-17", "Statement": list{
 		object{"Effect": "Allow", "Action": "sts:AssumeRole", "Principal": object{"Service": service}},
 	}}
 }
 
-// allow is a policy document of one statement.
+// allow returns a policy document with one statement, which allows the actions on the resources.
 func allow(actions list, resources any) object {
 	return object{"Version": "2012-10-17", "Statement": list{
 		object{"Effect": "Allow", "Action": actions, "Resource": resources},

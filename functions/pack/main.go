@@ -52,9 +52,9 @@ func main() {
 	}
 }
 
-// tagsOf returns the build tags of a function. The tag lambda.norpc omits the RPC server, which only the predecessor of the
-// provided.al2023 runtime needed. The tag noproviders omits the AWS clients of the SDK providers. Without noproviders, the linker would
-// remove the clients' unused calls but keep their initialization code.
+// tagsOf returns the build tags of a function. The tag lambda.norpc omits the RPC server, which only Lambda's old go1.x runtime needed. The
+// tag noproviders omits the AWS clients of the SDK providers. Without noproviders, the linker would remove the clients' unused calls but
+// keep their initialization code.
 func tagsOf(name string) string {
 	if name == "publisher" || name == "rollout" {
 		return "lambda.norpc,noproviders"

@@ -58,7 +58,9 @@ func newAccount(t *testing.T, emulator string) *account {
 	t.Cleanup(func() { _ = proxy.Close() }) // no request is in flight by then, so the error can be ignored
 	a := &account{
 		t: t, id: fmt.Sprintf("10%010d", crc32.ChecksumIEEE([]byte(t.Name()))), dir: t.TempDir(), emulator: emulator,
-		clock: clock.NewFake(time.Now().UTC().Add(time.Hour).Truncate(time.Second)), // start an hour ahead, so that the test's own requests, signed in real time, never advance this clock
+		// Start an hour ahead of real time. This clock follows the time in request signatures, and the test's own requests, which are
+		// signed in real time, must not advance it.
+		clock: clock.NewFake(time.Now().UTC().Add(time.Hour).Truncate(time.Second)),
 		log:   must(os.Create(filepath.Join(logs(t), filepath.Base(t.Name())+".log"))),
 	}
 	t.Cleanup(func() { a.log.Close() })

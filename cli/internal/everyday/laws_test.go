@@ -68,7 +68,8 @@ func (l *laws) check(c slow.Call, r *http.Request, succeeded bool) {
 	if !succeeded {
 		return
 	}
-	// An origin bucket's policy refers to the distribution, so CloudFormation also deletes the policy before the distribution.
+	// A destroy may delete a bucket's policy while a CloudFront distribution still uses the bucket. The policy refers to the distribution,
+	// so CloudFormation deletes them in that order too.
 	if name := deletedBy(c); name != "" && !(l.destroying && r.URL.Query().Has("policy")) {
 		used := regexp.MustCompile(`[^\w-]` + regexp.QuoteMeta(name) + `[^\w-]`)
 		for _, revision := range l.slow.Serving() {
@@ -219,7 +220,7 @@ func (l *laws) groupGrants(id string) []string {
 	return grants
 }
 
-// openGroups returns how many of the security groups that were changed allow all outbound IPv4 traffic.
+// openGroups counts the changed security groups that allow all outbound IPv4 traffic.
 func (l *laws) openGroups() int {
 	n := 0
 	for grant := range l.access() {

@@ -24,11 +24,11 @@ const deployer = "deployer"
 
 // enforcer applies an IAM policy to the program's calls.
 type enforcer struct {
-	// policy is the policy being enforced, or nil to allow everything. The printed map has the output of --print-policy for each version of
-	// the app.
+	// policy is the policy being enforced, or nil to allow everything. The field "printed" has the output of --print-policy for each
+	// version of the app.
 	policy  *iampolicy.Document
 	printed map[string]*iampolicy.Document
-	// denied lists the calls that the policy did not allow. The creating field lists the write actions that the first deploy called.
+	// denied lists the calls that the policy did not allow. The field "creating" lists the write actions that the first deploy called.
 	denied, creating []string
 }
 

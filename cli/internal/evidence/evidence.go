@@ -15,8 +15,8 @@ import (
 	"github.com/slipway-cdk/slipway/internal/util/texts"
 )
 
-// Fetch retrieves the details of a failure, such as a handler's log. The lead says where to look, and cfg must be for the lead's account
-// and region.
+// Fetch retrieves the details of a failure, such as a handler's log. The diagnosis.Lead says where the details are, and cfg must be for the
+// account and region that it names.
 func Fetch(ctx context.Context, cfg aws.Config, lead diagnosis.Lead) []diagnosis.Evidence {
 	switch {
 	case lead.Function != "":

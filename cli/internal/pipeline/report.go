@@ -70,7 +70,8 @@ func (r *Report) Events(list []runlog.Event) {
 			same := func(d diag.Diagnostic) bool {
 				return strings.Contains(e.Message, d.Summary) && (d.Account == "" || e.Account == "" || d.Account == e.Account)
 			}
-			if !slices.ContainsFunc(r.reported[[2]string{e.Stack, e.LogicalID}], same) { // a run repeats the warnings of its plan
+			// Skip a warning that is already in the report, because a run repeats the warnings of its plan.
+			if !slices.ContainsFunc(r.reported[[2]string{e.Stack, e.LogicalID}], same) {
 				account := r.stacks().Account(addrs.OfEvent(e))
 				r.Problem(diag.Diagnostic{Severity: diag.Warning, Summary: e.Message, Stack: e.Stack, Account: account, LogicalID: e.LogicalID, Origin: e.Origin})
 			}

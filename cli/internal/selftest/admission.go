@@ -43,8 +43,8 @@ func (t *Test) ref(stack string) runlog.StackRef {
 	return runlog.StackRef{Account: t.Descriptor.Account, Region: t.Descriptor.Region, Name: stack}
 }
 
-// rule returns the admission rule that the self-test needs. Of the roles that the policy already lists, the rule uses the first one in the
-// control plane's account. The role's external ID is not revealed.
+// rule returns the admission rule that the self-test needs. The rule uses the first role in the policy that belongs to the control plane's
+// account. A placeholder replaces the role's external ID.
 func (t *Test) rule(policy admission.Policy) string {
 	rule := admission.Rule{
 		Name: checkName, Principals: []string{t.Principal}, Inboxes: []string{Inbox}, Stacks: []string{StackPrefix + "*"},

@@ -24,8 +24,8 @@ const (
 		"Clash": {"Type": "AWS::SQS::Queue", "Properties": {"DelaySeconds": 4, "QueueName": {"Fn::GetAtt": ["Third", "QueueName"]}}}}`
 )
 
-// writeApp writes a cloud assembly with one stack into a new directory. If the assembly is uploaded, the commit argument identifies the
-// resulting run.
+// writeApp writes a cloud assembly with one stack into a new directory. The commit argument goes into the assembly's options file, so that
+// the self-test can recognize the run that an upload starts.
 func (t *Test) writeApp(stack, resources, commit string) (*assembly.Assembly, error) {
 	dir, err := os.MkdirTemp(t.dir, "")
 	if err != nil {

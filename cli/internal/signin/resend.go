@@ -45,7 +45,8 @@ func resend(ctx context.Context, in middleware.FinalizeInput, next middleware.Fi
 	case strings.HasPrefix(code, "ExpiredToken"):
 		used.session.reject(used.credentials)
 	case code == "RequestExpired", request.Method == http.MethodHead && awscall.Status(err) == http.StatusBadRequest:
-		// These errors may not mean expiry. EC2 also returns RequestExpired for clock skew, and a HEAD response has no error code.
+		// These errors don't prove that the credentials have expired. EC2 also returns RequestExpired for clock skew, and a HEAD response
+		// has no error code. Resend the request only if a renewal returns different credentials.
 		if now, failed := used.session.renew(ctx); failed != nil || sameKeys(now, used.credentials) {
 			return out, metadata, cmp.Or(failed, err)
 		}

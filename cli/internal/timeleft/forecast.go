@@ -35,7 +35,7 @@ type Estimate struct {
 // from one goroutine, and only Finish blocks.
 type Forecast struct {
 	log Log
-	// left maps each unfinished operation to its start time, which is zero if it has not started. The ended field holds the finished
+	// left maps each unfinished operation to its start time, which is zero if it has not started. The field "ended" holds the finished
 	// operations.
 	left  map[Operation]time.Time
 	ended map[Operation]bool
@@ -174,8 +174,8 @@ func (f *Forecast) learn(runs []timings) {
 }
 
 // Estimate predicts the remaining time as the sum of two parts. The first is the longest remaining time of any operation in flight. The
-// second covers the operations that have not started yet, and is the additional time that they needed in earlier runs. Estimate takes O(n
-// log n) time.
+// second is the time that the operations that have not started yet needed in earlier runs, without the time in which they overlapped with
+// those in flight. Estimate takes O(n log n) time.
 func (f *Forecast) Estimate(now time.Time) Estimate {
 	if f.offPlan {
 		return Estimate{}

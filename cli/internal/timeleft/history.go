@@ -44,8 +44,8 @@ func (o Operation) kind() Operation {
 	return o
 }
 
-// timing holds three timestamps of an operation: its earliest possible start if the engine had no overhead, its actual start, and its
-// successful end.
+// timing holds three timestamps of an operation. The field "free" is when the operation could have started if the engine had no overhead.
+// The other two fields are when it actually started and when it succeeded.
 type timing struct{ free, start, end time.Time }
 
 // timings has an entry for each operation, and also one for each combination of resource type and action; see Operation.kind.

@@ -78,7 +78,7 @@ func (s *Stack) Empty() bool {
 type Change struct {
 	Stack    string
 	Template []byte
-	// The change set is an import if Imports is set, a creation if New is set, and otherwise an update.
+	// If Imports is set, the change set imports resources. Otherwise it creates the stack if New is set, and updates the stack if not.
 	Imports []Import
 	New     bool
 	// Parameters has new parameter values in plain text. Kept lists the parameters that keep their previous values.

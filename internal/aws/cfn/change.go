@@ -41,7 +41,7 @@ func (d Driver) Apply(ctx context.Context, step string, c Change) (done bool, er
 	case p.Execution == "AVAILABLE" && len(p.Lost) > 0:
 		return false, permanentError(p.Lost[0], WouldReplace+" of its stack "+Name(c.Stack), strings.Join(p.Lost, ", "))
 	case p.Execution == "AVAILABLE" && c.PoliciesOnly && len(p.Edited) > 0:
-		// An unintended property change is possible because GetTemplate returns "?" in place of non-ASCII characters.
+		// The change set would also change properties. That can happen because GetTemplate returns "?" in place of non-ASCII characters.
 		return false, permanentError(p.Edited[0], "retaining the resources of "+Name(c.Stack)+" would change their properties",
 			"the template that CloudFormation returns differs from the deployed one; set DeletionPolicy Retain on every resource with cdk deploy")
 	case p.Execution == "AVAILABLE":

@@ -73,7 +73,9 @@ func withPolicy(s *Stack, body []byte, policy string) (c Change, needed bool, er
 		}
 		c.Kept = append(c.Kept, name)
 		if p.NoEcho {
-			delete(declared[name], "Default") // A NoEcho parameter's default is a secret. Remove it, because a template that is too large to send inline gets stored.
+			// A NoEcho parameter's default is a secret. Remove the default, because the template is stored in S3 if it is too large to send
+			// inline.
+			delete(declared[name], "Default")
 		}
 	}
 	text, err := template.EncodeValue(doc)

@@ -23,7 +23,7 @@ type CallerScope struct {
 	TableKey string
 }
 
-// Scope returns the CallerScope of this control plane, whose name is plane.
+// Scope returns the CallerScope of this control plane. The argument is the control plane's name.
 func (d Descriptor) Scope(plane string) CallerScope {
 	return CallerScope{
 		Plane: plane, Partition: d.Partition(), Region: d.Region, Account: d.Account, StateMachine: d.StateMachine,
@@ -61,7 +61,8 @@ func CallerPolicy(s CallerScope) iampolicy.Document {
 	statements := []iampolicy.Statement{
 		iampolicy.Allow("FindControlPlane", []string{"ssm:GetParameter"}, arn("ssm", "parameter"+Parameter(s.Plane))),
 		iampolicy.Allow("Upload", upload.Actions.IAM(), bucket+upload.Resources[0]),
-		// If a policy requires the encryption header, the uploader reads the bucket's default encryption to fill in that header.
+		// A policy may require the server-side encryption header on uploads. The uploader then reads the bucket's default encryption to
+		// fill in that header.
 		iampolicy.Allow("UploadEncryption", []string{"s3:GetEncryptionConfiguration"}, bucket),
 		iampolicy.Allow("StartRuns", []string{"states:StartExecution"}, s.StateMachine),
 		// Callers may read only the headers and events of runs. The run log's operation entries contain resource properties, so they are stored

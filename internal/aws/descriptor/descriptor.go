@@ -64,7 +64,8 @@ type Descriptor struct {
 	ConcurrencyLimit   int `json:"concurrencyLimit,omitempty,string"`
 }
 
-// Protocol is the Descriptor.Protocol of this release. Protocol 1 adds commits, approvals and queries to submissions.
+// Protocol is the protocol version that this release writes to Descriptor.Protocol. Version 1 added commits, approvals and queries to
+// submissions. The constants below describe the later versions.
 const Protocol = Groups
 
 // Groups is the first protocol version in which a submission can include a stack group, a preview and a digest of the CDK context.
@@ -73,8 +74,8 @@ const Groups = 3
 // RolloutSettings is the first protocol version in which a rollout can include the cdk.json settings and the commit's subject line.
 const RolloutSettings = 2
 
-// Limit returns how many operations the control plane runs at once, or 0 if it has no limit. Unless ConcurrencyLimit is set, half
-// of the account's concurrency remains for planners, recovery and the account's other functions.
+// Limit returns how many operations the control plane runs at once, or 0 if it has no limit. The limit is ConcurrencyLimit if that is set,
+// and otherwise half of the account's Lambda concurrency. The other half remains for planners, recovery and the account's other functions.
 func (d Descriptor) Limit() int {
 	if d.AccountConcurrency == 0 && d.ConcurrencyLimit == 0 {
 		return 0

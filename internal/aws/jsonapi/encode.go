@@ -77,7 +77,7 @@ func (m *model) encode(name string, v any, path string) (_ any, err error) {
 	return nil, invalidField(path, "is not a valid "+s.Type)
 }
 
-// object encodes a structure or a map. The function argument maps a member's name in the model to its key in the result.
+// object encodes a structure or a map. The callback maps a member's name in the model to its key in the result.
 func (m *model) object(s shape, v Doc, path string, called func(own string) string) (out Doc, err error) {
 	out = make(Doc, len(v))
 	for _, name := range slices.Sorted(maps.Keys(v)) {

@@ -92,9 +92,9 @@ func (s Subject) Revert(live map[string]any, properties []string) Update {
 	return u
 }
 
-// baseline returns a property's baseline value in a form that can be sent to AWS. It returns the template's value instead in four cases:
-// the baseline lacks the property, the baseline and template values are equivalent, the baseline value is entirely redacted, or the
-// property has write-only parts.
+// baseline returns a property's baseline value in a form that can be sent to AWS. It returns the template's value instead if the baseline
+// lacks the property or has an equivalent value. It also does so if the baseline value can't be sent, because the value is entirely
+// redacted or the property has write-only parts.
 func (s Subject) baseline(name string) any {
 	t := s.shape()
 	path := []string{name}

@@ -15,8 +15,9 @@ func (s Subject) isTable() bool {
 	return resourcetype.Of(s.ResourceType).HasIndexesAndTTL
 }
 
-// withAdjustedIndexes copies the live warm throughput of each global secondary index into a property's value, and returns the result. If
-// the table is auto scaled, it also copies each index's live capacity. The value of a property without such indexes is returned unchanged.
+// withAdjustedIndexes returns a table's GlobalSecondaryIndexes value with each index's warm throughput taken from the live value. If the
+// table is auto scaled, each index's provisioned throughput is taken from the live value too. The value of any other property is returned
+// unchanged.
 func (s Subject) withAdjustedIndexes(name string, value, live any) any {
 	indexes, isList := value.([]any)
 	if !s.isTable() || name != "GlobalSecondaryIndexes" || !isList {

@@ -159,8 +159,9 @@ func (s Subject) added(name string, now any) ([]Difference, Gap) {
 	return []Difference{{Path: name, Actual: now}}, Gap{}
 }
 
-// removed compares a property that only the baseline has. The missing property is drift only if the provider is known to read it.
-// Providers omit some properties that the template does not set, and a baseline written by another tool has extra properties.
+// removed checks a property that is in the baseline, but in neither the template nor the live model. Its absence is drift only if the
+// provider is known to read the property. Providers omit some properties that the template does not set, and a baseline written by another
+// tool has extra properties.
 func (s Subject) removed(name string, was any) ([]Difference, Gap) {
 	switch complete, _ := s.Baseline(); {
 	case !complete, off(was):

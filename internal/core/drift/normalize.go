@@ -84,7 +84,9 @@ func (s shape) normalizeObject(path []string, v map[string]any) any {
 	out := map[string]any{}
 	for name, field := range v {
 		if s.isReplica(path) && off(field) {
-			continue // Skip the disabled features of a global table replica. If the template omits a feature, drift detection reads it but a deploy doesn't.
+			// Skip the disabled features of a global table replica. If the template omits a feature, drift detection reads the feature's
+			// status, but the read after a deploy does not. The baseline therefore lacks that status.
+			continue
 		}
 		if field = s.normalize(below(path, name), field); field != nil && !(s.isTags(path) && foreignTag().MatchString(name)) {
 			out[name] = field

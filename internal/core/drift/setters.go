@@ -25,8 +25,8 @@ func (s Subject) setBy(name string) string {
 }
 
 // mayBeAddedBy guesses who set a live property that is in neither the template nor the baseline. It returns "AWS" or the type of another
-// resource, or "" if the property can only have been added outside of Slipway. Any plausible source is accepted, because a revert would
-// otherwise remove the property.
+// resource, or "" if the property can only have been added outside of Slipway. It returns any plausible source, because the property would
+// otherwise count as drift, and a revert would remove it.
 func (s Subject) mayBeAddedBy(name string) string {
 	facts := resourcetype.Of(s.ResourceType)
 	objectLock := text(s.Properties["ObjectLockEnabled"]) == text(true) || s.Properties["ObjectLockConfiguration"] != nil

@@ -70,8 +70,8 @@ func (q Queue) Join(ctx context.Context, e Entry) (Position, error) {
 	return q.JoinUnlessServed(ctx, e, e.RunID)
 }
 
-// JoinUnlessServed is like Join, but is for a run that can share the capacity of another run with the given ID. If the other run already
-// has capacity, JoinUnlessServed returns the other run's position and leaves the queue unchanged.
+// JoinUnlessServed is like Join, but is for a run that can share another run's capacity. The last argument is the other run's ID. If the
+// other run already has capacity, JoinUnlessServed returns the other run's position and leaves the queue unchanged.
 func (q Queue) JoinUnlessServed(ctx context.Context, e Entry, other string) (Position, error) {
 	e.Wants = max(e.Wants, 1)
 	e.Slots = 0
@@ -117,8 +117,8 @@ func (q Queue) Prune(ctx context.Context, ended func(runID string) (bool, error)
 	return waiting, q.Leave(ctx, gone...)
 }
 
-// update changes the queue, grants the free capacity and stores the result. The argument "own" is the ID of the caller's run, for which
-// Granted is not called.
+// update changes the queue, grants the free capacity and stores the result. The argument "own" is the ID of the run that makes the change.
+// Granted is not called for that run.
 func (q Queue) update(ctx context.Context, own string, change func(entries) entries) (entries, error) {
 	for attempt := range attempts {
 		before, etag, err := q.read(ctx)

@@ -56,8 +56,8 @@ func Names(stacks []runlog.StackRef) map[string]bool {
 	return collections.Set(collections.Map(stacks, func(s runlog.StackRef) string { return s.Name }))
 }
 
-// Unrelated reports whether the app is known to contain none of the given stacks. It returns false if a is nil or if a.Siblings may have
-// been truncated.
+// Unrelated reports whether the app is known to contain none of the given stacks. It returns false if the receiver is nil, or if the
+// Siblings list may have been truncated.
 func (a *App) Unrelated(names map[string]bool) bool {
 	return a != nil && len(a.Siblings) < maxSiblings && !slices.ContainsFunc(a.Siblings, func(s runlog.StackRef) bool { return names[s.Name] })
 }

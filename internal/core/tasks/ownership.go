@@ -23,7 +23,7 @@ type ImportInput struct {
 	Tags   map[string]string `json:"tags,omitempty"`
 }
 
-// Selector finds a live resource in one of three ways.
+// Selector identifies a live resource by its name, by its primary identifier or by its tags.
 type Selector struct {
 	// Name is a physical ID, a name or an ARN.
 	Name string `json:"called,omitempty"`
@@ -63,8 +63,8 @@ type Move struct {
 	Region  string `json:"region,omitempty"`
 }
 
-// More values of Edit.Action. Recreated is for a resource that CloudFormation can't import and creates again. Aborted is for the resources
-// of a migration or export that was rolled back.
+// These are further values of Edit.Action. Recreated marks a resource that CloudFormation can't import and therefore creates again. Aborted
+// marks the resources of a migration or export that was rolled back.
 const (
 	Imported  = "import"
 	Exported  = "export"

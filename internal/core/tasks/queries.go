@@ -2,8 +2,8 @@ package tasks
 
 import "github.com/slipway-cdk/slipway/pkg/runlog"
 
-// A control plane executes these commands immediately, in the step that authorizes a request (admission). They need no rule in the
-// admission policy.
+// A control plane executes these commands immediately, in the same step in which it checks a request against the admission policy. The
+// policy's rules need not list these commands.
 const (
 	// Approve is the command that submits a review for a run that is waiting for approval.
 	Approve runlog.Command = "approve"

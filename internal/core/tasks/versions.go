@@ -49,7 +49,7 @@ const (
 	VersionOtherAccount = "other-account"
 )
 
-// RestoreInput is the input of StateRestore, which reports an EditReport.
+// RestoreInput is the input of StateRestore. The result of that command is an EditReport.
 type RestoreInput struct {
 	Stack   string `json:"stack"`
 	Version string `json:"version"`

@@ -104,8 +104,8 @@ func (b *AssetStorage) findRepository(ctx context.Context, t asset.Target) error
 	return nil
 }
 
-// missing returns the error for a bucket or repository that does not exist. The advice depends on whether assets are redirected to
-// Slipway's own storage, which happens only in the stack's own account and region.
+// missing returns the error for a bucket or repository that does not exist. The advice in the error depends on whether the asset goes to
+// Slipway's own storage instead of the CDK's. Assets are redirected there only in the stack's own account and region.
 func (b *AssetStorage) missing(ctx context.Context, t asset.Target) error {
 	stack := run.ActingOf(ctx).Stack
 	redirected := b.ownStorage && t.Account == b.aws.Own && t.Account == stack.Account && t.Region == stack.Region

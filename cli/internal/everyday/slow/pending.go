@@ -17,7 +17,7 @@ type creation struct {
 	// with the value of the "pending" field.
 	ready   *regexp.Regexp
 	pending string
-	// refused lists the calls that fail until the resource is ready, and refusal is their error.
+	// The field "refused" lists the calls that fail until the resource is ready. The field "refusal" is the error that those calls return.
 	refused []string
 	refusal refusal
 }
