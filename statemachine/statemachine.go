@@ -2,9 +2,9 @@
 // refer to functions and state machines with ${Name} placeholders.
 //
 // A task whose IAM role has not propagated yet fails with States.TaskFailed, and must be retried. But a retrier for States.TaskFailed
-// matches every error except a timeout. An earlier retrier with zero attempts therefore excludes the errors that a retry can't fix. These
-// are the engine's own rejections, and the errors of a function that died or panicked. For a panic, the Lambda runtime for Go uses the
-// type of the panic value as the error name.
+// matches every error except a timeout. It is therefore preceded by a retrier with zero attempts, which catches the errors that a retry
+// can't fix. These are the engine's own rejections, and the errors of a function that died or panicked. For a panic, the Lambda runtime for
+// Go uses the type of the panic value as the error name.
 //
 // The first retrier of a task handles throttling. Its 240 attempts last two hours on average. Step Functions reports a throttled
 // StartExecution as StepFunctions.AWSStepFunctionsException, the name that it uses for every error that the API does not list. Each item

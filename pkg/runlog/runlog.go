@@ -109,7 +109,7 @@ type Header struct {
 	Root    string   `json:"root"`  // the deployment run this one belongs to, or RunID itself
 	Parent  string   `json:"parent,omitempty"`
 	Owner   string   `json:"owner"` // the owner name that this run writes into its lock
-	// AccountPrefix is the value of StateAddress.AccountPrefix for the run's stack.
+	// AccountPrefix is true if the state of the run's stack is stored under a key prefix with its account ID (StateAddress.AccountPrefix).
 	AccountPrefix bool `json:"accountPrefix,omitempty"`
 	// Moving lists stacks of other accounts whose state is stored at the S3 keys that this run needs for its own state. The run frees those
 	// keys by moving each listed stack's state under that stack's account prefix.
@@ -209,8 +209,8 @@ type Op struct {
 	// Masked maps the path of each secret that is redacted in Op.After to a keyed digest of that secret. The digests are later saved in the
 	// sidecar. If an update failed, Masked has the digests of the secrets that the update tried to change.
 	Masked map[string]string `json:"masked,omitempty"`
-	// Attributes is the location of the secret attributes in the run's vault, or "" if no attribute is secret. In Op.After, those attributes
-	// are replaced with "***".
+	// Attributes is the location of the resource's secret attributes in the run's encrypted store (secret.Vault), or "" if no attribute is
+	// secret. In Op.After, those attributes are replaced with "***".
 	Attributes string `json:"attributes,omitempty"`
 	// PhysicalID identifies the operation's resource. It is set as soon as it is known.
 	PhysicalID string `json:"physicalId,omitempty"`

@@ -18,7 +18,8 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/schema"
 )
 
-// The sandbox must not be stricter than AWS. Real templates deploy in dependency order, twice, and leave nothing behind.
+// The sandbox must not be stricter than AWS. The test deploys real templates twice, in dependency order, and checks that no resource is
+// left behind.
 func TestRealTemplatesDeployTwiceAndLeaveNothing(t *testing.T) {
 	dirs, err := filepath.Glob(filepath.Join(outsidedata.Corpus(t), "assemblies", "*"))
 	if err != nil || len(dirs) == 0 {
@@ -223,7 +224,7 @@ func (s *stack) wanted(id string) []string {
 	return out
 }
 
-// destroy deletes in the reverse order.
+// destroy deletes the stack's resources in the reverse order of their creation, and returns the errors.
 func (s *stack) destroy() []string {
 	var problems []string
 	c := s.b.direct()

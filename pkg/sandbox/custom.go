@@ -43,8 +43,8 @@ type CustomResourceResponse struct {
 	Data               map[string]any `json:"Data,omitempty"`
 }
 
-// invokeCustom is the simulated handler. It stores a custom resource like any other resource, so the resource appears in lists and has
-// references. The `began` result is the time of the first invocation with this request ID.
+// invokeCustom is the simulated handler. It stores a custom resource like any other resource, so the resource appears in lists and its
+// references are tracked. The `began` result is the time of the first invocation with this request ID.
 func (s *Sandbox) invokeCustom(ctx context.Context, caller Caller, e CustomResourceEvent) (response CustomResourceResponse, began time.Time, err error) {
 	if e.ResourceType != customType && (!strings.HasPrefix(e.ResourceType, customPrefix) || e.ResourceType == customPrefix) {
 		return response, began, refuse(codeValidation, "%s is not a custom resource", e.ResourceType)

@@ -115,7 +115,8 @@ func (b *bench) build(resources []testResource) map[string]string {
 	return ids
 }
 
-// Deleting the first resource also deletes the resources that it owns, and no others. Deleting those again returns NotFound.
+// In each case, deleting the first resource also deletes the resources that it owns, and no others. A later delete of an owned resource
+// returns NotFound.
 func TestAServiceDeletesWhatItsResourceOwns(t *testing.T) {
 	function := testResource{"fn", "AWS::Lambda::Function", functionFn}
 	version := testResource{"version", "AWS::Lambda::Version", `{"FunctionName":"{fn}"}`}
@@ -244,7 +245,7 @@ func TestAServiceDeletesWhatItsResourceOwns(t *testing.T) {
 	}
 }
 
-// The first resource can't be deleted while the last one exists.
+// In each case, the first resource in the list can't be deleted while the last resource exists.
 func TestAServiceRefusesToDeleteWhatIsAttached(t *testing.T) {
 	role := testResource{"role", "AWS::IAM::Role", `{"RoleName":"r","AssumeRolePolicyDocument":` + emptyPolicy + `}`}
 	user := testResource{"user", "AWS::IAM::User", `{"UserName":"u"}`}

@@ -74,7 +74,7 @@ const (
 	nestedStackType = "AWS::CloudFormation::Stack"
 )
 
-// Limits.
+// The limits that the sandbox applies to requests, polling delays and name generation.
 const (
 	tokenLife              = 36 * time.Hour     // how long a client token is remembered
 	requestLife            = 7 * 24 * time.Hour // how long a request's status is available

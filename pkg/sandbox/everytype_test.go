@@ -216,7 +216,7 @@ func (b *bench) lifecycle(ctx context.Context, typ *schema.Type, model map[strin
 	return ""
 }
 
-// The other types go through the direct API.
+// The types that Cloud Control can't provision are tested through the direct API.
 func TestEveryOtherTypeCompletesItsLifecycleThroughTheDirectAPI(t *testing.T) {
 	b := newBench(t, Options{})
 	c := b.direct()

@@ -110,7 +110,8 @@ func (h handler) complete(model map[string]any) error {
 	return nil
 }
 
-// updateFailure returns how the update handler fails, given the live model and the patched one. refused is false if it does not fail.
+// updateFailure returns the update handler's error for a change from the live model to the patched model. The `refused` result is false if
+// the handler accepts the change.
 func (h handler) updateFailure(t *schema.Type, before, after map[string]any) (f failure, refused bool) {
 	if h.replaces != nil && h.replaces(t, before, after) {
 		return fail(failureNotUpdatable, "Create-Only Property cannot be updated."), true

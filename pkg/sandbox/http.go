@@ -113,7 +113,7 @@ func writeError(w http.ResponseWriter, err error) {
 	_, _ = io.WriteString(w, encode(map[string]any{"__type": "com.amazon.cloudapiservice#" + r.Code, "Message": r.Message, "message": r.Message}))
 }
 
-// decodeBody reads the JSON of a request, numbers as json.Number.
+// decodeBody decodes the JSON body of a request. Numbers become json.Number.
 func decodeBody(body []byte, into any) error {
 	if err := format.Unmarshal(body, into); err != nil {
 		return refuse("SerializationException", "the request body is not the JSON that the operation takes")

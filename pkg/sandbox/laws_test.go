@@ -47,8 +47,8 @@ var adjustments = map[string]string{
 	"AWS::StepFunctions::StateMachineAlias":          `{"RoutingConfiguration":null}`,
 }
 
-// The test uses the real provider to manage a resource of each type, with every property set. Each operation must either have the correct
-// result, or the plan must report the problem.
+// The test uses the real provider to manage a resource of each type, with every property set. Either each operation has the correct result,
+// or the plan reports the problem.
 func TestEveryCloudControlTypeObeysTheLaws(t *testing.T) {
 	s := newBench(t, Options{}).s
 	counts := tally{}
@@ -137,8 +137,8 @@ func (c lawCheck) takenName() {
 		c.t.Fatalf("a create over a taken name returned %v, want AlreadyExists", err)
 	}
 	failures := []error{err}
-	// Also test a throttled create, whose error could wrongly report the existing resource's identifier as its own. That can happen only if
-	// the identifier is derived from the properties.
+	// Also test a throttled create. Its error could wrongly identify the existing resource as one that this request created. That can
+	// happen only if the identifier is derived from the properties.
 	if strings.Contains(err.Error(), c.id) {
 		c.failWith = cctypes.HandlerErrorCodeThrottling
 		_, err = c.run(provider.Request{Properties: c.declared})

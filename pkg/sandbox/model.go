@@ -14,7 +14,7 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/schema"
 )
 
-// decodeObject reads a JSON object, numbers as json.Number.
+// decodeObject decodes a JSON object. Numbers become json.Number.
 func decodeObject(text string) (map[string]any, error) {
 	var v any
 	if err := format.Unmarshal([]byte(text), &v); err != nil {
@@ -27,7 +27,7 @@ func decodeObject(text string) (map[string]any, error) {
 	return m, nil
 }
 
-// encode writes JSON without HTML escaping and with sorted keys, so that equal values are equal texts.
+// encode returns JSON with sorted keys and without HTML escaping, so that equal values have the same encoding.
 func encode(v any) string {
 	text, err := format.Marshal(v)
 	if err != nil {
@@ -37,7 +37,7 @@ func encode(v any) string {
 	return string(text)
 }
 
-// get returns the value at a path without "*".
+// get returns the value at a path. The path must not contain "*".
 func get(model map[string]any, path string) (any, bool) {
 	return jsonvalue.Field(model, strings.Split(path, "/")...)
 }
@@ -56,8 +56,8 @@ func getString(model map[string]any, path string) string {
 	return ""
 }
 
-// set writes the value at a path without "*", and creates missing parent objects. If a parent is not an object, it writes nothing and
-// returns false.
+// set writes the value at a path, and creates missing parent objects. The path must not contain "*". If a parent is not an object, set
+// writes nothing and returns false.
 func set(model map[string]any, path string, value any) bool {
 	keys := strings.Split(path, "/")
 	for _, key := range keys[:len(keys)-1] {
@@ -220,7 +220,7 @@ func applyPatch(model map[string]any, document string) (map[string]any, error) {
 	return decodeObject(string(out))
 }
 
-// pointers writes paths as Cloud Control's messages do: "/properties/A/B".
+// pointers formats paths as a list of JSON pointers such as "/properties/A/B", as Cloud Control's error messages do.
 func pointers(paths []string) string {
 	out := make([]string, len(paths))
 	for i, p := range paths {

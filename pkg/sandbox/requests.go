@@ -68,9 +68,9 @@ func (r requestRow) over(now time.Time) bool {
 	return r.status == statusCancelled || r.due <= millis(now)
 }
 
-// event returns the operation's progress. The argument first is true for the response that starts the operation. That response is always
+// event returns the operation's progress. The `first` argument is true for the response that starts the operation. That response is always
 // IN_PROGRESS, because even instant operations are asynchronous. RetryAfter reflects the duration on real AWS. A client that divides the
-// delay by speed therefore polls just when the simulated operation ends.
+// delay by the sandbox's speed factor therefore polls just when the simulated operation ends.
 func (r requestRow) event(now time.Time, first bool, speed float64) ProgressEvent {
 	e := ProgressEvent{
 		TypeName: r.typeName, Identifier: r.identifier, RequestToken: r.token, Operation: r.operation, EventTime: seconds(r.started),

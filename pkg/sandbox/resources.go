@@ -19,7 +19,7 @@ type resourceRow struct {
 	typeName   string
 	identifier string
 	route      route
-	// direct is the resource's ID in the service's own API. The next field holds the attributes that only that API returns.
+	// direct is the resource's ID in the service's own API. The `attributes` field holds the attributes that only that API returns.
 	direct     string
 	attributes map[string]any
 	model      map[string]any

@@ -20,8 +20,8 @@ import (
 
 // Options configures a sandbox. With the zero value, operations are instant, the clock is real and IDs are random.
 type Options struct {
-	// Speed says how many times faster than AWS operations are: 60 makes a minute a second. 0 is instant: an operation has finished by the
-	// first poll.
+	// Speed is the factor by which operations are faster than on AWS. At 60, an operation that takes a minute on AWS takes a second. At 0,
+	// every operation has finished by the first poll.
 	Speed float64
 	// Typical makes every operation take its median duration instead of a random one.
 	Typical bool

@@ -346,7 +346,7 @@ func (m *generator) function(fn, argument string) string {
 			return ":" + v
 		}
 		return ""
-	case "bus": // a rule of the default bus has no bus in its ARN
+	case "bus": // the ARN of an EventBridge rule omits the bus name if the rule is on the default bus
 		v := afterLast(m.value(argument, false), "/")
 		if v == "" || v == "default" {
 			return ""

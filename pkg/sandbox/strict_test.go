@@ -258,7 +258,7 @@ func (w *world) refusedCreate(typeName, model string) string {
 	return string(e.ErrorCode)
 }
 
-// twice creates two queues with one client token and returns the second response's code.
+// twice sends a create request for each queue model, all with the same client token. It returns the error code of the last response.
 func (w *world) twice(token string, models ...string) string {
 	var err error
 	for _, model := range models {

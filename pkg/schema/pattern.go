@@ -11,7 +11,7 @@ type patternCache struct {
 	bySource sync.Map // string → *regexp.Regexp
 }
 
-// compiled returns the compiled pattern, or nil if RE2 does not support it. The generator drops such patterns.
+// compiled returns the compiled pattern, or nil if RE2 does not support it. The tool that generates the embedded index omits such patterns.
 func (c *patternCache) compiled(source string) *regexp.Regexp {
 	if pattern, known := c.bySource.Load(source); known {
 		return pattern.(*regexp.Regexp)

@@ -37,8 +37,8 @@ func (t *Type) SuggestAttribute(name string) string {
 	return ""
 }
 
-// closest ranks candidates by their edit distance from name, ignoring case. It drops a candidate whose distance exceeds a fifth of the
-// name's length. For a name longer than four letters, it always allows two edits.
+// closest ranks candidates by their edit distance from `name`, ignoring case. It drops a candidate whose distance exceeds a fifth of the
+// name's length. However, it always allows one edit, and two edits if the name is longer than four letters.
 func closest(name string, candidates []string, most int) []string {
 	type ranked struct {
 		name     string

@@ -49,18 +49,17 @@ func (p Problem) String() string {
 
 // Options tune Validate.
 type Options struct {
-	// Lenient accepts scalars the way CloudFormation does: "5" and "true" where a number or a boolean is wanted,
-	// 5 and true where text is wanted. A single value where a list is wanted is refused either way, as
-	// CloudFormation refuses it ("must be of type List of String").
+	// Lenient converts scalars as CloudFormation does. It accepts "5" and "true" for a number and a boolean, and accepts 5 and true for a
+	// string. A single value in place of a list is always rejected, as it is by CloudFormation ("must be of type List of String").
 	Lenient bool
 	// Opaque reports whether a value is not known yet, such as an intrinsic function or a placeholder. Such a value is accepted
 	// anywhere.
 	Opaque func(value any) bool
 }
 
-// Validate checks properties against the type. Problems are ordered by path. The service may still reject properties that pass. Rules
-// between properties (one of, either or) are not checked. Values are those of encoding/json with UseNumber; float64 and integers are
-// understood as well.
+// Validate checks properties against the type, and returns the problems ordered by path. The service may still reject properties that pass.
+// Rules that involve several properties, such as "exactly one of", are not checked. Values must have the Go types that encoding/json
+// produces with UseNumber, but float64 and integers are also accepted.
 func Validate(t *Type, properties map[string]any, options Options) []Problem {
 	v := &validator{t: t, options: options, patterns: t.patterns}
 	if v.patterns == nil {
@@ -179,7 +178,7 @@ func (v *validator) list(p *Property, value any, path []string) {
 		v.wrongType(path, "a list")
 		return
 	}
-	// An unknown item may resolve to several items or to none.
+	// Skip the length checks if an item's value is not known yet, because that item may resolve to several items or to none.
 	if !slices.ContainsFunc(items, v.opaque) {
 		if p.MinItems != nil && len(items) < *p.MinItems {
 			v.report(path, ProblemRange, "", "needs at least %d items, has %d", *p.MinItems, len(items))

@@ -35,8 +35,8 @@ type Place struct {
 	Secrets []string
 	// Others lists the expression's non-secret references, each as a separate expression.
 	Others []any
-	// Skeleton is the expression with everything but the secrets resolved. The value is unchanged if Skeleton and the secrets are unchanged.
-	// The Waits field lists the references that can't be resolved yet.
+	// Skeleton is the expression with everything but the secrets resolved. The resolved value can change only if Skeleton or one of the
+	// secrets changes. The Waits field lists the references that can't be resolved yet.
 	Skeleton any
 	Waits    []string
 }

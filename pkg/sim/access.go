@@ -18,8 +18,8 @@ type accessLog struct {
 	mu sync.Mutex
 	// requests holds the request of each run, keyed by run ID.
 	requests map[string]runRequest
-	// submitted holds the stacks that users have selected, keyed by deploymentOf(runID). Admission reads the state of these stacks before it
-	// stores the run's request.
+	// submitted holds the stacks that users have selected for each deployment, keyed by deploymentOf(runID). It is needed because the
+	// control plane reads the state of these stacks during admission, before it stores the run's request.
 	submitted map[string][]runlog.StackRef
 	// creators records which account created each existing file. It covers only object keys that have no account prefix.
 	creators map[string]string
@@ -33,8 +33,8 @@ type accessLog struct {
 	// vacated has a timestamp for each stack that release 0.2.0 deployed. It marks the last write to the stack's old object keys, which have
 	// no account prefix. Process IDs only increase, so the ID of the newest process serves as the timestamp.
 	vacated map[runlog.StackRef]int
-	// named records when each sidecar first contained an account ID. It covers only object keys that have no account prefix. Process IDs only
-	// increase, so the ID of the newest process serves as the timestamp.
+	// named records when each sidecar first contained an account ID. It covers only object keys that have no account prefix. Process IDs
+	// only increase, so the ID of the newest process serves as the timestamp.
 	named map[string]int
 	// searching is the set of processes that have searched the part of the bucket that has no account prefix. A search is a listing, or a read
 	// of the exports index.

@@ -186,8 +186,8 @@ func (c *cloud) removeLocked(t *liveResource) {
 	}
 }
 
-// inUseTimeout is how long a reference blocks the deletion of a resource. After that, the referring resource is assumed to be going away
-// too.
+// inUseTimeout is how long a reference blocks the deletion of a resource, counted from the first rejected delete. After that, the
+// simulation assumes that the referring resource is also being deleted, and allows the deletion.
 const inUseTimeout = 45 * time.Second
 
 // inUse reports whether a resource can't be deleted, because another one refers to it.

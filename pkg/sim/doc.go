@@ -11,11 +11,13 @@
 //
 //   - scheduler.go and gate.go control execution, and faults.go defines the faults.
 //   - engine.go builds the engines. stores.go, executions.go, stepfunctions.go, vault.go, cloud.go and direct.go are the fakes.
-//   - graph.go and assembly.go generate the app, history.go the users' commands, and second.go the concurrent actions of another tool.
+//   - graph.go and assembly.go generate the app. history.go generates the users' commands, and second.go simulates another tool that
+//     works on the same stacks.
 //   - submit.go and uploads.go turn a command into a run.
-//   - secrets.go, approvals.go, queue.go and inbox.go each play one feature and check its invariants.
+//   - secrets.go, approvals.go, queue.go and inbox.go each simulate one feature and check its invariants.
 //   - invariants.go has the checks. shrink.go, report.go and coverage.go report the results.
 //   - accounts.go copies the app to other accounts, and providers.go routes requests to each account's fake cloud.
-//   - ownership.go finds the owner of a key, and access.go finds whom a process acts for. isolation.go checks each access against both.
+//   - ownership.go determines which stack owns an object key, and access.go determines which stacks a process may access. isolation.go
+//     uses both to check each read and write.
 //   - rollout.go and rolloutsite.go simulate a rollout with the same fakes.
 package sim

@@ -134,8 +134,8 @@ func (pl *plane) Invoke(ctx context.Context, function string, payload []byte) ([
 	pl.p.s.setOutcome(v.step, "as "+inv.name)
 	failsAtOnce := v.fault == Lost && v.step%2 == 0
 	if failsAtOnce {
-		// The executor cancels the context when Invoke returns, which would race with the start of an in-process handler. Cancelling it
-		// first keeps the history repeatable. A Lambda function does not get this context.
+		// The executor cancels the context when Invoke returns, which would race with the start of an in-process handler. Cancelling the
+		// context in advance keeps the simulation deterministic. A Lambda function does not get this context.
 		cancelled, cancel := context.WithCancel(ctx)
 		cancel()
 		ctx = cancelled

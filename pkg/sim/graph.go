@@ -22,8 +22,8 @@ type stack struct {
 	child, outer *stack
 	// badReader is true if the service rejects the resource that uses the nested stack's output.
 	badReader bool
-	// given is a template to use instead of the generated template. The next field lists the nested stacks that this template may contain, at
-	// any depth.
+	// given is a template to use instead of the generated template. The field "descendants" lists the nested stacks that this template may
+	// contain, at any depth.
 	given       []byte
 	descendants []*stack
 	// ever is the set of logical IDs that any version of the template has marked to be retained.

@@ -20,7 +20,7 @@ func runOf(x asl.Execution) string {
 func (w *world) direct() {
 	commands := 2 + w.rng.IntN(3)
 	if w.manualRollback {
-		commands = max(commands, 3) // leave room for a deploy, a failing deploy and a rollback
+		commands = max(commands, 3) // run enough commands for a deploy, a failing deploy and a rollback
 	}
 	w.oldRelease = w.legacy
 	if w.legacy {

@@ -72,7 +72,7 @@ func (w *world) mayRead(p *process, f stackFile, owner string) bool {
 		return true
 	}
 	if f.isHistory() {
-		return w.usesSharedKeys(r, f) && (w.tenant(f.stack, f.region) != owner || w.wasTenant(p, r, f)) // history files are exempt from the ownership rule here, as they are in writeShared
+		return w.usesSharedKeys(r, f) && (w.tenant(f.stack, f.region) != owner || w.wasTenant(p, r, f)) // a stack may read the history files that another account left under its keys; see also writeShared
 	}
 	// The planner loads all files under a stack's keys at once. It can't tell that the files belong to another account until it has read them.
 	return w.usesSharedKeys(r, f) && (f.name == stateName || f.name == journalName)
@@ -168,8 +168,8 @@ func (w *world) watchWrite(p *process, c intercept.Call, was, body []byte) {
 			p.moving = body != nil
 		}
 	case f.prefix != "":
-		// The account that owns the bucket stores no state under its account prefix. The only files written there are history files of runs that
-		// had nothing to do.
+		// The account that owns the bucket stores no state under its account prefix. The only files written under that prefix are the
+		// history files of runs that had nothing to do.
 		allowed = slices.Contains(r.writes, f.in(f.prefix)) && (f.prefix != account || f.isHistory()) || w.mayMove(p, r, f) && w.isCopy(f, body)
 	default:
 		allowed = w.writeShared(p, r, f, was, body)
@@ -258,7 +258,7 @@ func (w *world) accountOfRunIn(text string) string {
 
 // wasTenant reports whether a process may write history files to the old keys of a stack that release 0.2.0 deployed. The process must act
 // for that stack, and must have started before the stack's state moved to an account prefix. This exception is needed because a run writes
-// its history even if it fails to acquire the lock. Without the lock, the state can move after the run has looked up the keys.
+// its history even if it fails to acquire the lock. Such a run can't prevent the state from moving after it has looked up the keys.
 func (w *world) wasTenant(p *process, r rights, f stackFile) bool {
 	return slices.Contains(r.reads, f.in(second.account)) && p.id <= w.lastTenancy(f)
 }

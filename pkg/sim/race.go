@@ -27,7 +27,7 @@ type race struct {
 	// deployments holds all requested deploys, by run ID. The field "writes" lists the changes to the stack's resources, in order.
 	deployments map[string]deployment
 	writes      []cloudWrite
-	// discarded marks the changes that a user agreed to lose by approving a revert: they are writes[:discarded]. That range includes the
+	// discarded is the number of leading entries in `writes` that a user agreed to lose by approving a revert. Those entries include the
 	// revert's own writes.
 	discarded int
 	// requested has the IDs of all runs that rollouts have requested, including plans.

@@ -53,7 +53,7 @@ func (w *world) rolloutOrder() *rollouts.Order {
 	return o
 }
 
-// rollOut simulates a rollout. Users watch its progress, approve it twice, and sometimes cancel it.
+// rollOut simulates a rollout. Users watch its progress, submit each approval twice, and sometimes cancel the rollout.
 func (w *world) rollOut() {
 	ctx := context.Background()
 	w.staged = &staged{receiver: callbacktest.New(rolloutID, "token"), called: map[string]bool{}}

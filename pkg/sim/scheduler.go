@@ -17,7 +17,7 @@ import (
 type scheduler struct {
 	mu  sync.Mutex
 	now time.Time
-	// followed is the time to which the clock of the synctest bubble has been advanced.
+	// followed is the time to which the fake clock of testing/synctest has been advanced; see follow.
 	followed time.Time
 	// choose is the random source that selects the next goroutine and how much time passes.
 	choose *rand.Rand
@@ -60,7 +60,7 @@ type gate struct {
 	// turn is true if the goroutine blocks only so that the scheduler can control the order of execution. No call is involved, so no fault is
 	// injected and nothing is logged.
 	turn bool
-	// until is the time at which a delayed call may proceed. The next field is the simulation phase in which the call may proceed.
+	// until is the time at which a delayed call may proceed. The field "phase" is the simulation phase in which it may proceed.
 	until time.Time
 	phase int
 	// late is true if the call has already been delayed.

@@ -93,7 +93,7 @@ func (w *world) second(s *stack) {
 				return
 			}
 			if w.storeOf(s).OwnPrefix() != prefix {
-				return // the state now belongs to another account, whose first deploy saved it after the other tool took over the lock
+				return // another account's first deploy saved its state under these keys after the other tool took over the lock
 			}
 			w.s.park(&gate{p: p, method: "works", detail: s.name})
 			w.s.mu.Lock()

@@ -33,7 +33,8 @@ const (
 	phaseRedeployed // the last version has been deployed again
 )
 
-// One simulation in 128 starts a sweep whenever a run ends. One simulation in 32 has executions that can never be started.
+// One simulation in 128 starts a janitor sweep whenever a run ends. In one simulation in 32, some executions fail every attempt to start
+// them.
 const (
 	eagerSweep = 128
 	refusing   = 32
@@ -135,8 +136,8 @@ type world struct {
 	shown map[string]*shownPlan
 	// onDelete is an optional hook with which a test can check every deletion of a resource.
 	onDelete func(runID string, t *liveResource)
-	// forced is the set of force-unlocked stacks, keyed by stack ID. The field "touched" is the set of resources that another tool changed
-	// when it was not entitled to.
+	// forced is the set of force-unlocked stacks, keyed by stack ID. The field "touched" is the set of resources that the simulated cdkd
+	// has changed (see second.go).
 	forced map[string]bool
 	// others is the set of stacks that another tool is currently working on.
 	others    map[string]bool
@@ -433,8 +434,8 @@ func (w *world) abort() {
 	go executor.Stop(context.Background(), x.ARN, "Aborted", "somebody has aborted it") //nolint:errcheck // the simulation continues even if Stop fails
 }
 
-// holdCall looks for a call that is about to change a resource, and delays it, but not long enough for its lease to expire. It returns the
-// execution that made the call. If there is no such call, holdCall returns its last argument.
+// holdCall looks for a call that is about to change a resource, and delays it. The delay is too short for the operation's lease to expire.
+// holdCall returns the execution that made the call, or its last argument if there is no such call.
 func (w *world) holdCall(running []asl.Execution, other asl.Execution) asl.Execution {
 	w.s.mu.Lock()
 	defer w.s.mu.Unlock()

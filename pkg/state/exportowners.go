@@ -88,8 +88,8 @@ func (s *Store) ExportOwnersIn(ctx context.Context, scope Scope, names []string,
 	return owners, nil
 }
 
-// surelyExports reports whether a stack definitely exports a name. Some state does not record which outputs are exports. In such state, an
-// entry is certain to be an export only if its name is not a valid output name.
+// surelyExports reports whether a stack definitely exports a name. Some state files mix outputs and exports without recording which entries
+// are exports. In such a file, an entry is certainly an export only if its name is not a valid output name.
 func (r *Record) surelyExports(name string) bool {
 	_, exported := r.Exports()[name]
 	return exported && (r.ExportNames != nil || !plainName().MatchString(name))

@@ -73,9 +73,9 @@ func HasInstance(version int) bool { return version >= versionInstance }
 // HasInstanceStackID reports whether a stack that is created with this version derives AWS::StackId from its instance ID.
 func HasInstanceStackID(version int) bool { return version >= versionStackID }
 
-// written returns the format version in which the state is saved. Normally the state keeps the version that it was read with. Older tools,
-// which would damage the newer fields, then remain unable to open it. There are two exceptions. The two newest versions are kept only
-// while the state has the fields that they introduced. A version below SchemaVersion is raised to SchemaVersion.
+// written returns the format version in which the state is saved. Normally the state keeps the version that it was read with, so that older
+// tools still can't open it and damage its newer fields. There are two exceptions. The two newest versions are kept only while the state
+// has the fields that they introduced. A version below SchemaVersion is raised to SchemaVersion.
 func (r *Record) written() int {
 	if r.Version < versionNoEchoMacs {
 		return max(r.Version, SchemaVersion)

@@ -41,7 +41,7 @@ func NameSuffix(instanceID, logicalID string, generation int) string {
 
 const nameSuffixLength = 12
 
-// StackIDEnd returns the last part of AWS::StackId for a stack with StackIDFromInstance.
+// StackIDEnd derives the UUID at the end of AWS::StackId from an instance ID. It applies to stacks with Record.StackIDFromInstance set.
 func StackIDEnd(instanceID string) string {
 	sum := sha256.Sum256([]byte("AWS::StackId\x00" + instanceID))
 	id := uuid.UUID(sum[:16])

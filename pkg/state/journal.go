@@ -229,7 +229,8 @@ func (s *Store) ReplaceJournal(ctx context.Context, j *Journal, etag string) (st
 }
 
 // AppendSegment appends a segment to the journal, and removes any earlier segment of the same run. Recovering a run twice therefore leaves
-// only one segment. A single write can also change a segment's reason from cdkd's "auto-rollback-started" to "auto-rollback-clean".
+// only one segment. A caller can also use this replacement to change a segment's reason in one write, such as from cdkd's
+// "auto-rollback-started" to "auto-rollback-clean".
 func (s *Store) AppendSegment(ctx context.Context, stack, region string, seg Segment) error {
 	if seg.Timestamp == 0 {
 		seg.Timestamp = s.now().UnixMilli()

@@ -9,7 +9,8 @@ import (
 
 func TestJSONSchemas(t *testing.T) {
 	resource := shapes.Of(t, resourceJSON{}, shapes.Options{})
-	// The state is printed exactly as it is stored. cdkd omits more fields than Slipway does, so only these two are required.
+	// The state is printed exactly as it is stored, and cdkd omits more fields than Slipway does. The schema therefore requires only these
+	// two fields.
 	resource.Required = []string{"physicalId", "resourceType"}
 	resource.Properties[constructPath] = &shapes.Schema{Type: "string"} // kept in Extra
 	resource.Properties[baselineField] = shapes.Of(t, baselineJSON{}, shapes.Options{})

@@ -249,8 +249,8 @@ func (s *Store) ReadLock(ctx context.Context, stack, region string) (StandingLoc
 	return held, nil
 }
 
-// ForceUnlock removes the lock, even if it is unreadable. It returns the removed lock, or nil if there was none. If the stack has version
-// 1 state for the same region, ForceUnlock also removes the lock of that state.
+// ForceUnlock removes the lock, even if it is unreadable. It returns the removed lock, or nil if there was none. If the stack has state in
+// format version 1 for the same region, ForceUnlock also removes the separate lock of that state.
 func (s *Store) ForceUnlock(ctx context.Context, stack, region string) (*StandingLock, error) {
 	held, err := s.ReadLock(ctx, stack, region)
 	found := err == nil

@@ -54,7 +54,8 @@ func (r *Resource) ResolvedProperties() map[string]any {
 	return resolvedAs(r.Properties, r.Extra, true)
 }
 
-// ResolvedExports is like Exports, but with plain SSM references resolved, as in the state file. cdkd expects this form in the index.
+// ResolvedExports is like Exports, but resolves the references to non-secret SSM parameters, as the state file does. cdkd expects this form
+// in the exports index.
 func (r *Record) ResolvedExports() map[string]any { return resolvedAs(r.Exports(), r.Extra, true) }
 
 // withMember returns the map with the named field set to v. If the last argument is false, the field is removed instead. The original map

@@ -134,7 +134,7 @@ func (c *Sidecar) For(digest string) *Generation {
 // Deprecated: Compare the result of [Sidecar.For] with nil.
 func (c *Sidecar) Bound(digest string) bool { return c.For(digest) != nil }
 
-// Pending returns the resources in Cleanup that rec does not have any more. rec may be nil.
+// Pending returns the resources in Cleanup that are no longer in the given state. The state may be nil.
 func (c *Sidecar) Pending(rec *Record) []OldHalf {
 	if c == nil {
 		return nil

@@ -98,7 +98,7 @@ func (s *Store) Look(ctx context.Context, stack, region string) (*Record, error)
 	return rec, nil
 }
 
-// own sets the state's name and region from its key, as cdkd does at every save, so that Save writes to the same key.
+// own sets the state's stack name and region to those in its object key, as cdkd does at every save. Save then writes to the same key.
 func own(rec *Record, stack, region string) {
 	rec.StackName, rec.Region = stack, Region(region)
 }

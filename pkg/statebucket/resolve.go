@@ -99,7 +99,7 @@ type resolver struct {
 	account, prefix string
 }
 
-// defaults looks for the current and the legacy default bucket concurrently.
+// defaults looks for the buckets named by DefaultName and LegacyName concurrently.
 func (r resolver) defaults(ctx context.Context, region string) (Found, error) {
 	name := DefaultName(r.account)
 	legacy := LegacyName(r.account, region)

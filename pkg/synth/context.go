@@ -22,8 +22,8 @@ const dontSave = "$dontSaveContext"
 // contextFile stores the results of lookups. It belongs in version control.
 const contextFile = "cdk.context.json"
 
-// contextFiles is the app's context by source. Later sources win: defaults, the user's
-// .cdk.json, cdk.json, cdk.context.json, the command line.
+// contextFiles holds the app's context, separately for each source. From lowest to highest precedence, the sources are the defaults, the
+// user's .cdk.json, cdk.json, cdk.context.json and the command line.
 type contextFiles struct {
 	// command has the settings of cdk.json for running the app.
 	command command

@@ -247,7 +247,7 @@ func rewritten(path string, before fs.FileInfo) bool {
 	return after != nil && (before == nil || !os.SameFile(before, after) || !before.ModTime().Equal(after.ModTime()))
 }
 
-// fingerprint returns the state of a file, or nil if there is none.
+// fingerprint returns a file's metadata, or nil if the file can't be found.
 func fingerprint(path string) fs.FileInfo {
 	info, err := os.Stat(path)
 	if err != nil {

@@ -24,12 +24,13 @@ func SSMFact(name string) string { return "ssm:" + name }
 // (https://docs.aws.amazon.com/AWSCloudFormation/latest/UserGuide/parameters-section-structure.html):
 //
 //   - String and the AWS-specific types give the text.
-//   - Number gives a json.Number, or the text itself where it is a number that JSON has no notation for
-//     ("007"): CloudFormation passes it on as it was written.
+//   - Number gives a json.Number. A number that is not valid in JSON, such as "007", stays a string, because CloudFormation passes it on
+//     as it was written.
 //   - CommaDelimitedList and List<…> give a list of the trimmed items ([]any of strings, of numbers for
 //     List<Number>). Empty text gives a list of one empty string, as in CloudFormation.
-//   - AWS::SSM::Parameter::Value<…> gives facts[SSMFact(name)], a string or a list; list types split it.
-//     One that nothing refers to is not bound at all, and neither is the version of the CDK's bootstrap (SSMParameters).
+//   - AWS::SSM::Parameter::Value<…> gives facts[SSMFact(name)], which is a string or a list. For a list type, a string is split into
+//     items. An SSM parameter that the template does not use gets no value, and neither does the CDK's bootstrap version parameter (see
+//     SSMParameters).
 //
 // For a list, the constraints apply to each item. For an SSM type, they apply to the name of the SSM parameter. Diagnostics mention
 // parameter names and constraints, but never values.

@@ -113,7 +113,7 @@ func (t *Template) HasLanguageExtensions() bool {
 type parser struct {
 	doc   *document
 	diags diag.Diagnostics
-	// raw makes the parser skip the syntax of AWS::LanguageExtensions instead of rejecting it.
+	// raw is true if the parser skips the loops and computed values of AWS::LanguageExtensions instead of rejecting them.
 	raw bool
 }
 

@@ -85,7 +85,8 @@ func (b bucket) read(ctx context.Context, infos []objectstore.Info) error {
 	return group.Wait()
 }
 
-// parse extracts a document from an object. An unreadable state or sidecar is not an error. The stack's assets then count as unrecorded.
+// parse extracts a document from an object. An unreadable state or sidecar is not an error. Instead, the stack's assets are treated as
+// unknown (see Found.Unrecorded).
 func (b bucket) parse(key string, object objectstore.Object) (d *document, err error) {
 	d = &document{etag: object.ETag}
 	switch layout.Lookup(key) {

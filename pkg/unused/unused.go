@@ -44,7 +44,7 @@ type Found struct {
 	Unused []Asset
 	// Published is the total number of assets. Documents is the number of state files and related documents that were read.
 	Published, Documents int
-	// Locked lists the states that are currently locked.
+	// Locked lists the keys of the stack locks that are currently held.
 	Locked []string
 
 	// Unrecorded lists the keys of the state files whose assets are not recorded. If this list has any entries, Unused is empty.

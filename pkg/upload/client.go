@@ -51,9 +51,9 @@ type Client struct {
 	Clock clock.Clock
 }
 
-// lasting is how long an existing object must still have to live for the client to reuse it. It allows a day for the control plane to
-// accept the submission, and a week for the longest approval. If the bucket's lifecycle rule would expire the object sooner, the client
-// uploads it again.
+// lasting is the minimum remaining lifetime of an existing object that the client reuses. It allows a day for the control plane to accept
+// the submission, and a week for the longest approval. If the bucket's lifecycle rule would expire the object sooner, the client uploads it
+// again.
 const lasting = 8 * 24 * time.Hour
 
 // Outcome is the result of Upload.

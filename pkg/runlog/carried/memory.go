@@ -131,7 +131,7 @@ func (m *Memory) look(runID string) view {
 	return view{r, r.writes}
 }
 
-// still reports whether this process has written nothing to the run since the read began.
+// still reports whether no write by this process has overlapped the read that v describes.
 func (v view) still() bool { return v.run != nil && len(v.run.under) == 0 && v.run.writes == v.writes }
 
 // found compares a header that was just read from the store with the cached header. If the versions differ, it marks the run's cache as

@@ -204,7 +204,7 @@ func TestListingReadsAsManyItemsAfterAYearAsAfterADay(t *testing.T) {
 
 func TestRunsOfAnEarlierReleaseAreListedWithTheirStack(t *testing.T) {
 	h := newHistory(t)
-	// An earlier release writes only the header.
+	// asEarlierRelease stores a run as an earlier release did: it writes the header, but no entry in the stack's list of runs.
 	asEarlierRelease := func(id string) {
 		run := h.header(id, id, "A")
 		table := &countingTable{items: map[string]attributes{}}

@@ -42,8 +42,8 @@ type Store struct {
 	Objects objectstore.Store
 	// Clock is used for the delays between retries. Nil means the real clock.
 	Clock clock.Clock
-	// Retention is how long a run's operations and events are kept after the run ends, or 0 to keep them forever. If it is set, an operation's
-	// events get their TTL when they are written. That saves Expire one request per event.
+	// Retention is how long a run's operations and events are kept after the run ends, or 0 to keep them forever. If it is set, an
+	// operation's events get their TTL when they are written, so Expire does not have to update each of them later.
 	Retention time.Duration
 
 	// marked is true once this process knows that the table has the marker item. That item records when the table started to index runs by

@@ -45,7 +45,8 @@ func (s *Store) ListRuns(ctx context.Context, f runlog.Filter) ([]runlog.Header,
 	return out, nil
 }
 
-// The search for a root run's descendants covers the root's lifetime, extended by these margins.
+// To find the child runs of a root run, ListRuns searches the runs that were created during the root's lifetime. These margins extend that
+// period.
 const (
 	// clockSkew allows for processes whose clocks differ.
 	clockSkew = time.Hour
@@ -115,7 +116,7 @@ func (s *Store) queriesFor(ctx context.Context, f runlog.Filter) ([]*dynamodb.Qu
 	return append(queries, indexQuery(f, from, to)), nil
 }
 
-// indexQuery finds the runs that were created between two bounds.
+// indexQuery builds an index query for the runs whose creation time lies between two sort key bounds, newest first.
 func indexQuery(f runlog.Filter, from, to string) *dynamodb.QueryInput {
 	index := RunsIndex
 	partition := "listing"

@@ -15,8 +15,8 @@ import (
 	"github.com/slipway-cdk/slipway/internal/aws/awscall"
 )
 
-// These constants limit the retries of a call, which take about seven seconds in total. Retries are needed because forty provisioners
-// check the same header in their transactions, and concurrent transactions on one item cancel each other.
+// These constants limit the retries of a call, which take about seven seconds in total. Retries are needed because dozens of provisioner
+// invocations can check the same run header in their transactions. Concurrent transactions on one item cancel each other.
 const (
 	attempts  = 14
 	firstWait = 20 * time.Millisecond
@@ -97,7 +97,7 @@ func conditionFailed(err error) (item map[string]types.AttributeValue, refused b
 	return nil, false
 }
 
-// failedConditions returns the positions in a cancelled transaction whose conditions did not hold.
+// failedConditions returns the indexes of the items whose conditions failed in a cancelled transaction.
 func failedConditions(err error) []int {
 	var cancelled *types.TransactionCanceledException
 	if !errors.As(err, &cancelled) {

@@ -17,7 +17,8 @@ func (s *Store) ForgetEvents(ctx context.Context, runID string) error {
 	return nil
 }
 
-// Forget implements runlog.Forgetter. It also deletes the run's executions, which are in the same file and whose names end with the run ID.
+// Forget implements runlog.Forgetter. It also deletes the run's state machine executions, which are stored in the same database. Their
+// names end with the run ID.
 func (s *Store) Forget(ctx context.Context, h runlog.Header) error {
 	const executions = "FROM executions WHERE name LIKE '%-' || ?"
 	for _, query := range []string{

@@ -210,7 +210,8 @@ func (s *Store) PutOp(ctx context.Context, runID string, in runlog.Status, op ru
 	return op, nil
 }
 
-// refusal returns the error that explains why PutOp changed nothing. A fence is final, so it takes precedence over a version conflict.
+// refusal returns the error that explains why PutOp changed nothing. If the run is fenced, it returns ErrFenced even if the version also
+// conflicts, because a retry can't succeed.
 func (s *Store) refusal(ctx context.Context, runID string, in runlog.Status, epoch int) error {
 	var status string
 	var stored int

@@ -122,8 +122,8 @@ func (d *batcher) submit(ctx context.Context, arrived func(), c change) error {
 	return known(err, answered)
 }
 
-// known returns err if the queued change received a result. A missing result means that the writing process died in the middle of the
-// batch, so the function exits the goroutine.
+// known returns err if the queued change received a result. If it received none, the goroutine that was writing the batch has exited, as
+// when the process dies. In that case, known exits the calling goroutine too.
 func known(err error, answered bool) error {
 	if !answered {
 		runtime.Goexit()
@@ -139,7 +139,7 @@ type writeBehind interface {
 }
 
 // amend applies a change to a run that this process created and that no other process has written to. The store writes the change in the
-// background.
+// background. For any other run, or without a write-behind store, amend returns false.
 func (d *batcher) amend(ctx context.Context, c change) (ours bool, err error) {
 	a, ok := d.store.Objects.(writeBehind)
 	if !ok {

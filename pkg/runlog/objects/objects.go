@@ -182,7 +182,8 @@ func (s *Store) UpdateHeader(ctx context.Context, h runlog.Header) (runlog.Heade
 	h.Version = read + 1
 	d := s.batcher(h.RunID)
 	submit := d.submit
-	// Recovery has to find the moves that a run has begun, so that header is also written synchronously.
+	// Two kinds of header are written synchronously. One fences the run. The other lists stacks whose state the run is moving, because
+	// recovery must find those moves after a crash.
 	if h.Status == runlog.StatusSettling || len(h.Moving) > 0 {
 		submit = d.submitAndFlush
 	}

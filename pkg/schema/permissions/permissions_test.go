@@ -234,7 +234,8 @@ func TestWhatAResourceNeedsFollowsItsProperties(t *testing.T) {
 	}
 }
 
-// Every create sends a tag, so a policy without the tagging action fails only at deploy time. The manual must list these actions.
+// SDK providers tag the resources that they create. An execution policy that lacks a tagging action causes no error until a deploy fails,
+// so the manual must list these actions.
 func TestTheManualNamesEveryTaggingAction(t *testing.T) {
 	manual, err := os.ReadFile("../../../docs/self-hosting.md")
 	if err != nil {
