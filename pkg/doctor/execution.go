@@ -29,8 +29,8 @@ import (
 // executionRole is the name under which the checks in this file are reported.
 const executionRole = "execution role"
 
-// executionRoles checks that each role in the admission policy has the permissions needed for the resources of its stacks. For roles
-// outside the caller's account, it then checks those accounts too.
+// executionRoles checks that each role in the admission policy has the permissions needed for the resources of its stacks. If a role is in
+// another account than the caller's, executionRoles also checks that account.
 func (x *examination) executionRoles(ctx context.Context, objects objectstore.Store) {
 	policy, err := admission.ReadPolicy(ctx, objects)
 	if err != nil {
@@ -79,7 +79,8 @@ func (x *examination) executionRole(ctx context.Context, role string, deployed [
 	x.unboundedIAM(role, found.Grants)
 }
 
-// roleFromInside checks a role in another account. cfg has the role's own credentials, which might not be allowed to read IAM.
+// roleFromInside checks a role in another account. cfg has the credentials of that role, which might lack permission to read its own
+// policies.
 func (x *examination) roleFromInside(ctx context.Context, name string, cfg aws.Config, role, region string, deployed []grants.Resource) {
 	found, err := attached.ReadRole(ctx, iam.NewFromConfig(cfg), path.Base(role))
 	if err = errors.Join(err, found.Unread); err != nil {

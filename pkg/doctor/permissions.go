@@ -24,8 +24,8 @@ func (x *examination) permissions(ctx context.Context, bucket statebucket.Found,
 	switch {
 	case has:
 		needed = descriptor.CallerPolicy(plane.Scope(x.Plane)).Statement
-		// Don't require s3:GetEncryptionConfiguration. It is needed only if a policy demands the encryption header, and in that case the upload's
-		// error message mentions the permission.
+		// Don't require s3:GetEncryptionConfiguration. It is needed only if a policy requires uploads to have the server-side encryption
+		// header, and in that case the upload's error message mentions the permission.
 		needed = slices.DeleteFunc(needed, func(s iampolicy.Statement) bool { return slices.Contains(s.Action, "s3:GetEncryptionConfiguration") })
 	case found:
 		arn := "arn:" + partition(x.arn) + ":s3:::" + bucket.Name

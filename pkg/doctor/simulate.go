@@ -79,8 +79,8 @@ func (x *examination) contextFor(s iampolicy.Statement) []types.ContextEntry {
 	return entries
 }
 
-// example returns a concrete value that matches a pattern in a policy. Unlike the pattern itself, a concrete value can also match a
-// narrower policy, or a policy that contains the caller's literal ID.
+// example turns a pattern from a required permission into a concrete value for the simulator. It fills in wildcards and ${aws:userid}. The
+// pattern itself would not match a caller's policy that is narrower than the pattern, or that spells out the caller's ID.
 func (x *examination) example(pattern string) string {
 	return strings.ReplaceAll(strings.ReplaceAll(pattern, "${aws:userid}", x.userID), "*", "doctor")
 }

@@ -49,7 +49,7 @@ func NameOf(value string) string {
 type Lag struct {
 	// Share is the probability of any noticeable delay, from 0 to 1.
 	Share float64
-	// Most is the usual upper bound of the uniformly distributed delay. For one delay in twenty, the upper bound is Longest instead.
+	// A delay is uniformly distributed between Least and Most. For one delay in twenty, the upper bound is Longest instead of Most.
 	Least, Most, Longest time.Duration
 }
 
@@ -76,14 +76,14 @@ func (l Lag) Draw(seed uint64, service string, n News) time.Duration {
 
 // Rule describes the error that a service returns when a request depends on a write that has not propagated to that service yet.
 type Rule struct {
-	// Types are the resource types whose create or update fails; "*" matches the rest of a name. Calls lists the equivalent requests in the
-	// services' own APIs. Each entry is a signing name followed by the operation, or by the method and path if the service's requests contain
-	// no operation name.
+	// Types are the resource types whose create or update can fail with this error. A "*" matches the rest of a name. Calls lists the
+	// equivalent requests in the services' own APIs. Each entry is a signing name followed by the operation, or by the method and path if
+	// the service's requests contain no operation name.
 	Types, Calls []string
 	// At lists the paths of the properties that refer to the new resource, without list indexes, such as "Target/RoleArn". "*" matches any
 	// property. If the service's own API uses a different name for a property, that name is listed too.
 	At []string
-	// Of and After select the writes that the rule applies to, by resource type and event.
+	// Of is the resource type, and After lists the events, of the writes that the rule applies to.
 	Of    string
 	After []Event
 	// Behind is true if the properties in At refer to a Lambda function, and the rule applies to that function's role.
@@ -160,7 +160,7 @@ func matches(pattern, name string) bool {
 }
 
 // Grant describes a resource type, such as an IAM policy, that changes what other resources may do or who may access them. Type is the
-// type's name, and At is the property that refers to the affected resources.
+// type's name, At is the property that refers to the affected resources, and Of is the type of those resources.
 type Grant struct{ Type, At, Of string }
 
 // GrantsOf returns the Grant entries of a resource type, which describe how it changes other resources' permissions.
@@ -175,7 +175,7 @@ func GrantsOf(typeName string) []Grant {
 }
 
 // Report maps a call of a service's own API to the write that the call makes. Member is the field of the request or response that contains
-// the resource's name.
+// the resource's name, and Of is the resource's type.
 type Report struct {
 	Call, Member, Of string
 	Event            Event

@@ -12,7 +12,8 @@ const (
 const Horizon = 5 * time.Minute
 
 var (
-	// access is the delay for roles, users and policies, which is usually seconds. The evaluation suite's checks wait up to 90 seconds.
+	// access is the delay for roles, users and policies, which is usually seconds. The checks of aws-emulator-evaluation-suite wait up to
+	// 90 seconds.
 	access = Lag{Share: 0.9, Most: 30 * time.Second, Longest: 90 * time.Second}
 	// rare is the delay for writes that are usually visible immediately.
 	rare = Lag{Share: 0.25, Most: 5 * time.Second, Longest: 20 * time.Second}

@@ -147,7 +147,8 @@ func (x *examination) allows(action, purpose string) bool {
 	return reach == iampolicy.Allowed
 }
 
-// checkAction evaluates an action, and records it if it is not allowed. Each action is recorded once per purpose.
+// checkAction evaluates an action, and records it if it is not allowed. The "purpose" argument says why the action is needed, as in
+// Lack.For. Each action is recorded once per purpose.
 func (x *examination) checkAction(of Resource, action, purpose, arn string, lacks *[]Lack) {
 	if x.seen[purpose+" "+action] || x.err != nil {
 		return

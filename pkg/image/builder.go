@@ -179,8 +179,8 @@ func (b *Builder) executed(ctx context.Context, a assembly.Asset) (tag string, e
 func (b *Builder) command() string        { return cmp.Or(b.Command, "docker") }
 func (b *Builder) silence() time.Duration { return cmp.Or(b.Silence, child.SilentFor) }
 
-// logIn logs the builder in to a registry once, because the base image is often in the destination registry. A failed login is ignored: if
-// the build needs the registry, it fails with its own error.
+// logIn logs the builder in to the destination registry, because a build's base image is often stored there too. It logs in to each
+// registry only once. A failed login is ignored: a build that needs the registry fails with its own error.
 func (b *Builder) logIn(ctx context.Context, server, user, password string) {
 	b.mu.Lock()
 	defer b.mu.Unlock()

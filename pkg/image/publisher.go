@@ -26,8 +26,8 @@ var _ Source = (*Builder)(nil)
 type Publisher struct {
 	Registry Registry
 	Source   Source
-	// Lenient makes the publisher skip and report an image that has no source or can't be built on this machine. It is meant for the sandbox,
-	// which starts no containers. Lenient has no effect if asset.Env.Build is set.
+	// Lenient makes the publisher skip an image that has no source or can't be built on this machine, and report that it was skipped.
+	// Lenient is meant for the sandbox, which starts no containers. It has no effect if asset.Env.Build is set.
 	Lenient bool
 }
 

@@ -12,9 +12,8 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/runlog"
 )
 
-// Cancel requests the cancellation of a run. The process that executes the run sees the request when choosing the run's next step. If that
-// process has died, Cancel recovers the run, even if there is nothing left to cancel. Cancel returns run.ErrEnded if there is nothing left
-// to cancel.
+// Cancel requests the cancellation of a run. The process that executes the run sees the request when choosing the run's next step. If there
+// is nothing left to cancel, Cancel returns run.ErrEnded. In either case, Cancel recovers the run if its process has died.
 func (p *Plane) Cancel(ctx context.Context, runID, by string) error {
 	switch err := p.Engine.Cancel(ctx, runID, by); {
 	case errors.Is(err, run.ErrEnded):

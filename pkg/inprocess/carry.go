@@ -70,7 +70,7 @@ func (p *Plane) handOver(ctx context.Context, h runlog.Header) error {
 	}
 }
 
-// uncachedHeader reads a run's header from the store, bypassing this process's cache as the engine does.
+// uncachedHeader reads a run's header from the store and not from this process's cache. The engine reads uncached headers in the same way.
 func (p *Plane) uncachedHeader(ctx context.Context, runID string) (runlog.Header, error) {
 	if p.Engine.UncachedHeader != nil {
 		return p.Engine.UncachedHeader(ctx, runID)

@@ -58,8 +58,9 @@ type functions struct{ plane *Plane }
 // Invoke implements asl.Functions.
 func (f functions) Invoke(ctx context.Context, name string, payload []byte) ([]byte, error) {
 	if name != rolloutFunction && f.plane.Fresh != nil && !f.plane.Fresh() {
-		// Abandon the runs. A process that was suspended for a long time may not send any more requests, so retries would never succeed. The
-		// rollout function is excluded because it reports the suspension with its own message.
+		// Abandon the runs. After a long suspension, another process may have taken them over. This process must then send no more
+		// requests, so retries would never succeed. The rollout function is excluded because it reports the suspension with its own
+		// message.
 		f.plane.leave(diag.Diagnostics{{
 			Severity: diag.Error, Summary: "the run was interrupted", Detail: errSuspended.Error(),
 			Next: "Run the command again. It recovers the interrupted run and continues.",

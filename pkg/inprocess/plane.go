@@ -41,8 +41,8 @@ type Holder interface {
 // search again.
 const lookAgain = 10 * time.Second
 
-// snapshotStacks is the maximum number of stacks for which a plan caches a snapshot of the state files. With more stacks, the snapshot
-// would expire before the stacks' runs could use it.
+// snapshotStacks is the maximum number of stacks for which a plan run briefly caches the state files that it reads, for the deploy that
+// follows. With more stacks, the cached files would expire before the stacks' runs could use them.
 const snapshotStacks = 8
 
 // Plane executes runs in this process. Set its exported fields before Start, and don't change them afterwards. It is safe for concurrent
@@ -178,8 +178,8 @@ func (p *Plane) Submit(ctx context.Context, asm *assembly.Assembly, stacks []*as
 	if p.Glances {
 		for _, s := range stacks {
 			before.Go(func() error {
-				// Prefetch the stack's state from its most likely location. If an earlier release stored the state elsewhere, the planner reads it from
-				// there later.
+				// Prefetch the stack's state from its most likely location. If an earlier release stored the state elsewhere, the planner
+				// reads the state from that other location later.
 				at := runlog.StateAddress{StackRef: submitter.Place(s)}
 				at.AccountPrefix = at.Account != p.Account
 				files := stackstate.New(p.States(), p.Log()).Of(at)
@@ -197,7 +197,8 @@ func (p *Plane) Submit(ctx context.Context, asm *assembly.Assembly, stacks []*as
 			return nil // the preceding plan run has just searched for dead runs
 		}
 		if err := p.settleDead(ctx); err != nil {
-			// If a dead run holds a stack's lock, its recovery is retried when the new run needs that lock.
+			// This error is not fatal. If a dead run holds a stack's lock, recovery of the dead run is retried when the new run needs that
+			// lock.
 			p.logger().WarnContext(ctx, "the runs of an ended process could not be recovered", "error", err)
 		}
 		return nil

@@ -24,8 +24,9 @@ const (
 	keptDiagnostics = 3
 )
 
-// sized is a function's result with an explicit size, for results whose measured size would be too small. For example, a string with an
-// unknown part becomes a single Unknown, but the real string will be at least as long as its parts. evaluation.function unwraps the value.
+// sized wraps the result of an intrinsic function together with a size. It is used where measuring the result would underestimate the size.
+// For example, a string with an unknown part becomes a single Unknown, but the real string will be at least as long as its parts.
+// evaluation.function unwraps the value.
 type sized struct {
 	value any
 	size  budget.Size

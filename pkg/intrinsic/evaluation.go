@@ -40,7 +40,8 @@ type evaluation struct {
 	// document is true inside Fn::ToJsonString. There, the result depends on the order of keys and on whether a Number parameter is a JSON
 	// number or a string. Elsewhere, the property's schema determines the JSON type.
 	document bool
-	// statedDepth is the recursion depth of evaluation.stated. The field "known" caches that method's results.
+	// statedDepth is the recursion depth of the method evaluation.stated, which predicts attributes from template properties. The field
+	// "known" caches that method's results.
 	statedDepth int
 	known       map[string]any
 	// statedBefore caches the results of evaluation.stated across all evaluations of one resolver.

@@ -56,7 +56,8 @@ func (r *Resolver) importedSecrets(v any) (names []string) {
 	return names
 }
 
-// mayImport reports whether an expression has a function that can read another stack. A mapping can hold such a function.
+// mayImport reports whether an expression has a function that can read another stack. Fn::FindInMap counts too, because a value in the
+// Mappings section can contain such a function.
 func mayImport(v any) bool {
 	switch v := v.(type) {
 	case []any:

@@ -92,7 +92,8 @@ func (o Origins) choose(v any) any {
 	}
 }
 
-// Vanishes reports whether a value evaluates to AWS::NoValue. Such a list item takes no index in the resolved list.
+// Vanishes reports whether a value evaluates to AWS::NoValue. A list item with that value is dropped from the resolved list, so the later
+// items move up.
 func (o Origins) Vanishes(v any) bool {
 	name, arg, _ := template.Intrinsic(o.Branch(v))
 	return name == "Ref" && arg == "AWS::NoValue"

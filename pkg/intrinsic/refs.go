@@ -174,7 +174,8 @@ func (e *evaluation) stated(name, attr string, fallback any) any {
 		if _, stop := blocked(v); !stop {
 			e.known[key] = v
 			if !e.document {
-				// Cache the value for later resources. A chain of references can then have any length, provided that its resources are resolved in order.
+				// Cache the value for resources that are resolved later. A cached value does not count toward maxStated, so a chain of
+				// references can have any length if its resources are resolved in order.
 				e.statedBefore.Store(key, v)
 			}
 		}

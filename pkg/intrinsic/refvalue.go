@@ -42,7 +42,8 @@ func refValue(scope *Scope, r Resource) (v any, problem string) {
 }
 
 // refFromAttribute returns the attribute that serves as the type's Ref value. If the state lacks the attribute, the function falls back to
-// the physical ID. If that ID is composite, the fallback is its first part, or an error if the attribute should be an ARN.
+// the physical ID. If that ID has several parts, the function returns the first part. It returns an error instead of that part if the
+// attribute is an ARN.
 func refFromAttribute(r Resource, attribute string) (any, string) {
 	if v, ok := r.Attributes[attribute]; ok && v != nil {
 		return v, ""

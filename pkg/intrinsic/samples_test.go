@@ -93,7 +93,8 @@ func explained(err error) bool {
 	return strings.Contains(err.Error(), "Fn::Split splits a string: found a list")
 }
 
-// comparable returns false for the steps after which state and template differ on purpose.
+// comparable reports whether the state after a step of the samples should match the template. It is false for steps, such as a rollback,
+// that make the two differ on purpose.
 func comparable(step string) bool {
 	name := filepath.Base(step)
 	for _, word := range []string{"rollback", "refused", "fails", "reversed", "drift", "SIG", "kill", "interrupt", "blocked", "import", "orphan", "refresh", "synth", "prune", "diff"} {

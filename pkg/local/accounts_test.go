@@ -299,7 +299,8 @@ func TestAStackOfAnEarlierReleaseStaysUntilTheOwnAccountNeedsItsKey(t *testing.T
 	prod := []string{"_accounts/" + prodAccount + "/web/us-east-1", "_accounts/" + prodAccount + "/web~Inner/us-east-1"}
 	shared := []string{"web/us-east-1", "web~Inner/us-east-1"}
 
-	// Commands that create nothing in the caller's own account don't see the stack and don't move its state.
+	// The stack in dev still has its state under the key without an account prefix. These commands target the caller's own account but
+	// create nothing there. They must ignore the stack in dev, and must not move its state.
 	h, _ := a.do(run.Submission{Command: runlog.CommandPlan, Of: runlog.CommandDeploy}, runlog.ResultSucceeded, in(ownAccount, "own"))
 	if got := brief(must(a.plane.PlanViews(t.Context(), h.RunID))(t)); strings.Count(got, "create") != 3 {
 		t.Errorf("the plan for the own account is\n%s", got)
@@ -415,7 +416,7 @@ func TestStateWithoutAnAccountIsAssignedByTheUser(t *testing.T) {
 				t.Errorf("the deploy was refused with %s", reported)
 			}
 			a.do(run.Submission{Command: runlog.CommandDeploy, Options: run.Options{StateAccount: owner}}, runlog.ResultSucceeded, in(devAccount))
-			// StateAccount has to be specified only once.
+			// Later deploys no longer need the StateAccount option.
 			a.succeed(runlog.CommandDeploy, in(devAccount))
 			a.succeed(runlog.CommandDeploy, in(ownAccount))
 			a.wantValues(devAccount, usRegion, devAccount)

@@ -300,7 +300,7 @@ func TestAnInvalidTemplateIsRefused(t *testing.T) {
 	}
 }
 
-// The command rejects a stack with an error annotation, so the assembly must report the annotation completely.
+// The CLI rejects a stack that has an error annotation. Reading the assembly must therefore return the annotation's level, path and text.
 func TestAnErrorAnnotationIsRead(t *testing.T) {
 	dir := t.TempDir()
 	write(t, filepath.Join(dir, "Bad.template.json"), plainTemplate())

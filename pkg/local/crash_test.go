@@ -78,8 +78,8 @@ func (spec childSpec) run(ctx context.Context) (h runlog.Header, err error) {
 			}
 			time.Sleep(2 * time.Millisecond)
 		}
-		// The number of decisions depends on the order in which operations finish. A run that ends before the chosen decision is killed
-		// when it closes instead.
+		// The test can choose to kill the process at the planner's nth decision. The number of decisions depends on the order in which
+		// operations finish, so a run may end before that decision. In that case, kill the process when the run closes.
 		missed := strings.HasPrefix(spec.Die, "header stack OPEN ") && strings.HasPrefix(step, "header stack CLOSED")
 		if step == spec.Die || missed {
 			_ = syscall.Kill(os.Getpid(), syscall.SIGKILL)
@@ -304,7 +304,8 @@ func killAndRepeat(t *testing.T, ph *crashPhase, step string) {
 	}
 	settled(t, p, "after the second run")
 	if dead.RunID != "" {
-		// A deployment takes its result from its inline stack run. That run may have completed all its work before the crash.
+		// A deployment of one stack runs that stack inline, and takes its result from the stack's run. The stack's run may have completed
+		// all its work before the crash.
 		for _, h := range must(p.Log().ListRuns(t.Context(), runlog.Filter{Root: dead.RunID}))(t) {
 			if h.Inline && h.Counts.Skipped == 0 && h.Failure == nil {
 				want = h.Result

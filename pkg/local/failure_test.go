@@ -22,7 +22,7 @@ import (
 // faults injects failures into resource operations, and counts the calls.
 type faults struct {
 	mu sync.Mutex
-	// fail is called before every call of a step ("create Queue"), with the number of the call.
+	// fail is called before each provider call. It receives the step, such as "create Queue", and the number of the call for that step.
 	fail  func(step string, nth int) *provider.Error
 	calls map[string]int
 }

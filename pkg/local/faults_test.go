@@ -233,7 +233,8 @@ func (s *tracedLog) UpdateHeader(ctx context.Context, h runlog.Header) (runlog.H
 	if err == nil {
 		label := fmt.Sprintf("header %s %s", h.Kind, h.Status)
 		if h.Kind == runlog.KindStack && h.Status == runlog.StatusOpen {
-			label += fmt.Sprintf(" %d", h.Decision) // only for stack runs, because a deployment's decision numbers vary with timing
+			// Number the planner's decisions only for stack runs, because a deployment's decision numbers vary with timing.
+			label += fmt.Sprintf(" %d", h.Decision)
 		}
 		s.tr.at(label)
 	}

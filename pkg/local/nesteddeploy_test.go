@@ -342,7 +342,7 @@ func TestTheDestroyOfAStackShowsWhatIsNestedInIt(t *testing.T) {
 	}
 }
 
-// The importer is another stack, or one of its nested stacks.
+// The export is imported either by another top-level stack, or by one of that stack's nested stacks.
 func TestExportsOfNestedStacksAreKeptWhileTheyAreImported(t *testing.T) {
 	p := openPlane(t, Options{Dir: t.TempDir()})
 	nested := func(stack string, inner object) *assembly.Assembly {

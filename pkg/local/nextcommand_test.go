@@ -71,7 +71,8 @@ func TestAnyCommandAfterAKillLeavesAConsistentState(t *testing.T) {
 	}
 }
 
-// If a deploy dies before it creates its stacks' runs, each stack either has no run at all, or its latest run ended long ago.
+// The deploy dies before it creates its stacks' runs. The stack that the cancel command names therefore has no run at all, or only runs
+// that have ended.
 func TestCancelRecoversADeployThatDiedBeforeItsStacksBegan(t *testing.T) {
 	binary := buildProgram(t)
 	for _, ph := range crashPhases(t)[:2] {

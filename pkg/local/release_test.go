@@ -113,7 +113,7 @@ func TestTheFolderOfAnEarlierReleaseStillWorks(t *testing.T) {
 	}
 }
 
-// upgraded is a control plane with the current functions, and with the bucket and the sandbox of an earlier release.
+// upgraded is a control plane that runs the current code on a state bucket and a sandbox that an earlier release wrote.
 type upgraded struct {
 	*run.Engine
 	asl.Functions

@@ -10,8 +10,8 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/localdb"
 )
 
-// The clock of a --local folder never goes backwards, even if the system clock does. Every recorded timestamp therefore stays in the past:
-// runs stay in order, locks and leases keep their duration, and resources that were created in the sandbox still exist.
+// The clock of a --local folder never goes backwards, even if the system clock does. No recorded timestamp is therefore ever in the future.
+// As a result, runs stay in order, locks and leases keep their duration, and resources that were created in the sandbox still exist.
 
 // folderClock is the engine's clock for --local. It returns the time of the --local directory, which never goes backwards, and divides
 // each wait by the sandbox's speed.

@@ -68,7 +68,7 @@ func onlyOurs(dir string) (bool, error) {
 		case slices.ContainsFunc([]string{Database, Simulation, Key, lockName}, func(own string) bool { return strings.HasPrefix(name, own) }):
 			certain = true
 		case name == Assets, name == Logs, name == Processes, name == Rollouts, strings.HasPrefix(name, ignore):
-			// These file names are too common to prove that Slipway created the files.
+			// Slipway uses these names, but they are too common to prove that the folder is Slipway's.
 		default:
 			return false, nil
 		}

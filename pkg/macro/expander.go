@@ -119,7 +119,7 @@ func (e *Expander) Start(ctx context.Context, req Request, h Handle) (Progress, 
 		Description:  aws.String("Runs the macros of stack " + req.Stack + ". It is never executed."),
 		Capabilities: []types.Capability{types.CapabilityCapabilityAutoExpand, types.CapabilityCapabilityIam, types.CapabilityCapabilityNamedIam},
 		Parameters:   params,
-		// The template's resources may already exist in the real stack, and that must not fail the expansion.
+		// Skip validation, so that the expansion does not fail because the template's resources already exist in the real stack.
 		DisableValidation: aws.Bool(true),
 	}
 	if len(req.Body) <= MaxInline {

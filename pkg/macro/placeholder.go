@@ -118,8 +118,8 @@ func accepts(p *template.Parameter, value string) bool {
 	return !ds.HasErrors()
 }
 
-// typed returns well-formed values for an AWS-specific parameter type. CloudFormation looks most of them up, and returns an error if they
-// do not exist.
+// typed returns well-formed placeholder values for an AWS-specific parameter type. For most of these types, CloudFormation looks the value
+// up, and returns an error if no such resource exists.
 func typed(typ string) []string {
 	inner := strings.TrimSuffix(strings.TrimPrefix(typ, "List<"), ">")
 	switch inner {

@@ -163,8 +163,8 @@ func dependencies(in Input) *graph.Graph {
 	return g
 }
 
-// cleanup plans the removals. It orders them by the dependencies in the state, because those describe the old resources, and adds the
-// template's dependencies.
+// cleanup plans the removals. It orders the removals by the dependencies in the state, because those describe the old resources. The
+// template's dependencies add further ordering constraints.
 func cleanup(in Input) []Operation {
 	c := newRemovals()
 	for _, change := range in.Changes {
@@ -211,7 +211,9 @@ func cleanup(in Input) []Operation {
 		}
 	}
 	if len(ids) > 0 {
-		c.record(in.Record, true) // Another resource may still refer to the leftover resource instead of its replacement.
+		// Apply the state's dependencies to the leftovers too, because another resource may still refer to a leftover instead of its
+		// replacement.
+		c.record(in.Record, true)
 	}
 	for _, e := range in.DeleteEdges {
 		c.before(e.First, e.Then, true)

@@ -35,8 +35,8 @@ type OpState struct {
 	Status Status
 	// NotBefore is the earliest useful time for the next poll. Zero means now.
 	NotBefore time.Time
-	// Patient is true if the operation's poller sleeps until NotBefore before it polls. A wave may then include the operation before its poll
-	// is due.
+	// Patient is true if the provisioner that polls the operation first sleeps until NotBefore. A wave may then include the operation
+	// before its poll is due.
 	Patient bool
 }
 
@@ -44,8 +44,8 @@ type OpState struct {
 type Options struct {
 	// Now is the current time. A poll is due once its NotBefore is reached.
 	Now time.Time
-	// Concurrency limits the operations in flight, counting both the new and the running ones. If it is 0 or at least MapWidth, only
-	// the Map state limits them.
+	// Concurrency limits the operations in flight, counting both the new and the running ones. If it is 0, or MapWidth or more, the only
+	// limit is the concurrency of the state machine's Map state.
 	Concurrency int
 	// KeepGoing makes the run continue after a failure, with the operations that don't depend on the failed one. The cleanup and rollback
 	// phases always continue, because skipping their operations would leave resources behind.
@@ -238,7 +238,8 @@ func newChoice(o *Order, states map[string]OpState) *choice {
 	return n
 }
 
-// ready reports whether everything that the operation waits for has succeeded, or has ended where that is enough.
+// ready reports whether an operation may start. Everything in its DependsOn must have succeeded, and everything in its After must have
+// ended. A cleanup operation also needs all forward operations to have succeeded.
 func (n *choice) ready(i int) bool {
 	if n.plan.Operations[i].Phase == PhaseCleanup && !n.forwardDone {
 		return false

@@ -28,9 +28,10 @@ type Pace struct {
 // Limited reports whether there is a rate limit.
 func (p Pace) Limited() bool { return p.PerSecond > 0 }
 
-// Learn returns the pace after a wave of duration d, using additive increase and multiplicative decrease. The taken argument counts the
-// operations that the service accepted. The first throttled wave sets the rate to half the accepted rate, and each later throttled wave
-// halves it again. A wave without throttling adds one operation per second, and the limit is lifted when the rate reaches MapWidth.
+// Learn returns the pace after a wave of duration d, using additive increase and multiplicative decrease. The "throttled" and "taken"
+// arguments count the operations that the service throttled and accepted. The first throttled wave sets the rate to half the accepted rate,
+// and each later throttled wave halves it again. A wave without throttling adds one operation per second, and the limit is lifted when the
+// rate reaches MapWidth.
 func (p Pace) Learn(throttled, taken int, d time.Duration) Pace {
 	switch {
 	case throttled > 0 && !p.Limited():

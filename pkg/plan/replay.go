@@ -287,7 +287,8 @@ func (r *replay) update(segment int, op state.CompletedOperation, current *state
 	r.undo(segment, undone, current.DeletionPolicy, old, reason)
 	r.now[id] = was
 	if old == oldGone || old == oldConflicts {
-		// The recreated resource's physical ID is not known yet, but older segments still refer to this resource.
+		// The recreated resource's physical ID is not known yet. Keep its old state entry, because older segments of the journal still
+		// refer to this resource.
 		again := *was
 		r.now[id] = &again
 	}

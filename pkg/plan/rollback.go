@@ -51,7 +51,8 @@ func BuildRollback(p Plan, done map[string]Outcome) Plan {
 			undo.Irreversible = append(undo.Irreversible, Irreversible{ID: op.ID, LogicalID: op.LogicalID, Reason: reason})
 			continue
 		}
-		if op.Phase == PhaseForward && op.Action != ActionDelete { // a forward delete only removes the leftover of a failed create, so nothing is lost
+		// A delete in the forward phase only removes a resource that an earlier run left behind, so it is not reverted.
+		if op.Phase == PhaseForward && op.Action != ActionDelete {
 			changed[op.ID] = true
 		}
 	}
@@ -161,8 +162,8 @@ type undoing struct {
 	segment int
 	// ops has one or two operations. If there are two, the first recreates the old resource and the second removes the replacement.
 	ops []Operation
-	// spared is true if the resource's dependencies may be deleted even if this rollback fails. It is set when the update being reverted had
-	// itself failed, and the dependencies were not changed for that update.
+	// spared is true if the resource's dependencies may be deleted even if this rollback fails. It is set if the operation being reverted
+	// is an update that failed.
 	spared bool
 }
 
@@ -228,9 +229,9 @@ func arrange(undos []*undoing, order *graph.Graph) []Operation {
 	return ops
 }
 
-// dependents returns the rollbacks that run before u because their resources depend on u's resource. For each dependent resource, it picks
-// the last rollback that belongs to u's run or a later run. If a resource has no such rollback, the search continues with that resource's
-// dependents.
+// dependents returns the rollbacks that run before u because their resources depend on u's resource. For each dependent resource, it
+// considers the rollbacks that revert the same run as u or a later run, and picks the one that executes last. If a resource has no such
+// rollback, the search continues with that resource's dependents.
 func dependents(order *graph.Graph, u *undoing, byNode map[string][]*undoing) []*undoing {
 	var out []*undoing
 	seen := map[string]bool{u.node: true}

@@ -49,7 +49,7 @@ type Plane interface {
 
 // Capabilities are the features and settings that only some modes have. A nil or zero field means that the mode lacks it.
 type Capabilities struct {
-	// Reports gives callers the results of runs in a mode where they can't read the state, such as a control plane.
+	// Reports gives callers the results of runs in a mode where callers can't read the state, such as a control plane.
 	Reports Reports
 	// Queries is set for a control plane that is newer than release 0.2.0.
 	Queries Queries
@@ -79,7 +79,8 @@ type Capabilities struct {
 	RolloutPaused func(ctx context.Context, id string) (bool, error)
 	// Ready waits for the lookups that began when the plane was opened, and returns their diagnostics.
 	Ready func(ctx context.Context) (diag.Diagnostics, error)
-	// WarmUp prepares a deploy while the app is synthesized, until ctx ends. It returns an error only if no deploy can succeed.
+	// WarmUp does the preparations for a deploy that can overlap with the app's synthesis. It stops when ctx ends. It returns an error only
+	// if no deploy can succeed.
 	WarmUp func(ctx context.Context) error
 	// WatchUploads registers progress callbacks. Before each upload, the plane calls watch(), which returns two functions. The plane calls
 	// sent() with the uploaded and total byte counts, and end() when the upload is over.

@@ -40,7 +40,8 @@ type session struct {
 	tags map[string]string
 }
 
-// denial is the error for a call that is not allowed. An empty code means that the caller's policies deny it.
+// denial is the error for a call that is not allowed. If the code field is empty, the caller's policies have denied the call, and the
+// response is the service's usual access denied error.
 type denial struct {
 	status        int
 	code, message string

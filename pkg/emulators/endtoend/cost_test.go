@@ -76,8 +76,7 @@ func TestWhatADeployUses(t *testing.T) {
 		}
 	}
 	for name, c := range counted {
-		// Check that the counts are plausible. Besides its planner calls, a deploy takes at least one transition and one DynamoDB transaction per
-		// resource.
+		// Check that the counts are plausible. A deploy takes at least one transition and one DynamoDB transaction per resource.
 		if c.Transitions < c.Resources || c.Functions["provisioner"] == nil || c.Calls["dynamodb"]["TransactWriteItems"] < c.Resources {
 			t.Errorf("%s: these are no counts of a deploy: %+v", name, c)
 		}
@@ -90,7 +89,8 @@ func (w *world) count(root runlog.Header) cost {
 	c := cost{Resources: root.Counts.Created, Functions: map[string]*used{}, Calls: map[string]map[string]int{}, BytesRead: map[string]int{}}
 	for _, h := range w.runs(root.RunID) {
 		if h.Inline {
-			continue // an inline run has no execution of its own, so its deployment's counts include it
+			// The only stack of a deployment runs inline, in the deployment's execution, which is counted already.
+			continue
 		}
 		c.Executions++
 		transitions, waits := w.transitions(w.descriptor.Execution(h.Execution))

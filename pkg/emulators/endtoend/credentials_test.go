@@ -22,8 +22,8 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/iampolicy/calls"
 )
 
-// issuer simulates STS and SSO in front of the bridge. All keys that it has issued expire when a stack's second queue is about to be
-// created.
+// issuer simulates STS and SSO in front of the bridge. All the credentials that it has issued expire when a stack's second queue is about
+// to be created.
 type issuer struct {
 	account string
 	next    http.Handler

@@ -50,8 +50,8 @@ func appWithAssets(t *testing.T, stack, region string) string {
 	return dir
 }
 
-// The role's own policy allows queues only, so the assets are published with the permissions that onboard adds. The bridge
-// enforces the role's trust policy, and its permissions for S3.
+// The policy that the test gives the execution role allows only SQS actions. Publishing the assets therefore relies on the permissions that
+// `slipway onboard` adds. The bridge enforces the role's trust policy, and its permissions for S3.
 func TestAnOnboardedAccountTakesDeploysWithAssets(t *testing.T) {
 	w := newWorld(t)
 	there := w.cfg.Copy()

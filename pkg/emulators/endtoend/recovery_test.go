@@ -139,7 +139,7 @@ func (r *recovery) iamOf(accounts ...string) (roles []string) {
 	return roles
 }
 
-// sync does what the runbook's `aws s3 sync --delete` does.
+// sync copies the state bucket's objects to another store, like the command `aws s3 sync --delete` in docs/recovery.md.
 func (r *recovery) sync(to objectstore.Store, excluded ...string) {
 	each := func(in objectstore.Store, do func(key string) error) {
 		objects, err := in.List(r.Context(), "")

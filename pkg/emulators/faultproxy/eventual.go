@@ -30,9 +30,9 @@ func (p *Proxy) Eventually(seed uint64, speed float64, clk clock.Clock) {
 	})
 }
 
-// Steadily is a deterministic version of Eventually, for tests whose result must not depend on generated names. Propagation delays that
-// are common on AWS always occur. Each lasts for the given duration, or for the minimum in its rule if that is longer. Delays that are
-// rare on AWS never occur.
+// Steadily is a deterministic version of Eventually, for tests whose result must not depend on generated names. Propagation delays that are
+// common on AWS always occur. Each of those delays lasts for the given duration, or for its rule's Lag.Least if that is longer. Delays that
+// are rare on AWS never occur.
 func (p *Proxy) Steadily(usual time.Duration, clk clock.Clock) {
 	p.mu.Lock()
 	defer p.mu.Unlock()
@@ -66,7 +66,8 @@ type listed struct {
 	at     time.Time
 }
 
-// stale returns the previous response to a list request if a resource created since then is not visible yet. Otherwise it returns nil.
+// stale returns the previous response to the same list request, if a resource was created after that response and is not visible yet.
+// Otherwise it returns nil.
 func (a *account) stale(d delivery, from apiCall) *answer {
 	last, ok := a.lists[requestOf(d)]
 	if !ok {
@@ -88,7 +89,8 @@ func (a *account) lagging(lag time.Duration, at time.Time) bool {
 
 func requestOf(d delivery) string { return d.method + " " + d.uri + "\n" + string(d.body) }
 
-// namesOf returns the names under which rules can match a request.
+// namesOf returns the two names by which the rules of package eventual can refer to a request: the service with the operation, and the
+// service with the method and URI.
 func namesOf(d delivery, from apiCall) []string {
 	return []string{from.service + " " + from.operation, from.service + " " + d.method + " " + d.uri}
 }

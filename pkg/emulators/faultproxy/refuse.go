@@ -16,8 +16,9 @@ func Deny(w http.ResponseWriter, r *http.Request, body []byte, message string) {
 	s.refuse(w, s.denial(), message)
 }
 
-// denials has the access denied errors that differ from the default of the service's protocol. SQS and CloudWatch have kept the code and
-// status of their previous protocol. https://docs.aws.amazon.com/AWSSimpleQueueService/latest/APIReference/CommonErrors.html
+// denials has the access denied errors that differ from the default of the service's protocol. SQS and CloudWatch have moved to newer
+// protocols, but still return the error code and status of the Query protocol.
+// https://docs.aws.amazon.com/AWSSimpleQueueService/latest/APIReference/CommonErrors.html
 // https://docs.aws.amazon.com/AmazonCloudWatch/latest/APIReference/CommonErrors.html
 // https://docs.aws.amazon.com/sns/latest/api/API_Publish.html#API_Publish_Errors
 var denials = map[string]refusal{

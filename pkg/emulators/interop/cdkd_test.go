@@ -39,7 +39,7 @@ type compared struct {
 	Children               []compared
 }
 
-// listed returns one line per change. It includes outputs only if no resource changes.
+// listed returns one line per change. It lists a stack's changed outputs only if none of the stack's resources change.
 func listed(stacks []compared) (lines []string) {
 	for _, s := range stacks {
 		for _, c := range s.Changes {

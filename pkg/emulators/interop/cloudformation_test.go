@@ -131,7 +131,8 @@ func TestAStackMovesToSlipwayAndBackThoughItIsKilled(t *testing.T) {
 	w.refuses(migrate, "NoEcho parameter Word is needed")
 
 	seed := must(strconv.ParseUint(cmp.Or(os.Getenv("SLIPWAY_KILL_SEED"), "0"), 10, 64))
-	seed = cmp.Or(seed, 11441303656278392762) // This seed has failed before.
+	// The default seed is one that has made this test fail.
+	seed = cmp.Or(seed, 11441303656278392762)
 	t.Logf("SLIPWAY_KILL_SEED=%d", seed)
 	first, random, kills, looks := w.named(), rand.New(rand.NewPCG(seed, 0)), 0, 0
 	finish := func(line string) {
@@ -155,7 +156,8 @@ func TestAStackMovesToSlipwayAndBackThoughItIsKilled(t *testing.T) {
 			t.Fatalf("CloudFormation still has %v", named)
 		}
 		if round > 0 {
-			w.does("deploy App --yes" + word) // the export has changed the URL of the nested template
+			// The previous round's export to CloudFormation has changed the nested stack's TemplateURL.
+			w.does("deploy App --yes" + word)
 		}
 		w.expect(w.slipwayDiff())
 		w.refuses(export, "NoEcho parameter Word is needed")

@@ -227,7 +227,8 @@ func (w *world) interrupted(line string, kill func(request string) bool) (killed
 	return killed
 }
 
-// writes reports whether a request changes a CloudFormation stack, a stack's files in the state bucket, or a task's stored decision.
+// writes reports whether a request changes a CloudFormation stack, a stack's state or sidecar, or the file task.json, which records the
+// progress of the command.
 func writes(request string) bool {
 	method, path, _ := strings.Cut(request, " ")
 	return slices.Contains([]string{"CreateChangeSet", "ExecuteChangeSet", "DeleteStack"}, request) ||

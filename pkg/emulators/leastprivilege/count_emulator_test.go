@@ -55,7 +55,8 @@ func (w *world) count() {
 		for _, h := range runs {
 			history, err := w.executor.History(w.Context(), executions+h.Execution, 0)
 			if err != nil || h.Inline {
-				continue // the run belongs to the previous deploy, or is counted as part of its deployment
+				// Skip a run of the previous deploy, and a stack's run that shares its deployment's execution.
+				continue
 			}
 			c.Executions++
 			for _, e := range history {

@@ -201,8 +201,8 @@ func (w *world) inbox(i int) {
 	w.must(err)
 }
 
-// deadRuns interrupts two runs during a create. The next run recovers the first, and the janitor recovers the second. Then the janitor
-// sweeps.
+// deadRuns interrupts two runs during a create. The second run recovers the first one, and the janitor function recovers the second one.
+// The janitor then runs its periodic sweep.
 func (w *world) deadRuns(i int) {
 	w.Helper()
 	planner := w.planes["planner"].Engine

@@ -48,7 +48,8 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/trigger"
 )
 
-// These names appear in the recording. The policy check uses the same names for the template's parameters and resources.
+// These names appear in the recording. When package infra checks the policies against the recording, it gives the same names to the
+// parameters and resources of the control plane's template.
 const (
 	// No other suite uses this account, because bucket names are global.
 	account     = "210987654321"

@@ -43,7 +43,7 @@ func Versions(ctx context.Context, bucket Bucket, key string) error {
 type Store struct {
 	objectstore.Store
 	// Failure is the error that prevented the deletion of an object's versions. After such an error, the store falls back to an ordinary
-	// delete, which older roles also have permission for.
+	// delete, which works even for an older role that may not delete versions.
 	Failure error
 }
 

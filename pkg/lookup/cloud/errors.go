@@ -137,8 +137,8 @@ func isDenial(code string) bool {
 	return slices.Contains([]string{"AccessDenied", "AccessDeniedException", "UnauthorizedOperation", "NotAuthorized"}, code)
 }
 
-// isExpired reports whether the caller's credentials have expired. Falling back from the lookup role to expired credentials would only
-// delay the failure.
+// isExpired reports whether the caller's credentials have expired. If they have, the lookup does not fall back to them when the lookup role
+// can't be assumed, because that would only delay the failure.
 func isExpired(err error) bool { return strings.HasPrefix(awscall.Code(err), "ExpiredToken") }
 
 // reason says in a few words why a role could not be assumed.

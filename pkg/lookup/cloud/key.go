@@ -31,7 +31,7 @@ func key(ctx context.Context, in *environment, q lookup.Query) (any, error) {
 			return nil, called("kms:ListAliases", err)
 		}
 		for _, a := range page.Aliases {
-			// The aliases of AWS managed keys exist before their keys do.
+			// The alias of an AWS managed key exists before the key is created, and has no target until then.
 			if aws.ToString(a.AliasName) == query.AliasName && aws.ToString(a.TargetKeyId) != "" {
 				return map[string]any{"keyId": *a.TargetKeyId}, nil
 			}

@@ -145,7 +145,8 @@ func (s *Service) DeleteStack(ctx context.Context, in *cloudformation.DeleteStac
 	return &cloudformation.DeleteStackOutput{}, nil
 }
 
-// find is called with mu held. AWS has no dedicated error code for a stack that does not exist.
+// find returns a stack's change set. For a missing stack it returns a ValidationError, because AWS has no dedicated error code for that
+// case. The caller must hold mu.
 func (s *Service) find(stack, set *string) (*changeSet, error) {
 	c := s.stacks[aws.ToString(stack)]
 	switch {

@@ -34,9 +34,9 @@ import (
 // Kind classifies an object by how other processes use it, which determines how its writes are ordered.
 type Kind int
 
-// These are the kinds of objects. Head is a run's root object. A Document is written once. Last is the run's final event. A Private file
-// is read only by its run. A Sign is a signal to the run, which other processes may write. A Note is an object whose writer doesn't care
-// whether it already exists. An Own object is created by this process and rewritten once, at the end.
+// These are the kinds of objects. Head is a run's root object. A Document is written once. Last is the run's final event. A Private file is
+// read only by its run. A Sign is a signal to the run, which other processes may write. A Note is an object that the caller writes without
+// needing to know whether it already exists. An Own object is created by this process and rewritten once, at the end.
 //
 // A Shared object is also written by other processes. A Guarded file is written only while its Lock is held. A Listed file is one that
 // nothing else depends on.
@@ -115,7 +115,8 @@ type writer struct {
 	// a Guarded file.
 	glanced map[string]known
 	changed time.Time
-	// snapshot caches the objects that were read for a snapshot. The field "wrote" is the time at which the last synchronous write ended.
+	// snapshot caches the objects that were read with fresh.Snapshot (see snapshot.go). The field "wrote" is the time at which the last
+	// synchronous write ended.
 	snapshot map[string]known
 	wrote    time.Time
 }
@@ -247,7 +248,8 @@ func (s *writer) before(ctx context.Context, kind Kind, key string) error {
 	}
 	if kind == Private {
 		_, run := s.kind(key)
-		// A failed write of another run does not affect this file. Leave that error in place for a caller that may be affected.
+		// A failed write of another run does not affect this file. Don't consume that write's error here, so that it is still returned to a
+		// caller that may be affected.
 		if err := s.await(ctx, earlier); err != nil || s.Failure(run) == nil {
 			return err
 		}
@@ -343,8 +345,8 @@ func (s *writer) Failure(run string) error {
 	return s.failures[run]
 }
 
-// FlushAll is like Flush, but also waits for the runs that the Apart method has excluded. When it returns, only cleanup writes may still
-// be pending.
+// FlushAll is like Flush, but also waits for the runs that the Apart method has excluded. When it returns, the only writes that may still
+// be pending are those that later writes need not wait for, such as final events and most deletions.
 func (s *writer) FlushAll(ctx context.Context) error {
 	return s.wait(ctx, func(w *write) bool { return !w.trails() })
 }
@@ -458,7 +460,8 @@ func (s *Store) Get(ctx context.Context, key string) (objectstore.Object, error)
 }
 
 // Head implements objectstore.Store, and uses the cache like Get, with one exception. Callers use Head to check that an earlier read is
-// still current. Head therefore ignores files that were cached without holding their lock, unless the files belong to a snapshot.
+// still current. Head therefore ignores a cached file that this process read without holding the file's lock, unless the read was part of a
+// snapshot (see snapshot.go).
 func (s *Store) Head(ctx context.Context, key string) (objectstore.Info, error) {
 	if k, ok, err := s.cachedOrWait(ctx, key, 0); ok || err != nil {
 		return k.Info, err
@@ -488,8 +491,8 @@ func (s *Store) cachedOrWait(ctx context.Context, key string, age time.Duration)
 	if err := s.await(ctx, func(w *write) bool { return w.key == key }); err != nil || unsent == nil || unsent.err != nil {
 		return o, false, err
 	}
-	// The head's conditional write was sent after this read began, and that write succeeded. Reading from the store would therefore return the
-	// same content.
+	// The object is a run's head, and its pending conditional write was sent after this read began. That write succeeded, so reading from
+	// the store would return the content that was just written.
 	return objectstore.Object{Info: objectstore.Info{Key: key, ETag: unsent.etag, Size: int64(len(unsent.body))}, Body: bytes.Clone(unsent.body)}, true, nil
 }
 
@@ -502,7 +505,8 @@ func (s *Store) List(ctx context.Context, prefix string) ([]objectstore.Info, er
 	s.mu.Lock()
 	if kind == Private && !s.carried[run].IsZero() && !s.lost[run] && !s.private[run] {
 		s.mu.Unlock()
-		return nil, ctx.Err() // no other process can have written a private file of this run
+		// This process created the run and has written no Private file for it, and no other process can have written one.
+		return nil, ctx.Err()
 	}
 	gone := map[string]bool{}
 	for _, w := range s.open {

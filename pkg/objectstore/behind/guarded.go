@@ -48,8 +48,9 @@ func (k known) answer() (objectstore.Object, error) {
 // wall returns wall-clock time, because the monotonic clock stops while a machine sleeps.
 func (s *writer) wall() time.Time { return s.clock.Now().UTC() }
 
-// guardOf returns the guard of a group of files, or nil if this process does not hold the group's lock. A group without a slash, such as
-// "a", is guarded by the lock of any group "a/…". The caller must hold mu, as must the callers of forget, unguard and renewed.
+// guardOf returns the guard of a group of files, or nil if this process does not hold the group's lock. If the group's name has no slash,
+// such as "a", the lock of any group named "a/…" also guards it. The caller must hold mu, as must the callers of forget, unguard and
+// renewed.
 func (s *writer) guardOf(group string) *guard {
 	if g := s.guards[group]; g != nil || strings.Contains(group, "/") {
 		return g
@@ -75,18 +76,20 @@ func (s *writer) forget(key string) {
 	}
 }
 
-// knows serves a read from the cache, if possible. A file that was read without its lock is served only if the cached copy is younger than
-// age.
+// knows serves a read from the cache, if possible. If this process does not hold a file's lock, the cached copy must be more recent than
+// the "age" argument.
 func (s *writer) knows(key string, age time.Duration) (k known, ok bool) {
 	kind, of := s.kind(key)
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	switch kind {
 	case Document:
-		// Only the process that executes a run writes its documents. If this is that process, a document that it has not written is absent.
+		// Only the process that executes a run writes its documents. If this process executes the run and has not written the document, the
+		// document does not exist.
 		return known{absent: true}, !s.carried[of].IsZero() && !s.lost[of] && !s.made[key]
 	case Sign:
-		// No other process knows of a run that was just created, so none can have sent the run a signal yet.
+		// No other process knows of a run that was just created, so none can have sent the run a signal yet. A recent read that found no
+		// signal is also reused.
 		return known{absent: true}, !s.made[key] && s.wall().Sub(later(s.signs[key], s.carried[of])) < glance
 	case Lock, Guarded:
 		g := s.guardOf(of)

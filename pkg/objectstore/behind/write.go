@@ -61,8 +61,8 @@ type write struct {
 	err      error
 }
 
-// trails reports whether later writes can proceed without waiting for w. A later write of the same run's head object may still have to
-// wait.
+// trails reports whether later writes can proceed without waiting for w. There is one exception: if w is a run's final event, a later write
+// of that run's head object still waits for w.
 func (w *write) trails() bool {
 	return w.kind == Last || w.kind == Listed || w.kind == Own && w.cond.IfMatch != "" || w.removes && w.kind != Lock
 }
@@ -94,8 +94,8 @@ func (s *writer) want(w *write) {
 	}
 }
 
-// makeDue starts writing a run's head object. It determines which writes must finish first while the caller still holds mu, so that the
-// order does not depend on goroutine scheduling.
+// makeDue starts writing a run's head object. It also determines which writes must finish before that one. It does so while the caller
+// still holds mu, so that the order does not depend on goroutine scheduling.
 func (s *writer) makeDue(w *write) {
 	if !w.isDue {
 		w.isDue = true
@@ -172,7 +172,8 @@ func (s *writer) performHead(ctx context.Context, w *write) {
 	if dropped := w.hold.wait(); !dropped {
 		waitForAll(predecessors)
 	}
-	_ = s.clock.Sleep(w.unwanted, grace) // the run may have been waiting for the same writes, and be about to change the head again
+	// The run may have been waiting for the same writes, and may be about to change the head again. Give it time to do so.
+	_ = s.clock.Sleep(w.unwanted, grace)
 	s.mu.Lock()
 	if w.place == 0 {
 		s.finalize(w)

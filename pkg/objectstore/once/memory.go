@@ -9,8 +9,8 @@ import (
 // defaultHalf is the default of Memory.Half.
 const defaultHalf = 32 << 20
 
-// Memory caches immutable objects that this process has written or read. When it is full, it evicts the less recently used half. The zero
-// value is ready and safe for concurrent use. Callers must not modify the objects that it returns.
+// Memory caches immutable objects that this process has written or read. When the cache is full, it evicts the half of its contents that
+// was used less recently. The zero value is ready and safe for concurrent use. Callers must not modify the objects that it returns.
 type Memory struct {
 	// Half is the size in bytes of each half of the cache. It defaults to 32 MiB.
 	Half int

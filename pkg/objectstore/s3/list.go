@@ -20,7 +20,7 @@ func (s *Store) List(ctx context.Context, prefix string) ([]objectstore.Info, er
 	if err != nil {
 		return nil, fmt.Errorf("listing objects below %q: %w", prefix, err)
 	}
-	// S3 lists a general purpose bucket in this order already.
+	// The interface promises keys in byte order. For a general purpose bucket, S3 already returns them in that order.
 	slices.SortFunc(infos, func(a, b objectstore.Info) int { return strings.Compare(a.Key, b.Key) })
 	return infos, nil
 }

@@ -83,7 +83,7 @@ func reading(_ context.Context, c *mapped.Call, d mapped.Doc) error {
 	d["KeyAlgorithm"] = strings.ReplaceAll(mapped.Text(d, "KeyAlgorithm"), "-", "_")
 	d["ValidationMethod"] = mapped.Text(d, "DomainValidationOptions/0/ValidationMethod")
 	d["DomainValidationOptions"] = nil
-	// ACM automatically adds DomainName to the subject alternative names.
+	// ACM automatically adds DomainName to the subject alternative names. Leave it out, unless the resource's properties list it there too.
 	added := direct.Without(direct.Texts(d["DomainName"]), direct.Texts(c.Known("SubjectAlternativeNames")))
 	d["SubjectAlternativeNames"] = direct.Without(direct.Texts(d["SubjectAlternativeNames"]), added)
 	return nil
@@ -127,9 +127,10 @@ func (r calls) level(ctx context.Context, c *mapped.Call) (direct.Level, error) 
 	return direct.Settled, nil
 }
 
-// remove waits while the certificate is in use only by other accounts. AWS runs the endpoint of a custom domain name in its own account, and
-// that endpoint keeps the certificate for up to 15 minutes after the domain name is deleted. The first attempt waits 12 minutes, and the
-// engine's retries add three. If a resource in this account uses the certificate, only the engine's retries apply.
+// remove deletes a certificate. If only other accounts use the certificate, remove waits for them to release it. The endpoint of a custom
+// domain name runs in an account that AWS owns, and that endpoint keeps the certificate for up to 15 minutes after the domain name is
+// deleted. The first attempt waits 12 minutes, and the engine's retries add three. If a resource in this account uses the certificate, only
+// the engine's retries apply.
 func (r calls) remove(ctx context.Context, c *mapped.Call) error {
 	deleteErr := r.Do(ctx, c, r.Delete, nil)
 	if awscall.Code(deleteErr) != "ResourceInUseException" || c.Attempt > 1 || c.Since("in use") > 12*time.Minute {

@@ -91,8 +91,9 @@ func (fs fields) index() map[string]*field {
 	return out
 }
 
-// patch returns the operations that apply the template's changes to the live resource. It removes only values that the previous template had,
-// in reverse order. It checks the live values, because the service rejects adding or removing a value twice.
+// patch returns the operations that apply the template's changes to the live resource. It removes a value only if the previous template had
+// that value, and removes values in the reverse order of the previous template's fields. It checks the live values, because the service
+// rejects adding or removing a value twice.
 func patch(before, desired, live fields, undoing bool) (operations []any) {
 	had := before.index()
 	wanted := desired.index()

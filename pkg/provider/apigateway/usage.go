@@ -71,7 +71,8 @@ func planFields(p doc) (fs fields) {
 		fs.members("/apiStages", stageOf(s))
 		methods := mapped.Object(s, "Throttle")
 		for _, name := range slices.Sorted(maps.Keys(methods)) {
-			// The path is not escaped, and has no leading slash unless it is the root.
+			// In this patch path, the method's resource path is not escaped. It also has no leading slash, unless it is the API's root
+			// resource.
 			path := name
 			if !strings.HasPrefix(name, "//") {
 				path = strings.TrimPrefix(name, "/")

@@ -112,7 +112,8 @@ func readStage(ctx context.Context, c *call) (direct.Live, error) {
 	properties := direct.From(c.Type, out, nil)
 	properties["ApiId"] = *apiID(c)
 	if c.Known("DeploymentId") == nil {
-		delete(properties, "DeploymentId") // The ID came from an automatic deployment or another resource, not from the template.
+		// The template sets no DeploymentId, so the live value came from an automatic deployment or from another resource.
+		delete(properties, "DeploymentId")
 	}
 	for _, name := range []string{"RouteSettings", "StageVariables"} {
 		if m, ok := properties[name].(map[string]any); ok {

@@ -11,8 +11,8 @@ import (
 
 type targetCalls struct{ *mapped.Resource }
 
-// target returns the provider for scalable targets. It does not use the ownership tag, because the tagging calls need the target's ARN,
-// and getting the ARN takes a read.
+// target returns the provider for scalable targets. It does not tag a target as created by Slipway, because the tagging calls need the
+// target's ARN, and getting the ARN takes an extra request.
 func target() mapped.Kind {
 	r := targetCalls{&mapped.Resource{
 		Type: "AWS::ApplicationAutoScaling::ScalableTarget", Fixed: "ResourceId ScalableDimension ServiceNamespace",
@@ -46,7 +46,9 @@ func target() mapped.Kind {
 	find := k.Find
 	k.Find = func(ctx context.Context, c *mapped.Call) (direct.Found, error) {
 		found, err := find(ctx, c)
-		delete(found.Properties, "ScheduledActions") // An interrupted create may have added only some of the actions.
+		// Ignore the scheduled actions when comparing the target with the template, because an interrupted create may have added only some
+		// of them.
+		delete(found.Properties, "ScheduledActions")
 		return found, err
 	}
 	return k

@@ -22,7 +22,7 @@ var settings = append(strings.Fields(`AvailabilityZoneDistribution AvailabilityZ
 	DesiredCapacity DesiredCapacityType HealthCheckGracePeriod HealthCheckType InstanceMaintenancePolicy MaxInstanceLifetime MaxSize MinSize
 	NewInstancesProtectedFromScaleIn ServiceLinkedRoleARN TerminationPolicies`), resourcepolicy.Launching()...)
 
-// defaults has the values for removed properties. The value -1 clears a setting.
+// defaults has the values to send for properties that are removed from the template. The value -1 clears a setting.
 // https://docs.aws.amazon.com/autoscaling/ec2/APIReference/API_UpdateAutoScalingGroup.html
 var defaults = map[string]any{
 	"AvailabilityZoneDistribution": map[string]any{"CapacityDistributionStrategy": "balanced-best-effort"},

@@ -19,8 +19,8 @@ import (
 )
 
 // These are the keys under which a rolling update saves its progress with Call.Note. Before each action, the update saves a note and
-// pauses, because notes are persisted at a pause. A process that takes over therefore terminates the same instances and restores the same
-// sizes.
+// pauses, because notes are stored only when a step pauses. A process that takes over therefore terminates the same instances and restores
+// the same sizes.
 const (
 	noteOld      = "old"      // the instances to replace
 	noteSizes    = "sizes"    // the minimum and desired size before the group was enlarged
@@ -112,7 +112,7 @@ func (r rolling) prepare(ctx context.Context, c *call) error {
 }
 
 // restore reverts the changes that the prepare method made. After a failure, it explicitly terminates the surplus new instances, unhealthy
-// ones first, because Auto Scaling would terminate the old instances instead.
+// ones first, because Auto Scaling would otherwise choose the old instances when it scales in.
 func (r rolling) restore(ctx context.Context, c *call) error {
 	var least, size int
 	if _, none := fmt.Sscan(c.Noted(noteSizes), &least, &size); none == nil {
