@@ -18,8 +18,8 @@ type handedOver struct {
 // CloudControlHandle is the Handle.Provider of Cloud Control's requests.
 const CloudControlHandle = "cloudcontrol"
 
-// translate converts the request for Cloud Control. It reads the resource first, because a Cloud Control delete of an unknown
-// identifier would count as a success.
+// translate converts the request for Cloud Control. It reads the resource first, to verify the identifier. Otherwise a delete with a wrong
+// identifier would find nothing and count as a success.
 func (h handedOver) translate(ctx context.Context, req Request) (Request, error) {
 	if req.PhysicalID = h.identifier(req); req.PhysicalID == "" {
 		return req, &Error{Kind: KindUnsupported, Code: "NoIdentifier", NoEffect: true, Message: "the state does not have the identifier that Cloud Control needs for " + req.Type}

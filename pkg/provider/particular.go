@@ -11,7 +11,7 @@ func SecretAttribute(typeName string) (name string, once bool) {
 }
 
 // Namesakes reports whether two resources with the same physical ID have different parents, and are therefore different resources. For
-// example, every API may have a stage "prod".
+// example, two API Gateway APIs can each have a stage with the physical ID "prod". The arguments a and b are the resources' properties.
 func Namesakes(typeName string, a, b map[string]any) bool {
 	owner := resourcetype.Of(typeName).IDScope
 	one, _ := a[owner].(string)

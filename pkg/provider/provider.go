@@ -108,8 +108,8 @@ func (r Request) Schema() *schema.Type {
 	return cmp.Or(r.Registered, embedded, &schema.Type{})
 }
 
-// AskAgain returns the delay before the next poll for a custom resource's response. It is about a tenth of the time waited so far,
-// between one second and half a minute.
+// AskAgain returns the delay before the next poll for a custom resource's response. The argument is the number of polls so far. The delay
+// is about a tenth of the time waited so far, between one second and half a minute.
 func AskAgain(asked int) time.Duration {
 	return min(time.Duration(math.Pow(1.1, float64(min(asked, 40)))*float64(time.Second)), 30*time.Second)
 }
@@ -147,8 +147,8 @@ type Progress struct {
 	// Attributes are the values that Fn::GetAtt reads, by attribute name. A nested attribute may be stored under a dotted key or in a nested
 	// object.
 	Attributes map[string]any
-	// Effective has the properties to store in the state if the provider sent other values than it was given. If it is nil, the
-	// requested properties are stored.
+	// Effective has the properties to store in the state. A provider sets it if the values that it sent differ from Request.Properties. If
+	// it is nil, the engine stores the requested properties.
 	Effective map[string]any
 	// Observed has the live properties after the step, which become the drift baseline. It is nil if the resource was not read.
 	Observed map[string]any

@@ -17,8 +17,8 @@ type Registry struct {
 	Custom Provider
 	// Direct maps type names to their SDK providers.
 	Direct map[string]Provider
-	// Fallback serves the types that neither Direct nor Cloud Control supports. It may be nil. The sandbox sets it, because its direct
-	// API simulates the services' own APIs.
+	// Fallback serves the types that neither Direct nor Cloud Control supports. It may be nil. It is set for the sandbox, which simulates
+	// the services' own APIs for those types too.
 	Fallback Provider
 	// CloudControl serves every type for which Provisionable returns true.
 	CloudControl  Provider
@@ -40,8 +40,8 @@ func IsCustom(typeName string) bool {
 
 // For returns the provider and the route for a type. The `recorded` argument is the route in the state, or "" for a new resource. The
 // `properties` argument is the result of [Given], or nil for a delete. A create or update goes to Cloud Control if the SDK provider can't
-// set one of the properties. If no provider supports the type or a property, the error is a diagnostic, and the engine then asks for
-// RouteCloudFormation.
+// set one of the properties. If no provider supports the type or a property, For returns a diagnostic as its error. The engine then calls
+// For again with RouteCloudFormation.
 func (r *Registry) For(typeName string, recorded Route, properties []string) (Provider, Route, error) {
 	var unhandled []string
 	if r.Direct[typeName] != nil && r.Unhandled != nil && recorded != RouteCloudControl {

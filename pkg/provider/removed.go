@@ -11,8 +11,8 @@ import (
 	"github.com/slipway-cdk/slipway/internal/model/resourcetype"
 )
 
-// KeptWhenRemoved reports whether a property keeps its value in AWS when it is removed from the template. value is what the template had.
-// docs/resource-types.md lists these properties with their sources.
+// KeptWhenRemoved reports whether a property keeps its value in AWS when it is removed from the template. The `value` argument is the
+// property's value before the removal. docs/resource-types.md lists these properties with their sources.
 func KeptWhenRemoved(typeName, property string, value any) bool {
 	if typeName == "AWS::EFS::FileSystem" && value == "provisioned" {
 		return false // CloudFormation switches a file system with provisioned throughput to bursting.
@@ -31,8 +31,9 @@ type RemovedSetting struct {
 	Value any
 }
 
-// RemovedSettings lists the settings that an update keeps or resets, sorted by path. For a resource that Cloud Control manages it lists
-// only those for which CloudFormation's behavior is known.
+// RemovedSettings lists the settings that an update removes from the template, sorted by path. Each entry says whether the setting keeps
+// its value or is reset. If Cloud Control manages the resource, the list has only the settings for which CloudFormation's behavior is
+// known.
 func RemovedSettings(typeName string, route Route, old, desired map[string]any) []RemovedSetting {
 	found := map[string]RemovedSetting{}
 	for _, rule := range resourcetype.Of(typeName).Removals {

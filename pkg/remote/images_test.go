@@ -230,7 +230,7 @@ func (w *world) sentNothing(since int) {
 			puts++
 		}
 	}
-	if puts > 2 { // the submission, and the report of the stack's run
+	if puts > 2 { // Two uploads are expected: the submission, and the report of the stack's run.
 		w.Errorf("%d objects were uploaded", puts)
 	}
 }

@@ -45,7 +45,7 @@ func (w *world) startUpload(x run.UploadExecution) {
 	}
 }
 
-// stepFunctions starts executions for the trigger.
+// stepFunctions is a fake Step Functions client, with which the inbox trigger starts executions.
 type stepFunctions struct{ w *world }
 
 func (s stepFunctions) StartExecution(ctx context.Context, in *sfn.StartExecutionInput, _ ...func(*sfn.Options)) (*sfn.StartExecutionOutput, error) {

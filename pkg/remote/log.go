@@ -46,7 +46,7 @@ func (f callerLog) ListRuns(ctx context.Context, filter runlog.Filter) (list []r
 	return list, err
 }
 
-// Ops implements runlog.Store from the events of a run.
+// Ops implements runlog.Store. It reconstructs the run's operations from the run's events.
 func (f callerLog) Ops(ctx context.Context, runID string) ([]runlog.Op, error) {
 	events, err := f.Events(ctx, runID, "")
 	if err != nil {

@@ -97,7 +97,7 @@ func (m *machine) StartExecution(ctx context.Context, name string, input []byte)
 	return err
 }
 
-// Running implements Prober by starting the execution again, because callers may not describe executions.
+// Running implements Prober. Callers have no permission to describe executions, so it calls StartExecution again and checks the result.
 func (m *machine) Running(ctx context.Context, name string, input []byte) (bool, error) {
 	_, err := m.client.StartExecution(ctx, &sfn.StartExecutionInput{
 		StateMachineArn: &m.arn, Name: &name, Input: aws.String(string(input)),

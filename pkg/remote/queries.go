@@ -18,7 +18,8 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/runlog"
 )
 
-// queries submits queries to the control plane. Each query is a run that gets its response while the control plane admits the request.
+// queries submits queries to the control plane. Each query is a run. The control plane computes the response in the step that admits the
+// request.
 type queries struct{ plane *Plane }
 
 var _ plane.Queries = queries{}

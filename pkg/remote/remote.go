@@ -37,8 +37,8 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/upload"
 )
 
-// Starter starts executions of a state machine. Starting succeeds if an execution with the same name already exists, even if that
-// execution has an older input.
+// Starter starts executions of a state machine. StartExecution returns no error if an execution with the same name already exists, even if
+// that execution has a different input.
 type Starter interface {
 	StartExecution(ctx context.Context, name string, input []byte) error
 }
@@ -61,7 +61,7 @@ type Plane struct {
 	// Runs is the run log. Plane reads only the parts that callers have access to.
 	Runs  runlog.Store
 	Start Starter
-	// Protocol is the descriptor.Protocol of the control plane.
+	// Protocol is the protocol version that the control plane supports (see descriptor.Protocol).
 	Protocol int
 	// StartRollout starts executions of the rollout state machine. It is nil if the control plane has none.
 	StartRollout Starter
@@ -99,7 +99,7 @@ func (p *Plane) Identity(context.Context) (account, region string, err error) {
 	return p.Account, p.Region, nil
 }
 
-// Log is the run log.
+// Log returns the caller's read-only view of the run log.
 func (p *Plane) Log() runlog.Store { return callerLog{Store: p.Runs, plane: p} }
 
 // States returns a store that always fails, because callers of a control plane can't read the state bucket.
@@ -172,8 +172,8 @@ func (p *Plane) Submit(ctx context.Context, asm *assembly.Assembly, stacks []*as
 				DependsOn: stack.DependsOnAmong(stacks), TerminationProtection: stack.TerminationProtection,
 			}
 		}
-		// Set Account even for a destroy, which does not need it, so that a 0.2.0 control plane rejects the request. Without the field, that
-		// control plane would use the state of a stack in its own account by mistake.
+		// Set Account even for a destroy, which does not need it. The field makes a control plane of release 0.2.0 reject the request. That
+		// control plane would otherwise use the state of a stack in its own account by mistake.
 		if stack.AccountAssigned && stack.Account != p.Account {
 			s.Account = stack.Account
 		}
@@ -347,7 +347,8 @@ func (p *Plane) Wait(ctx context.Context, runID string) (runlog.Header, error) {
 	}
 }
 
-// Cancel asks the control plane to end a run. The request is itself a run. The error wraps run.ErrEnded if the run has already ended.
+// Cancel asks the control plane to end a run. The cancellation is submitted as a separate run. The error wraps run.ErrEnded if the run to
+// cancel has already ended.
 func (p *Plane) Cancel(ctx context.Context, runID, by string) error {
 	s := admission.NewSubmission(run.NewRunID(p.Clock.Now()), runlog.CommandCancel)
 	s.Run = runID

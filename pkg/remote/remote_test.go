@@ -88,7 +88,7 @@ func TestADeployThroughTheControlPlane(t *testing.T) {
 			t.Errorf("the operations are %+v, %v", ops, err)
 		}
 	}
-	// One archive serves both runs.
+	// The plan run and the deploy run share one uploaded archive.
 	if n := len(slices.DeleteFunc(w.bucket.Keys(), func(k string) bool { return !strings.HasSuffix(k, ".zip") })); n != 1 {
 		t.Errorf("%d archives were uploaded: %v", n, w.bucket.Keys())
 	}

@@ -18,7 +18,7 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/run"
 )
 
-// rollouts sends messages to the control plane, which executes rollouts itself.
+// rollouts is the client for rollouts. It only sends messages, because the control plane executes the rollouts.
 type rollouts struct{ plane *Plane }
 
 var _ plane.Rollouts = rollouts{}
@@ -39,7 +39,7 @@ func (r rollouts) Begin(ctx context.Context, o *spec.Order, secrets spec.Secrets
 	}
 	if asm != nil {
 		stacks := spec.Among(asm, o.Targets()...)
-		// Reject an assembly that contains secret values.
+		// This call only checks the assembly. It fails if the assembly contains secret parameter values in plaintext.
 		if err := p.parameters(ctx, &admission.Submission{}, stacks, run.Submission{}); err != nil {
 			return err
 		}
@@ -106,7 +106,8 @@ func (r rollouts) send(ctx context.Context, m spec.Message, secrets spec.Secrets
 	return r.sendAs(ctx, run.NewRunID(r.plane.Clock.Now()), m, secrets)
 }
 
-// sendAs uploads a message under an ID, starts the execution that admits it, and waits for the receipt.
+// sendAs uploads a message under an ID, starts the execution that admits it, and waits until the control plane has recorded a receipt for
+// the message in the run log.
 func (r rollouts) sendAs(ctx context.Context, id string, m spec.Message, secrets spec.Secrets) (err error) {
 	p := r.plane
 	key := admission.RolloutKey(p.Who, id)

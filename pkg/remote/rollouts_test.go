@@ -235,8 +235,8 @@ func TestARunIsRepeatedOnlyAfterACrashAndNotForever(t *testing.T) {
 func TestTheSweepLeavesTheRolloutsOfOtherModesAlone(t *testing.T) {
 	s := newStaging(t, approval)
 	s.must(s.begin(ann))
-	// Neither rollout has a running execution. The sweep must start one only for the second rollout. The first rollout's events are in another
-	// run log, as with --direct.
+	// Neither rollout has a running execution. Engine.Sweep must start an execution only for the second rollout. It must ignore the first,
+	// whose events are in another run log, as they are with --direct.
 	for _, id := range []string{"261227095953269693", s.order.ID} {
 		s.carrier = ""
 		_, err := s.plane.Engine.Objects.Put(s.ctx, durable.Prefix+"open/"+id, []byte(`{"version":1}`), objectstore.Condition{})

@@ -120,7 +120,7 @@ func TestCallersSeeTheVersionsOfTheirOwnStacks(t *testing.T) {
 	}
 }
 
-// send submits the rollout request unchanged. It bypasses the client, which would clear the request's origin.
+// send submits the rollout request unchanged. It bypasses the client, which would reset the request's Origin field.
 func (s *staging) send(who string) {
 	s.Helper()
 	key := admission.RolloutKey(who, s.order.ID)
@@ -147,8 +147,8 @@ func TestAnOrderCannotClaimAnotherRolloutsVersionOrUpload(t *testing.T) {
 	_, err = s.desk.Engine.Order(s.ctx, s.order.ID)
 	s.refused(err, "there is no rollout")
 
-	// When Bob uploads his own assembly, the rollout uses his parameters. The control plane orders the rollout by its start time, and ignores
-	// the rank in Bob's request.
+	// When Bob uploads his own assembly, the rollout uses his parameters. The control plane uses the start time to decide which rollout is
+	// newer, and ignores the Rank field that Bob has forged.
 	s.another(claim)
 	s.must(s.of(bob).Begin(s.ctx, s.order, spec.Secrets{}, s.synthesized(webApp())))
 	s.advanceTo("SUCCEEDED", 2)
@@ -199,7 +199,7 @@ func TestARevertNeedsItsOwnCallersPermission(t *testing.T) {
 		s.refused(s.again(who, nil, revert), why)
 	}
 
-	// The revert checks the policy again when it deploys.
+	// The admission policy is checked again when the revert deploys, so a permission that is withdrawn in the meantime stops the revert.
 	allowed := withRule(`"stacks":["web-*"],"accounts":["*"]`)
 	s.policy(allowed)
 	s.must(s.again(bob, nil, &spec.Revert{Environments: revert.Environments, Review: true}))

@@ -10,7 +10,7 @@ import (
 )
 
 const (
-	// beginWithin is how long a control plane normally needs, at most, to admit an upload.
+	// beginWithin is the longest time that a control plane normally takes to admit an upload.
 	beginWithin = 3 * time.Minute
 	// throttledFor is how long the command line waits for a control plane that is throttled.
 	throttledFor = 3 * time.Hour

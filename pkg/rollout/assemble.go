@@ -24,8 +24,8 @@ func (e *ClashError) Error() string {
 
 // Assemble combines the engine and the drivers into one program, for hosts that accept only a single program. That program has one
 // namespace. Assemble therefore fails if two source files define the same name (*ClashError), or if a driver uses a name that no file
-// defines. Each driver's deploy() function gets a new name, based on the driver's name without ".star". These functions are called when
-// the program loads.
+// defines. Each driver's deploy() function gets a new name, based on the driver's name without ".star". The program calls the renamed
+// functions when it loads.
 func Assemble(drivers []Driver) (string, error) {
 	taken, err := reserved(drivers)
 	if err != nil {

@@ -36,8 +36,8 @@ type Call struct {
 	Input map[string]any
 	// At is the source position of the call: file, line and column.
 	At string
-	// Idempotent is true if the call only reads: it is either get_object() or a function call made by poll(). If the outcome of such a call is
-	// unknown, the host may retry it. The field is not part of the call's Record.
+	// Idempotent is true for a read-only call, which is either get_object() or a function call made by poll(). If the outcome of such a
+	// call is unknown, the host may retry it. The field is not part of the call's Record.
 	Idempotent bool
 }
 
@@ -149,8 +149,8 @@ var modules = map[string]starlark.StringDict{
 	"module:kubernetes":      driverModules["module:kubernetes"],
 }
 
-// driverModules are the Starlark modules that drivers, as well as the engine, may load. They can't send reports, request approvals or
-// evaluate policies. Only the engine performs those operations, which keeps them consistent within a rollout.
+// driverModules are the Starlark modules that drivers, as well as the engine, may load. These modules have no functions to send reports,
+// request approvals or evaluate policies. Only the engine performs those operations, which keeps them consistent within a rollout.
 var driverModules = map[string]starlark.StringDict{
 	"module:gitlab-function": {"run": hostAction("run", KindFunction, false, "function", "inputs")},
 	"module:kubernetes": {

@@ -41,7 +41,7 @@ const stacksFile = "stacks.star"
 // StacksSteps is the prefix of the step types of the built-in driver.
 const StacksSteps = "com.slipway.steps."
 
-// Stacks is the built-in driver. It needs a host that has the functions builtin://slipway.*.
+// Stacks returns the built-in driver. The driver needs a Host that provides the functions named builtin://slipway.*.
 func Stacks() Driver { return Driver{Name: stacksFile, Source: stacksSource} }
 
 // Program is the engine with the drivers of a rollout. It may run any number of rollouts.
@@ -57,7 +57,7 @@ type Program struct {
 // ErrNoDeploy means that a driver doesn't define the function that registers its step types.
 var ErrNoDeploy = errors.New("it defines no function deploy()")
 
-// options enables no Starlark extensions, so every program terminates.
+// options enables no Starlark extensions, such as while loops or recursion, so every program terminates.
 var options = &syntax.FileOptions{}
 
 // NewProgram checks the drivers and returns the program. An error includes the driver's name and, if known, the line number.

@@ -30,7 +30,7 @@ type world struct {
 	// responses maps an event's short name to the response that the host returns when that event is reported. The host accepts all other
 	// events.
 	responses map[string][]any
-	// replies holds the responses to successive approval requests. The next field holds the results of successive policy evaluations.
+	// replies holds the responses to successive approval requests. The verdicts field holds the results of successive policy evaluations.
 	replies  []any
 	verdicts []any
 	function func(name string, inputs object) (any, error)

@@ -21,7 +21,7 @@ type Audit struct {
 	Assembly string `json:"assembly,omitempty"`
 	// Commit is the git commit that the requester reported. It ends in "-dirty" if the work tree had changes.
 	Commit string `json:"commit,omitempty"`
-	// Reviews are the approvals and the rejection that the run has received.
+	// Reviews are the approvals that the run has received, and its rejection if there is one.
 	Reviews []Review `json:"reviews,omitempty"`
 }
 

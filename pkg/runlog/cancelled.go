@@ -31,7 +31,7 @@ func Ending(r Result, f *Failure) string {
 	return string(r)
 }
 
-// Interruption says why an interrupted run has ended.
+// Interruption returns a phrase for messages that explains why an interrupted run has ended.
 func (h Header) Interruption() string {
 	if h.Cause == "" {
 		return "its execution ended before its work did"

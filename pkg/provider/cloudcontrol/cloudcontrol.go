@@ -193,7 +193,9 @@ func (p *Provider) progress(ctx context.Context, req provider.Request, ev *types
 		return p.failed(ctx, req, ev, h)
 	}
 	if ev.Operation == types.OperationCreate && !created(req, h, aws.ToString(ev.Identifier)) {
-		h.Identifier = "" // The resource may be somebody else's. Given its ID, the engine would delete it when abandoning the create.
+		// Don't report the ID, because the resource may be somebody else's. If the engine had the ID and abandoned the create, it would
+		// delete that resource.
+		h.Identifier = ""
 	}
 	retry := time.Second
 	if ev.RetryAfter != nil {

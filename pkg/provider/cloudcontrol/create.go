@@ -23,8 +23,8 @@ const (
 const maxChecks = 5
 
 // Create implements provider.Provider. If the properties determine the identifier, Create first checks whether a resource with that
-// identifier exists. If none does, Poll sends the create request. Should the create fail, the check distinguishes a partly created
-// resource from somebody else's resource.
+// identifier exists. If none does, Poll sends the create request. If the create then fails, the result of the check shows whether a
+// resource with that identifier was partly created or belongs to somebody else.
 func (p *Provider) Create(ctx context.Context, req provider.Request) (provider.Progress, error) {
 	return p.create(ctx, req, handle{Operation: string(types.OperationCreate), Unsent: true})
 }
@@ -34,8 +34,8 @@ func (p *Provider) create(ctx context.Context, req provider.Request, h handle) (
 	if err != nil {
 		return provider.Progress{}, invalid("the desired state of %s can't be written as JSON", req.LogicalID, err)
 	}
-	// Check whether the identifier is in use, unless the request has a physical ID. With a physical ID, provider.Named would not pass the
-	// generated name to Poll, which sends the create after the check.
+	// Check whether the identifier is in use. If it is unused, Poll sends the create later. Skip the check if the request has a physical
+	// ID, because provider.Named would not add the generated name to the request that Poll receives.
 	if id := expectedIdentifier(req); id != "" && h.Name == "" && req.PhysicalID == "" {
 		switch _, err := p.readBack(ctx, req, id); {
 		case err == nil:

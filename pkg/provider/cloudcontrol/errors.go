@@ -110,8 +110,8 @@ var apiKinds = map[string]provider.Kind{
 	"UnknownOperationException":   provider.KindUnsupported,
 }
 
-// wrap classifies an error of the API call itself. The error is Undecided if the service did not accept the call or the response was lost. No
-// request with this token has failed then, and one may be in progress.
+// wrap classifies an error of the API call itself. The error is Undecided if the service did not accept the call or the response was lost.
+// In those cases, Cloud Control has recorded no failure for the client token, and a request with that token may be in progress.
 func wrap(err error) error {
 	e := classified(err)
 	e.Undecided = e.Kind == provider.KindUnavailable || e.Kind == provider.KindThrottled

@@ -25,13 +25,13 @@ type PatchOperation struct {
 // sets of properties are coerced. The live argument is the model that Cloud Control reads and applies the patch to. If live is nil, Patch
 // uses the readable part of the previous properties instead.
 //
-//   - An object that the live model has is patched field by field, so that it keeps what AWS has added. Lists and free JSON, such as
-//     policies, are single values.
+//   - If the live model has an object, the object is patched field by field, so that it keeps the fields that AWS has added. Lists and
+//     free-form JSON, such as policies, are replaced as a whole.
 //   - Create-only and read-only paths are never sent.
-//   - Write-only values are sent again with every change, because a handler takes what its model lacks for removed. A removed one is
-//     reset if resourcetype.HandlerRules says how.
+//   - Write-only values are sent again with every change, because a handler treats a value that is missing from its model as removed.
+//     A write-only value that was removed from the template is reset if resourcetype.HandlerRules has a rule for that.
 //   - Tags that the template has never had are kept, and so are those that begin with "aws:".
-//   - Values that AWS returns but does not accept are taken out.
+//   - Values that AWS returns but does not accept are removed from the model.
 //
 // The patch sets a value with "add", which also overwrites an existing value. It removes a value with an "add" followed by a "remove",
 // because that pair succeeds even if the model lacks the value.
@@ -115,7 +115,8 @@ func (p *patcher) fields(at []string, was, is, live any, edited bool) bool {
 	}
 	property := p.t.At(at)
 	structured := property != nil && (property.Kind == schema.KindObject || property.Kind == schema.KindMap)
-	// A retried update may find the new object already in the live model, but must still send the same patch as the first time.
+	// In a retried update, the live model may already have the object that the update adds. Patch that object as a whole anyway, so that
+	// the retry sends the same patch as the first request.
 	repeated := was == nil && jsonvalue.Equal(is, live)
 	if (!structured || is == nil || repeated || p.t.IsWriteOnly(at)) && !contains(live, at, p.fixed) {
 		return false

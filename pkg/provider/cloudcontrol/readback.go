@@ -38,8 +38,8 @@ func (p *Provider) readBack(ctx context.Context, req provider.Request, id string
 	return provider.Progress{Done: true, PhysicalID: id, Attributes: found.Attributes, Observed: found.Properties}, nil
 }
 
-// transient reports whether a failed read is worth retrying, given that the retry delays the request. It returns false if the read handler
-// crashed, because a handler that crashes once tends to crash every time.
+// transient reports whether a failed read is worth retrying. A retry has a cost, because the write request that follows the read has to
+// wait. It returns false if the read handler crashed, because a handler that crashes once tends to crash every time.
 func transient(err error) bool {
 	return provider.IsUndecided(err) && codeOf(err) != "HandlerInternalFailureException"
 }
@@ -71,7 +71,8 @@ func (p *Provider) finish(ctx context.Context, req provider.Request, ev *types.P
 	case updated:
 		return unread(req, h.Identifier, attributesAfterUpdate(req), err)
 	case provider.IsNotFound(err) && h.Repeat:
-		// For a reused client token, Cloud Control reports the original request's success, even if the resource has since been deleted.
+		// Keep the NotFound error. For a reused client token, Cloud Control reports that the original request succeeded, even if the
+		// resource has since been deleted.
 	default:
 		done, err = unread(req, h.Identifier, attributesOfEvent(req.Schema(), ev), err)
 	}

@@ -48,8 +48,8 @@ func (p *Provider) Update(ctx context.Context, req provider.Request) (provider.P
 }
 
 // sendPatch starts the update request. If a response was lost, the first patch may already have changed the live model. The retry then
-// computes a different patch for the same client token. That second patch produces the same properties. It is sent with a derived token
-// once the first request has finished.
+// computes a different patch for the same client token. Cloud Control rejects that reuse of the token. The second patch leads to the same
+// properties, so sendPatch sends it with a derived token once the first request has finished.
 func (p *Provider) sendPatch(ctx context.Context, req provider.Request, patch []PatchOperation) (provider.Progress, error) {
 	document, err := encode(patch)
 	if err != nil {

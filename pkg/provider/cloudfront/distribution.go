@@ -76,8 +76,8 @@ func getDistribution(ctx context.Context, c *call) (*cloudfront.GetDistributionO
 	return c.Client.GetDistribution(ctx, &cloudfront.GetDistributionInput{Id: &c.PhysicalID})
 }
 
-// createDistribution uses the ownership mark, which identifies this operation, as part of the CallerReference. The distribution therefore
-// needs no ownership tag.
+// createDistribution creates the distribution. Its CallerReference includes the ownership mark, which identifies this operation, so the
+// distribution needs no ownership tag.
 func createDistribution(ctx context.Context, c *call) (string, error) {
 	values := object{"DistributionConfig": configOf(c.Properties["DistributionConfig"], c.Mark()+"-"+strconv.Itoa(c.Attempt))}
 	if tags := direct.TagModel(direct.TagsOf(c.Properties["Tags"])); tags != nil {

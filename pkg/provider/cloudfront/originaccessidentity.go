@@ -10,8 +10,9 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/provider/direct"
 )
 
-// originAccessIdentity uses the ownership mark as the caller reference. If the create is retried, CloudFront returns the existing identity
-// with that caller reference. https://docs.aws.amazon.com/cloudfront/latest/APIReference/API_CloudFrontOriginAccessIdentityConfig.html
+// originAccessIdentity returns the provider for origin access identities. The caller reference is the ownership mark, which identifies the
+// operation. If the create is retried, CloudFront returns the existing identity with that caller reference.
+// https://docs.aws.amazon.com/cloudfront/latest/APIReference/API_CloudFrontOriginAccessIdentityConfig.html
 func originAccessIdentity() kind {
 	const property = "CloudFrontOriginAccessIdentityConfig"
 	get := direct.ReadByID((*cloudfront.Client).GetCloudFrontOriginAccessIdentity, "Id")

@@ -42,7 +42,7 @@ func alarm() direct.Kind[*cloudwatch.Client] {
 		Facets: []direct.Facet[*cloudwatch.Client]{
 			{
 				Properties: alarmProperties, Created: true,
-				// The read comes first, because PutMetricAlarm would recreate a deleted alarm without its tags.
+				// Check first that the alarm still exists, because PutMetricAlarm would recreate a deleted alarm without its tags.
 				Put: func(ctx context.Context, c *call) error {
 					if _, err := getAlarm(ctx, c, c.PhysicalID); err != nil {
 						return err

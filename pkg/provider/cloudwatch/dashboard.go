@@ -64,7 +64,7 @@ func getDashboard(ctx context.Context, c *call, name string) (*cloudwatch.GetDas
 	return c.Client.GetDashboard(ctx, &cloudwatch.GetDashboardInput{DashboardName: &name})
 }
 
-// readDashboard reads the tags only if the template or the state has some, or if the request has no properties.
+// readDashboard reads a dashboard. The tags take an extra API call, so it reads them only if they are needed (see direct.Call.Asks).
 func readDashboard(ctx context.Context, c *call) (direct.Live, error) {
 	out, err := getDashboard(ctx, c, c.PhysicalID)
 	if err != nil {

@@ -29,7 +29,8 @@ func client() mapped.Kind {
 		},
 		Reading: func(_ context.Context, c *call, described doc) error {
 			described["GenerateSecret"] = mapped.Text(described, "ClientSecret") != ""
-			// The engine redacts only the results of creates and updates, so a plain read masks the secret here.
+			// Mask the secret unless this read is part of a create or an update. The engine redacts only the results of those two
+			// operations.
 			if described["GenerateSecret"] == true && len(c.Properties) == 0 {
 				described["ClientSecret"] = secret.Mask
 			}

@@ -60,7 +60,8 @@ func (r pool) sending(ctx context.Context, c *call, in doc) error {
 	if mapped.Creating(c) {
 		return nil
 	}
-	// Cognito returns both of these fields, but rejects an update that contains both. Reverting drift would otherwise send such an update.
+	// Cognito returns both TemporaryPasswordValidityDays and UnusedAccountValidityDays, but rejects an update that contains both. Drop the
+	// latter, because an update that reverts drift would otherwise contain both.
 	if mapped.Text(in, "Policies/PasswordPolicy/TemporaryPasswordValidityDays") != "" && in["AdminCreateUserConfig"] != nil {
 		in["AdminCreateUserConfig"] = mapped.Object(in, "AdminCreateUserConfig", "UnusedAccountValidityDays")
 	}

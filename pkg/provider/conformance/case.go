@@ -109,7 +109,7 @@ func (c Case) less(names []string) Case {
 	return c
 }
 
-// Cases returns every case, by name.
+// Cases returns all cases, sorted by file name.
 func Cases() ([]Case, error) {
 	names, err := fs.Glob(files, "testdata/*.json")
 	if err != nil {

@@ -330,13 +330,13 @@ func (l *life) eachCall(f fault) error {
 	return nil
 }
 
-// nilFault returns the fault injector f in a disabled state. It sets *hit, and f injects nothing until the caller clears that flag.
+// nilFault disables the fault injector f by setting *hit, and returns f. The injector does nothing until the caller clears that flag.
 func nilFault(f func(int, string) (error, bool), hit *bool) func(int, string) (error, bool) {
 	*hit = true
 	return f
 }
 
-// onlyOne checks that the call that creates a resource was sent once.
+// onlyOne checks that the create API call (Case.Creates) was sent exactly once.
 func (l *life) onlyOne() error {
 	if l.c.Creates == "" {
 		return nil

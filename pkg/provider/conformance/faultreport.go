@@ -49,7 +49,7 @@ type faultCell struct {
 	Delete int `json:"delete"`
 	// Result is "pass" or a description of the failure.
 	Result string `json:"result"`
-	// Expected is the error that results from injecting the fault into the excluded call (Difference.Call).
+	// Expected is the error that the check returns if the fault is also injected into the API call that Difference.Call excludes.
 	Expected string `json:"expected,omitempty"`
 }
 

@@ -130,7 +130,7 @@ func (a *audit) record(p provider.Progress, to map[string]any) {
 	a.entry = a.entryOf(p, to)
 	var drifted []string
 	if drift.MayHaveSideEffects(before, to) {
-		drifted = []string{} // Before such an update, the engine would read the resource and find no drift.
+		drifted = []string{} // This update may have side effects, so the engine would check for drift first. Assume that it finds none.
 	}
 	drift.AfterUpdate(before, a.entry, drifted, p.Unread)
 }

@@ -22,7 +22,7 @@ var (
 	granting = regexp.MustCompile(`Polic(y|ies)|Roles?$|Groups?(Ids)?$|gress$|^(Users|Queues|Topics|ProviderARNs)$`)
 )
 
-// checkUpdates changes each property and changes it back, and watches the requests.
+// checkUpdates changes and reverts each property, and checks the requests of each update against the provider rules.
 func (a *audit) checkUpdates() error {
 	var undetected []string
 	detected := false
@@ -53,8 +53,8 @@ func (a *audit) checkUpdates() error {
 	return nil
 }
 
-// plainlyDiffers reports whether a change replaces a scalar with a clearly different one. An ARN in place of a name, or a
-// substring, does not count.
+// plainlyDiffers reports whether a change replaces a scalar with a clearly different one. Replacing a name with an ARN does not count, and
+// neither do two values of which one contains the other.
 func plainlyDiffers(was, is any) bool {
 	switch is := direct.Parsed(is).(type) {
 	case nil:
@@ -192,7 +192,8 @@ func (a *audit) checkOutsideChanges() error {
 		}
 		previous := declared
 		previous.properties = with(declared.properties, name, a.c.Change[name])
-		// The service may reject this mixture of values. The error is ignored, because only the effects of the requests are checked.
+		// The service may reject the template's value for this property together with the out-of-band values of the others. The error is
+		// ignored, because only the effects of the requests are checked.
 		a.withoutDelays(func() { _, _ = a.runStep(a.provider().Update, a.change(previous, declared.properties)) })
 		after, err := a.read(outside.id, outside.properties)
 		if err != nil {

@@ -21,8 +21,8 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/schema"
 )
 
-// unobserved lists the nested fields that this test can't observe, grouped by reason. A create does not send them when the service returns
-// only empty responses.
+// unobserved lists the nested fields that this test can't observe, grouped by reason. The test's fake service returns only empty responses,
+// and a create then never sends these fields.
 var unobserved = map[string][]string{
 	"put after a read": {
 		"ApiGateway::Stage AccessLogSetting", "ApiGateway::Stage MethodSettings", "AutoScaling::AutoScalingGroup MetricsCollection",

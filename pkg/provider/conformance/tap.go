@@ -13,8 +13,8 @@ import (
 // tap is an HTTP client that records a provider's write requests, and lets the checks respond instead of the service.
 type tap struct {
 	next aws.HTTPClient
-	// intercept, if set, is called before each write. If it returns an earlier write, the request is not sent, and the provider
-	// gets that write's response.
+	// intercept, if set, is called before each write. It may return a previously recorded write. The request is then not sent, and the
+	// provider receives the recorded response instead.
 	intercept func(write) *write
 	writes    []write
 }

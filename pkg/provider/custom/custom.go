@@ -79,8 +79,8 @@ const (
 	defaultTimeout = time.Hour
 	// readyTimeout is how long the function may take to become ready.
 	readyTimeout = 10 * time.Minute
-	// defaultAttend is the default of Provider.Attend. Most handlers finish within this time. A wave always allows its operations at least
-	// this long, so the wait does not delay the wave.
+	// defaultAttend is the default of Provider.Attend. Most handlers finish within this time. The wait does not delay a wave, because a
+	// wave always gives its operations at least this much time.
 	defaultAttend = 5 * time.Second
 )
 

@@ -68,15 +68,16 @@ type Kind[C any] struct {
 	// Create creates the resource and returns its physical ID (docs/state-format.md#physical-ids). It makes one API call. Properties
 	// that this call can't set belong in a facet.
 	Create func(ctx context.Context, c *Call[C]) (id string, err error)
-	// NeedsMark is true if the resource must never be created without the ownership mark, because reads of other resources rely on the mark.
+	// NeedsMark is true if the resource must never be created without the ownership mark, because the reads of other resources use the mark
+	// to recognize this one.
 	NeedsMark bool
 	// DeniedAtFirst is true if the service may briefly deny access to a new resource, even to the account that created it.
 	DeniedAtFirst bool
 	// CreateOnly lists the top-level properties that Create sets and no facet changes. If AWS can update one of them in place and
 	// provider.SharesID is true for the type, that update is left to Cloud Control.
 	CreateOnly []string
-	// Implied has the default values of create-only properties. Adding such a property with its default value, or removing it, does not count
-	// as a change.
+	// Implied has the default values of create-only properties. If such a property has its default value, adding it to the template or
+	// removing it from the template does not count as a change.
 	Implied map[string]any
 	// CheckUpdate rejects an update that would fail partway through. It is called before the first facet and sends no request.
 	CheckUpdate func(c *Call[C]) error
@@ -117,10 +118,10 @@ type Facet[C any] struct {
 	Created bool
 	// AfterCreate is true if Put must run after every create. It is for a side effect that no property describes.
 	AfterCreate bool
-	// Defaults has the values for properties that are removed from the template. Put sees them as if the template had set them. For a property
-	// without a default, Put uses Call.Removed. If provider.KeptWhenRemoved is true for a property, its default applies only in a rollback,
-	// and only if the property was unset before the failed deploy. The source of every other non-empty default must be documented under
-	// Removals in package resourcetype.
+	// Defaults has the values for properties that are removed from the template. Put sees them as if the template had set them. If a
+	// property has no default, Put must detect the removal with Call.Removed. If provider.KeptWhenRemoved is true for a property, its
+	// default applies only in a rollback, and only if the property was unset before the failed deploy. For all other properties, a
+	// non-empty default needs a documented source under Removals in package resourcetype.
 	Defaults map[string]any
 	// Put applies the facet's values from c.Properties. It must be idempotent. Some facets need several API calls, with a wait after each. Put
 	// then makes one call at a time, and returns ErrAgain until no calls remain.

@@ -44,7 +44,7 @@ func (m *machine[C]) findCreated(ctx context.Context, c *Call[C], pos *position)
 		}
 		return 0, nil
 	case pos.Taken && pos.Tries < maxTries:
-		return pause(pos.Tries), nil // the name is taken by something that can't be read yet
+		return pause(pos.Tries), nil // The name is taken by a resource that can't be read yet.
 	case pos.Taken:
 		// Retry the create, because the resource with that name may have been deleted in the meantime. If it still exists, the retry fails with
 		// the service's own error.

@@ -32,7 +32,9 @@ func (m *machine[C]) deleteOrConfirm(ctx context.Context, c *Call[C]) (gone bool
 	case err != nil && !errors.Is(err, ErrWait):
 		return false, err
 	case m.kind.Gone != nil, c.Since("still exists") < goneTimeout:
-		return false, ErrWait // Keep waiting. For an asynchronous delete, only the operation's deadline limits the wait.
+		// Keep waiting. If the type deletes asynchronously (Kind.Gone is set), goneTimeout does not apply, and only the operation's
+		// deadline limits the wait.
+		return false, ErrWait
 	}
 	failure := m.errors.wrap(notFound)
 	return false, &provider.Error{

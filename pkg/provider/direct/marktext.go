@@ -36,8 +36,9 @@ func MarkOf(text string) map[string]string {
 }
 
 // Whole builds a facet for a string property, such as a description, that is too long to be sent together with the ownership mark (see
-// Marked). The create sends only the mark, and the facet then overwrites the mark with the string. If the result of the create is never
-// recorded after that, a later attempt treats the resource as somebody else's. Updates of the string need a separate facet.
+// Marked). The create sends only the mark, and the facet then overwrites the mark with the string. The resource has no mark from then on.
+// If the engine never records the result of the create, a later attempt therefore treats the resource as somebody else's. Updates of the
+// string need a separate facet.
 func Whole[C any](property string, longest int, put func(ctx context.Context, c *Call[C]) error) Facet[C] {
 	return Facet[C]{Properties: []string{property}, Put: func(ctx context.Context, c *Call[C]) error {
 		if c.Previous != nil || Unmarked(c.Marked(c.Text(property), longest)) != "" {

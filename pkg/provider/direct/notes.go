@@ -36,7 +36,7 @@ func (c *Call[C]) Since(key string) time.Duration {
 	return c.now.Sub(first)
 }
 
-// Prolong restarts the operation's deadline. It is for work whose duration the template determines.
+// Prolong restarts the timer for the operation's deadline. It is for work that has no fixed duration, such as a rolling update.
 func (c *Call[C]) Prolong() { c.pos.Begun = c.now }
 
 // Creating reports whether the step is part of a create.

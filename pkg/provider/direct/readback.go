@@ -45,8 +45,8 @@ func readBack[C any](c *Call[C], live Live) (time.Duration, error) {
 }
 
 // stillPrevious reports whether a changed property certainly still has its previous value. Services normalize values, so a difference
-// between the live value and the template proves nothing. The live value must equal the previous value, and the new value must not be just
-// another spelling of it.
+// between the live value and the template proves nothing. The result is true only if the live value matches the previous value, and the new
+// value is not just another spelling of the previous value.
 func stillPrevious[C any](c *Call[C], name string, live any) bool {
 	was := c.Previous[name]
 	is := c.Properties[name]

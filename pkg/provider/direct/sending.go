@@ -38,7 +38,8 @@ func (c *Call[C]) Members(property string, live []string) (add, drop []string) {
 	return Without(want, live), Without(gone, Without(gone, live))
 }
 
-// Submit writes values into an input, as Into does, and makes the call: Submit(ctx, c.Client.CreateThing, &in, c.Given("Size"), nil).
+// Submit writes values into an SDK input, as Into does, and then makes the API call with that input. For example: Submit(ctx,
+// c.Client.CreateThing, &in, c.Given("Size"), nil).
 func Submit[In, Out, O any](ctx context.Context, call func(context.Context, *In, ...func(*O)) (*Out, error), in *In, values map[string]any, renames Renames) (*Out, error) {
 	if err := Into(values, in, renames); err != nil {
 		return nil, err
@@ -88,7 +89,8 @@ func Filled(object any, defaults map[string]any) map[string]any {
 	return out
 }
 
-// Because builds Kind.Unhandled from a map of reasons to space-separated properties.
+// Because builds the value of Kind.Unhandled. Its argument maps each reason to a space-separated list of the properties that are unhandled
+// for that reason.
 func Because(reasons map[string]string) map[string]string {
 	out := map[string]string{}
 	for reason, properties := range reasons {

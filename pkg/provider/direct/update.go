@@ -13,7 +13,9 @@ import (
 func (m *machine[C]) checkUpdate(c *Call[C]) error {
 	for _, name := range changed(c) {
 		if !slices.ContainsFunc(m.kind.Facets, func(f Facet[C]) bool { return slices.Contains(f.Properties, name) }) {
-			code := "NotUpdatable" // This code and CodeHandOver both delegate the update to Cloud Control. Both remain, because released versions report them in events.
+			// Both "NotUpdatable" and CodeHandOver delegate the update to Cloud Control. The two codes are kept because released versions
+			// report both in events.
+			code := "NotUpdatable"
 			if provider.SharesID(c.Type) {
 				code = provider.CodeHandOver
 			}

@@ -134,7 +134,7 @@ func Sole[T any](list []T, what, id string) (*T, error) {
 	return &list[0], nil
 }
 
-// FoundAt implements Find for a type with tags by reading the resource with the given ID.
+// FoundAt implements Kind.Find for a type that has tags. It reads the resource with the given ID, and returns the ID and the tags.
 func FoundAt[C any](ctx context.Context, c *Call[C], id string, read func(context.Context, *Call[C]) (Live, error)) (Found, error) {
 	found, err := LikeAt(ctx, c, id, read)
 	return Found{ID: found.ID, Tags: TagsOf(found.Properties[tagProperty(c.Type)])}, err

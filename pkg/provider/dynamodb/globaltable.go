@@ -17,8 +17,8 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/provider/direct"
 )
 
-// A global table is a table in each of its regions, so its provider reuses the steps of AWS::DynamoDB::Table. They run in the stack's region
-// first, and then for the replicas.
+// A global table consists of one table in each of its regions, so its provider reuses the steps of AWS::DynamoDB::Table. Those steps run
+// for the table in the stack's region first, and then for each replica.
 
 var (
 	// sharedProperties are the properties that are the same in all regions.
@@ -113,7 +113,7 @@ func replicaIn(global map[string]any, region string) map[string]any {
 	return itemWith(global["Replicas"], "Region", region)
 }
 
-// tableIn converts a global table's call to a call on the table in one region.
+// tableIn returns a copy of c that describes the global table's AWS::DynamoDB::Table in one region, with a client for that region.
 func tableIn(c *call, region string) *call {
 	t := *c
 	t.Type = "AWS::DynamoDB::Table"

@@ -46,7 +46,8 @@ func destinations(ctx context.Context, c *call) (map[string]types.KinesisDataStr
 	return all, nil
 }
 
-// putKinesis switches the table to the template's destination, one request per call, and waits until that destination is active.
+// putKinesis switches the table to the template's destination, and waits until that destination is active. It is called repeatedly, and
+// makes one change each time.
 func putKinesis(ctx context.Context, c *call) error {
 	before := object(c.Previous["KinesisStreamSpecification"])
 	now := object(c.Properties["KinesisStreamSpecification"])

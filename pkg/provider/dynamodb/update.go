@@ -18,8 +18,9 @@ import (
 
 // putTable compares the changes with the live table and sends the first update that is still needed. UpdateTable accepts only one kind of
 // change at a time, and creates or deletes only one index. Indexes are deleted first, to make room for new ones. The billing mode comes
-// next, because it determines the throughput that a new index needs. Encryption is last, because a key's alias does not show whether the
-// table already uses that key. https://docs.aws.amazon.com/amazondynamodb/latest/APIReference/API_UpdateTable.html
+// next, because it determines the throughput that a new index needs. Encryption is last, because that change can still look pending after
+// it was made: if the template gives a key alias, the live table does not show whether it already uses that key.
+// https://docs.aws.amazon.com/amazondynamodb/latest/APIReference/API_UpdateTable.html
 func putTable(ctx context.Context, c *call) error {
 	live, err := describe(ctx, c)
 	if err != nil {
@@ -199,7 +200,7 @@ func orUnlimited(n *int64) int64 {
 	return *n
 }
 
-// maximumOf returns t with its unset limits set to unlimited.
+// maximumOf returns a copy of t in which each unset limit has the value of the constant `unlimited`.
 func maximumOf(t *types.OnDemandThroughput) *types.OnDemandThroughput {
 	if t == nil {
 		t = new(types.OnDemandThroughput)

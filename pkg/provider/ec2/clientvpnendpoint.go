@@ -33,7 +33,7 @@ func clientVPNEndpoint() direct.Kind[*ec2.Client] {
 			return aws.ToString(out.ClientVpnEndpointId), nil
 		},
 		Find: findClientVPNEndpoint,
-		// An endpoint stays in "pending-associate" until a network is associated with it, so that state is final here.
+		// An endpoint stays in "pending-associate" until a network is associated with it, so that state counts as stable.
 		Stable: func(ctx context.Context, c *call) (direct.Level, error) {
 			endpoint, err := getClientVPNEndpoint(ctx, c)
 			if err != nil || clientVPNState(endpoint) == types.ClientVpnEndpointStatusCodePending {

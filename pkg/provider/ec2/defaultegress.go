@@ -32,7 +32,8 @@ func closeDefaultEgress(ctx context.Context, c *call) error {
 		return err
 	}
 	if !slices.ContainsFunc(live, func(r rule) bool { return r.id == c.PhysicalID }) {
-		// Listings are eventually consistent. If this listing lacks the new rule, it may lack the default rules too.
+		// Return NotFound so that the step is retried. Listings are eventually consistent, so a listing that lacks the new rule may lack
+		// the default rules too.
 		return direct.NotFound("security group rule", c.PhysicalID)
 	}
 	return revokeEgress(ctx, c, slices.DeleteFunc(live, func(r rule) bool { return !r.isDefault() || r.id == c.PhysicalID }))
@@ -65,9 +66,9 @@ func revokeEgress(ctx context.Context, c *call, rules []rule) error {
 // egressWithoutInlineRules returns the rules that a group keeps when SecurityGroupEgress is removed from its template. The before argument
 // lists the group's previous inline rules.
 //
-// The CDK removes the property when it adds the first standalone egress rule, so a group with restricted egress must not get an allow-all
-// rule. If the group allowed all egress, its allow-all rule stays and counts as the default rule. Creating the standalone rule then
-// revokes that default rule. Only a rollback brings the default rule back.
+// The CDK removes the property when it adds the first standalone egress rule. The removal must therefore not give an allow-all rule to a
+// group whose egress was restricted. If the group allowed all egress, its allow-all rule stays and counts as the default rule. Creating the
+// standalone rule then revokes that default rule. Only a rollback brings the default rule back.
 func egressWithoutInlineRules(c *call, before, live []rule) []rule {
 	var open []rule
 	for _, r := range live {

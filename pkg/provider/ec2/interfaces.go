@@ -30,7 +30,8 @@ func clearingInterfaces(by string, remove func(context.Context, *call) error) fu
 		}
 		out, err := c.Client.DescribeNetworkInterfaces(ctx, &ec2.DescribeNetworkInterfacesInput{Filters: []types.Filter{filter(by, c.PhysicalID)}})
 		if err != nil || len(out.NetworkInterfaces) == 0 {
-			return deleteErr // The role may lack the permission to list interfaces.
+			// Return the delete's own error if no interfaces were found. Listing can fail because the role lacks the permission.
+			return deleteErr
 		}
 		var left []string
 		for _, i := range out.NetworkInterfaces {

@@ -193,8 +193,8 @@ func liveRule(live types.SecurityGroupRule) rule {
 	return r
 }
 
-// written converts a live rule to CloudFormation properties. If the "recorded" argument has an equivalent rule, the result uses the values
-// as they are written in that rule.
+// written converts a live rule to CloudFormation properties. The `recorded` argument has the rules from the template or the state. If one
+// of them is equivalent to the live rule, the result uses that rule's spelling of the values.
 func (r rule) written(recorded []rule, egress bool) map[string]any {
 	model := map[string]any{"IpProtocol": r.protocol}
 	if i := slices.IndexFunc(recorded, func(e rule) bool { return e.key() == r.key() }); i >= 0 {

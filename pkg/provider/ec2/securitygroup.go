@@ -83,8 +83,8 @@ func putRules(ctx context.Context, c *call) error {
 	return revokeDefaults(ctx, c, egress)
 }
 
-// revokeDefaults revokes a new group's default egress rules if the listing did not show them yet. It identifies them by content instead of by
-// ID, and ignores a rule that does not exist.
+// revokeDefaults revokes a new group's default egress rules if they are missing from the listed rules because of eventual consistency. It
+// identifies the default rules by content instead of by ID, and ignores a rule that does not exist.
 // https://docs.aws.amazon.com/ec2/latest/devguide/eventual-consistency.html
 func revokeDefaults(ctx context.Context, c *call, listed []rule) error {
 	want, err := parseRules(ctx, c, c.Properties["SecurityGroupEgress"], true)

@@ -31,7 +31,7 @@ func subnet() direct.Kind[*ec2.Client] {
 		},
 		Find:   subnets().find,
 		Stable: subnets().stableWhen(func(s *types.Subnet) bool { return s.State == types.SubnetStateAvailable }),
-		// One attribute can be changed at a time.
+		// Each attribute has its own facet, because ModifySubnetAttribute changes only one attribute per call.
 		// https://docs.aws.amazon.com/AWSEC2/latest/APIReference/API_ModifySubnetAttribute.html
 		Facets: []direct.Facet[*ec2.Client]{
 			{Properties: []string{ipv6Block}, Created: true, Put: associateIPv6Block},

@@ -57,7 +57,7 @@ func vpc() direct.Kind[*ec2.Client] {
 // https://docs.aws.amazon.com/AWSEC2/latest/APIReference/API_ModifyVpcTenancy.html
 func putTenancy(ctx context.Context, c *call) error {
 	if c.Undoing {
-		return nil // A rollback does nothing, because EC2 can't revert a change to the default tenancy.
+		return nil // A rollback does nothing, because a VPC that has the default tenancy can't be changed back.
 	}
 	if c.Text("InstanceTenancy") != string(types.TenancyDefault) {
 		return &provider.Error{Kind: provider.KindImmutable, Code: "NotUpdatable", Message: "the tenancy of a VPC can only be changed to default"}

@@ -28,7 +28,8 @@ func Service() direct.Set {
 		{Code: client, Saying: "was not idempotent", Is: provider.KindAlreadyExists},
 		{Code: invalid, Saying: "is still registered", Is: provider.KindRecentlyDeleted},
 		{Code: invalid, Saying: "still Draining", Is: provider.KindRecentlyDeleted},
-		{Code: invalid, Saying: "Unable to assume the service linked role", Is: provider.KindConflict}, // An account's first call to ECS creates the service-linked role.
+		// This error is temporary, because an account's first call to ECS creates the service-linked role.
+		{Code: invalid, Saying: "Unable to assume the service linked role", Is: provider.KindConflict},
 	}, cluster(), taskDefinition(), service())
 }
 

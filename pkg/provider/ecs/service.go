@@ -17,7 +17,8 @@ var serviceSettings = strings.Fields(`AvailabilityZoneRebalancing CapacityProvid
 	EnableECSManagedTags EnableExecuteCommand HealthCheckGracePeriodSeconds LoadBalancers Monitoring NetworkConfiguration PlacementConstraints
 	PlacementStrategies PlatformVersion PropagateTags ServiceConnectConfiguration ServiceRegistries TaskDefinition VolumeConfigurations VpcLatticeConfigurations`)
 
-// serviceDefaults has the values for removed properties. A removed DesiredCount keeps its value and is left to auto scaling.
+// serviceDefaults has the values to send for properties that are removed from the template. DesiredCount has no default. If it is removed,
+// the service keeps its task count, which auto scaling may manage.
 // https://docs.aws.amazon.com/AmazonECS/latest/APIReference/API_UpdateService.html
 var serviceDefaults = mapped.Doc{
 	"CapacityProviderStrategy": []any{}, "DeploymentConfiguration": mapped.Doc{}, "DeploymentController": mapped.Doc{"Type": "ECS"},
@@ -115,7 +116,7 @@ func (r serviceCalls) put(ctx context.Context, c *mapped.Call) error {
 }
 
 // deploymentConfiguration returns the configuration to send. ECS keeps the current value of any omitted field, and so does CloudFormation
-// (see resourcetype.Facts). This function clears only hooks that were removed from the template. In a rollback, it also clears the fields
+// (see resourcetype.Facts). The only field that this function clears on removal is LifecycleHooks. In a rollback, it also resets the fields
 // that the failed update added.
 func deploymentConfiguration(c *mapped.Call) mapped.Doc {
 	off := mapped.Doc{

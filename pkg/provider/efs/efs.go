@@ -28,7 +28,7 @@ func Service() direct.Set {
 }
 
 // withLifecycle builds a Kind that polls LifeCycleState, a field of all three EFS types. Until the resource is available, the Kind reports
-// the given level.
+// the stability level in the `before` argument.
 func withLifecycle(r *mapped.Resource, before direct.Level, facets ...mapped.Facet) mapped.Kind {
 	k := r.Kind(facets...)
 	k.Stable = func(ctx context.Context, c *mapped.Call) (direct.Level, error) {

@@ -32,7 +32,8 @@ type cache struct {
 // sharedSettings lists the properties that are updated in the same way for cache clusters and replication groups.
 var sharedSettings = strings.Fields("AutoMinorVersionUpgrade NotificationTopicArn PreferredMaintenanceWindow SnapshotRetentionLimit SnapshotWindow")
 
-// defaults has the values for removed properties. Versions and windows keep their values.
+// defaults has the values to send for properties that are removed from the template. The engine version and the maintenance and snapshot
+// windows have no default, and keep their values.
 var defaults = map[string]any{"AutoMinorVersionUpgrade": true, "AutomaticFailoverEnabled": false, "MultiAZEnabled": false, "SnapshotRetentionLimit": 0}
 
 const available = "available"
@@ -128,8 +129,8 @@ func keepUpgrade(c *call, values map[string]any) {
 	}
 }
 
-// declineRemoved delegates the update to Cloud Control if the parameter group or the security groups were removed from the template. Cloud
-// Control looks up the default groups.
+// declineRemoved delegates the update to Cloud Control if the parameter group or the security groups were removed from the template. The
+// cache must then return to the default groups, which Cloud Control looks up.
 func (k cache) declineRemoved(_ context.Context, c *call) error {
 	if c.Removed("CacheParameterGroupName") || c.Emptied(k.groups) {
 		return direct.HandOver("the groups of a cache can't be taken away: name the default ones")

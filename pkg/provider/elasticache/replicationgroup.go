@@ -93,7 +93,7 @@ func readGroup(ctx context.Context, c *call) (string, direct.Live, error) {
 	status := aws.ToString(g.Status)
 	live := groupModel(c, g)
 	names := slices.Collect(maps.Keys(ofMembers))
-	c.Skips(names...) // Mark these properties as unread. The mark does not apply to any that get a value below.
+	c.Skips(names...) // Mark these properties as unread. Any of them that gets a value below still counts as read.
 	if len(g.MemberClusters) == 0 || !c.AsksAny(names...) {
 		return status, live, nil
 	}

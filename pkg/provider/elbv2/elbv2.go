@@ -47,7 +47,7 @@ func tags() facet {
 		})
 }
 
-// found reads the tags of the resource with an ARN, and returns Find's result.
+// found reads the tags of the resource with the given ARN, and returns the ARN and the tags as the result of Kind.Find.
 func found(ctx context.Context, c *call, arn *string) (direct.Found, error) {
 	out, err := c.Client.DescribeTags(ctx, &elb.DescribeTagsInput{ResourceArns: []string{*arn}})
 	if err != nil {

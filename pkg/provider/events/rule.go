@@ -87,7 +87,7 @@ func putRule(ctx context.Context, c *call) error {
 		return err
 	}
 	in.EventBusName, in.Name = ruleName(c)
-	// The read comes first, because PutRule would recreate a deleted rule.
+	// Check first that the rule still exists, because PutRule would recreate a deleted rule.
 	if _, err := c.Client.DescribeRule(ctx, &eventbridge.DescribeRuleInput{EventBusName: in.EventBusName, Name: in.Name}); err != nil {
 		return err
 	}

@@ -91,7 +91,8 @@ func (h policyCalls) read(ctx context.Context, c *call, model map[string]any) (e
 	return h.attached.into(ctx, c, model, "ManagedPolicyArns", "AttachedPolicies/*/PolicyArn")
 }
 
-// into calls a list operation and stores the result in a property of the model. It does so only if the read requests that property.
+// into calls a list operation and stores the result in a property of the model. It does nothing if the read does not need that property
+// (see direct.Call.Asks).
 func (a apiCall) into(ctx context.Context, c *call, model map[string]any, property, path string) error {
 	if !c.Asks(property) {
 		return nil

@@ -70,7 +70,8 @@ func removeRole(ctx context.Context, c *call, name string) error {
 	return err
 }
 
-// putRole reads the profile first, because a profile has only one role, and IAM rejects adding it twice.
+// putRole sets the instance profile's role. It reads the profile first, because a profile can have only one role, and IAM rejects adding
+// the same role twice.
 func putRole(ctx context.Context, c *call) error {
 	p, err := getProfile(ctx, c, c.PhysicalID)
 	if err != nil {

@@ -109,8 +109,8 @@ func putPolicies(ctx context.Context, c *call) error {
 		})
 }
 
-// readRole reads only the policies that the template or the state has, because other resources also add policies to a role (AWS::IAM::Policy,
-// AWS::IAM::ManagedPolicy). It reads all of them if AsksAll is true.
+// readRole reads only the policies that the template or the state has, because other resources also add policies to a role
+// (AWS::IAM::Policy, AWS::IAM::ManagedPolicy). It reads all policies if the request asks for the full list (see direct.Call.AsksAll).
 func readRole(ctx context.Context, c *call) (direct.Live, error) {
 	out, err := c.Client.GetRole(ctx, &iam.GetRoleInput{RoleName: &c.PhysicalID})
 	if err != nil {

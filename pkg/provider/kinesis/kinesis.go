@@ -94,7 +94,7 @@ func stream() mapped.Kind {
 	return k
 }
 
-// change is the next call that moves a stream toward its desired state. more is true if further calls are needed.
+// change is the next call that moves a stream toward its desired state. The `more` field is true if further calls are needed.
 type change struct {
 	operation string
 	in        doc

@@ -21,7 +21,8 @@ var fixed = map[string]any{"KeySpec": "SYMMETRIC_DEFAULT", "KeyUsage": "ENCRYPT_
 
 func key() direct.Kind[*kms.Client] {
 	return direct.Kind[*kms.Client]{
-		// A new key's policy can take a few seconds to propagate. Until then, calls on the key may be denied, and Find can't see its mark.
+		// A new key's policy can take a few seconds to propagate. Until then, calls on the key may be denied, and Find can't read the key's
+		// ownership tag.
 		// https://docs.aws.amazon.com/kms/latest/developerguide/accessing-kms.html#programming-eventual-consistency
 		Type: "AWS::KMS::Key", Identity: direct.ByMark, DeniedAtFirst: true, Window: time.Minute,
 		Create: createKey, Find: findKey, Stable: stableKey, Read: readKey, Delete: deleteKey,
@@ -46,7 +47,7 @@ func key() direct.Kind[*kms.Client] {
 			{Properties: []string{"Enabled"}, Defaults: map[string]any{"Enabled": true}, Put: living(enable)},
 			{Properties: []string{"EnableKeyRotation", "RotationPeriodInDays"}, Put: living(putRotation)},
 			{Properties: []string{"Enabled"}, Defaults: map[string]any{"Enabled": true}, Put: living(disable)},
-			// PendingWindowInDays is only stored in the state, where the delete reads it.
+			// PendingWindowInDays needs no API call. It is stored in the state and used when the key is deleted.
 			{Properties: []string{"PendingWindowInDays"}, Created: true, Put: func(context.Context, *call) error { return nil }},
 			direct.Tags("Tags",
 				func(ctx context.Context, c *call, tags map[string]string) error {

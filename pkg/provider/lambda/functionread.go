@@ -19,8 +19,8 @@ func getFunction(ctx context.Context, c *call) (*lambda.GetFunctionOutput, error
 	})
 }
 
-// readFunction reads a function. It reads the properties that need extra calls only if the template or the state has them, or if the request
-// has no properties. Code is not read, because Lambda returns its digest but not its origin.
+// readFunction reads a function. It reads the properties that take extra API calls only if they are needed (see direct.Call.Asks). The Code
+// property is not read, because Lambda returns the code's digest but not the location that it came from.
 func readFunction(ctx context.Context, c *call) (direct.Live, error) {
 	out, err := getFunction(ctx, c)
 	if err != nil {

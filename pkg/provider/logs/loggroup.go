@@ -91,7 +91,7 @@ func tagsOf(ctx context.Context, c *call, group *types.LogGroup) (map[string]str
 	return out.Tags, nil
 }
 
-// putIndexPolicy sets the field index policy. The property is a list, but a log group can have only one.
+// putIndexPolicy sets the field index policy. The property is a list, but a log group can have only one such policy.
 // https://docs.aws.amazon.com/AmazonCloudWatchLogs/latest/APIReference/API_PutIndexPolicy.html
 func putIndexPolicy(ctx context.Context, c *call) error {
 	list, _ := c.Properties["FieldIndexPolicies"].([]any)

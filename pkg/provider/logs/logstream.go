@@ -11,7 +11,8 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/provider/direct"
 )
 
-// logStream includes the log group in its physical ID, because a stream's name is unique only within its group.
+// logStream returns the provider for log streams. The physical ID includes the log group, because a stream's name is unique only within its
+// group.
 func logStream() direct.Kind[*cloudwatchlogs.Client] {
 	idOf := func(c *call) string {
 		return c.Text("LogGroupName") + "|" + cmp.Or(c.Text("LogStreamName"), c.LogicalID+"-"+c.Mark()[:12])

@@ -45,7 +45,8 @@ type Difference struct {
 	Theirs    string `json:"theirs"`
 }
 
-// Compare returns how many values were compared, and those that differ. Generated names and IDs are replaced by logical ids first.
+// Compare returns the number of values compared, and the differences. It first replaces generated names and IDs with placeholders that are
+// based on logical IDs.
 func Compare(stage string, ours, theirs Stack) (values int, out []Difference) {
 	a := ours.plain()
 	b := theirs.plain()

@@ -243,8 +243,8 @@ func (e *engine) read(t *testing.T, typeName, id string, properties map[string]a
 	return Resource{Type: typeName, ID: id, Properties: snap.Properties, Attributes: snap.Attributes}, nil
 }
 
-// left returns a sorted list of the resources that can still be read after stack s was deleted. The `ours` argument is Slipway's stack,
-// and r is its state.
+// left returns a sorted list of the resources that can still be read after stack s was deleted. The reads need the resources' properties,
+// which come from Slipway's stack (the `ours` argument) and its state r.
 func (e *engine) left(t *testing.T, s, ours Stack, r recorded) []string {
 	t.Helper()
 	var out []string

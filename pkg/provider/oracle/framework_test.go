@@ -43,7 +43,7 @@ func TestProviderFramework(t *testing.T) {
 	one := object{"Name": "one", "Color": "red"}
 	two := object{"Name": "two", "Color": "blue"}
 
-	// Both providers create their resources, and the outputs come from their responses.
+	// Each of the app's two CDK Provider constructs creates its custom resource. The stack's outputs come from the handlers' responses.
 	f.deploy(t, one)
 	f.expect(t, map[string]string{"/things/quick/one": "red 0", "/things/slow/one": "red 3"})
 	f.says(t, map[string]string{

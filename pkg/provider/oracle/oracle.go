@@ -34,7 +34,7 @@ type Trial struct {
 	Change map[string]any `json:"change"`
 }
 
-// Trials returns all trials, by name.
+// Trials returns all trials, sorted by file name.
 func Trials() ([]Trial, error) {
 	names, err := fs.Glob(templates, "templates/*.json")
 	if err != nil {

@@ -32,7 +32,7 @@ func TestReport(t *testing.T) {
 // viaCloudFormation lists the types whose SDK providers use CloudFormation themselves, so there is nothing to compare.
 var viaCloudFormation = []string{"AWS::CloudFormation::WaitCondition", "AWS::CloudFormation::WaitConditionHandle"}
 
-// A trial that changes nothing would compare the same resources twice.
+// Every trial must have an update that changes something. Otherwise the comparison after the update would repeat the one after the create.
 func TestTrialsUseSDKProvidersAndHaveAChange(t *testing.T) {
 	trials, err := Trials()
 	if err != nil {

@@ -26,7 +26,8 @@ const (
 	minRate = 0.5
 	// firstShrunk is the rate after the first throttling error, when the service's limit is still unknown.
 	firstShrunk = 5
-	// reaction is how long throttling errors are ignored after the rate was lowered, because they come from earlier calls.
+	// reaction is how long a bucket ignores throttling errors after it has lowered its rate. Those errors come from calls that were sent at
+	// the old rate.
 	reaction = time.Second
 	// MaxWait is the longest that a call waits for a token. It is well below the safety margin of the lease that a provisioner holds on the
 	// operation.

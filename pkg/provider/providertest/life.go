@@ -181,7 +181,7 @@ func (l *life) end(r made) {
 	l.must(l.p.Delete, l.removal(r, l.c.Properties))
 }
 
-// gone reads and updates a resource that somebody else has deleted.
+// gone checks that reading or updating a resource reports NotFound after somebody else has deleted the resource.
 func (l *life) gone() {
 	r := l.must(l.p.Create, l.request(l.token()))
 	l.must(l.p.Delete, l.removal(r, l.c.Properties))

@@ -48,7 +48,7 @@ type Case struct {
 	Change map[string]any
 	// Optional lists the keys of Properties that have no default. After an update removes such a property, the live resource must not have it.
 	Optional []string
-	// CreateOnly holds another value for a property that can't be changed in place.
+	// CreateOnly holds a changed value for a property that can't be changed in place.
 	CreateOnly map[string]any
 	// Invalid holds a value that a property can't have.
 	Invalid map[string]any

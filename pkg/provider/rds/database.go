@@ -97,7 +97,8 @@ func busy(status *string) bool {
 	return !failed(s) && !slices.Contains([]string{"available", "stopped", "storage-full", "storage-optimization"}, s)
 }
 
-// level waits until the database is available. Before then, its endpoint is unknown and the operation can still fail.
+// level returns the database's stability level, which is Settled only once the database is available. Before then, the endpoint is unknown
+// and the operation can still fail.
 func level(c *call, status, version *string, pending any) (direct.Level, error) {
 	waiting := slices.ContainsFunc(slices.Collect(maps.Values(direct.Tree(pending))), func(v any) bool { return !slices.Contains([]string{"", "[]"}, direct.Text(v)) })
 	switch asked := c.Noted(modified) != ""; {

@@ -80,7 +80,7 @@ func upgradeDocDBCluster(ctx context.Context, c *call) error {
 		if reached, err := level(c, db.Status, db.EngineVersion, db.PendingModifiedValues); err != nil || reached < direct.Settled {
 			return cmp.Or(err, direct.ErrWait)
 		}
-		// Reset the record of the requested modification, so that the provider waits again after it changes the other settings.
+		// Clear the notes about the upgrade request, so that the provider waits again after it changes the other settings.
 		c.Note(modified, "")
 		c.Note("asked", "")
 		return nil
@@ -119,7 +119,7 @@ func putDocDBCluster(ctx context.Context, c *call) error {
 		return cmp.Or(err, direct.ErrWait)
 	}
 	keepUpgradedGroups(c, values, aws.ToString(db.EngineVersion))
-	// A secret that is new needs no rotation.
+	// Rotate the master user's secret only if it already exists. A secret that this operation creates needs no rotation.
 	if c.Changed("RotateMasterUserPassword") && c.Text("RotateMasterUserPassword") == "true" && db.MasterUserSecret != nil && !c.Creating() && !c.Undoing {
 		values["RotateMasterUserPassword"] = true
 	}
@@ -159,7 +159,7 @@ func readDocDBCluster(ctx context.Context, c *call) (direct.Live, error) {
 	return withTags(ctx, c, db.DBClusterArn, live)
 }
 
-// docDBInstance has no data of its own, so it has no final snapshot.
+// docDBInstance provisions a DocumentDB instance. The cluster stores the data, so an instance has no final snapshot.
 func docDBInstance() kind {
 	fixed := []string{"AvailabilityZone", "DBClusterIdentifier", "DBInstanceIdentifier"}
 	return kind{

@@ -147,7 +147,8 @@ func readInstance(ctx context.Context, c *call) (direct.Live, error) {
 		Attributes: map[string]string{},
 	}
 	for name := range c.Schema().Attributes {
-		if !slices.Contains([]string{"CertificateDetails", "Endpoint", "ListenerEndpoint"}, name) { // These objects are built from attributes such as Endpoint.Address.
+		// Skip these three objects, because they are built from their nested attributes, such as Endpoint.Address.
+		if !slices.Contains([]string{"CertificateDetails", "Endpoint", "ListenerEndpoint"}, name) {
 			view.Attributes[name] = strings.ReplaceAll(name, ".", "/")
 		}
 	}

@@ -143,7 +143,7 @@ var dependentParameters = []string{
 	"ssl_max_protocol_version", "ssl_min_protocol_version",
 }
 
-// batches divides parameters into requests of at most twenty. All dependent parameters fit into the first one.
+// batches divides parameters into batches of at most twenty, one per request. It puts all of dependentParameters into the first batch.
 func batches(parameters []types.Parameter) [][]types.Parameter {
 	var first, rest []types.Parameter
 	for _, p := range parameters {

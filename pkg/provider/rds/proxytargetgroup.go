@@ -81,7 +81,7 @@ func (t proxyTargets) without(other proxyTargets) proxyTargets {
 
 func (t proxyTargets) among(other proxyTargets) proxyTargets { return t.without(t.without(other)) }
 
-// properties returns the lists that are not empty.
+// properties converts the targets to template properties, and omits an empty list.
 func (t proxyTargets) properties() map[string]any {
 	lists := map[string]any{}
 	if len(t.clusters) > 0 {

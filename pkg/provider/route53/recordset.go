@@ -157,7 +157,7 @@ func getRecord(ctx context.Context, c *call, properties map[string]any) (key, *t
 }
 
 // putRecord updates a record. If the type or the routing policy changes, it deletes and creates the record in one atomic batch. An upsert
-// can't change either, and would overwrite somebody else's record of the new type.
+// can change neither the type nor the routing policy. It would also overwrite any record of the new type that belongs to somebody else.
 func putRecord(ctx context.Context, c *call) error {
 	set, err := desiredRecord(c)
 	if err != nil {

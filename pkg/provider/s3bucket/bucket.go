@@ -14,8 +14,8 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/provider/direct"
 )
 
-// bucket checks that the name is free before a create. In us-east-1, CreateBucket succeeds for a bucket that the account
-// already owns, and resets its ACLs.
+// bucket returns the provider for buckets. It checks that the name is unused before a create. In us-east-1, CreateBucket succeeds for a
+// bucket that the account already owns, and resets its ACLs.
 // https://docs.aws.amazon.com/AmazonS3/latest/API/API_CreateBucket.html#API_CreateBucket_Errors
 func bucket() direct.Kind[*s3.Client] {
 	return direct.Kind[*s3.Client]{

@@ -125,7 +125,7 @@ func ownership(c *call) string {
 func putAccess(ctx context.Context, c *call) error {
 	list := cmp.Or(cannedACLs[c.Text("AccessControl")], types.BucketCannedACLPrivate)
 	if list == types.BucketCannedACLPrivate {
-		// If ACLs are disabled, there is none to reset.
+		// Ignore the error for a bucket whose ACLs are disabled, because that bucket has no ACL to reset.
 		if err := putACL(ctx, c, list); absent(err, "AccessControlListNotSupported") != nil {
 			return err
 		}
@@ -164,7 +164,8 @@ func lockedAsWanted(ctx context.Context, c *call, in s3.PutPublicAccessBlockInpu
 	if !awscall.Denied(failure) {
 		return false
 	}
-	if w := in.PublicAccessBlockConfiguration; c.Previous == nil && w != nil { // A new bucket blocks all public access.
+	// A new bucket blocks all public access, so it has the desired settings if the template enables all four.
+	if w := in.PublicAccessBlockConfiguration; c.Previous == nil && w != nil {
 		return !slices.Contains(aws.ToBoolSlice([]*bool{w.BlockPublicAcls, w.BlockPublicPolicy, w.IgnorePublicAcls, w.RestrictPublicBuckets}), false)
 	}
 	out, err := c.Client.GetPublicAccessBlock(ctx, &s3.GetPublicAccessBlockInput{Bucket: in.Bucket})

@@ -69,7 +69,8 @@ func get[In, Out any](operation direct.Operation[*s3.Client, In, Out, s3.Options
 	}
 }
 
-// protections returns the properties that the facets function applies in a special order. They are read like any other configuration.
+// protections returns the bucket properties that configurations() omits, because facets() applies them in a special order. They are read
+// like any other configuration.
 func protections() []configuration {
 	return []configuration{
 		{property: "VersioningConfiguration", get: get((*s3.Client).GetBucketVersioning, "")},

@@ -49,7 +49,7 @@ func tag(k, v *string) types.Tag      { return types.Tag{Key: k, Value: v} }
 func pair(t types.Tag) (k, v *string) { return t.Key, t.Value }
 
 // createSecret uses the operation's unique ID (Call.Mark) as the ID of the secret's first version. Each retry generates a different secret
-// value. The first request to arrive wins, because the name is taken from then on.
+// value. The secret keeps the value from the first request that arrives, because later requests find the name taken.
 func createSecret(ctx context.Context, c *call) (string, error) {
 	value, err := value(ctx, c)
 	if err != nil {

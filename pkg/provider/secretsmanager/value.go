@@ -35,7 +35,7 @@ func value(ctx context.Context, c *call) (*string, error) {
 	}
 	if template != "" {
 		if _, err := complete(template, key, ""); err != nil {
-			return nil, err // Fail before requesting a password.
+			return nil, err // Reject an invalid SecretStringTemplate before requesting a password.
 		}
 	}
 	out, err := c.Client.GetRandomPassword(ctx, &in)

@@ -12,8 +12,9 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/provider/direct/directtest"
 )
 
-// Recorded check: network-acl-entry-create-duplicate-delete. Creating a duplicate entry would succeed. Two resources would then share the
-// entry, and deleting either resource would delete it.
+// Recorded check: network-acl-entry-create-duplicate-delete. (Each "Recorded check" in this file is a check in
+// aws/aws-emulator-evaluation-suite.) Creating a duplicate entry would succeed. Two resources would then share the entry, and deleting
+// either resource would delete it.
 func TestAnEqualEntryOfANetworkACLIsNotTakenOver(t *testing.T) {
 	req := provider.Request{Type: "AWS::EC2::NetworkAclEntry", Properties: directtest.Object(
 		`{"NetworkAclId": "acl", "RuleNumber": 100, "Protocol": -1, "RuleAction": "ALLOW", "CidrBlock": "10.0.0.1/8"}`)}

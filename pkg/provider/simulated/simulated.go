@@ -48,7 +48,7 @@ func (d *Direct) Create(ctx context.Context, req provider.Request) (provider.Pro
 	return d.progress(ctx, req, ev, 0, err)
 }
 
-// waiting returns a client with the request's wait mode.
+// waiting returns a copy of the sandbox's client, with FullWait set according to the request's wait mode.
 func (d *Direct) waiting(req provider.Request) *sandbox.Client {
 	c := *d.Client(req.Account, req.Region)
 	c.FullWait = req.Wait == provider.WaitFull

@@ -80,7 +80,8 @@ func createSubscription(ctx context.Context, c *call) (string, error) {
 	return *out.SubscriptionArn, nil
 }
 
-// findSubscription does not find an unconfirmed subscription. Subscribing again returns its ARN and resends the confirmation request.
+// findSubscription looks up a subscription by topic, protocol and endpoint. It can't find an unconfirmed subscription. The create then
+// subscribes again, which returns the existing subscription's ARN and resends the confirmation request.
 func findSubscription(ctx context.Context, c *call) (direct.Found, error) {
 	topicARN := c.Text("TopicArn")
 	arns, err := subscribed(ctx, c, topicARN, at(topicARN))

@@ -38,7 +38,8 @@ var loggedProtocols = map[string]string{
 // loggingFields are the fields of DeliveryStatusLogging. An attribute's name is the protocol's prefix followed by the field.
 var loggingFields = []string{"SuccessFeedbackRoleArn", "SuccessFeedbackSampleRate", "FailureFeedbackRoleArn"}
 
-// topic checks that the name is free before a create, because CreateTopic also succeeds for an existing topic.
+// topic returns the provider for topics. It checks that the name is unused before a create, because CreateTopic also succeeds for an
+// existing topic.
 func topic() direct.Kind[*sns.Client] {
 	return direct.Kind[*sns.Client]{
 		Type: "AWS::SNS::Topic", Identity: direct.ByName, LookFirst: true,
@@ -62,7 +63,7 @@ func createTopic(ctx context.Context, c *call) (string, error) {
 	if err != nil {
 		return "", err
 	}
-	if c.Text("FifoTopic") == "true" { // A standard topic does not have this attribute.
+	if c.Text("FifoTopic") == "true" { // Send FifoTopic only if it is true, because a standard topic does not have this attribute.
 		attributes["FifoTopic"] = "true"
 	}
 	in := sns.CreateTopicInput{Name: aws.String(c.Text("TopicName")), Attributes: attributes, Tags: direct.TagList(c.Tags(), tag)}
@@ -78,7 +79,8 @@ func createTopic(ctx context.Context, c *call) (string, error) {
 	return *out.TopicArn, nil
 }
 
-// taken recognizes the error for a resource that exists with different settings. SNS has no specific code for it.
+// taken converts the error for a resource that exists with different settings to KindAlreadyExists. It checks the message, because SNS has
+// no specific code for this error.
 func taken(err error, what string) error {
 	invalid, ok := errors.AsType[*types.InvalidParameterException](err)
 	if ok && strings.Contains(strings.ToLower(invalid.ErrorMessage()), "already exists with different") {
@@ -288,7 +290,8 @@ func loggingModel(attributes map[string]string) []any {
 				logging[field] = v
 			}
 		}
-		if len(logging) > 1 || len(logging) == 1 && logging["SuccessFeedbackSampleRate"] != "0" { // A sample rate of 0 remains after logging is removed.
+		// Skip a protocol that has only a sample rate of 0, because that value remains after logging is removed.
+		if len(logging) > 1 || len(logging) == 1 && logging["SuccessFeedbackSampleRate"] != "0" {
 			logging["Protocol"] = protocol
 			out = append(out, logging)
 		}

@@ -32,7 +32,7 @@ var queueAttributes = map[string]any{
 
 func queue() direct.Kind[*sqs.Client] {
 	defaults := maps.Clone(queueAttributes)
-	delete(defaults, "SqsManagedSseEnabled") // This default depends on KmsMasterKeyId.
+	delete(defaults, "SqsManagedSseEnabled") // SqsManagedSseEnabled has no fixed default, because its default depends on KmsMasterKeyId.
 	return direct.Kind[*sqs.Client]{
 		Type: "AWS::SQS::Queue", Identity: direct.ByName, LookFirst: true,
 		CreateOnly: []string{"QueueName", "FifoQueue"},

@@ -80,8 +80,8 @@ func tagsOf(ctx context.Context, c *call, name string) (map[string]string, error
 	return direct.TagMap(out.TagList, func(t types.Tag) (k, v *string) { return t.Key, t.Value }), nil
 }
 
-// described lists the properties that only DescribeParameters returns. That call has a low rate limit, so it is made only if the template or
-// the state has one of them, or if the request has no properties.
+// described lists the properties that only DescribeParameters returns. That call has a low rate limit, so a read makes it only if the
+// template or the state has one of these properties. A read that is given no properties at all also makes the call.
 var described = []string{"AllowedPattern", "Description", "Policies", "Tier"}
 
 func readParameter(ctx context.Context, c *call) (direct.Live, error) {

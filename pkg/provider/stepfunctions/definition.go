@@ -92,8 +92,9 @@ var objectErrors = map[string]provider.Kind{
 	"NoSuchBucket": provider.KindNotFound, "NoSuchKey": provider.KindNotFound, "NoSuchVersion": provider.KindNotFound,
 }
 
-// readDefinition reports the live definition in the form that the template or the state uses. A definition in S3 is assumed to match, because
-// downloading the object on every read would show nothing about the state machine.
+// readDefinition reports the live definition in the form that the template or the state uses. If the template refers to a definition in S3,
+// the live definition is assumed to match. Comparing them would take a download on every read, and the object's current content does not
+// show whether the state machine has changed.
 func readDefinition(c *call, live string, properties map[string]any) {
 	recorded := map[string]any{}
 	for _, name := range definitionProperties {

@@ -12,8 +12,8 @@ import (
 
 var configurations = []string{"EncryptionConfiguration", "LoggingConfiguration", "TracingConfiguration"}
 
-// stateMachine uses its ARN as its physical ID. A create checks the name first, because CreateStateMachine also succeeds for an existing state
-// machine with the same definition.
+// stateMachine returns the provider for state machines. The physical ID is the ARN. A create checks the name first, because
+// CreateStateMachine also succeeds for an existing state machine with the same definition.
 func stateMachine() direct.Kind[clients] {
 	return direct.Kind[clients]{
 		Type: "AWS::StepFunctions::StateMachine", Identity: direct.ByName, LookFirst: true,
@@ -103,7 +103,7 @@ func readStateMachine(ctx context.Context, c *call) (direct.Live, error) {
 	properties["Tags"] = direct.TagModel(tags)
 	revision := aws.ToString(out.RevisionId)
 	if revision == "" {
-		// This is the name of the first revision.
+		// Step Functions returns no revision ID for the first revision, and refers to that revision as "INITIAL".
 		// https://docs.aws.amazon.com/step-functions/latest/apireference/API_PublishStateMachineVersion.html
 		revision = "INITIAL"
 	}

@@ -1,6 +1,6 @@
 // Package waitcondition provisions AWS::CloudFormation::WaitCondition and WaitConditionHandle. Only CloudFormation offers a URL that anyone
-// can signal for twelve hours and that counts every signal. So each WaitConditionHandle is a small CloudFormation stack, slipway-wait-…, and
-// its wait conditions are resources of that stack.
+// can signal for twelve hours and that counts every signal. The provider therefore creates a small CloudFormation stack, named
+// slipway-wait-…, for each WaitConditionHandle. The wait conditions that use the handle are resources of that stack.
 package waitcondition
 
 import (
@@ -38,7 +38,7 @@ const (
 
 var stackName = lazy.Regexp(stackPrefix + `[0-9a-f]{32}`)
 
-// waitConditionHandle uses its presigned URL as its physical ID.
+// waitConditionHandle returns the provider for wait condition handles. The physical ID is the handle's presigned URL.
 func waitConditionHandle() kind {
 	own := func(ctx context.Context, c *call) (*types.Stack, error) { return stackOf(ctx, c, c.PhysicalID) }
 	return kind{

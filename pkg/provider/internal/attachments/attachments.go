@@ -62,7 +62,7 @@ func Exists(what string) error {
 	}
 }
 
-// Kind returns the provider of the type.
+// Kind builds the direct.Kind that provisions the type.
 func (s Set[C]) Kind() direct.Kind[C] {
 	k := direct.Kind[C]{
 		Type: s.Type, Identity: direct.ByName, LookFirst: true, Unmarkable: true, Deadline: 10 * time.Minute,

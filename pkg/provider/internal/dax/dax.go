@@ -122,8 +122,8 @@ func put(ctx context.Context, c *call) error {
 	return direct.Err(direct.Submit(ctx, c.Client.UpdateCluster, &dax.UpdateClusterInput{ClusterName: &c.PhysicalID}, values, nil))
 }
 
-// scale adds or removes nodes. If the template adds or removes exactly one Availability Zone entry per affected node, those entries
-// determine where nodes are added or removed. This facet runs first, so nothing has changed yet if it rejects the update.
+// scale adds or removes nodes. If AvailabilityZones gains or loses as many entries as the cluster gains or loses nodes, those entries
+// determine the zones of the affected nodes. This facet runs first, so nothing has changed yet if it rejects the update.
 func scale(ctx context.Context, c *call) error {
 	want, err := strconv.ParseInt(c.Text("ReplicationFactor"), 10, 32)
 	if err != nil {

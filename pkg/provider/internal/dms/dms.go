@@ -42,7 +42,8 @@ var errorKinds = direct.Codes(map[provider.Kind]string{
 var settings = strings.Fields(`AllocatedStorage AutoMinorVersionUpgrade EngineVersion MultiAZ NetworkType PreferredMaintenanceWindow
 	ReplicationInstanceClass ReplicationInstanceIdentifier VpcSecurityGroupIds`)
 
-// replicationInstance uses the ARN as the physical ID, because an update can rename the instance.
+// replicationInstance returns the provider for replication instances. The physical ID is the ARN, because an update can rename the
+// instance.
 func replicationInstance() direct.Kind[*dms.Client] {
 	fixed := strings.Fields("AvailabilityZone DnsNameServers KmsKeyId PubliclyAccessible ReplicationSubnetGroupIdentifier ResourceIdentifier")
 	return direct.Kind[*dms.Client]{
@@ -154,7 +155,7 @@ func read(ctx context.Context, c *call) (direct.Live, error) {
 	if strings.EqualFold(direct.Text(c.Known(identifier)), aws.ToString(live.ReplicationInstanceIdentifier)) {
 		model.Properties[identifier] = c.Known(identifier)
 	}
-	// The schema declares the two IP address attributes as strings, not as lists.
+	// The IP addresses are joined with commas, because the schema declares both attributes as strings, not as lists.
 	model.Attributes = map[string]any{
 		"Id":                                    c.PhysicalID,
 		"ReplicationInstanceArn":                c.PhysicalID,

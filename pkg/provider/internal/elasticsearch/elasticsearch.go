@@ -114,11 +114,11 @@ func stable(ctx context.Context, c *call) (direct.Level, error) {
 	return direct.Settled, nil
 }
 
-// put sends the settings that differ. The service keeps settings that the request omits, so a removed access policy and removed logs are
-// turned off explicitly.
+// put sends the changed settings. The service keeps settings that the request omits. If the template has removed the access policy or a
+// log, put therefore turns it off explicitly.
 func put(ctx context.Context, c *call) error {
 	values := c.Changes(settings...)
-	// These can't be turned off again, so a rollback leaves them on.
+	// These security options can't be turned off again, so a rollback leaves them on.
 	for _, name := range []string{"AdvancedSecurityOptions", "EncryptionAtRestOptions", "NodeToNodeEncryptionOptions"} {
 		if c.Undoing && direct.Text(direct.Dig(c.Previous[name], "Enabled")) == "true" && direct.Text(direct.Dig(values[name], "Enabled")) != "true" {
 			delete(values, name)

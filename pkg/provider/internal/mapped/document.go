@@ -69,11 +69,11 @@ func Unhandled(properties, why string) map[string]string {
 // Templates maps names to strings with these placeholders:
 //
 //	{id} {0} {1} {2}                      the physical ID, and its parts between "|"
-//	{Name} {Input/Name}                   a property, as desired or recorded
-//	{.name}                               a field of the service's description
-//	{partition} {region} {account} {dns}  where the resource is
-//	{arn:service}                         an ARN up to the account
-//	{a,b}                                 the first that has a value
+//	{Name} {Input/Name}                   a property, from the template or else from the state
+//	{.name}                               a field of the resource, as the service describes it
+//	{partition} {region} {account} {dns}  the resource's partition, region, account and URL suffix
+//	{arn:service}                         the ARN prefix arn:{partition}:service:{region}:{account}
+//	{a,b}                                 the first of these placeholders that has a value
 //
 // A string is omitted if one of its placeholders has no value.
 type Templates map[string]string

@@ -89,8 +89,8 @@ func Wanted(c *Call, properties string) bool {
 	return c.AsksAny(strings.Fields(properties)...)
 }
 
-// Also is a helper for reading a property that needs an extra API call. If Wanted is true for the property, the helper calls the
-// operation, and copies the value at the given path of the response into the `described` document.
+// Also reads a property that needs an extra API call, unless Wanted is false for the property. It calls the operation, and copies the value
+// at the given path of the response into the `described` document.
 func (r *Resource) Also(ctx context.Context, c *Call, described Doc, property, operation, path string) error {
 	if !Wanted(c, property) {
 		return nil

@@ -15,8 +15,8 @@ import (
 type Tagging struct {
 	// Property is the template's tag property. The default is "Tags".
 	Property string
-	// At is the path of the tags in the response of the Get operation. If Get is empty, the path applies to the result of Describe. Listed is
-	// true if the items that Resource.List returns also include the tags.
+	// Get is the API operation that reads the tags, and At is the path of the tags in its response. If Get is empty, At applies to the
+	// result of Describe. Listed is true if the items that Resource.List returns also include the tags.
 	Get, At string
 	Listed  bool
 	// Add and Remove are the operations that add and remove tags. If they are empty, the type provides its own facet for tags.

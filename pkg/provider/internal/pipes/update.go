@@ -24,7 +24,7 @@ func sending(_ context.Context, c *call, in doc) error {
 	if c.Changed("SourceParameters") {
 		in["SourceParameters"] = parameters(c, "Source")
 	}
-	// A stage's parameters depend on the kind of resource that the stage uses, so the resource and the parameters are sent together.
+	// Send the ARN of the enrichment or target together with its parameters, because the valid parameters depend on the kind of resource.
 	for _, stage := range []string{"Enrichment", "Target"} {
 		if !c.Changed(stage) && !c.Changed(stage+"Parameters") {
 			continue
@@ -47,7 +47,9 @@ func parameters(c *call, stage string) doc {
 		case name == "InputTemplate":
 			mapped.Default(fields, name, "")
 		case resourceKind(mapped.Text(c.Previous, stage)) == resourceKind(c.Text(stage)):
-			mapped.Default(fields, name, doc{}) // Clear the field. The service accepts it only for the same kind of resource.
+			// Clear the removed field by sending an empty object. The service accepts the field only if the stage still uses the same kind
+			// of resource.
+			mapped.Default(fields, name, doc{})
 		}
 	}
 	for name, value := range fields {

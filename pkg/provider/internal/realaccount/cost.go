@@ -35,7 +35,7 @@ func price(typeName string) float64 {
 	return cmp.Or(hourly[name], hourly[service], 1)
 }
 
-// cost assumes that each resource is billed for a whole hour.
+// cost estimates what the cases cost in US dollars. It assumes that each resource is billed for a whole hour.
 func cost(cases []Case) float64 {
 	sum := 0.0
 	for _, c := range cases {

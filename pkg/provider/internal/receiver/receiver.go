@@ -39,7 +39,8 @@ const (
 	turnTimeout = 12 * time.Hour
 )
 
-// The phases of an operation, in their order. A delete changes the receiver last, and only a create waits for signals.
+// These are the phases of an operation, in order. A delete reverses the first two, and changes the receiver after the resource. Only a
+// create waits for signals.
 const (
 	phaseReceiver = "receiver"
 	phaseResource = "resource"

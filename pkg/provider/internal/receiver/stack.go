@@ -16,7 +16,8 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/provider/direct"
 )
 
-// The stack's tag, description and anchor resource are the same as in cdkd, so that each tool recognizes the other's receiver.
+// The stack's tag, description and anchor are the same as in cdkd, so that each tool recognizes the other's receiver. The anchor is a
+// placeholder resource that is created with the stack.
 const (
 	tagKey      = "cdkd:signal-receiver"
 	description = "cdkd signal receiver: answers cfn-signal / cfn-init for the cdkd stack of the same name (do not edit)"
@@ -26,7 +27,7 @@ const (
 const (
 	metadataType = "AWS::CloudFormation::WaitConditionHandle"
 	waiterType   = "AWS::CloudFormation::WaitCondition"
-	// markKey is the Metadata key under which a resource of the receiver stack stores its mark struct.
+	// markKey is the Metadata key under which each entry of the receiver stack stores a value of type mark.
 	markKey = "Slipway"
 )
 
