@@ -32,7 +32,7 @@ type Approval struct {
 	// When lists the kinds of plans that need approval: "destructive", "broadening" (IAM or security group changes that may grant more
 	// access), or both. If the list is empty, every change needs approval.
 	When []string `json:"when,omitempty"`
-	// Expires is how long a run waits for the approval, such as "4h". The default is 24 hours, and the maximum 168.
+	// Expires is how long a run waits for the approval, such as "4h". The default is 24 hours, and the maximum is 168 hours.
 	Expires string `json:"expires,omitempty"`
 	// TrustSessionNames treats different sessions of the same role as different principals. Set it only if the role's users can't choose their
 	// session names.

@@ -22,7 +22,7 @@ func RolloutKey(who, id string) string {
 }
 
 // Grant holds the permissions that the policy currently gives to the sender of a rollout message. A rollout keeps running long after the
-// message was sent, so it checks the policy again before each action. A denial is returned as diag.Diagnostics.
+// message was sent, so the rollout checks the policy again before each action. A denial is returned as diag.Diagnostics.
 type Grant struct{ a admitting }
 
 // Grant returns the permissions of the principal who uploaded the message at key. It fails if the policy has no rule for that principal.
@@ -94,8 +94,8 @@ func (g *Grant) Function(arn, account, role string) (run.Role, error) {
 	return run.Role{}, g.denied("none of your rules has " + clip(arn) + " among its functions, and a role of its account")
 }
 
-// Request builds a run's request as if the sender had submitted it. The assembly and the stacks come from s. The command and the
-// parameters come from sub. Environment-agnostic stacks are deployed to the given account.
+// Request builds a run's request as if the sender had submitted it. The assembly and the stacks come from the Submission, and the command
+// and the parameters come from the run.Submission. Environment-agnostic stacks are deployed to the given account.
 func (g *Grant) Request(ctx context.Context, s Submission, sub run.Submission, account string) (run.Request, error) {
 	a := g.a
 	a.runID = s.RunID

@@ -5,15 +5,16 @@
 // is stored as slipway/policy.json in the state bucket, and callers have no access to that bucket. The content of an upload can only
 // narrow these permissions.
 //
-//	the caller                                     the control plane
-//	pack the assembly ──> uploads/{who}/assemblies/{digest}.zip
-//	layers of images ───> uploads/{who}/images/sha256/{digest}
-//	what is to be done ─> uploads/{who}/submissions/{run id}.json
-//	start execution ────> {"runId", "command", "upload": {"key"}}
-//	                                                Admit upload: submission, policy, archive, verified;
-//	                                                  templates, secrets into the vault, request.json
-//	                                                Open run, waves, …
-//	read the plan, the outputs <─────────────────── uploads/{who}/reports/{run id}.json
+// A run goes through these steps:
+//
+//  1. The caller uploads the packed assembly to uploads/{who}/assemblies/{digest}.zip, and the layers of its images to
+//     uploads/{who}/images/sha256/{digest}.
+//  2. The caller uploads a Submission, which describes the command, to uploads/{who}/submissions/{run id}.json.
+//  3. The caller starts an execution with the input {"runId", "command", "upload": {"key"}}.
+//  4. In the state "Admit upload", the control plane verifies the submission and the archive, and checks them against the policy. It
+//     stores the templates and request.json, and puts the secrets into the vault.
+//  5. The control plane opens the run and executes its waves.
+//  6. The caller reads the plan and the outputs from uploads/{who}/reports/{run id}.json.
 package admission
 
 import (

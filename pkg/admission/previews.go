@@ -61,8 +61,9 @@ func (a Ask) previewConditions() []condition {
 	return []condition{{func(r Rule) bool { return r.Previews == nil }, "it is only for previews", none + describeCommand(a) + " outside a preview"}}
 }
 
-// admitGroup checks the side effects of a deploy against the policy. For each stack that the deploy prunes, a rule must allow destroying
-// that stack. A deploy also extends the lifetime of all stacks in its preview, so the caller needs a rule for each of those stacks.
+// admitGroup checks the side effects of a deploy against the policy. For each stack that the deploy prunes (removes from its group), a rule
+// must allow destroying that stack. A deploy also extends the lifetime of all stacks in its preview, so the caller needs a rule for each of
+// those stacks.
 func (a *admitting) admitGroup(ctx context.Context, req *run.Request) error {
 	group := req.Options.Group
 	if group.Name == "" || !(run.Submission{Command: req.Command, Of: req.Of}).Deploys() {

@@ -27,7 +27,7 @@ func (*Desk) Handles(command runlog.Command) bool {
 	return command == tasks.Approve || command == tasks.StateList || command == tasks.StackView || command == tasks.Audit
 }
 
-// Answer implements run.Queries. A query is handled as a run, and the response is stored as that run's task report.
+// Answer implements run.Queries. A query has a run ID, and its response is stored in the Task field of that run's Report.
 func (d *Desk) Answer(ctx context.Context, runID string, command runlog.Command, ref run.UploadRef) (changed string, err error) {
 	a, sub, err := d.query(ctx, runID, command, ref)
 	if err != nil {

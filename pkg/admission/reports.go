@@ -61,7 +61,7 @@ func (r *Reports) Deployed(ctx context.Context, req run.Request, runID string, o
 	return r.write(ctx, req, Report{RunID: runID, Outputs: outputs})
 }
 
-// Finished writes the report of a task.
+// Finished writes the result of a task, such as a command that operates on a stack's state, as a Report for the caller.
 func (r *Reports) Finished(ctx context.Context, req run.Request, report request.TaskReport) error {
 	return r.write(ctx, req, Report{RunID: req.RunID, Task: report})
 }

@@ -113,7 +113,8 @@ func (a *admitting) reviewable(req run.Request, asked approval.Request) (mine []
 			mine = append(mine, s)
 		}
 	}
-	// A task's report can't be split by stack, so its reviewer must be allowed to review all of the stacks.
+	// The report of a task, such as a state command, can't be split by stack. Its reviewer must therefore be allowed to review all of the
+	// stacks.
 	if len(mine) == 0 || len(asked.Task.Body) > 0 && len(mine) < len(asked.Stacks) {
 		return nil, refusal("you may not review run "+req.RunID, why, "Ask an approver whom the admission policy names.")
 	}

@@ -11,8 +11,8 @@ import (
 
 var roleName = lazy.Regexp(`^([\w+=,.@-]+/)*[\w+=,.@-]{1,64}$`)
 
-// expandRoles expands each role that is specified by name into one role per account of the rule. Wildcards in the accounts are then an
-// error, because anybody could create a role with that name in their own account and receive the external ID.
+// expandRoles expands each role that is specified by name into one role per account of the rule. A rule with such a role must not have
+// wildcards in its accounts, because anybody could create a role with that name in their own account and receive the external ID.
 func (r *Rule) expandRoles() error {
 	if !slices.ContainsFunc(r.Roles, func(role Role) bool { return role.Name != "" }) {
 		return nil

@@ -82,7 +82,7 @@ type Submission struct {
 	Protocol int `json:"protocol,omitempty"`
 	// Commit is the git commit of the app, for the audit trail.
 	Commit string `json:"commit,omitempty"`
-	// ShowPlan asks the deploy to report the plan that it computes. It applies when PlanRun is not set.
+	// ShowPlan asks the deploy to report the plan that it computes. It applies only if the deploy is not bound to an earlier plan run.
 	ShowPlan bool `json:"showPlan,omitempty"`
 	// Decision is the input of tasks.Approve, Search is the input of tasks.Audit, and View is the input of tasks.StackView.
 	Decision *approval.Decision `json:"decision,omitempty"`

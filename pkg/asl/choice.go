@@ -72,7 +72,7 @@ func (c comparison) holds(data any, context func() any) (bool, error) {
 	return c.match(v), nil
 }
 
-// missingVariable reports that the variable of a comparison does not exist. The message is that of Step Functions.
+// missingVariable reports that the variable of a comparison does not exist. Its message is the same as in Step Functions.
 type missingVariable struct{ path string }
 
 func (e *missingVariable) Error() string {

@@ -133,7 +133,7 @@ func typeName(v any) string {
 	return t.Name()
 }
 
-// APIError is an error from StartExecution or another API call, with Step Functions' code for it
+// APIError is an error from StartExecution or another API call. It has the error code that Step Functions would return
 // (https://docs.aws.amazon.com/step-functions/latest/apireference/API_StartExecution.html#API_StartExecution_Errors).
 type APIError struct {
 	// Code is one of the Code constants.

@@ -85,7 +85,8 @@ func mustLoad(t testing.TB, definition string) *asl.Machine {
 	return m
 }
 
-// newExecutor returns an executor whose sleeps return immediately. Timeouts fire only inside a synctest bubble.
+// newExecutor returns an executor whose sleeps return immediately. Its timeouts use the real clock, so a test that needs a timeout to fire
+// must run in a synctest bubble.
 func newExecutor(t testing.TB, f asl.Functions, machines map[string]*asl.Machine) *asl.Executor {
 	e := &asl.Executor{
 		Machines: machines, Functions: f, Store: asl.NewMemoryStore(), Holder: "test",

@@ -27,7 +27,7 @@ type step struct {
 	isIndex bool
 }
 
-// parsePath reads a reference path. The grammar of names and quotes is RFC 9535's.
+// parsePath reads a reference path. Field names and quoting follow the grammar of RFC 9535.
 func parsePath(text string) (path, error) {
 	p := path{text: text}
 	query := text
@@ -127,8 +127,8 @@ func (c *conflict) Error() string {
 	return fmt.Sprintf("Unable to apply ReferencePath %s to input %s", c.path, input)
 }
 
-// set returns a copy of v with value at the path, and creates missing intermediate objects. It returns a *conflict if an intermediate value
-// is not an object, or if the path has an array index. The loader rejects indexes in paths that are written to.
+// set returns a copy of v that has the given value at the path. It creates missing intermediate objects. It returns a *conflict if an
+// intermediate value is not an object, or if the path has an array index. The loader rejects indexes in paths that are written to.
 func (p path) set(v, value any) (any, error) { return p.setAt(v, p.steps, value) }
 
 func (p path) setAt(v any, steps []step, value any) (any, error) {

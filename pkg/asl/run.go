@@ -164,7 +164,7 @@ type item struct {
 	value any
 }
 
-// walk runs the states of a scope from its start to its end and returns the output and the last event.
+// walk runs the states of a scope from its start to its end. It returns the output and the ID of the last event.
 func (r *run) walk(ctx context.Context, sc *scope, in doc, last int64, it *item) (doc, int64, error) {
 	for name := sc.startAt; ; {
 		v := &visit{run: r, ctx: ctx, state: sc.states[name], raw: in, last: last, item: it}

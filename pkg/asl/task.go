@@ -169,7 +169,7 @@ func (v *visit) startExecutionSync(of TaskDetails, arguments map[string]any) (an
 	case e.base.Err() != nil:
 		return nil, ErrClosed
 	case v.ctx.Err() == nil && ctx.Err() == nil && !errors.Is(err, errHistoryFull):
-		// The store is unavailable. The child execution continues, and a retry finds it.
+		// The store is unavailable. The child execution keeps running, and a retry of this task finds that execution.
 		return nil, v.serviceFailure(err)
 	}
 	if _, stopErr := e.Stop(e.base, child.ARN, "", ""); stopErr != nil && v.ctx.Err() == nil {

@@ -19,8 +19,9 @@ func (a *Assembly) AssignAccount(account string) {
 	}
 }
 
-// DependsOnAmong returns the names in DependsOn, for a deploy that includes only the selected stacks. It omits an unselected dependency
-// that has the same name as a selected stack in another account or region. The deploy would otherwise wait for the wrong stack.
+// DependsOnAmong returns the names in DependsOn, adjusted for a deploy of only the selected stacks. A dependency that is not selected may
+// have the same name as a selected stack in another account or region. Such a name is omitted, because the deploy would otherwise wait for
+// the wrong stack.
 func (s *Stack) DependsOnAmong(selected []*Stack) []string {
 	return slices.DeleteFunc(slices.Clone(s.DependsOn), func(name string) bool {
 		named := slices.DeleteFunc(slices.Clone(selected), func(other *Stack) bool { return other.Name != name })
@@ -31,9 +32,10 @@ func (s *Stack) DependsOnAmong(selected []*Stack) []string {
 	})
 }
 
-// InOneAccount resolves a literal name that may match several stacks. The candidates are the stacks whose name, path or artifact ID equals
-// that name. If they are all in one account, they are all returned. Otherwise InOneAccount returns the stack that matches by path or ID,
-// or an error that lists the candidates. The home parameter is the default account for stacks that don't specify one.
+// InOneAccount resolves a literal name that may match several stacks. The caller passes the candidates, which are the stacks whose name,
+// path or artifact ID equals that name. If they are all in one account, they are all returned. Otherwise InOneAccount returns the stack
+// that matches by path or ID, or an error that lists the candidates. The home parameter is the default account for stacks that don't
+// specify one.
 func InOneAccount(name string, matches []*Stack, home string) ([]*Stack, error) {
 	account := func(s *Stack) string { return cmp.Or(s.Account, home) }
 	if !slices.ContainsFunc(matches, func(s *Stack) bool { return account(s) != account(matches[0]) }) {

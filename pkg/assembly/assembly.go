@@ -93,8 +93,8 @@ type Asset struct {
 	ID          string
 	Kind        AssetKind
 	DisplayName string
-	// Path is the absolute path of the source: a file, or a directory to zip. For an image it is the build directory or the image
-	// archive. For a file that a command generates, it is the file's location in an upload.
+	// Path is the absolute path of the source: a file, or a directory to zip. For an image it is the build directory or the image archive.
+	// For a file that a command generates, it is the location inside the assembly at which the file is stored for an upload.
 	Path string
 	// Packaging is "file" or "zip".
 	Packaging    string

@@ -24,7 +24,7 @@ const SchemaVersion = 55
 // ManifestFile is the name of the manifest inside a cloud assembly.
 const ManifestFile = "manifest.json"
 
-// The artifact types that matter here. Others (cdk:tree, cdk:feature-flag-report) describe the app, not the
+// These are the artifact types that this package reads. Other types (cdk:tree, cdk:feature-flag-report) describe the app, not the
 // deployment, and are skipped.
 const (
 	typeStack    = "aws:cloudformation:stack"

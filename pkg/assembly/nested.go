@@ -8,8 +8,8 @@ import (
 	"strings"
 )
 
-// Nested finds the templates of the stacks inside a nested stack of s, and returns their paths by logical ID. The path and body parameters
-// are the location and content of the nested stack's own template. Like Read, Nested fails if a template is missing or outside the
+// Nested takes the path and the content of a nested stack's template, where s is the root stack. It finds the stacks that this template
+// nests in turn, and returns the paths of their templates by logical ID. Like Read, Nested fails if a template is missing or outside the
 // assembly.
 func (a *Assembly) Nested(s *Stack, path string, body []byte) (map[string]string, error) {
 	r := reader{root: a.Dir, files: a.files}

@@ -135,7 +135,7 @@ func stackName(id string, a *artifact) string {
 	return cmp.Or(a.Properties.StackName, id)
 }
 
-// stack reads one stack artifact: template, assets, annotations.
+// stack reads one stack artifact, including its template, assets and annotations.
 func (r *reader) stack(dir, id string, a *artifact, byID map[string]*artifact) (*Stack, error) {
 	s := &Stack{
 		ID:                    id,

@@ -14,7 +14,7 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/template"
 )
 
-// ReadTemplate reads a template of the assembly by its absolute path, as JSON in UTF-8 like Stack.Template.
+// ReadTemplate reads a template of the assembly by its absolute path. Like Stack.Template, the result is JSON in UTF-8.
 func (a *Assembly) ReadTemplate(path string) ([]byte, error) { return a.files.template(path) }
 
 func (r *reader) readTemplate(path string) ([]byte, error) {
@@ -55,7 +55,8 @@ func (f files) template(path string) ([]byte, error) {
 	return b, nil
 }
 
-// isYAML decides by the file extension whether a template is YAML, or by its first character if the extension is unknown.
+// isYAML reports whether a template is YAML, according to its file extension. If the extension is unknown, the template counts as YAML
+// unless it starts with "{".
 func isYAML(path string, text []byte) bool {
 	switch strings.ToLower(filepath.Ext(path)) {
 	case ".yaml", ".yml":

@@ -52,7 +52,7 @@ const (
 	Published Status = "published"
 	// Present means that every destination already had the object. Keys contain the content hash, so the content is the same.
 	Present Status = "present"
-	// Skipped means that the source is missing and the MissingSource setting allows skipping the asset. Outcome.Reason has the details.
+	// Skipped means that the source is missing and Publisher.Missing is SkipMissing. Outcome.Reason has the details.
 	Skipped Status = "skipped"
 )
 

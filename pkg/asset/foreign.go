@@ -25,8 +25,8 @@ func ForeignOf(ctx context.Context) Foreign {
 	return f
 }
 
-// To returns the context and the environment for requests to a destination. The destination's account is taken from the publishing role.
-// The role does not need to be assumed if that account is the stack's own.
+// To returns the context and the environment for requests to a destination. The destination's account is taken from the ARN of its
+// publishing role. If that is the stack's own account, the role does not need to be assumed, and the context is returned unchanged.
 func To(ctx context.Context, d assembly.Destination, env Env) (context.Context, Env, error) {
 	if d.AssumeRoleARN == "" {
 		return ctx, env, nil

@@ -13,9 +13,9 @@ import (
 // it already exists.
 const smallSource = 1 << 20
 
-// createSmall publishes a small asset with one conditional request. If ok is false, the caller falls back to checking for the asset before
-// uploading it, and reports any error from that attempt. The fallback lets a role with read-only access succeed if the asset already
-// exists.
+// createSmall publishes a small asset with one conditional request. It returns false if the asset does not qualify or the request fails.
+// The caller then falls back to checking for the asset before uploading it, and reports only the errors of that fallback. The fallback lets
+// a role with read-only access succeed if the asset already exists.
 func (p *Publisher) createSmall(ctx context.Context, a assembly.Asset, env Env) (_ Outcome, ok bool) {
 	if p.Create == nil || p.Source != nil || Made(a) || len(a.Destinations) != 1 || !isSmall(a.Path) {
 		return Outcome{}, false

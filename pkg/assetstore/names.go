@@ -40,7 +40,7 @@ func (s Storage) Targets(account, region string) []asset.Target {
 }
 
 // HowToCreate returns a sentence that tells the user how to create a missing target. Set redirected to true if the deploy would use
-// Slipway's own asset storage instead of the CDK's. A --direct deploy does so in the account that owns the state bucket.
+// Slipway's own asset storage instead of the CDK's. A --direct deploy uses Slipway's own storage in the account that owns the state bucket.
 func HowToCreate(t asset.Target, redirected bool) string {
 	is := func(s Storage) bool { return t.Bucket == s.Bucket || t.Repository == s.Repository }
 	qualifier, _, _ := strings.Cut(strings.TrimPrefix(cmp.Or(t.Bucket, t.Repository), "cdk-"), "-")

@@ -143,8 +143,8 @@ func inName(b byte) bool {
 	return b >= 'a' && b <= 'z' || b >= 'A' && b <= 'Z' || b >= '0' && b <= '9' || b == '-' || b == '_'
 }
 
-// left returns a reference that was not redirected, or "". Such a reference starts with the rule's prefix, but does not continue with a
-// complete account and region.
+// left searches a template's text for a reference that was not redirected, and returns "" if there is none. Such a reference starts with
+// the rule's prefix, but does not continue with a complete account and region.
 func (r rule) left(text string) string {
 	for from := 0; ; {
 		i := strings.Index(text[from:], r.prefix)

@@ -28,7 +28,7 @@ func StateBucket(name, region, account string) Bucket {
 	return Bucket{Name: name, Region: region, Account: account, Versioned: b.Versioned, Expires: b.Expires, Days: b.Days}
 }
 
-// AssetBucket returns the configuration of the bucket with the function code of a region's control planes.
+// AssetBucket returns the configuration of the bucket that holds the Lambda function code for all control planes in a region.
 func AssetBucket(account, region string) Bucket {
 	return Bucket{Name: "slipway-assets-" + account + "-" + region, Region: region, Account: account}
 }

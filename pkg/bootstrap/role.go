@@ -69,7 +69,8 @@ type ExecutionRole struct {
 	Standby *installed.Standby
 }
 
-// Stack returns the role's stack. The role trusts the function roles of the control plane, whose stack has the given name.
+// Stack returns the role's stack. The role trusts the roles of the control plane's Lambda functions. The argument is the name of the
+// control plane's stack.
 func (r ExecutionRole) Stack(planeStack string) (*assembly.Stack, error) {
 	var trusted []any
 	for _, output := range []string{"PlannerRoleArn", "ProvisionerRoleArn", "PublisherRoleArn", "JanitorRoleArn", "RolloutRoleArn"} {

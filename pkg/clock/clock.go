@@ -43,8 +43,8 @@ func (s Scaled) Wall(d time.Duration) time.Duration {
 	return min(d/200, 25*time.Millisecond)
 }
 
-// Span converts a simulated AWS duration to real time. Unlike Wall, it returns d unchanged if Speed is 0, because all elapsed time is then
-// spent on local processing.
+// Span converts a simulated AWS duration to real time. Unlike Wall, it returns d unchanged if Speed is 0, because no latency is simulated
+// at that speed, and all elapsed time is spent on local processing.
 func (s Scaled) Span(d time.Duration) time.Duration {
 	if s.Speed > 0 {
 		return s.Wall(d)

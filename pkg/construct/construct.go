@@ -65,7 +65,7 @@ func (o Origin) SourceIn(checkout fs.FS) string {
 	return o.Source
 }
 
-// nestedStack parses the construct path of a nested stack's resource. For the stack "A/B", that path is
+// nestedStack parses the construct path of an AWS::CloudFormation::Stack resource. For the nested stack "A/B", that resource's path is
 // "A/B.NestedStack/B.NestedStackResource".
 func nestedStack(resource string) (parent, name string, ok bool) {
 	dir, last := path.Split(resource)

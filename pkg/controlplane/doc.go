@@ -2,7 +2,7 @@
 // executions in Step Functions, and resources through Cloud Control. It has no engine logic of its own. Package local is its counterpart
 // for --local.
 //
-// The engine changes a stack under the execution role that the admission policy chose. The role may be in the control plane's account or
-// in another account. Without a role, the engine works only in the control plane's account. Every AWS client then rejects stacks that
-// belong to other accounts, so that no stack is deployed to the wrong account.
+// The engine changes a stack under the execution role that the admission policy chose. The role may be in the control plane's account or in
+// another account. If the policy gives no role, the engine uses the functions' own permissions in the control plane's account. Every AWS
+// client then rejects stacks that belong to other accounts, so that no stack is deployed to the wrong account.
 package controlplane

@@ -70,7 +70,7 @@ func (e executions) Start(ctx context.Context, name string, input []byte) error 
 // running. Recovery therefore waits for the lease to expire.
 func (executions) HolderAlive(context.Context, string) bool { return true }
 
-// Wake completes the task that waits for a token. It succeeds if no task is waiting any more.
+// Wake completes the Step Functions task that waits for the given task token. If the task is no longer waiting, Wake still returns nil.
 func (e executions) Wake(ctx context.Context, token string) error {
 	_, err := e.client.SendTaskSuccess(ctx, &sfn.SendTaskSuccessInput{TaskToken: &token, Output: aws.String("{}")})
 	if code := awscall.Code(err); code == "TaskTimedOut" || code == "TaskDoesNotExist" || code == "InvalidToken" {

@@ -29,8 +29,8 @@ const (
 	QueuedMetric    = "QueuedRuns"          // the number of runs waiting in the control plane's queue, emitted at each periodic maintenance sweep
 )
 
-// metrics writes metrics in CloudWatch's embedded format: a line of a function's log that CloudWatch reads numbers from
-// (https://docs.aws.amazon.com/AmazonCloudWatch/latest/monitoring/CloudWatch_Embedded_Metric_Format_Specification.html).
+// metrics writes metrics in CloudWatch's embedded metric format. Each metric is a line in the function's log, from which CloudWatch
+// extracts the value (https://docs.aws.amazon.com/AmazonCloudWatch/latest/monitoring/CloudWatch_Embedded_Metric_Format_Specification.html).
 type metrics struct {
 	out   io.Writer
 	plane string

@@ -31,8 +31,8 @@ var noticeTypes = map[runlog.EventType]string{
 	runlog.RunStarted: "Run Started", runlog.ApprovalRequested: "Approval Requested", runlog.RunFinished: "Run Finished",
 }
 
-// notifying is a run log that sends a notification to EventBridge when a run starts or ends. Until a run is closed, each retry appends the
-// run's final event again. A crash can therefore duplicate the notification, but never lose it.
+// notifying is a run log that sends a notification to EventBridge when a run starts or ends. Until a run is closed, each retried invocation
+// appends the run's final event again. A crash can therefore duplicate the notification, but never lose it.
 type notifying struct {
 	*dynamo.Store
 	bus bus

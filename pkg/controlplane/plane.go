@@ -43,8 +43,8 @@ func ForAssets(cfg aws.Config, env Environment, logger *slog.Logger) (*Plane, er
 	return p, nil
 }
 
-// ownRoleMacros is the advice for a stack that uses macros but has no execution role. The planner's own role may not run macros, because
-// the permission to create a change set allows running any macro in the account.
+// ownRoleMacros is the advice for a stack that uses macros but has no execution role. The planner's own role is not allowed to run macros,
+// because the permission to create a change set allows running any macro in the account.
 const ownRoleMacros = "Name an execution role for the stack in the control plane's policy, and allow it cloudformation:CreateChangeSet, DescribeChangeSet, GetTemplate and DeleteStack on stack/cdkd-macro-expand-*, and CreateChangeSet on transform/*: the functions' own roles may not run macros."
 
 func withoutProviders(cfg aws.Config, env Environment, logger *slog.Logger) (*Plane, *Accounts) {

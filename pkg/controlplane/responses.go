@@ -20,8 +20,8 @@ import (
 const responseSession = time.Hour
 
 // responses returns the part of the state bucket to which custom resource handlers send their responses. A presigned URL has its signer's
-// permissions and expires with the signer's credentials, and Lambda does not report when a function's credentials expire. Each URL is
-// therefore signed with a new session of a role that can only put responses.
+// permissions and expires with the signer's credentials. Lambda does not report when a function's credentials expire. Each URL is therefore
+// signed with a new session of a role that can only put responses.
 func responses(cfg aws.Config, env Environment, client *sdk.Client) *custom.Bucket {
 	b := &custom.Bucket{Client: client, Name: env.StateBucket, Owner: env.Account()}
 	if env.ResponsesRole != "" {

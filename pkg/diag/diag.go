@@ -32,7 +32,7 @@ type Diagnostic struct {
 	// Account is the stack's account. It is set when the stack's name alone may be ambiguous.
 	Account   string `json:"account,omitempty"`
 	LogicalID string `json:"logicalId,omitempty"`
-	// Path is the position inside the resource or the document, dotted: "Properties.Tags.0.Key".
+	// Path is the dot-separated position inside the resource or the document, such as "Properties.Tags.0.Key".
 	Path string `json:"path,omitempty"`
 	// Next is one sentence that tells the user how to fix the problem.
 	Next string `json:"next,omitempty"`

@@ -9,8 +9,8 @@ import (
 )
 
 // outOfBounds reports a value that violates an enumeration, a pattern or a range in the schema. Without this check, AWS would reject the
-// value in the middle of the run. A value that is already deployed is not reported, because it proves that the schema is stricter than the
-// service.
+// value in the middle of the run. A value that is already deployed is not reported, because AWS has accepted it, which shows that the
+// schema is stricter than the service.
 func outOfBounds(in *Input, r *template.Resource, t *schema.Type, properties map[string]any, p schema.Problem) diag.Diagnostics {
 	value, _ := jsonvalue.At(properties, p.Path)
 	if in.Closed && madeup.Is(value) { // don't validate a placeholder that Slipway itself generated for a parameter or an import

@@ -45,9 +45,10 @@ func Broadened(changes []Change, rec *state.Record, desired map[string]map[strin
 			before = reader.read(rec.Resources[c.LogicalID].ResourceType, rec.Resources[c.LogicalID].Properties)
 		}
 		if c.Action == ActionDelete {
-			// Skip retained resources, and resources left over from an earlier replacement. The state entry does not describe a leftover resource, and
-			// its restrictions were already compared during the replacement. The exception is a retained policy that another resource overwrites
-			// (HeldBy is set). Nothing is deleted in that case, but the old policy's restrictions no longer apply.
+			// Skip a retained resource, because its restrictions stay in effect. The exception is a retained policy that another resource
+			// overwrites (HeldBy is set), because the old policy's restrictions then no longer apply. Also skip a resource left over from
+			// an earlier replacement. The state entry does not describe that resource, and its restrictions were already compared during
+			// the replacement.
 			if c.Retain && c.HeldBy == "" || c.Leftover != "" {
 				continue
 			}

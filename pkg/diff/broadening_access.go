@@ -167,8 +167,8 @@ func (a *access) statement(property string, v any) {
 		compared["Not"+name] = asSet(s["Not"+name])
 		exception = exception || s["Not"+name] != nil
 	}
-	// The CDK treats NotAction, NotPrincipal and NotResource as inverting a statement. Slipway reports both adding and removing such a
-	// statement, so that it asks for approval whenever the CDK does.
+	// The CDK treats NotAction, NotPrincipal and NotResource as inverting the effect of a statement. Slipway reports both adding and
+	// removing such a statement, so that it asks for approval whenever the CDK does.
 	if s["Effect"] == "Deny" {
 		a.limit(labelled("no longer denied: "), property, compared)
 		if exception {

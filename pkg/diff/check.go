@@ -91,8 +91,9 @@ type resolution struct {
 	problems   diag.Diagnostics
 }
 
-// resolveAll resolves the properties of the resources to deploy. It works in dependency order, so that the resolver can track the size of
-// a value that grows as each resource passes it to the next. If a limit is exceeded, resolveAll stops and returns only the diagnostics.
+// resolveAll resolves the properties of the resources to deploy. A value can grow as each resource passes it to the next. The resources are
+// resolved in dependency order, so that the resolver can track the size of such a value. If a limit is exceeded, resolveAll stops and
+// returns only the diagnostics.
 func resolveAll(in Input, g *graph.Graph, resolver *intrinsic.Resolver) (resolved map[string]resolution, exceeded diag.Diagnostics) {
 	order, err := g.TopologicalOrder()
 	if err != nil {

@@ -145,8 +145,8 @@ func sameIdentity(a, b any) bool {
 }
 
 // verdict decides whether a difference requires replacing the resource. If a whole object or list differs, it returns the most severe
-// result of any nested value. If the new value is unknown, the old object's create-only fields may stay the same, so they count as
-// ReplaceMaybe.
+// verdict among the nested values. If the new value is not known yet, the create-only fields of the old object may turn out to be
+// unchanged, so they count only as ReplaceMaybe.
 func (c *comparer) verdict(l leaf) schema.Replacement {
 	if c.t == nil {
 		return schema.ReplaceNever

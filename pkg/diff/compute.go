@@ -263,8 +263,8 @@ func (d *differ) addUncertain(change *Change, r *template.Resource, was *state.R
 	}
 }
 
-// recreate forces the replacement of a resource that is listed in Input.Recreate. If the listed value is "", the replacement uses the same
-// provider as the old resource.
+// recreate forces the replacement of a resource that is listed in Input.Recreate. If its entry in that map is "", the replacement uses the
+// same provider as the old resource.
 func (d *differ) recreate(change *Change, was *state.Resource) {
 	via, wanted := d.in.Recreate[change.LogicalID]
 	if !wanted {
@@ -331,7 +331,7 @@ func (c *comparer) display(l leaf) PropertyChange {
 }
 
 // causeOf returns the resource whose change makes a value unknown. It returns "" if the value refers to a new resource, because the cause
-// is then an edit of the template itself.
+// is then an edit of the template itself. The first argument is the logical ID of the resource that uses the value.
 func (d *differ) causeOf(reader string, refs []string) (string, fate) {
 	var from [updated + 1]string
 	for _, ref := range refs {

@@ -9,8 +9,9 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/state"
 )
 
-// conditional decides whether an update is allowed to turn into a replacement during the deploy. The user must have given the same consent
-// as for any other replacement. Without that consent the update is still attempted, because the service may apply it in place.
+// conditional decides whether an update is allowed to turn into a replacement during the deploy. That requires the same consent from the
+// user as any other replacement, such as --force-stateful-recreation for a stateful resource. Without that consent the update is still
+// attempted, because the service may apply it in place.
 func (d *differ) conditional(change *Change, was *state.Resource, desired map[string]any) {
 	if change.Action != ActionUpdate || d.in.ServiceDecides == nil || anythingMayChange(change.Type) {
 		return

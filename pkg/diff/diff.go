@@ -33,7 +33,8 @@ type Change struct {
 	// Speculative is true if the only reason for the change is that a referenced resource changes. If the resolved properties turn out to be
 	// the same, the deploy does not call AWS.
 	Speculative bool `json:"speculative,omitempty"`
-	// Retain is true if the resource leaves the state and stays in AWS (DeletionPolicy, UpdateReplacePolicy).
+	// Retain is true if the resource is removed from the state but not deleted from AWS, for example because of its DeletionPolicy or
+	// UpdateReplacePolicy.
 	Retain bool `json:"retain,omitempty"`
 	// RetainedID is the physical ID of the retained resource. The planner sets it.
 	RetainedID string `json:"retainedId,omitempty"`

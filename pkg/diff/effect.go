@@ -46,7 +46,8 @@ func (d *differ) mayChangeAttributes(c Change) bool {
 	return !resourcetype.IsStack(c.Type) && slices.ContainsFunc(c.Changes, func(pc PropertyChange) bool { return d.mayDiffer(c.LogicalID, pc) })
 }
 
-// mayDiffer reports whether a property's new value is known to differ, or is expected to.
+// mayDiffer reports whether a changed property really gets a different value. If the new value is not known yet, the result depends on
+// whether the values that it refers to are expected to change.
 func (d *differ) mayDiffer(id string, pc PropertyChange) bool {
 	return len(pc.NewRefs) == 0 || d.effect(id, pc.NewRefs) != schema.ReplaceNever
 }

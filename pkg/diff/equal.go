@@ -78,7 +78,7 @@ func (c *comparer) equal(path []string, a, b any) bool {
 }
 
 // sameScalar treats 5 as equal to "5", and true as equal to "true", because a template may use either. In free-form JSON the types must
-// match, because its consumer may distinguish them.
+// match, because the program that reads the JSON may treat 5 and "5" differently.
 func (c *comparer) sameScalar(path []string, a, b any, ta, tb string) bool {
 	p, free := c.property(path)
 	if free {
@@ -117,8 +117,8 @@ func isBool(v any) bool {
 	return ok
 }
 
-// sameNumber reports whether two notations, such as 5, 5.0 and 0.5e1, denote the same number. Short plain decimals are compared
-// exactly. Others are compared as float64, which bounds the cost.
+// sameNumber reports whether two notations, such as 5, 5.0 and 0.5e1, denote the same number. Short plain decimals are compared exactly.
+// Long numbers and numbers with exponents are compared as float64, because an exact comparison could be very slow.
 func sameNumber(a, b string) bool {
 	if len(a) < 40 && len(b) < 40 && !strings.ContainsAny(a+b, "eExX_/pP") {
 		x, okX := new(big.Rat).SetString(a)

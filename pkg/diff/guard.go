@@ -167,11 +167,11 @@ func customName(key []string, properties map[string]any) string {
 	return name.String()
 }
 
-// identity lists the settable properties that together identify a resource to its service, with the name first:
+// identity lists the settable properties that together identify a resource to its service. The name comes first.
 //
-//   - the primary identifier, if every part of it can be set;
-//   - otherwise a create-only property that names the resource ("Name", "QueueName" of a Queue) together with the properties that scope
-//     the name: other parts of the identifier or the ARN, and the create-only names of parent resources.
+// If a template can set every part of the primary identifier, the list consists of those parts. Otherwise it starts with the create-only
+// property that names the resource, such as Name or a queue's QueueName. The properties that scope that name follow. These are the other
+// parts of the identifier or the ARN, and the create-only names of parent resources.
 //
 // The list is empty for types whose names need not be unique, such as a task definition's family or a layer's name.
 func identity(t *schema.Type) []string {

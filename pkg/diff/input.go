@@ -54,7 +54,7 @@ type Input struct {
 	// NestedOutputs predicts the attributes of a nested stack, or returns nil. soFar is the partial result, which contains the nested stack's
 	// desired properties. NestedOutputs may be nil.
 	NestedOutputs func(logicalID string, soFar Result) map[string]any
-	// Again lists the resources to update even if their properties are unchanged.
+	// Again is the set of resources that must be updated even if their properties are unchanged.
 	Again map[string]bool
 	// Unvalidated leaves the validation of property values to AWS. A value that the schemas forbid is only a warning.
 	Unvalidated bool
@@ -65,7 +65,7 @@ type Input struct {
 
 // Result is the result of Compute.
 type Result struct {
-	// Changes has every changed resource in template order, followed by the deletions, sorted.
+	// Changes lists the changes to the template's resources in template order. The deletions follow in sorted order.
 	Changes []Change
 	// Unchanged is the number of resources to deploy that need no change.
 	Unchanged int

@@ -52,8 +52,8 @@ func needsStack(in *Input, r *template.Resource, properties map[string]any, stac
 			return warn("ResourceCollectionFilter", "selects its own stack, which DevOps Guru will not find", selectByTag)
 		}
 	}
-	// The resource selects other resources by CloudFormation's tags, and may be meant to match other stacks. Therefore, warn only in the
-	// deploy that adds the tag filter.
+	// A property may select resources by their aws:cloudformation: tags. Such a filter may be meant to match other stacks, so warn only in
+	// the deploy that adds the filter.
 	was := in.recorded(r.LogicalID)
 	for _, name := range template.Keys(properties) {
 		if usesStackTag(r.Properties[name]) && (was == nil || !usesStackTag(was.Properties[name])) {
@@ -92,7 +92,7 @@ func usesStackTag(v any) bool {
 	})
 }
 
-// namesStack reports whether v has the name or the ID of the stack.
+// namesStack reports whether v contains the stack's name or ID at any depth.
 func namesStack(v any, stack string) bool {
 	return hasText(v, func(text string) bool { return text == stack || strings.Contains(text, ":stack/"+stack+"/") })
 }

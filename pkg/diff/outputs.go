@@ -308,12 +308,11 @@ func secretName(name string) bool {
 	return slices.ContainsFunc(words, func(word string) bool { return strings.Contains(name, word) })
 }
 
-// Carry returns the outputs to store when a deploy changes no resource and some outputs can't be resolved (see "Outputs a no-change deploy
-// cannot resolve" in the deploy internals). Resolved outputs get their new values. A failed output keeps its stored value. It also keeps
-// its export, if the export name is a literal.
+// Carry returns the outputs to store when a deploy changes no resource and some outputs can't be resolved. Resolved outputs get their new
+// values. An output that can't be resolved keeps its stored value. It also keeps its export, if the export name is a literal.
 //
-// In two cases, Carry returns the stored outputs unchanged: if a failed output's export name is an expression, and if the result would
-// contain both a dynamic reference and an old plaintext value.
+// Carry returns all stored outputs unchanged if the export name of an unresolvable output is an expression. It does the same if the result
+// would contain both a dynamic reference and an old plaintext value.
 func Carry(in Input, set OutputSet) (map[string]any, diag.Diagnostics) {
 	if len(set.Failed) == 0 || in.Record == nil {
 		return set.Values, set.Diagnostics

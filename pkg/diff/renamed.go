@@ -152,7 +152,8 @@ func fingerprint(properties map[string]any) string {
 	return string(encoded)
 }
 
-// alike reports whether all known properties are equal, and at least one is known.
+// alike reports whether the old and the desired properties have the same keys and values. It ignores desired values that are not known yet,
+// but at least one value must be known.
 func (c *comparer) alike(old, desired map[string]any) bool {
 	if len(old) != len(desired) {
 		return false

@@ -61,7 +61,8 @@ func (d *differ) conceal(id string, desired map[string]any, marks []intrinsic.Ma
 	return desired
 }
 
-// asRecorded returns the value to compare for a position that derives from a secret, and whether the secret is unchanged.
+// asRecorded takes a property value that derives from a secret, and returns the form in which to compare that value with the state. It also
+// reports whether the secret is unchanged.
 func (d *differ) asRecorded(id string, m intrinsic.Mark, desired map[string]any) (value any, same bool) {
 	if recorded, same := d.in.Kept(id, m); same {
 		return recorded, true
@@ -107,7 +108,7 @@ func (c *comparer) secret(path []string) bool {
 	return slices.ContainsFunc(c.secrets, func(s secretPlace) bool { return s.covers(path) })
 }
 
-// masked reports whether a stored value is masked and its NoEcho parameters are unchanged.
+// masked reports whether a value in the state contains "***", and the secrets behind that mask are unchanged.
 func (c *comparer) masked(path []string, recorded any) bool {
 	s, ok := recorded.(string)
 	if !ok || !strings.Contains(s, Mask) {

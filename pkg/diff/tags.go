@@ -18,11 +18,11 @@ import (
 // resource's own tags take precedence. The returned properties are used for the diff, sent to AWS and stored in the state. The input map
 // is never modified, and is returned as is if there is nothing to add.
 //
-//   - The tags use the type's format: a list of keys and values, a map, or the list of an Auto Scaling group, whose stack tags always
-//     propagate to its instances. Stack tags follow the resource's own, sorted by key.
+//   - The tags use the type's format: a list of keys and values, a map, or an Auto Scaling group's tag list. An Auto Scaling group always
+//     propagates the stack tags to its instances. In a list, the stack tags follow the resource's own tags, sorted by key.
 //   - If the resource's tags are not known yet, nothing is added. Call WithStackTags again once they are resolved.
-//   - Unlike in CloudFormation, a type whose tags can't be updated in place gets none, so a stack tag never causes a replacement.
-//   - Keys that AWS reserves are left out: CheckStackTags refuses them.
+//   - Unlike in CloudFormation, a type whose tags can't be updated in place gets no stack tags, so a stack tag never causes a replacement.
+//   - Keys that AWS reserves are left out. CheckStackTags reports them as errors.
 func WithStackTags(t *schema.Type, properties map[string]any, tags map[string]string) map[string]any {
 	if len(tags) == 0 || t == nil || t.TagProperty == "" || t.Properties[t.TagProperty] == nil ||
 		t.Replacement([]string{t.TagProperty}) != schema.ReplaceNever || t.Provisionable && !t.Updatable {

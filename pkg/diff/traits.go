@@ -34,8 +34,8 @@ func Traits(logicalID, typeName string, properties map[string]any) [3]string {
 
 // Conclusive reports whether a matching key from Traits shows that a deployed resource and a desired resource are the same. The rank
 // parameter is the index of that key. The policy parameters come from the desired resource. A matching custom name is always conclusive.
-// For the other keys, the policies must match too. Matching properties count only if they include more than tags, because any two buckets
-// with the CDK's defaults look alike.
+// For the other two keys, the DeletionPolicy and UpdateReplacePolicy must match too. A match on the properties alone also requires a
+// property other than tags, because any two buckets with the CDK's defaults look alike.
 func Conclusive(rank int, deployed *state.Resource, deletionPolicy, updateReplacePolicy string) bool {
 	typeName := deployed.ResourceType
 	switch {

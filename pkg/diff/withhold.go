@@ -15,8 +15,8 @@ type withholding struct {
 
 // withhold looks for two signs that the state contains plaintext secrets:
 //
-//   - An output is a dynamic reference to a secret in the template, regardless of conditions, but plaintext in the state. All stored
-//     outputs are then hidden.
+//   - The template defines an output as a dynamic reference to a secret, but the state has plaintext for that output. Conditions are
+//     ignored in this check. All stored outputs are then hidden.
 //   - The template refers to a secret, but no stored output does. The outputs that the template no longer declares are then hidden,
 //     because they may have been secrets.
 func (o *outputs) withhold() withholding {

@@ -32,7 +32,7 @@ func Account(ctx context.Context, cfg aws.Config) (string, error) {
 }
 
 // findBucket gets the account of the credentials from STS, and starts to look for that account's state bucket. If it can guess the account,
-// it does both concurrently. A wrong guess is harmless, because the search only checks whether a bucket exists.
+// it starts the search without waiting for STS. A wrong guess is harmless, because the search only checks whether a bucket exists.
 func findBucket(ctx context.Context, opts Options) (account string, bucket *statebucket.Store, err error) {
 	guess, remember := guessAccount(ctx, opts)
 	if guess != "" {

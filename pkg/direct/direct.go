@@ -90,7 +90,7 @@ type Plane struct {
 	planeRegion string
 	bucket      *statebucket.Store
 	presence    *presence
-	// behind wraps the state bucket with a write-behind cache for the objects of this process's runs.
+	// behind is the state bucket, wrapped in a write-behind cache for the objects of this process's runs.
 	behind *behind.Store
 	// transient holds the run ID of the last plan that was kept only in memory. The "commit" field holds the function that stores a deploy's
 	// buffered writes. That field is set only during a deploy that is expected to change nothing.

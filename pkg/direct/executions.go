@@ -76,8 +76,8 @@ func (s *executions) create(ctx context.Context, e asl.Execution) (asl.Execution
 	return e, true, nil
 }
 
-// alias stores a placeholder execution that can be looked up by name. The placeholder is not listed as running, so it never needs to be
-// finished.
+// alias stores a placeholder execution, so that releases up to 0.2.0 can find a run's execution under the name that they expect. The
+// placeholder is not listed as running, so it never needs to be finished.
 func (s *executions) alias(ctx context.Context, e asl.Execution) error {
 	body, err := inprocess.EncodeExecution(e, "")
 	if err == nil {

@@ -156,8 +156,8 @@ func (p *presence) Alive(ctx context.Context, name string) bool {
 	case inprocess.Alive:
 		return true
 	case inprocess.Dead:
-		// Cache the result. The Look call has removed the dead process's lock file, so a later check would rely on a heartbeat that may still look
-		// recent.
+		// Cache the result. The call to p.process.Look has removed the dead process's lock file, so a later check would rely on a heartbeat
+		// that may still look recent.
 		p.mu.Lock()
 		if p.dead == nil {
 			p.dead = map[string]bool{}

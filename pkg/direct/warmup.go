@@ -22,8 +22,8 @@ const (
 )
 
 // warmUp implements plane.Capabilities.WarmUp. It opens connections to S3 in advance, because opening a connection during the deploy would
-// cost two round trips. It does not prefetch the state, because revalidating a cached copy takes one round trip, the same as reading the
-// state.
+// cost two round trips. It does not prefetch the state. The deploy would have to check that the copy is still current, and that check takes
+// as long as reading the state.
 func (p *Plane) warmUp(ctx context.Context) error {
 	if _, err := p.bucket.Found(ctx); err != nil && ctx.Err() == nil {
 		return err

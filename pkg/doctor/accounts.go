@@ -65,7 +65,7 @@ func (x *examination) otherAccountsOf(policy admission.Policy, stacks []deployed
 	return all
 }
 
-// otherAccounts checks each onboarded account as far as the caller's credentials allow.
+// otherAccounts checks each other account that has a role in the admission policy, as far as the caller's credentials allow.
 func (x *examination) otherAccounts(ctx context.Context, policy admission.Policy, stacks []deployedStack, planner []iampolicy.Document) {
 	for _, a := range x.otherAccountsOf(policy, stacks) {
 		name := "account " + a.id
@@ -135,7 +135,7 @@ func (x *examination) planeMayAssume(name, role string, planner []iampolicy.Docu
 func (x *examination) plannerPolicies(ctx context.Context, states *state.Store) []iampolicy.Document {
 	rec, _, err := states.Load(ctx, bootstrap.StackName(x.Plane), x.Config.Region)
 	if err != nil || rec.Resources["PlannerRole"] == nil {
-		return nil // the drift check reports the error
+		return nil // x.drift reads the same state and reports any error
 	}
 	var documents []iampolicy.Document
 	policies, _ := rec.Resources["PlannerRole"].Properties["Policies"].([]any)

@@ -21,9 +21,9 @@ import (
 // assetStorage is the name under which the checks in this file are reported.
 const assetStorage = "asset storage"
 
-// ownStorage checks the asset storage of the caller's account and region. It normally checks the storage that is configured in the state
-// bucket. It checks the CDK's storage instead if no storage is configured, or if the control plane does not use the configured storage.
-// The objects parameter is nil if there is no state bucket.
+// ownStorage checks the asset storage of the caller's account and region. If the state bucket configures Slipway's own storage, that
+// storage is checked. The CDK's storage is checked if no storage is configured, or if the control plane does not use the configured
+// storage. The objects parameter is nil if there is no state bucket.
 func (x *examination) ownStorage(ctx context.Context, objects objectstore.Store) {
 	region := x.Config.Region
 	checker := accounts.NewAssetStorage(&accounts.Accounts{Base: x.Config, Own: x.account}, false)

@@ -194,7 +194,7 @@ func (x *examination) controlPlane(ctx context.Context) (descriptor.Descriptor, 
 	return d, true
 }
 
-// drift reads every resource of the control plane's own stack, and compares it with its state.
+// drift reads every resource of the control plane's own stack, and compares each resource with its entry in the stack's state.
 func (x *examination) drift(ctx context.Context, objects objectstore.Store, d descriptor.Descriptor) {
 	const name = "control plane: resources"
 	states := &state.Store{Objects: objects, Prefix: x.Bucket.Prefix}

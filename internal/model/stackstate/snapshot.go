@@ -10,8 +10,8 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/state"
 )
 
-// Snapshot concurrently prefetches everything that a deploy reads before it takes the lock, for a store that supports
-// fresh.Snapshot. If a read fails, the deploy repeats it later.
+// Snapshot concurrently prefetches everything that a deploy reads before it takes the lock. This helps only if the store caches such reads
+// (see fresh.Snapshot). If a read fails, the deploy repeats that read later.
 func (f Files) Snapshot(ctx context.Context) {
 	ctx = fresh.Snapshot(ctx)
 	objects := f.store.Objects
@@ -32,8 +32,8 @@ func (f Files) AheadOfFirstDeploy(ctx context.Context) context.Context {
 	return ahead.List(ctx, f.bucket.shared.Objects, keyBase(f.bucket.shared, (*state.Store).SidecarKey)+f.Name+"~")
 }
 
-// SnapshotExported prefetches the file that ExportedTo reads, and adds it to the snapshot. Only a stack without state
-// needs it.
+// SnapshotExported prefetches the file that ExportedTo reads, and lets the store cache it as Snapshot does. Only a stack without state
+// needs this file.
 func (f Files) SnapshotExported(ctx context.Context) context.Context {
 	return ahead.Read(fresh.Snapshot(ctx), f.store.Objects, f.exportedKey())
 }

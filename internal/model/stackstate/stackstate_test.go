@@ -61,7 +61,7 @@ func (f fixture) save(store *state.Store, name string, gen *state.Generation, re
 	f.check(err)
 }
 
-// lock creates a run for a stack. The run acquires the stack's lock under the shared keys.
+// lock creates a run for a stack. The run acquires the stack's lock under the shared (unprefixed) keys.
 func (f fixture) lock(stack runlog.StackRef, runID string) runlog.Header {
 	f.Helper()
 	h, err := f.log.CreateRun(f.Context(), runlog.Header{RunID: runID, Stack: stack, Owner: state.Owner("me", runID), Status: runlog.StatusNew})
@@ -389,7 +389,7 @@ func TestAMoveRemovesASidecarThatNamesOnlyItsRun(t *testing.T) {
 	f.check(err)
 	f.save(f.store, "web", &state.Generation{RunID: "saver"})
 	f.save(f.store.OfAccount(dev), "web", &state.Generation{RunID: "saver"})
-	// An earlier attempt has deleted the state and not the sidecar.
+	// An earlier attempt has deleted the state, but has left the sidecar behind.
 	f.check(f.store.Objects.Delete(t.Context(), f.store.StateKey("web", region), objectstore.Condition{}))
 	_, err = stackstate.Mover{Bucket: f.Bucket, Log: f.log}.MakeRoom(t.Context(), f.lock(web(own), "mover"), web(own), dev)
 	f.check(err)

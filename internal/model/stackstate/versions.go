@@ -78,9 +78,10 @@ func (h *History) explain(err error) error {
 		"With --direct, allow s3:ListBucketVersions and s3:GetObjectVersion for your role. A control plane gets them from `slipway bootstrap`.")
 }
 
-// Load reads States[i] and finds its generation in the sidecar. A state that was restored by copying an old version has that old version's
-// generation. The search therefore continues into sidecar versions that are older than the state. The last argument limits how many of
-// these older versions are read. A version that has just expired is reported as Unreadable.
+// Load reads States[i] and finds the sidecar's entry for that version (see state.Generation). If the state was restored by copying an old
+// version, its entry is the one that was written for the old version. The search therefore continues into sidecar versions that are older
+// than the state. The last argument limits how many of these older versions are read. A version that has just expired is reported as
+// Unreadable.
 func (h *History) Load(ctx context.Context, i, further int) (Snapshot, error) {
 	var snap Snapshot
 	version := h.States[i]
@@ -99,7 +100,7 @@ func (h *History) Load(ctx context.Context, i, further int) (Snapshot, error) {
 		snap.Unreadable = err
 		return snap, nil
 	}
-	// As in state.Store.Load, the key decides which stack the state belongs to.
+	// As in state.Store.Load, the stack's name and region come from the object's key, not from its content.
 	rec.StackName, rec.Region = h.files.Name, state.Region(h.files.Region)
 	snap.Record = rec
 	digest, err := state.Digest(rec)
@@ -110,8 +111,8 @@ func (h *History) Load(ctx context.Context, i, further int) (Snapshot, error) {
 	if i > 0 {
 		replaced = h.States[i-1].LastModified
 	}
-	// The sidecar is written before the state, and again when a deploy changes only parameters. Use its newest entry
-	// for this state.
+	// The sidecar is written before the state, and again when a deploy changes only parameters. Several versions of the sidecar may
+	// therefore describe this state. Use the newest of them.
 	reached := false
 	for _, v := range h.sidecars {
 		if !replaced.IsZero() && v.LastModified.After(replaced) {
@@ -153,7 +154,8 @@ func (h *History) sidecar(ctx context.Context, v objectstore.Version) (*state.Si
 }
 
 // OtherAccount returns the account of a state version if it differs from the stack's account. The version must be readable. The accounts
-// can differ because releases up to 0.2.0 stored the stacks of all accounts under the same keys. See Locate for the argument assumed.
+// can differ because releases up to 0.2.0 stored the stacks of all accounts under the same keys. The last argument is the account to assume
+// if the state does not record one (see Locate).
 func (h *History) OtherAccount(ctx context.Context, snap Snapshot, assumed string) (string, error) {
 	sidecar := snap.Sidecar
 	if snap.Generation != nil {

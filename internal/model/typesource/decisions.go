@@ -24,11 +24,11 @@ func documentedReplacement(name, path string) (verdict schema.Replacement, ok bo
 }
 
 // chooseReplacement decides whether a change replaces the resource, given the verdicts of the registry and the service specification. For
-// older types, the specification's verdicts come from the resource specification and are not kept up to date. The first rule that applies
-// wins:
+// older types, the specification's verdicts come from CloudFormation's legacy resource specification and are not kept up to date. The first
+// rule that applies wins:
 //
-//   - The documentation decides, where it has been checked (documentedReplacement).
-//   - The specification decides if the registry lacks the type, or says that it can't be updated.
+//   - AWS's documentation decides for the properties that documentedReplacement lists.
+//   - The specification decides if the type is missing from the registry, or if the type's registry schema has no update handler.
 //   - Tags that the registry calls updatable (tagging.tagUpdatable) are updated in place.
 //   - A property is "maybe" if the registry describes it without calling it create-only in any way. It is planned as an update and the
 //     service decides, because an unnecessary replacement loses data. For a type without public handlers this applies only to top-level

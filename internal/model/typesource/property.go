@@ -414,7 +414,7 @@ func (m *merger) object(inSpec bool, spec map[string]*specProperty, r *regSchema
 	return def
 }
 
-// members collects an object's properties, those of its alternatives included.
+// members collects the properties of an object's schema, including the properties of the schema's alternative branches.
 func (m *merger) members(r *regSchema, into map[string]*regSchema, depth int) {
 	if r == nil || depth > 8 {
 		return

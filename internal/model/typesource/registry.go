@@ -233,8 +233,8 @@ func (t *regType) resolve(s *regSchema) (*regSchema, string) {
 	return s, name
 }
 
-// path turns a registry pointer into this project's form: "/properties/Rules/items/properties/Name" and
-// "/properties/Rules/Name", where Rules is a list, both become "Rules/*/Name".
+// path converts a JSON Pointer from a registry schema to Slipway's path notation. If Rules is a list,
+// "/properties/Rules/items/properties/Name" and "/properties/Rules/Name" both become "Rules/*/Name".
 func (t *regType) path(pointer string) string {
 	segments := strings.Split(strings.Trim(pointer, "/"), "/")
 	at := &t.regSchema

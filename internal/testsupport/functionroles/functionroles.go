@@ -91,8 +91,8 @@ func As(ctx context.Context, f Function) context.Context {
 	return context.WithValue(ctx, functionKey{}, f)
 }
 
-// Invoking is like As, but takes the name that a function has in a default installation, such as "slipway-planner". It can be assigned to
-// inprocess.Plane.Invoking.
+// Invoking is like As, but takes the name that a function has in a default installation, such as "slipway-planner". Its signature matches
+// the hook inprocess.Plane.Invoking.
 func Invoking(ctx context.Context, function string) context.Context {
 	return As(ctx, Function(strings.TrimPrefix(function, "slipway-")))
 }

@@ -1,14 +1,15 @@
 // Package guidetest follows the guides of the manual from top to bottom, as a reader does, in a fresh copy of examples/orders.
 // The tests of cli/command run the steps that use the sandbox, and those of pkg/emulators/endtoend run the steps that need AWS.
 //
-//   - A console block belongs to the sandbox if its first command has --local or is a sandbox command, and to AWS otherwise. Every
-//     line that it shows must be in the command's output, apart from times and generated IDs. "…" matches anything. A command
-//     must exit with 0, unless "echo $?" follows it and shows another code. A run or rollout ID that the page has shown is replaced by the real
-//     one in later commands.
+//   - A console block runs against the sandbox if its first command has --local or is a sandbox command. Otherwise it runs against AWS.
+//     Every line that the block shows must be in the command's output, apart from times and generated IDs. "…" matches anything. A command
+//     must exit with 0, unless "echo $?" follows it and shows another code. A run or rollout ID that the page has shown is replaced by the
+//     real one in later commands.
 //   - An sh block is run on AWS as one script, which must succeed.
 //   - A diff block edits app.ts.
 //   - A block after a line that ends in "as `NAME`:" is saved under that name.
-//   - <!-- test: COMMAND --> runs a command that the page only describes in the sandbox, and <!-- aws: COMMAND --> runs one on AWS.
+//   - <!-- test: COMMAND --> runs a command against the sandbox, for a step that the page describes only in prose. <!-- aws: COMMAND -->
+//     does the same against AWS.
 //   - <!-- NAME: ARGUMENT --> calls one of the reader's Directives.
 //
 // The CDK takes seconds to start, so the app's assemblies are recorded in testdata.
@@ -285,7 +286,7 @@ func (r *Reader) expect(command string, code int) {
 	}
 }
 
-// Try runs a command on the recorded assembly, and returns its exit code.
+// Try runs a command and returns its exit code. The command gets a recorded assembly instead of running the CDK app.
 func (r *Reader) Try(command string) int {
 	withContext := strings.ReplaceAll(command, " --preview ", " -c slipway:preview=")
 	r.unpackAssembly(strings.Join(contextFlag.FindAllString(withContext, -1), ""))

@@ -60,7 +60,7 @@ func incompatible(old, now *types.Package) []string {
 	return list
 }
 
-// move is a released type that lives in another package now, with an alias in its old place.
+// move describes a released type that has since moved to another package and left an alias in its old package.
 type move struct{ from, to *types.TypeName }
 
 // releasedNames maps the current name of a type, with its package path, to its released name.
@@ -119,7 +119,8 @@ func (names releasedNames) in(text string, p *types.Package) string {
 
 // breaks compares the released type with the type in its new package.
 func (m move) breaks(now map[string]*types.Package, names releasedNames) []string {
-	// apidiff looks up the type, and the types that it refers to, under their old names in the new package.
+	// apidiff looks for the moved type, and the types that it refers to, under their old names. Add those names to the new package as
+	// aliases.
 	place := m.to.Pkg()
 	left := now[m.from.Pkg().Path()].Scope()
 	for _, name := range left.Names() {

@@ -16,8 +16,8 @@ type internalTypes struct {
 	// current maps a released name to the current name. Together with the reverse map in the names field, it ensures that types are neither
 	// merged nor split.
 	current map[string]string
-	// usable lists the types that other modules can obtain values of, each as a pair of released and current type. It excludes types that
-	// appear only as parameters.
+	// usable lists the types whose values other modules can obtain. Each entry pairs the released type with the current type. The list
+	// excludes types that appear only as parameters.
 	usable [][2]*types.Named
 }
 

@@ -10,9 +10,10 @@
 //
 //   - If a name has moved or changed, leave an alias, a constant or a wrapper in its old place, with a "Deprecated:" line that names the
 //     new one.
-//   - If an interface needs another method, declare the method in a new interface, and require that one where it is used.
+//   - If an interface needs another method, declare the method in a new interface, and require the new interface only where the method is
+//     called.
 //   - A constant called "…Version" may change its value. Other constants may not.
-//   - If a name is new, unexport it or move it to an internal package. New views belong in cli/internal.
+//   - If a name is new, unexport it or move it to an internal package. New types for the CLI's output belong in cli/internal.
 //
 // Each release has a file in released/, which is written from a checkout of that release and never changes.
 package main

@@ -13,8 +13,8 @@ import (
 const (
 	// appRuns is the name of a marker file in the project directory. The file exists while the CDK app is running.
 	appRuns = "synthesizing"
-	// A process counts as waiting for responses after idleSamples consecutive idle samples. After appSamples consecutive idle samples, it
-	// counts as waiting for its CDK app.
+	// sampleEvery is the interval between checks of whether the process is idle. After idleSamples idle checks in a row, the process counts
+	// as waiting for responses. After appSamples idle checks in a row, it counts as waiting for its CDK app.
 	sampleEvery = 3 * time.Millisecond
 	idleSamples = 8
 	appSamples  = 50

@@ -3,16 +3,16 @@
 //
 //	make bench-peer CDKD=cdkd.mjs CDK=node_modules/aws-cdk/bin/cdk
 //
-// In the case "stack", Slipway and cdkd deploy and destroy 48 resources, first without added latency and then with 100 ms. CDKD is the
+// In the "stack" benchmark, Slipway and cdkd deploy and destroy 48 resources, first without added latency and then with 100 ms. CDKD is the
 // path of cdkd's Node.js program. If it is not given, Slipway is compared with the results in baseline.json. Those results come from
 // another machine, so the call counts are comparable, but the times are only roughly comparable.
 //
-// In the case "edit", the code of one function changes in a stack of 40 resources, with 100 ms of added latency. CDK is the path of the
-// CDK CLI's Node.js program, which deploys the change with --hotswap. BEFORE is a second Slipway executable to compare with. CDK and
+// In the "edit" benchmark, the code of one function changes in a stack of 40 resources, with 100 ms of added latency. CDK is the path of
+// the CDK CLI's Node.js program, which deploys the change with --hotswap. BEFORE is a second Slipway executable to compare with. CDK and
 // BEFORE are optional.
 //
-// The cases "source" and "init" measure the time from saving a file in examples/functions until Lambda has accepted the function's code.
-// The two cases use different commands to run the app. The case "trips" counts the sequential round trips that Slipway needs for the same
+// The "source" and "init" benchmarks measure the time from saving a file in examples/functions until Lambda has accepted the function's
+// code. They use different commands to run the app. The "trips" benchmark counts the sequential round trips that Slipway needs for the same
 // app.
 //
 // The command exits with 1 if the number of calls or a ratio of times has regressed. Ratios are checked only against a tool that was
@@ -188,7 +188,8 @@ func (b bench) version(ctx context.Context) string {
 	return "cdkd " + strings.TrimSpace(string(out))
 }
 
-// measure returns the medians of each tool. The tools take turns, so that load on the machine affects both equally.
+// measure runs the "stack" benchmark, and returns each tool's median cost for each command and latency. The tools take turns, so that load
+// on the machine affects both equally.
 func (b bench) measure(ctx context.Context, s site) (map[string][]row, error) {
 	published, err := gen.Published(filepath.Join(s.work, "assemblies"))
 	if err != nil {
@@ -241,7 +242,7 @@ func (b bench) runRounds(ctx context.Context, s site, away time.Duration, tools 
 	return costs, nil
 }
 
-// median returns the median of each figure separately.
+// median returns a cost in which each measurement is the median over all rounds. The medians may come from different rounds.
 func median(all []cost) cost {
 	return cost{
 		WallS: middle(all, func(c cost) float64 { return c.WallS }), CPUS: middle(all, func(c cost) float64 { return c.CPUS }),

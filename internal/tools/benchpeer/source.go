@@ -145,7 +145,7 @@ func (b bench) measureWatches(ctx context.Context, at *latencyProxy, all []conte
 	return nil
 }
 
-// awaitDeploy reads the output of a watch up to the end of its next deploy.
+// awaitDeploy reads the output of the tool's watch command until that command reports its next finished deploy.
 func (t tool) awaitDeploy(output *bufio.Scanner) error {
 	var lines []string
 	for output.Scan() {

@@ -12,8 +12,8 @@ import (
 	"github.com/slipway-cdk/slipway/internal/tools/figures"
 )
 
-// standIn is a script that replaces the CDK app. It creates the file appRuns, waits until the lockstep removes that file, and then copies
-// an assembly. The script therefore runs for as long as Slipway has other work to do.
+// standIn is a script that replaces the CDK app. It creates a marker file (see appRuns), waits until lockstep.conduct removes that file,
+// and then copies an assembly. The script therefore runs for as long as Slipway has other work to do.
 const standIn = `touch ` + appRuns + `; while [ -e ` + appRuns + ` ]; do sleep 0.05; done; cp -R cdk.out/. "$CDK_OUTDIR"`
 
 // countedDeploys lists the deploys of the "trips" benchmark in order, each with its target number of round trips.

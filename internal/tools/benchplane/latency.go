@@ -6,7 +6,7 @@ import "time"
 // docs/performance.md repeats them for readers. A figure without a source is an assumption.
 const (
 	// callerDistance is the round-trip time between the command line and the region. `make bench-peer` uses the same value, and
-	// https://github.com/sirupsen/napkin-math gives it for a transatlantic round trip.
+	// https://github.com/sirupsen/napkin-math lists this value for a transatlantic round trip.
 	callerDistance = 100 * time.Millisecond
 
 	// The figures for Step Functions are assumptions, because no benchmark of Standard workflows was found. They are based on the timestamps
@@ -24,15 +24,15 @@ const (
 	coldInvocation = 400 * time.Millisecond
 
 	// s3Read and s3Write are the medians for small objects in S3 Standard within a region, as collected in
-	// https://github.com/cdouglas/endive, UNCONDITIONAL.md. A conditional write takes 61 ms there. HEAD is assumed to be a read, and DELETE
-	// a write.
+	// https://github.com/cdouglas/endive, UNCONDITIONAL.md. That source gives 61 ms for a conditional write. HEAD is assumed to take as
+	// long as a read, and DELETE as long as a write.
 	s3Read  = 27 * time.Millisecond
 	s3Write = 60 * time.Millisecond
 	// s3List is assumed to take one and a half times as long as a read.
 	s3List = 40 * time.Millisecond
 
-	// The medians from Lambda are 7.55 ms for PutItem, 25.3 ms for a transaction of 5 items and 32.1 ms for one of 25
-	// (https://github.com/alexdebrie/dynamodb-performance-testing, put-batch-transaction-performance). Reads, queries and updates are
+	// Measured from Lambda, DynamoDB's median latencies are 7.55 ms for PutItem, 25.3 ms for a transaction of 5 items and 32.1 ms for one
+	// of 25 (https://github.com/alexdebrie/dynamodb-performance-testing, put-batch-transaction-performance). Reads, queries and updates are
 	// assumed to take as long as PutItem, and smaller transactions as long as one of 5 items.
 	dynamoCall            = 8 * time.Millisecond
 	dynamoTransaction     = 25 * time.Millisecond

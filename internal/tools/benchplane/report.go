@@ -20,8 +20,8 @@ type row struct {
 	Goal      float64 `json:"boundS,omitempty"`
 	Processor float64 `json:"processorS"`
 
-	// Before is the time until the first resource starts. After is the time from the end of the last resource to the end of the deploy. The
-	// other three fields are the overhead on the critical path in between, as in schedule.Lost.
+	// Before is the time until the first resource operation starts. After is the time from the end of the last operation to the end of the
+	// deploy. Calls, Unnoticed and Held are the overhead on the critical path between those two points (see schedule.Lost).
 	Before    float64 `json:"beforeS"`
 	Calls     float64 `json:"lostInCallsS"`
 	Unnoticed float64 `json:"lostUnnoticedS"`

@@ -103,8 +103,8 @@ func measure(t *testing.T, dir string, o options) ([]row, error) {
 	return rows, nil
 }
 
-// median returns the median round. The sandbox uses different random latencies in each round. The rounds are therefore sorted by the
-// difference between their time and their goal, or their ideal time if there is no goal.
+// median returns the median round. The sandbox uses different random latencies in each round. The rounds are therefore ranked by how far
+// each exceeds its own goal. If the scenario has no goal, the round's ideal time is used instead.
 func median(rounds []row) row {
 	return benchrun.MedianBy(rounds, func(r row) float64 { return r.Time - cmp.Or(r.Goal, r.Ideal) })
 }

@@ -17,7 +17,8 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/runlog"
 )
 
-// measured has the measurements of one stack's deploy. Times are scaled back to AWS's real speed.
+// measured has the measurements of one stack's deploy. If the sandbox runs faster than AWS, the times are converted to what they would be
+// on AWS.
 type measured struct {
 	resources int
 	waves     int

@@ -12,8 +12,9 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/schema"
 )
 
-// mutations returns the changes to try on a resource. Every top-level property is changed, removed or added, and is rewritten in another
-// notation. Lists are also reordered. A nested property is changed, removed or added if any source marks it as create-only.
+// mutations returns the changes to try on a resource. Each top-level property that is not set is added. Each one that is set is changed,
+// removed, rewritten in another notation and reordered, as far as these edits apply to it. A nested property is changed, removed or added
+// if any source marks it as create-only.
 func mutations(t *schema.Type, properties map[string]any) []pair {
 	var out []pair
 	add := func(path, kind string, next any) {

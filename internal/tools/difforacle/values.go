@@ -21,7 +21,8 @@ var examples = []string{
 	"example.com", "0123456789abcdef0123456789abcdef", "01234567-89ab-cdef-0123-456789abcdef", "/example", "P1D", "1.0.0", "rate(1 day)", "d-0123456789",
 }
 
-// synthesize returns a value for a property. If whole is true, objects get all their fields, and otherwise only the required ones.
+// synthesize returns a value for a property. If the last argument is true, objects get all of their fields. Otherwise they get only the
+// required fields.
 func synthesize(t *schema.Type, p *schema.Property, depth int, whole bool) any {
 	switch p.Kind {
 	case schema.KindUnion:

@@ -184,7 +184,8 @@ func (t *trial) tryConstant(p testPackage, m *mutant) error {
 	return nil
 }
 
-// compile builds one suite at a time, so that two builds don't compile the same dependency. The caller must remove the suite.
+// compile builds the test binary of a package. Only one build runs at a time, so that two builds don't compile the same dependency. The
+// caller must remove the returned suite.
 func (t *trial) compile(dir string, files map[string][]byte) (suite, error) {
 	t.compiling.Lock()
 	defer t.compiling.Unlock()

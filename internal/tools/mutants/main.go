@@ -12,10 +12,10 @@
 // options, it exits with status 1 if the sample's score has regressed from the recorded baseline. For other packages it tests all mutants.
 // A package that has no recorded baseline yet must reach the goal.
 //
-//	MUTANT_WORKERS  how many packages are tested at a time (the number of processors)
-//	MUTANT_FLOOR    replaces the goal of 80 percent, and makes it a minimum
-//	MUTANT_TESTS    a regular expression for the names of the tests to use (all); with -again it tries new tests on the survivors
-//	MUTANT_DIR      the directory for the reports (.cache/mutants)
+//	MUTANT_WORKERS  how many packages are tested at a time (default: the number of processors)
+//	MUTANT_FLOOR    the minimum score in percent; it also replaces the default goal of 80
+//	MUTANT_TESTS    a regular expression that selects the tests (default: all); with -again, they run on the mutants not caught so far
+//	MUTANT_DIR      the directory for the reports (default: .cache/mutants)
 //	MUTANT_ONLY     a file of positions to test again, "file.go:line:column" or "file.go"; other mutants keep their last verdict
 package main
 

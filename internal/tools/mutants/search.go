@@ -37,8 +37,8 @@ func (b *scoreboard) record(m *mutant, v verdict, test string) {
 }
 
 // search finds the mutants that one test catches. It enables many mutants at once, so a test that catches none runs only once. If the test
-// fails, the search splits the set of mutants repeatedly until a single mutant is left. One mutant can mask another, but masking never
-// raises the score.
+// fails, the search splits the set of mutants repeatedly until a single mutant is left. One mutant can hide the effect of another. That can
+// lower the score, but never raise it.
 type search struct {
 	board *scoreboard
 	run   func(pattern string, enabled []*mutant, limit time.Duration) (outcome, error)

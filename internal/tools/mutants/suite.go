@@ -117,7 +117,9 @@ func (s suite) execute(pattern string, limit time.Duration) (outcome, error) {
 		return o, fmt.Errorf("running the tests of %s: %w\n%s", s.dir, err, output)
 	case end.Exited():
 		o.verdict = killed
-	case ctx.Err() == nil && o.cpu >= limit/2: // The process hit its CPU limit. Accept half of the limit, because the kernel counts clock ticks and may kill the process early.
+	case ctx.Err() == nil && o.cpu >= limit/2:
+		// The process was killed at its CPU limit. The kernel counts clock ticks and may kill the process early, so a process that has used
+		// half of the limit counts as having reached it.
 		o.verdict = endless
 	default:
 		o.verdict = stalled

@@ -17,8 +17,8 @@ type returned struct {
 	ref string
 	// page is the source for ref: a documentation page, "recorded" for a recorded AWS response, or "" if there is no source.
 	page string
-	// vague is true if the documentation describes a value that the resource exposes only through Ref. In that case, ref is the resource's
-	// identifier.
+	// vague is true if the documentation describes a value that no property or attribute holds, or does not say which part of the
+	// identifier it means. In that case, ref is the resource's identifier.
 	vague bool
 }
 

@@ -30,7 +30,7 @@ const chunkSize = 40 << 10
 // ErrCorrupt is returned for bytes that Pack did not write.
 var ErrCorrupt = errors.New("corrupt schema archive")
 
-// Pack writes the archive of docs with one line of metadata.
+// Pack returns an archive that contains the given documents and one line of metadata.
 func Pack(metadata string, docs map[string][]byte) ([]byte, error) {
 	if strings.ContainsAny(metadata, "\n") {
 		return nil, errors.New("archive metadata must be one line")
@@ -91,7 +91,7 @@ type Reader struct {
 
 type place struct{ chunk, offset, length int }
 
-// Open reads the header of an archive and keeps data, which must not be modified afterwards.
+// Open reads the header of an archive. The Reader keeps using the given slice, so the caller must not modify the slice afterwards.
 func Open(data []byte) (*Reader, error) {
 	if len(data) < len(magic)+4 || string(data[:len(magic)]) != magic {
 		return nil, ErrCorrupt

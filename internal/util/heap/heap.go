@@ -1,5 +1,5 @@
-// Package heap tunes the garbage collector for Lambda, where memory is billed whether or not it is used. The package reduces the frequency
-// of collections to a quarter. The main package of a Lambda function imports it for this side effect.
+// Package heap tunes the garbage collector for Lambda, where memory is billed whether or not it is used. The package makes the collector
+// run a quarter as often as by default. The main package of a Lambda function imports it for this side effect.
 //
 // This package has almost no dependencies, so Go initializes it before the AWS clients. Otherwise, allocating the clients' tables would
 // trigger a first collection. The package does nothing if GOGC or GOMEMLIMIT is set.

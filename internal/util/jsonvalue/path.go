@@ -62,8 +62,8 @@ func Attribute(object map[string]any, name string) any {
 	return Attribute(inner, rest)
 }
 
-// Replace returns v with another value at a path, or v itself if the path does not exist. It copies the objects and lists along the
-// path, and shares everything else with v.
+// Replace returns a copy of v in which the value at a path is replaced. If the path does not exist, it returns v itself. It copies the
+// objects and lists along the path, and shares everything else with v.
 func Replace(v any, path []string, with any) any {
 	if len(path) == 0 {
 		return with

@@ -67,7 +67,8 @@ func (c *Contents) dynamoDB(operation string, in dynamoRequest) (any, *Error) {
 	return nil, NotImplemented(operation)
 }
 
-// query returns all matches at once. Both indexes of the run log are sorted by the attribute "created".
+// query returns all matching items in a single page. It sorts the results of an index query by the attribute "created", which is the sort
+// key of both of the run log's indexes.
 func (c *Contents) query(in dynamoRequest) []Item {
 	var items []Item
 	for _, item := range c.Items {

@@ -85,7 +85,7 @@ func New(cloud *fakeaws.Cloud, cfg aws.Config, imageDir string) (*Plane, error) 
 	return p, nil
 }
 
-// Resume continues the executions that were running when the cloud was saved. Each repeats its last step, as it would after a
+// Resume continues the executions that were running when the cloud was saved. Each execution repeats its last step, as it would after a
 // failed invocation. This is what a control plane does when its functions are upgraded while runs are open.
 func (p *Plane) Resume(ctx context.Context) error {
 	var running map[string]fakeaws.Execution

@@ -47,8 +47,8 @@ func stacks(mode releases.Mode) []stack {
 	// The interrupted stack has a macro, and a slow resource for each kind of provider. With --local it has no macro, and its only
 	// slow resource is a database, which the sandbox takes minutes to create.
 	//
-	// The resource Slow is last in the dependency chain First, Second, Slow, so a --direct deploy is killed partway through a chain. On a
-	// control plane, Slow depends on First instead, so that the first wave ends early.
+	// The resource Slow depends on Second, which depends on First. A --direct deploy is therefore killed partway through a chain of
+	// creates. On a control plane, Slow depends on First instead, so that the first wave ends early.
 	after := `"DependsOn": "Second"`
 	if mode == releases.ControlPlane {
 		after = `"DependsOn": "First"`

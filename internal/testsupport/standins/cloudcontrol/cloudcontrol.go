@@ -107,7 +107,8 @@ func (s *StandIn) createTwins(typeName string) error {
 	return nil
 }
 
-// create imitates a type's create handler in the emulator, and sets Id in the model. It returns a function that reverts its changes.
+// create creates a resource in the emulator, as the type's create handler would, and sets the Id property of the resource model. It returns
+// a function that removes the resource from the emulator.
 func (s *StandIn) create(typeName string, model map[string]any) (remove func() error, err error) {
 	ctx := s.t.Context()
 	network := ec2.NewFromConfig(s.emulator)

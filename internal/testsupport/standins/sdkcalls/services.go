@@ -125,7 +125,8 @@ func on[Out any](s *StandIn, id any, missing string, change func(r *stored) doc)
 	return respond[Out](change(s.all[i]))
 }
 
-// listOr returns an output that has the list in the given field. If the list is empty, the call fails with the given error code.
+// listOr returns an output that has the list in the given field. If the list is empty and an error code is given, the call fails with that
+// code.
 func listOr[Out any](field string, list []any, missing string) (any, error) {
 	if len(list) == 0 && missing != "" {
 		return reject(missing)
