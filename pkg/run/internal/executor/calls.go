@@ -138,7 +138,8 @@ func (e Executor) pollUntilDone(ctx context.Context, o Invocation, c *providerCa
 		if op.AcceptedAt.IsZero() {
 			op.AcceptedAt = e.Clock.Now()
 		}
-		op.NotBefore = e.Clock.Now().Add(clock.Wall(e.Clock)(progress.RetryAfter))
+		responded := e.Clock.Now()
+		op.NotBefore = responded.Add(clock.Wall(e.Clock)(progress.RetryAfter))
 		if op.NotBefore.After(c.until) {
 			return op, nil
 		}
@@ -146,7 +147,9 @@ func (e Executor) pollUntilDone(ctx context.Context, o Invocation, c *providerCa
 		if op, err = e.Log.PutOp(ctx, o.RunID, o.RunStatus, op); err != nil {
 			return op, fmt.Errorf("recording the progress of %s: %w", op.OpID, err)
 		}
-		if left, err := e.sleep(ctx, c.req.Release, progress.RetryAfter); left || err != nil {
+		// The time of that write counts toward the wait. With --direct, it is two round trips.
+		wait := progress.RetryAfter - max(0, e.Clock.Now().Sub(responded))
+		if left, err := e.sleep(ctx, c.req.Release, wait); left || err != nil {
 			return op, interrupted(op, err)
 		}
 		if progress, err = c.provider.Poll(ctx, c.request(), *op.Handle); err != nil {
