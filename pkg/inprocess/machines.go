@@ -57,14 +57,10 @@ type functions struct{ plane *Plane }
 
 // Invoke implements asl.Functions.
 func (f functions) Invoke(ctx context.Context, name string, payload []byte) ([]byte, error) {
-	if name != rolloutFunction && f.plane.Fresh != nil && !f.plane.Fresh() {
+	if f.plane.Fresh != nil && !f.plane.Fresh() {
 		// Abandon the runs. After a long suspension, another process may have taken them over. This process must then send no more
-		// requests, so retries would never succeed. The rollout function is excluded because it reports the suspension with its own
-		// message.
-		f.plane.leave(diag.Diagnostics{{
-			Severity: diag.Error, Summary: "the run was interrupted", Detail: errSuspended.Error(),
-			Next: "Run the command again. It recovers the interrupted run and continues.",
-		}})
+		// requests, so retries would never succeed.
+		f.plane.leave(suspension(name))
 		return nil, errSuspended
 	}
 	var out []byte
@@ -98,6 +94,17 @@ func (f functions) Invoke(ctx context.Context, name string, payload []byte) ([]b
 		return nil, &asl.FunctionError{Type: name, Message: failed.Error()}
 	}
 	return out, err
+}
+
+// suspension returns the error for the user when a function was not invoked because the process had been suspended.
+func suspension(function string) error {
+	if function == rolloutFunction {
+		return pausedBy(errSuspended)
+	}
+	return diag.Diagnostics{{
+		Severity: diag.Error, Summary: "the run was interrupted", Detail: errSuspended.Error(),
+		Next: "Run the command again. It recovers the interrupted run and continues.",
+	}}
 }
 
 // Alias returns a placeholder execution with the given name. It executes nothing, but counts as running for as long as this process lives.

@@ -45,10 +45,6 @@ var errSuspended = errors.New("this process was suspended or offline for too lon
 // handle implements the rollout function. If this process can't continue, it pauses the rollout and reports why.
 func (r rollouts) handle(ctx context.Context, payload []byte) ([]byte, error) {
 	p := r.plane
-	if p.Fresh != nil && !p.Fresh() {
-		p.leave(pausedBy(errSuspended))
-		return nil, errSuspended
-	}
 	out, err := durable.Handle(ctx, payload, r.Do)
 	if err == nil {
 		p.failures.Store(0)
