@@ -96,6 +96,9 @@ func (s savedRequests) savePlan(file planfile.File) {
 // checkFresh is like File.CheckFresh. If the plan was saved on this machine, the error includes the command to regenerate the plan.
 func (s savedRequests) checkFresh(file planfile.File, now []plan.StackView) error {
 	stale := diag.From(file.CheckFresh(now))
+	if len(stale) == 0 {
+		return nil
+	}
 	if command, known := s.completeCommand(planID(file), "slipway plan"); known {
 		for i := range stale {
 			stale[i].Next = "Nothing was changed. Create a new plan with `" + command + "`, and review it."
