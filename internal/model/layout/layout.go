@@ -26,6 +26,10 @@ type Entry struct {
 	Contents string
 
 	Order Order
+	// DeletedAfterLog is true for a Guarded file whose deletion waits until the pending writes of the run log are stored.
+	DeletedAfterLog bool
+	// UnneededOnceEnded files only serve to continue or recover a run. The write of the run's result does not wait for them.
+	UnneededOnceEnded bool
 	// Immutable files never change until they are deleted, and every process caches them.
 	Immutable bool
 

@@ -45,8 +45,10 @@ var (
 
 // The files that Slipway shares with cdkd.
 var (
+	// Before State is deleted, the stored run log must show that the destroy has finished its work. If it did not, recovery after a crash
+	// would mark the run as failed. The parent of a nested stack would then keep an entry for a stack that has no state.
 	State = add(Entry{
-		Pattern: "{prefix...}/{stack}/{region}/state.json", Order: Guarded, Retention: WhileNeeded, Keeps: KeepsAssets,
+		Pattern: "{prefix...}/{stack}/{region}/state.json", Order: Guarded, DeletedAfterLog: true, Retention: WhileNeeded, Keeps: KeepsAssets,
 		Contents: "the [state](#state-file)",
 	})
 	StackLock = add(Entry{
@@ -204,7 +206,7 @@ var (
 		Contents: "when the provisioners of a wave must return",
 	})
 	Decision = add(Entry{
-		Pattern: "slipway/runs/{run}/decisions/{n}.json", Order: Document, Immutable: true, Retention: WithRun,
+		Pattern: "slipway/runs/{run}/decisions/{n}.json", Order: Document, UnneededOnceEnded: true, Immutable: true, Retention: WithRun,
 		Contents: "the planner's choice of the next step",
 	})
 	Arrival = add(Entry{

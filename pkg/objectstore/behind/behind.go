@@ -290,9 +290,7 @@ func (s *Store) Delete(ctx context.Context, key string, cond objectstore.Conditi
 		kind = Shared // Store the run log before releasing the lock, because the next holder relies on the log.
 	}
 	order := kind
-	if kind == Guarded && layout.Lookup(key) == layout.State {
-		// Before a stack's state is deleted, the stored run log must show that the destroy has finished its work. If it did not, recovery after a
-		// crash would mark the run as failed. The parent of a nested stack would then keep an entry for a stack that has no state.
+	if kind == Guarded && layout.Lookup(key).DeletedAfterLog {
 		order = Shared
 	}
 	if err := s.before(ctx, order, key); err != nil {

@@ -76,8 +76,8 @@ func (w *write) needs(o *write) bool {
 		return false
 	case w.kind == Last && o.run != w.run:
 		return false
-	case w.hasResult && o.run == w.run && layout.Lookup(o.key) == layout.Decision:
-		return false // once a run has a result, its stored decisions are no longer needed to continue or recover it
+	case w.hasResult && o.run == w.run && layout.Lookup(o.key).UnneededOnceEnded:
+		return false
 	case w.kind == Head && o.run != w.run:
 		// A run's head object may record that another run exists or has ended. It therefore waits for the other run's writes, except for head
 		// updates that neither create nor end that run.
