@@ -257,7 +257,7 @@ def main():
     registry_at("http://127.0.0.1:" + os.environ["GATEWAY_PORT"])
     services = importlib.import_module("ministack.services.lambda_svc")
     # MiniStack keeps every new and every changed function pending for half a second; the suites make hundreds.
-    services._LAMBDA_STATE_TRANSITION_DELAY = 0.05
+    services._LAMBDA_STATE_TRANSITION_DELAY = float(os.environ.get("SLIPWAY_LAMBDA_PENDING_SECONDS", "0.05"))
     bridge = os.environ.get("SLIPWAY_BRIDGE")
     if bridge:
         run = executor(bridge.rstrip("/"), services)
