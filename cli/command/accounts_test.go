@@ -6,13 +6,11 @@ import (
 	"bytes"
 	"cmp"
 	"encoding/json"
-	"errors"
 	"fmt"
 	"net/http"
 	"net/http/httptest"
 	"os"
 	"os/exec"
-	"path/filepath"
 	"regexp"
 	"slices"
 	"strings"
@@ -21,6 +19,7 @@ import (
 
 	"github.com/slipway-cdk/slipway/internal/testsupport/releases/fakeaws"
 	"github.com/slipway-cdk/slipway/internal/testsupport/releases/fakeplane"
+	"github.com/slipway-cdk/slipway/internal/testsupport/testfiles"
 	"github.com/slipway-cdk/slipway/pkg/admission"
 	"github.com/slipway-cdk/slipway/pkg/controlplane"
 	"github.com/slipway-cdk/slipway/pkg/sandbox"
@@ -82,10 +81,7 @@ func (o *organization) serve(w http.ResponseWriter, r *http.Request) {
 
 func (o *organization) write(name, text string) {
 	o.Helper()
-	path := filepath.Join(o.dir, name)
-	if err := errors.Join(os.MkdirAll(filepath.Dir(path), 0o700), os.WriteFile(path, []byte(text), 0o600)); err != nil {
-		o.Fatal(err)
-	}
+	testfiles.Write(o, o.dir, name, text)
 }
 
 // configure writes cdk.json. The argument is the JSON value of the "accounts" setting.

@@ -9,6 +9,7 @@ import (
 	"testing"
 
 	"github.com/slipway-cdk/slipway/cli/views"
+	"github.com/slipway-cdk/slipway/internal/testsupport/testfiles"
 	"github.com/slipway-cdk/slipway/pkg/clock"
 )
 
@@ -34,9 +35,7 @@ func newInside(t *testing.T, template string) inside {
 // write writes a file of the assembly.
 func (in inside) write(name, body string) {
 	in.Helper()
-	if err := os.WriteFile(filepath.Join(in.app, name), []byte(body), 0o644); err != nil {
-		in.Fatal(err)
-	}
+	testfiles.Write(in, in.app, name, body)
 }
 
 // execute runs a command and returns all that it prints, and its exit code.

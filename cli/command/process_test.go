@@ -17,6 +17,7 @@ import (
 	"testing"
 
 	"github.com/slipway-cdk/slipway/cli/views"
+	"github.com/slipway-cdk/slipway/internal/testsupport/testfiles"
 	"github.com/slipway-cdk/slipway/pkg/local"
 	"github.com/slipway-cdk/slipway/pkg/runlog"
 	"github.com/slipway-cdk/slipway/pkg/state"
@@ -48,12 +49,7 @@ func newProject(t *testing.T) project {
 
 func (p project) write(name, text string) {
 	p.Helper()
-	if err := os.MkdirAll(filepath.Join(p.dir, "app"), 0o700); err != nil {
-		p.Fatal(err)
-	}
-	if err := os.WriteFile(filepath.Join(p.dir, "app", name), []byte(text), 0o600); err != nil {
-		p.Fatal(err)
-	}
+	testfiles.Write(p, filepath.Join(p.dir, "app"), name, text)
 }
 
 // process is a running slipway command.

@@ -7,6 +7,7 @@ import (
 
 	"github.com/google/go-cmp/cmp"
 
+	"github.com/slipway-cdk/slipway/internal/testsupport/testfiles"
 	"github.com/slipway-cdk/slipway/pkg/construct"
 	"github.com/slipway-cdk/slipway/pkg/diag"
 )
@@ -21,7 +22,7 @@ func names(stacks []*Stack) string {
 
 func TestReadStack(t *testing.T) {
 	template := "{\n\"Resources\": {\"Child\": {\"Type\": \"AWS::CloudFormation::Stack\", \"Metadata\": {\"aws:asset:path\": \"child.nested.template.json\"}}}}\n"
-	dir := write(t, map[string]string{
+	dir := testfiles.Dir(t, map[string]string{
 		"manifest.json": `{"version": "48.0.0", "artifacts": {
 			"Tree": {"type": "cdk:tree", "properties": {"file": "tree.json"}},
 			"A.assets": {"type": "cdk:asset-manifest", "properties": {"file": "A.assets.json"}},
@@ -85,7 +86,7 @@ func TestReadOrdersStacks(t *testing.T) {
 	}
 	for _, tt := range tests {
 		t.Run(tt.name, func(t *testing.T) {
-			dir := write(t, map[string]string{
+			dir := testfiles.Dir(t, map[string]string{
 				"manifest.json":   `{"version": "55.0.0", "artifacts": {` + tt.artifacts + `}}`,
 				"t.template.json": emptyTemplate,
 			})
@@ -112,7 +113,7 @@ func TestReadNestedAssemblies(t *testing.T) {
 	// A nested assembly's assets are staged in the outer directory.
 	assets := `{"version": "55.0.0", "files": {"1": {"source": {"path": "../asset.1", "packaging": "file"},
 		"destinations": {"d": {"bucketName": "b", "objectKey": "1"}}}}}`
-	dir := write(t, map[string]string{
+	dir := testfiles.Dir(t, map[string]string{
 		"manifest.json": `{"version": "55.0.0", "missing": [{"key": "k", "provider": "ssm", "props": {"region": "r"}}], "artifacts": {
 			"assembly-Prod": {"type": "cdk:cloud-assembly", "dependencies": ["assembly-Test"], "properties": {"directoryName": "assembly-Prod"}},
 			"assembly-Test": {"type": "cdk:cloud-assembly", "properties": {"directoryName": "assembly-Test"}},
@@ -149,7 +150,7 @@ func TestReadNestedAssemblies(t *testing.T) {
 }
 
 func TestReadToleratesAMissingMetadataFileWithAWarning(t *testing.T) {
-	asm, err := Read(write(t, oneStack(`, "additionalMetadataFile": "gone.json"`, "")))
+	asm, err := Read(testfiles.Dir(t, oneStack(`, "additionalMetadataFile": "gone.json"`, "")))
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -223,7 +224,7 @@ func TestReadRefuses(t *testing.T) {
 	}
 	for _, tt := range tests {
 		t.Run(tt.name, func(t *testing.T) {
-			_, err := Read(write(t, tt.files))
+			_, err := Read(testfiles.Dir(t, tt.files))
 			if err == nil {
 				t.Fatal("was accepted")
 			}
@@ -240,7 +241,7 @@ func TestReadRefuses(t *testing.T) {
 }
 
 func TestReadAcceptsOneNameInTwoEnvironments(t *testing.T) {
-	dir := write(t, map[string]string{
+	dir := testfiles.Dir(t, map[string]string{
 		"manifest.json": `{"version": "55.0.0", "artifacts": {
 			"A": {"type": "aws:cloudformation:stack", "environment": "aws://1/us-east-1", "dependencies": ["B"], "properties": {"templateFile": "t", "stackName": "S"}},
 			"B": {"type": "aws:cloudformation:stack", "environment": "aws://1/eu-west-1", "properties": {"templateFile": "t", "stackName": "S"}}}}`,
@@ -260,7 +261,7 @@ func FuzzReadManifest(f *testing.F) {
 		f.Add(files["manifest.json"])
 	}
 	f.Fuzz(func(t *testing.T, manifest string) {
-		asm, err := Read(write(t, map[string]string{"manifest.json": manifest, "A.template.json": emptyTemplate}))
+		asm, err := Read(testfiles.Dir(t, map[string]string{"manifest.json": manifest, "A.template.json": emptyTemplate}))
 		if (asm == nil) == (err == nil) {
 			t.Fatalf("assembly %v and error %v", asm, err)
 		}
@@ -321,7 +322,7 @@ func TestTemplatesAreReadInEveryEncodingAndFormat(t *testing.T) {
 			files["manifest.json"] = "\ufeff" + strings.ReplaceAll(files["manifest.json"], "A.template.json", name)
 			files[name] = text
 			files["child.yaml"] = "Resources: {}"
-			asm, err := Read(write(t, files))
+			asm, err := Read(testfiles.Dir(t, files))
 			if err != nil {
 				t.Fatal(err)
 			}
@@ -337,7 +338,7 @@ func TestTemplatesAreReadInEveryEncodingAndFormat(t *testing.T) {
 	files := oneStack("", "")
 	files["manifest.json"] = strings.ReplaceAll(files["manifest.json"], "A.template.json", "A.yaml")
 	files["A.yaml"] = "Resources:\n  A: !Reff B\n"
-	if _, err := Read(write(t, files)); err == nil || !strings.Contains(err.Error(), "A.yaml: the template can't be read: line 2, column 6: there is no function !Reff; did you mean !Ref?") {
+	if _, err := Read(testfiles.Dir(t, files)); err == nil || !strings.Contains(err.Error(), "A.yaml: the template can't be read: line 2, column 6: there is no function !Reff; did you mean !Ref?") {
 		t.Errorf("got %v, want an error that names the position of !Reff and suggests !Ref", err)
 	}
 }

@@ -6,12 +6,14 @@ import (
 	"slices"
 	"strings"
 	"testing"
+
+	"github.com/slipway-cdk/slipway/internal/testsupport/testfiles"
 )
 
 func withReport(t *testing.T, report string) string {
 	t.Helper()
 	const stack = `"type": "aws:cloudformation:stack", "properties": {"templateFile": "t.json"}`
-	return write(t, map[string]string{
+	return testfiles.Dir(t, map[string]string{
 		"manifest.json": `{"version": "55.0.0", "artifacts": {"A": {` + stack + `}, "AB": {` + stack + `},
 			"C": {` + stack + `, "displayName": "Prod/C"}}}`,
 		"t.json":       emptyTemplate,
@@ -65,7 +67,7 @@ func TestTheReportReplacesTheAnnotationsThatItRepeats(t *testing.T) {
 	files := oneStack(`, "metadata": {"/A/Q": [{"type": "aws:cdk:warning", "data": "No TLS."},
 		{"type": "aws:cdk:error", "data": "acknowledged"}, {"type": "aws:cdk:info", "data": "note"}]}`, "")
 	files[validationFile] = reportOf(annotationPlugin, "success", finding("warning", "A/Q"))
-	asm, err := Read(write(t, files))
+	asm, err := Read(testfiles.Dir(t, files))
 	if err != nil {
 		t.Fatal(err)
 	}

@@ -13,12 +13,13 @@ import (
 
 	"github.com/aws/aws-sdk-go-v2/aws"
 	"github.com/aws/aws-sdk-go-v2/credentials"
+
+	"github.com/slipway-cdk/slipway/internal/testsupport/emulated"
 )
 
 // The variables that run.sh sets.
 const (
 	endpointVariable = "SLIPWAY_TEST_ENDPOINT"
-	nameVariable     = "SLIPWAY_TEST_EMULATOR"
 	reportVariable   = "SLIPWAY_TEST_REPORT"
 	// serialVariable makes clients send only one request at a time.
 	serialVariable = "SLIPWAY_TEST_SERIAL"
@@ -133,7 +134,7 @@ func report(t *testing.T, c Capability, lacks string) {
 	case len(c.Cases) > 0:
 		cases = strings.Join(c.Cases, "; ")
 	}
-	line := strings.Join([]string{os.Getenv(nameVariable), c.Name, lacks, cases}, "\t")
+	line := strings.Join([]string{emulated.Name(), c.Name, lacks, cases}, "\t")
 	path := os.Getenv(reportVariable)
 	if path == "" {
 		t.Log(line)

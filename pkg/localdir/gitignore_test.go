@@ -4,6 +4,8 @@ import (
 	"os"
 	"path/filepath"
 	"testing"
+
+	"github.com/slipway-cdk/slipway/internal/testsupport/testfiles"
 )
 
 func TestTheFolderStaysOutOfGit(t *testing.T) {
@@ -39,13 +41,7 @@ func TestTheFolderStaysOutOfGit(t *testing.T) {
 func write(t *testing.T, dir string, names ...string) {
 	t.Helper()
 	for _, name := range names {
-		path := filepath.Join(dir, name)
-		if err := os.MkdirAll(filepath.Dir(path), 0o700); err != nil {
-			t.Fatal(err)
-		}
-		if err := os.WriteFile(path, []byte("content"), 0o600); err != nil {
-			t.Fatal(err)
-		}
+		testfiles.Write(t, dir, name, "content")
 	}
 }
 

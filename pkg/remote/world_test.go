@@ -12,6 +12,7 @@ import (
 	"strings"
 	"testing"
 
+	"github.com/slipway-cdk/slipway/internal/testsupport/testfiles"
 	"github.com/slipway-cdk/slipway/pkg/admission"
 	"github.com/slipway-cdk/slipway/pkg/assembly"
 	"github.com/slipway-cdk/slipway/pkg/asset"
@@ -170,17 +171,7 @@ func webApp() map[string]string {
 // synthesized writes an app to a directory and reads it.
 func (w *world) synthesized(files map[string]string) *assembly.Assembly {
 	w.Helper()
-	dir := w.TempDir()
-	for name, text := range files {
-		path := filepath.Join(dir, filepath.FromSlash(name))
-		if err := os.MkdirAll(filepath.Dir(path), 0o755); err != nil {
-			w.Fatal(err)
-		}
-		if err := os.WriteFile(path, []byte(text), 0o644); err != nil {
-			w.Fatal(err)
-		}
-	}
-	asm, err := assembly.Read(dir)
+	asm, err := assembly.Read(testfiles.Dir(w, files))
 	if err != nil {
 		w.Fatal(err)
 	}

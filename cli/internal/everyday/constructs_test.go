@@ -11,6 +11,7 @@ import (
 	"strings"
 	"testing"
 
+	"github.com/slipway-cdk/slipway/internal/testsupport/emulated"
 	"github.com/slipway-cdk/slipway/pkg/assembly"
 )
 
@@ -24,9 +25,8 @@ func (term terminal) run(t *testing.T, program *exec.Cmd) outcome {
 	t.Helper()
 	a := term.account
 	program.Dir = a.dir
-	program.Env = append(program.Env,
-		"HOME="+a.dir, "NO_COLOR=1", "AWS_EC2_METADATA_DISABLED=true", "CDK_DISABLE_CLI_TELEMETRY=true", "CDK_DISABLE_VERSION_CHECK=true",
-		"AWS_ENDPOINT_URL="+a.emulator, "AWS_REGION="+region, "AWS_ACCESS_KEY_ID="+a.id, "AWS_SECRET_ACCESS_KEY=testing")
+	program.Env = append(program.Env, emulated.Environment(a.dir, a.emulator, a.id)...)
+	program.Env = append(program.Env, "NO_COLOR=1", "CDK_DISABLE_CLI_TELEMETRY=true", "CDK_DISABLE_VERSION_CHECK=true")
 	var stdout, stderr bytes.Buffer
 	program.Stdout = &stdout
 	program.Stderr = &stderr

@@ -17,6 +17,7 @@ import (
 	"time"
 
 	"github.com/slipway-cdk/slipway/cli/command"
+	"github.com/slipway-cdk/slipway/internal/testsupport/emulated"
 )
 
 // These environment variables make the test binary act as the slipway command.
@@ -74,11 +75,8 @@ func (a *account) slipway(arguments string) outcome {
 	program := exec.CommandContext(ctx, must(os.Executable()), "-test.run=^TestProgram$")
 	program.Cancel = func() error { return program.Process.Signal(syscall.SIGQUIT) } // SIGQUIT makes a hung program print its goroutine stacks
 	program.Dir = a.dir
-	program.Env = []string{
-		argumentsVariable + "=" + arguments, timeVariable + "=" + a.clock.Now().Add(time.Second).Format(time.RFC3339),
-		"HOME=" + a.dir, "NO_COLOR=1", "GOGC=400", "GOMEMLIMIT=1GiB", "AWS_EC2_METADATA_DISABLED=true",
-		"AWS_ENDPOINT_URL=" + a.url, "AWS_REGION=" + region, "AWS_ACCESS_KEY_ID=" + a.id, "AWS_SECRET_ACCESS_KEY=testing",
-	}
+	program.Env = append(emulated.Environment(a.dir, a.url, a.id), "NO_COLOR=1", "GOGC=400", "GOMEMLIMIT=1GiB",
+		argumentsVariable+"="+arguments, timeVariable+"="+a.clock.Now().Add(time.Second).Format(time.RFC3339))
 	var stdout, stderr bytes.Buffer
 	program.Stdout, program.Stderr = &stdout, &stderr
 	if err := program.Run(); err != nil && (ctx.Err() != nil || !errors.As(err, new(*exec.ExitError))) {

@@ -6,7 +6,6 @@ import (
 	"context"
 	"errors"
 	"net/http"
-	"os"
 	"strings"
 	"testing"
 	"time"
@@ -15,6 +14,7 @@ import (
 	"github.com/aws/aws-sdk-go-v2/service/sfn"
 	"github.com/aws/aws-sdk-go-v2/service/sfn/types"
 
+	"github.com/slipway-cdk/slipway/internal/testsupport/emulated"
 	"github.com/slipway-cdk/slipway/pkg/clock"
 	"github.com/slipway-cdk/slipway/pkg/emulators"
 )
@@ -22,7 +22,7 @@ import (
 // executing enables the execution of state machines in moto, which is off by default.
 func executing(t *testing.T, cfg aws.Config) {
 	t.Helper()
-	if os.Getenv(emulatorVariable) != "moto" {
+	if emulated.Name() != emulated.Moto {
 		return
 	}
 	status, body := send(t, http.MethodPost, aws.ToString(cfg.BaseEndpoint)+"/moto-api/config", []byte(`{"stepfunctions":{"execute_state_machine":true}}`))

@@ -18,6 +18,7 @@ import (
 	"testing"
 	"time"
 
+	"github.com/slipway-cdk/slipway/internal/testsupport/testfiles"
 	"github.com/slipway-cdk/slipway/pkg/emulators/faultproxy"
 	"github.com/slipway-cdk/slipway/pkg/iampolicy/calls"
 )
@@ -145,7 +146,7 @@ func TestCredentialsExpireDuringADeploy(t *testing.T) {
 	c.ok(nil, err)
 	for profile, renewable := range map[string]bool{"chain": true, "mfa": true, "process": true, "web": true, "sso": true, "ending": false, "temporary": false} {
 		t.Run(profile, func(t *testing.T) {
-			home := folderWith(t, map[string]string{
+			home := testfiles.Dir(t, map[string]string{
 				".aws/config": strings.ReplaceAll(profiles, "111122223333", c.id), "token": "made-up",
 				fmt.Sprintf(".aws/sso/cache/%x.json", sha1.Sum([]byte("company"))): `{"accessToken": "made-up", "expiresAt": "2999-01-01T00:00:00Z"}`,
 			})

@@ -5,7 +5,6 @@ package endtoend
 import (
 	"encoding/json"
 	"fmt"
-	"math/rand/v2"
 	"os"
 	"path/filepath"
 	"regexp"
@@ -16,6 +15,7 @@ import (
 	"github.com/aws/aws-sdk-go-v2/credentials"
 	gocmp "github.com/google/go-cmp/cmp"
 
+	"github.com/slipway-cdk/slipway/internal/testsupport/emulated"
 	"github.com/slipway-cdk/slipway/internal/testsupport/guidetest"
 	"github.com/slipway-cdk/slipway/pkg/admission"
 	"github.com/slipway-cdk/slipway/pkg/clock"
@@ -35,9 +35,7 @@ var externalID = regexp.MustCompile(`"[A-Z2-7]{26}"`)
 
 // See package guidetest for how the commands of a guide are run and checked.
 func TestTheGuidesShowWhatTheirCommandsPrint(t *testing.T) {
-	if name := os.Getenv(emulatorVariable); name != "ministack" {
-		t.Skipf("the emulator cannot do this: %s has no accounts by access key", name)
-	}
+	emulated.Require(t, emulated.MiniStack, "it has no accounts by access key")
 	for _, page := range guidetest.AWSPages {
 		if page == pipelineGuide {
 			continue // this guide is run while the control plane from installGuide exists
@@ -66,8 +64,9 @@ type reader struct {
 }
 
 func newReader(t *testing.T) *reader {
-	newAccount := func() string { return fmt.Sprint(1e11 + rand.Int64N(8e11)) }
-	r := &reader{Reader: guidetest.NewReader(t, guidetest.AWS, need(t, programVariable)), t: t, own: newAccount(), prod: newAccount()}
+	r := &reader{Reader: guidetest.NewReader(t, guidetest.AWS, need(t, programVariable)), t: t}
+	r.own = emulated.NewAccount()
+	r.prod = emulated.NewAccount()
 	r.Env = []string{"AWS_ENDPOINT_URL=" + need(t, bridgeVariable), "AWS_REGION=" + guideRegion, "AWS_DEFAULT_REGION=" + guideRegion, "USER=me"}
 	r.Directives = map[string]func(string){"rule": r.addRule, "until": r.until}
 	// MiniStack treats a 12-digit access key as the account ID.

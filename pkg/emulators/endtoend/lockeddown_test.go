@@ -3,10 +3,8 @@
 package endtoend
 
 import (
-	"errors"
 	"fmt"
 	"math/rand/v2"
-	"os"
 	"path/filepath"
 	"slices"
 	"strings"
@@ -18,6 +16,7 @@ import (
 	s3types "github.com/aws/aws-sdk-go-v2/service/s3/types"
 	"github.com/aws/aws-sdk-go-v2/service/sqs"
 
+	"github.com/slipway-cdk/slipway/internal/testsupport/testfiles"
 	"github.com/slipway-cdk/slipway/pkg/emulators"
 	"github.com/slipway-cdk/slipway/pkg/iampolicy"
 	"github.com/slipway-cdk/slipway/pkg/objectstore"
@@ -66,24 +65,13 @@ func (u user) prints(t *testing.T, args []string, code int, texts ...string) []b
 // putRules uses the CLI to replace the admission policy.
 func (u user) putRules(t *testing.T, rules ...string) {
 	t.Helper()
-	dir := folderWith(t, map[string]string{"policy.json": `{"version": 1, "rules": [` + strings.Join(rules, ",") + `]}`})
+	dir := testfiles.Dir(t, map[string]string{"policy.json": `{"version": 1, "rules": [` + strings.Join(rules, ",") + `]}`})
 	u.must(t, "policy", "put", filepath.Join(dir, "policy.json"), "--yes")
-}
-
-func folderWith(t *testing.T, files map[string]string) string {
-	dir := t.TempDir()
-	for name, text := range files {
-		file := filepath.Join(dir, name)
-		if err := errors.Join(os.MkdirAll(filepath.Dir(file), 0o700), os.WriteFile(file, []byte(text), 0o600)); err != nil {
-			t.Fatal(err)
-		}
-	}
-	return dir
 }
 
 // app returns the --app flag for an app with a file asset and two queues. The second queue depends on the first.
 func (c company) app(stack string) string {
-	return "--app=" + folderWith(c.T, map[string]string{
+	return "--app=" + testfiles.Dir(c.T, map[string]string{
 		"code.txt": stack,
 		"t.json":   `{"Resources": {"A": {"Type": "AWS::SQS::Queue"}, "B": {"Type": "AWS::SQS::Queue", "DependsOn": "A"}}}`,
 		"a.json": `{"version": "36.0.0", "files": {"code": {"source": {"path": "code.txt"},

@@ -22,6 +22,7 @@ import (
 	"github.com/aws/aws-sdk-go-v2/service/sfn"
 	"github.com/aws/aws-sdk-go-v2/service/sfn/types"
 
+	"github.com/slipway-cdk/slipway/internal/testsupport/emulated"
 	"github.com/slipway-cdk/slipway/pkg/assembly"
 	"github.com/slipway-cdk/slipway/pkg/controlplane"
 	"github.com/slipway-cdk/slipway/pkg/emulators"
@@ -52,9 +53,7 @@ type parts struct {
 
 // newMotoWorld sets up the control plane's state machines on moto, together with the functions that they invoke.
 func newMotoWorld(t *testing.T) *world {
-	if name := os.Getenv(emulatorVariable); name != "moto" {
-		t.Skipf("this is about moto, not %s", name)
-	}
+	emulated.Require(t, emulated.Moto, "the test is about moto")
 	ctx := t.Context()
 	cfg := emulators.Config(t)
 	executing(t, cfg)

@@ -15,6 +15,7 @@ import (
 	"testing"
 	"time"
 
+	"github.com/slipway-cdk/slipway/internal/testsupport/emulated"
 	"github.com/slipway-cdk/slipway/pkg/runlog"
 )
 
@@ -45,11 +46,8 @@ type user struct {
 func userOf(t *testing.T, plane string) user {
 	t.Helper()
 	home := t.TempDir()
-	return user{program: need(t, programVariable), dir: home, env: []string{
-		"PATH=" + os.Getenv("PATH"), "HOME=" + home, "SLIPWAY_PLANE=" + plane, "USER=me", "SLIPWAY_CALLBACK_TOKEN=token",
-		"AWS_ENDPOINT_URL=" + need(t, bridgeVariable), "AWS_REGION=" + region, "AWS_EC2_METADATA_DISABLED=true",
-		"AWS_ACCESS_KEY_ID=testing", "AWS_SECRET_ACCESS_KEY=testing",
-	}}
+	u := user{program: need(t, programVariable), dir: home, env: emulated.Environment(home, need(t, bridgeVariable), "testing")}
+	return u.with("PATH="+os.Getenv("PATH"), "SLIPWAY_PLANE="+plane, "USER=me", "SLIPWAY_CALLBACK_TOKEN=token")
 }
 
 // with returns a copy of the user with additional environment variables.

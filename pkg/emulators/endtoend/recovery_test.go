@@ -17,6 +17,7 @@ import (
 	"github.com/aws/aws-sdk-go-v2/service/iam"
 	"github.com/aws/aws-sdk-go-v2/service/lambda"
 
+	"github.com/slipway-cdk/slipway/internal/testsupport/testfiles"
 	install "github.com/slipway-cdk/slipway/pkg/bootstrap"
 	"github.com/slipway-cdk/slipway/pkg/emulators"
 	"github.com/slipway-cdk/slipway/pkg/iampolicy"
@@ -194,7 +195,7 @@ func (r *recovery) loseRegion() {
 		excluded = append(excluded, strings.NewReplacer("standby", standby, "REGION", otherRegion).Replace(m[1]))
 	}
 	r.sync(&s3.Store{Client: s3.NewClient(r.cfg, otherRegion), Bucket: "slipway-" + standby}, excluded...)
-	saved := folderWith(r.T, map[string]string{"policy.json": string(r.admin.must(r.T, "policy", "show"))})
+	saved := testfiles.Dir(r.T, map[string]string{"policy.json": string(r.admin.must(r.T, "policy", "show"))})
 	admin.prints(r.T, []string{"deploy", prod, "--yes"}, 1, "the control plane does not allow this")
 	if c := r.change(admin, installStandby...); !nothing(c) {
 		r.Errorf("after the copy, an upgrade of the standby counts %+v, want no changes", c)

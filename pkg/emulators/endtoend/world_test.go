@@ -16,6 +16,7 @@ import (
 	"github.com/aws/aws-sdk-go-v2/aws"
 	"github.com/aws/aws-sdk-go-v2/service/sfn"
 
+	"github.com/slipway-cdk/slipway/internal/testsupport/emulated"
 	"github.com/slipway-cdk/slipway/pkg/admission"
 	"github.com/slipway-cdk/slipway/pkg/assembly"
 	install "github.com/slipway-cdk/slipway/pkg/bootstrap"
@@ -41,7 +42,6 @@ const (
 	planeVariable = "SLIPWAY_TEST_PLANE"
 	// guestbookVariable is the path of the built guestbook app.
 	guestbookVariable = "SLIPWAY_TEST_GUESTBOOK"
-	emulatorVariable  = "SLIPWAY_TEST_EMULATOR"
 )
 
 const (
@@ -89,9 +89,7 @@ var deployed struct {
 // skipWithoutFunctions skips a test on an emulator that can't run Lambda functions.
 func skipWithoutFunctions(t *testing.T) {
 	t.Helper()
-	if name := os.Getenv(emulatorVariable); name != "ministack" {
-		t.Skipf("the emulator cannot do this: %s has no executor of functions without Docker", name)
-	}
+	emulated.Require(t, emulated.MiniStack, "it needs Docker to run functions")
 }
 
 // newWorld installs the control plane, once per test process.

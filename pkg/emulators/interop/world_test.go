@@ -6,10 +6,8 @@ import (
 	"bytes"
 	"encoding/json"
 	"errors"
-	"fmt"
 	"io"
 	"maps"
-	"math/rand/v2"
 	"net/http"
 	"net/http/httptest"
 	"net/http/httputil"
@@ -31,6 +29,7 @@ import (
 	"golang.org/x/tools/txtar"
 
 	"github.com/slipway-cdk/slipway/internal/aws/cfn/client"
+	"github.com/slipway-cdk/slipway/internal/testsupport/emulated"
 	"github.com/slipway-cdk/slipway/pkg/emulators"
 	bucket "github.com/slipway-cdk/slipway/pkg/objectstore/s3"
 	"github.com/slipway-cdk/slipway/pkg/state"
@@ -69,18 +68,13 @@ func (w *world) ok(err error) {
 }
 
 func newWorld(t *testing.T) *world {
-	if os.Getenv("SLIPWAY_TEST_EMULATOR") != "ministack" {
-		t.Skip("only MiniStack has accounts by access key, and imports into CloudFormation")
-	}
-	w := &world{T: t, account: fmt.Sprint(1e11 + rand.Int64N(8e11)), dir: t.TempDir(), cfg: emulators.Config(t)}
+	emulated.Require(t, emulated.MiniStack, "it has no accounts by access key, and no imports into CloudFormation")
+	w := &world{T: t, account: emulated.NewAccount(), dir: t.TempDir(), cfg: emulators.Config(t)}
 	w.cfg.Credentials = credentials.NewStaticCredentialsProvider(w.account, "test", "")
 	w.cfn = client.Client{API: cloudformation.NewFromConfig(w.cfg), S3: bucket.NewClient(w.cfg, region), Account: w.account}
 	w.states = &state.Store{Objects: &bucket.Store{Client: w.cfn.S3, Bucket: "cdkd-state-" + w.account, Owner: w.account}}
-	w.env = []string{
-		"PATH=" + os.Getenv("PATH"), "HOME=" + w.dir, "AWS_ENDPOINT_URL=" + *w.cfg.BaseEndpoint, "AWS_ACCESS_KEY_ID=" + w.account,
-		"AWS_SECRET_ACCESS_KEY=test", "AWS_REGION=" + region, "AWS_EC2_METADATA_DISABLED=true", "NO_COLOR=1",
-		"NODE_COMPILE_CACHE=" + filepath.Join(filepath.Dir(os.Getenv("SLIPWAY_TEST_PROGRAM")), "node"),
-	}
+	w.env = append(emulated.Environment(w.dir, *w.cfg.BaseEndpoint, w.account), "PATH="+os.Getenv("PATH"), "NO_COLOR=1",
+		"NODE_COMPILE_CACHE="+filepath.Join(filepath.Dir(os.Getenv("SLIPWAY_TEST_PROGRAM")), "node"))
 	w.ok(os.WriteFile(filepath.Join(w.dir, "cdk.json"), []byte(`{"app": "app"}`), 0o600))
 	w.run(0, w.command(os.Getenv("SLIPWAY_TEST_PROGRAM"), "bootstrap", "--bucket-only", "--yes"))
 	w.parameter("/plain", "plain")

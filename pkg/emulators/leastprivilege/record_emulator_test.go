@@ -15,6 +15,8 @@ import (
 	"testing"
 	"time"
 
+	"github.com/slipway-cdk/slipway/internal/testsupport/emulated"
+	"github.com/slipway-cdk/slipway/internal/testsupport/testfiles"
 	"github.com/slipway-cdk/slipway/pkg/admission"
 	"github.com/slipway-cdk/slipway/pkg/assembly"
 	"github.com/slipway-cdk/slipway/pkg/iampolicy"
@@ -63,13 +65,7 @@ func thing(shown int) string {
 // synthesized writes an app to a directory and reads it.
 func (w *world) synthesized(files map[string]string) *assembly.Assembly {
 	w.Helper()
-	dir := w.TempDir()
-	for name, body := range files {
-		file := filepath.Join(dir, name)
-		w.must(os.MkdirAll(filepath.Dir(file), 0o755))
-		w.must(os.WriteFile(file, []byte(body), 0o600))
-	}
-	asm, err := assembly.Read(dir)
+	asm, err := assembly.Read(testfiles.Dir(w, files))
 	w.must(err)
 	return asm
 }
@@ -132,7 +128,7 @@ func (w *world) rules(roles string) {
 // TestEveryCallOfWholeRunsIsRecorded exercises a control plane's features, once under an execution role and once with the functions' own
 // permissions. It also covers the recovery of interrupted runs.
 func TestEveryCallOfWholeRunsIsRecorded(t *testing.T) {
-	if emulators := os.Getenv("SLIPWAY_TEST_EMULATOR"); emulators == "moto" {
+	if emulated.Name() == emulated.Moto {
 		return // moto lacks S3's conditional requests and some of the services
 	}
 	w := newWorld(t)

@@ -7,7 +7,6 @@ import (
 	"encoding/hex"
 	"errors"
 	"fmt"
-	"os"
 	"slices"
 	"strings"
 	"testing"
@@ -18,6 +17,7 @@ import (
 	"github.com/aws/smithy-go"
 	"github.com/aws/smithy-go/middleware"
 
+	"github.com/slipway-cdk/slipway/internal/testsupport/emulated"
 	"github.com/slipway-cdk/slipway/internal/testsupport/golden"
 	sweep "github.com/slipway-cdk/slipway/internal/testsupport/sample"
 	"github.com/slipway-cdk/slipway/pkg/clock"
@@ -39,7 +39,7 @@ func TestMatrix(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	emulator := os.Getenv("SLIPWAY_TEST_EMULATOR")
+	emulator := emulated.Name()
 	for i, c := range cases {
 		whole := golden.Update() || sweep.Has(t, i, len(cases))
 		t.Run(c.Name, func(t *testing.T) {

@@ -9,7 +9,6 @@ import (
 	"fmt"
 	"maps"
 	"net/http"
-	"os"
 	"slices"
 	"strings"
 	"testing"
@@ -19,6 +18,7 @@ import (
 	"github.com/aws/smithy-go/middleware"
 	smithyhttp "github.com/aws/smithy-go/transport/http"
 
+	"github.com/slipway-cdk/slipway/internal/testsupport/emulated"
 	"github.com/slipway-cdk/slipway/internal/testsupport/golden"
 	"github.com/slipway-cdk/slipway/pkg/emulators"
 	"github.com/slipway-cdk/slipway/pkg/emulators/faultproxy"
@@ -31,7 +31,7 @@ func TestFaults(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	emulator := os.Getenv("SLIPWAY_TEST_EMULATOR")
+	emulator := emulated.Name()
 	for _, c := range faultCases(cases) {
 		t.Run(c.Name, func(t *testing.T) {
 			known, err := measured.Read[faultResults]("faults", c.Name)

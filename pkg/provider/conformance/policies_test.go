@@ -4,11 +4,11 @@ package conformance
 
 import (
 	"fmt"
-	"os"
 	"slices"
 	"strings"
 	"testing"
 
+	"github.com/slipway-cdk/slipway/internal/testsupport/emulated"
 	"github.com/slipway-cdk/slipway/pkg/provider/direct/directtest"
 )
 
@@ -27,7 +27,7 @@ func lifeOf(t *testing.T, name string) *life {
 }
 
 func TestARollingUpdateTerminatesEveryInstanceOnce(t *testing.T) {
-	if os.Getenv("SLIPWAY_TEST_EMULATOR") != "moto" {
+	if emulated.Name() != emulated.Moto {
 		t.Log("only moto's groups launch instances")
 		return
 	}
@@ -47,7 +47,7 @@ func TestARollingUpdateTerminatesEveryInstanceOnce(t *testing.T) {
 }
 
 func TestAWaitConditionWithTooFewSignalsFails(t *testing.T) {
-	if os.Getenv("SLIPWAY_TEST_EMULATOR") != "ministack" {
+	if emulated.Name() != emulated.MiniStack {
 		t.Log("only MiniStack has wait conditions")
 		return
 	}

@@ -7,6 +7,7 @@ import (
 	"strings"
 	"testing"
 
+	"github.com/slipway-cdk/slipway/internal/testsupport/emulated"
 	"github.com/slipway-cdk/slipway/internal/testsupport/golden"
 	"github.com/slipway-cdk/slipway/pkg/provider/internal/measured"
 )
@@ -22,7 +23,7 @@ func TestShapes(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	emulator := os.Getenv("SLIPWAY_TEST_EMULATOR")
+	emulator := emulated.Name()
 	for _, c := range cases {
 		r, err := measured.Read[results]("results", c.Name)
 		if err != nil {

@@ -9,7 +9,6 @@ import (
 	"errors"
 	"fmt"
 	"net/http"
-	"os"
 	"strings"
 	"sync"
 	"testing"
@@ -23,13 +22,14 @@ import (
 	"github.com/aws/aws-sdk-go-v2/service/s3"
 	"github.com/aws/aws-sdk-go-v2/service/sns"
 
+	"github.com/slipway-cdk/slipway/internal/testsupport/emulated"
 	"github.com/slipway-cdk/slipway/pkg/clock"
 	"github.com/slipway-cdk/slipway/pkg/emulators"
 	"github.com/slipway-cdk/slipway/pkg/provider"
 )
 
-// emulated is a provider that uses an emulator's S3, Lambda and SNS.
-type emulated struct {
+// fixture is a provider that uses an emulator's S3, Lambda and SNS.
+type fixture struct {
 	cfg       aws.Config
 	functions *lambda.Client
 	topics    *sns.Client
@@ -37,9 +37,9 @@ type emulated struct {
 	clk       clock.Clock
 }
 
-func newEmulated(t *testing.T) *emulated {
+func newFixture(t *testing.T) *fixture {
 	t.Helper()
-	e := &emulated{cfg: emulators.Config(t), clk: &hasty{}}
+	e := &fixture{cfg: emulators.Config(t), clk: &hasty{}}
 	// The emulator verifies the credentials of a presigned URL, although it accepts any credentials for other requests.
 	e.cfg.Credentials = credentials.NewStaticCredentialsProvider("test", "test", "")
 	client := s3.NewFromConfig(e.cfg, func(o *s3.Options) { o.UsePathStyle = true })
@@ -71,20 +71,20 @@ func (h *hasty) Sleep(ctx context.Context, d time.Duration) error {
 	return clock.Real{}.Sleep(ctx, d/10)
 }
 
-func (e *emulated) provider() *Provider {
+func (e *fixture) provider() *Provider {
 	return &Provider{
 		Functions: func(string, string) Functions { return e.functions }, Topics: func(string, string) Topics { return e.topics },
 		Responses: e.bucket, Clock: e.clk, Attend: 5 * time.Second,
 	}
 }
 
-func (e *emulated) request(token string, props object) provider.Request {
+func (e *fixture) request(token string, props object) provider.Request {
 	return provider.Request{
 		Account: "000000000000", Region: e.cfg.Region, Stack: "App", LogicalID: "Thing", Type: "Custom::Thing", Properties: props, Token: token, Attempt: 1,
 	}
 }
 
-func (e *emulated) runStep(t *testing.T, req provider.Request, do func(*Provider) func(context.Context, provider.Request) (provider.Progress, error)) (provider.Progress, error) {
+func (e *fixture) runStep(t *testing.T, req provider.Request, do func(*Provider) func(context.Context, provider.Request) (provider.Progress, error)) (provider.Progress, error) {
 	t.Helper()
 	progress, err := do(e.provider())(t.Context(), req)
 	for err == nil && !progress.Done {
@@ -123,7 +123,7 @@ func (p *putter) Invoke(ctx context.Context, in *lambda.InvokeInput, opts ...fun
 }
 
 func TestAResponseComesThroughItsURL(t *testing.T) {
-	e := newEmulated(t)
+	e := newFixture(t)
 	h := newHandlers(func(*handlers, event) (string, bool) { return "null", false })
 	p := e.provider()
 	p.Functions = func(string, string) Functions { return &putter{h, t} }
@@ -184,7 +184,7 @@ def handler(event, context):
 `
 
 // handler creates the function, and a topic that it subscribes to.
-func (e *emulated) handler(t *testing.T) (function, topic string) {
+func (e *fixture) handler(t *testing.T) (function, topic string) {
 	t.Helper()
 	var code bytes.Buffer
 	z := zip.NewWriter(&code)
@@ -224,10 +224,10 @@ func TestHandlersInLambda(t *testing.T) {
 		Name:  "Lambda: functions run",
 		Cases: []string{"a function", "a topic", "a slow function", "a function that returns its response", "secret data", "a failure", "a crash", "a lie", "a deletion that fails", "a handler that is gone"},
 		Probe: func(context.Context) (string, error) {
-			return emulators.Unless(os.Getenv("SLIPWAY_TEST_EMULATOR") != "moto", "it runs them in Docker only"), nil
+			return emulators.Unless(emulated.Name() != emulated.Moto, "it runs them in Docker only"), nil
 		},
 	}})
-	e := newEmulated(t)
+	e := newFixture(t)
 	var function, topic string
 	ensure := func(t *testing.T) {
 		t.Helper()

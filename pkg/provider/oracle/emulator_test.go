@@ -8,7 +8,6 @@ import (
 	"errors"
 	"flag"
 	"fmt"
-	"os"
 	"reflect"
 	"slices"
 	"strings"
@@ -17,6 +16,7 @@ import (
 	"github.com/aws/aws-sdk-go-v2/aws"
 	"github.com/aws/aws-sdk-go-v2/service/s3"
 
+	"github.com/slipway-cdk/slipway/internal/testsupport/emulated"
 	"github.com/slipway-cdk/slipway/internal/testsupport/golden"
 	"github.com/slipway-cdk/slipway/pkg/provider/internal/measured"
 	"github.com/slipway-cdk/slipway/pkg/provider/services"
@@ -25,8 +25,8 @@ import (
 // TestBothWays creates, updates and deletes a stack for every template with both Slipway and CloudFormation, and compares the resources
 // after each step. MiniStack is the only emulator whose CloudFormation creates resources in the other emulated services.
 func TestBothWays(t *testing.T) {
-	if emulator := os.Getenv("SLIPWAY_TEST_EMULATOR"); emulator != "ministack" {
-		t.Logf("%s is no oracle: its CloudFormation is not tried", emulator)
+	if emulator := emulated.Name(); emulator != emulated.MiniStack {
+		t.Logf("the CloudFormation of %s is not compared with", emulator)
 		return
 	}
 	trials, err := Trials()
@@ -91,7 +91,7 @@ func TestBothWays(t *testing.T) {
 // This test covers the types that MiniStack's CloudFormation rejects. If MiniStack starts to support one of them, add the type to the
 // template of a Trial.
 func TestTypesThatCloudFormationDoesNotHave(t *testing.T) {
-	if os.Getenv("SLIPWAY_TEST_EMULATOR") != "ministack" {
+	if emulated.Name() != emulated.MiniStack {
 		t.Log("only MiniStack's CloudFormation is compared with")
 		return
 	}

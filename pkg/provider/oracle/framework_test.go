@@ -23,6 +23,7 @@ import (
 	"github.com/aws/aws-sdk-go-v2/service/sns"
 	"github.com/aws/aws-sdk-go-v2/service/ssm"
 
+	"github.com/slipway-cdk/slipway/internal/testsupport/emulated"
 	"github.com/slipway-cdk/slipway/pkg/assembly"
 	"github.com/slipway-cdk/slipway/pkg/asset"
 	"github.com/slipway-cdk/slipway/pkg/clock"
@@ -36,7 +37,7 @@ func TestProviderFramework(t *testing.T) {
 	emulators.LeaveOut(t, []emulators.Capability{{
 		Name: "Lambda: Node.js functions run", Cases: []string{"TestProviderFramework"},
 		Probe: func(context.Context) (string, error) {
-			return emulators.Unless(os.Getenv("SLIPWAY_TEST_EMULATOR") == "ministack", "it runs them in Docker only"), nil
+			return emulators.Unless(emulated.Name() == emulated.MiniStack, "it runs them in Docker only"), nil
 		},
 	}})(t)
 	f := newFramework(t)

@@ -15,6 +15,7 @@ import (
 	"sync"
 	"testing"
 
+	"github.com/slipway-cdk/slipway/internal/testsupport/emulated"
 	"github.com/slipway-cdk/slipway/pkg/emulators"
 	"github.com/slipway-cdk/slipway/pkg/emulators/faultproxy"
 )
@@ -38,7 +39,7 @@ type Emulated struct {
 // Emulate returns nil unless the emulator is MiniStack. Only MiniStack derives the account from the access key.
 func Emulate(t *testing.T, account string) *Emulated {
 	t.Helper()
-	if os.Getenv("SLIPWAY_TEST_EMULATOR") != "ministack" {
+	if emulated.Name() != emulated.MiniStack {
 		t.Log("this is tested on MiniStack")
 		return nil
 	}
@@ -79,9 +80,7 @@ func (e *Emulated) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 func (e *Emulated) Run(killAfter string, flags ...string) (succeeded bool, output string, calls []string) {
 	e.t.Helper()
 	cmd := exec.CommandContext(e.t.Context(), os.Args[0], append([]string{"-test.run=^TestOnAnAccount$", "-aws.dir=" + e.Dir}, flags...)...)
-	cmd.Env = []string{
-		"HOME=" + e.Dir, "AWS_ENDPOINT_URL=" + e.url, "AWS_ACCESS_KEY_ID=" + e.Account, "AWS_SECRET_ACCESS_KEY=testing", "AWS_EC2_METADATA_DISABLED=true",
-	}
+	cmd.Env = emulated.Environment(e.Dir, e.url, e.Account)
 	var printed bytes.Buffer
 	cmd.Stdout = &printed
 	cmd.Stderr = &printed

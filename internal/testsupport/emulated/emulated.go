@@ -1,0 +1,39 @@
+// Package emulated has what the suites on emulators share: the name of the running emulator, new accounts, and the environment of a program
+// that uses such an account. Package emulators in pkg has the configuration of SDK clients.
+package emulated
+
+import (
+	"fmt"
+	"math/rand/v2"
+	"os"
+	"testing"
+)
+
+// These are the names of the emulators.
+const (
+	MiniStack = "ministack"
+	Moto      = "moto"
+)
+
+// Name returns the name of the emulator that pkg/emulators/run.sh has started.
+func Name() string { return os.Getenv("SLIPWAY_TEST_EMULATOR") }
+
+// Require skips the test on every emulator but the named one. The reason says what the others lack.
+func Require(t testing.TB, emulator, reason string) {
+	t.Helper()
+	if Name() != emulator {
+		t.Skipf("%s can't run this test: %s", Name(), reason)
+	}
+}
+
+// NewAccount returns a random account ID. MiniStack puts a caller into that account if the caller uses the ID as its access key.
+func NewAccount() string { return fmt.Sprint(1e11 + rand.Int64N(8e11)) } //nolint:gosec // the ID is not a secret
+
+// Environment returns the variables that send a program's AWS requests to endpoint, with dummy credentials. They also keep the program
+// away from the user's profiles and from the instance metadata service.
+func Environment(home, endpoint, accessKey string) []string {
+	return []string{
+		"HOME=" + home, "AWS_ENDPOINT_URL=" + endpoint, "AWS_REGION=us-east-1",
+		"AWS_ACCESS_KEY_ID=" + accessKey, "AWS_SECRET_ACCESS_KEY=testing", "AWS_EC2_METADATA_DISABLED=true",
+	}
+}
