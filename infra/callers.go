@@ -16,7 +16,7 @@ import (
 func newCallers(s settings, storage stores, m machines) {
 	scope := controlplane.CallerScope{
 		Plane: *s.prefix, Partition: *awscdk.Aws_PARTITION(), Region: *awscdk.Aws_REGION(), Account: *awscdk.Aws_ACCOUNT_ID(),
-		StateMachine: *m.run.AttrArn(), Table: *storage.table.Ref(), UploadsBucket: *storage.uploads.Ref(), VaultKey: *storage.vault.AttrArn(),
+		StateMachine: *m.run.AttrArn(), Table: *storage.table.Ref(), UploadsBucket: *storage.uploads.Ref(), VaultKey: *storage.secretsKey.AttrArn(),
 		UploadsKey: *s.uploadsKey, TableKey: *s.tableKey, RolloutStateMachine: *m.rollout.AttrArn(),
 	}
 	var statements []any

@@ -90,7 +90,7 @@ func (i installation) live(f sandbox.Filter) []sandbox.Resource {
 	return found
 }
 
-func TestItDeploysInTheSandboxRedeploysAsNoChangesAndGoesAway(t *testing.T) {
+func TestItDeploysRedeploysWithoutChangesAndIsDestroyedInTheSandbox(t *testing.T) {
 	i := inSandbox(t)
 	resources := len(readTemplate(t).Resources)
 

@@ -23,7 +23,7 @@ func newDescriptor(s settings, storage stores, fns functions, m machines) {
 			"stateMachineArn": m.run.AttrArn(), "table": storage.table.Ref(), "uploadsBucket": storage.uploads.Ref(),
 			"region": awscdk.Aws_REGION(), "account": awscdk.Aws_ACCOUNT_ID(),
 			"stateBucket": s.stateBucket, "stateBucketRegion": s.stateBucketRegion,
-			"vaultKey": storage.vault.AttrArn(), "janitor": fns.janitor.AttrArn(), "rolloutStateMachineArn": m.rollout.AttrArn(),
+			"vaultKey": storage.secretsKey.AttrArn(), "janitor": fns.janitor.AttrArn(), "rolloutStateMachineArn": m.rollout.AttrArn(),
 			"assetStorage": s.assetStorage, "protocol": descriptor.Protocol,
 			"accountConcurrency": s.accountConcurrency, "concurrencyLimit": s.limit,
 		}, nil),

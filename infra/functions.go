@@ -65,7 +65,7 @@ type functionSpec struct {
 
 func newFunctions(s settings, storage stores, undelivered awssqs.CfnQueue, found archives) functions {
 	recovery := []statement{
-		runLogAccess(storage, manageRunLog), vault(storage, "kms:GenerateDataKey", "kms:Decrypt"), s.describeRuns(), wake(), deleteRuns(storage),
+		runLogAccess(storage, manageRunLog), secretsKeyUse(storage, "kms:GenerateDataKey", "kms:Decrypt"), s.describeRuns(), resumeExecutions(), deleteRuns(storage),
 		// Recovery finishes the operations that an interrupted run had started. The planner recovers a run when it finds a lock that the run left
 		// behind. The janitor recovers a run when it is notified of the interruption.
 		cloudControl(), s.assumeExecutionRoles(), s.notify(),
@@ -85,7 +85,7 @@ func newFunctions(s settings, storage stores, undelivered awssqs.CfnQueue, found
 			360, 0,
 		}, []condition{s.stateKeyUse(), s.tableKeyUse()},
 			// A secret attribute, such as a secret access key, is stored in the run's encrypted vault. The run log gets only its digest.
-			vault(storage, "kms:GenerateDataKey", "kms:Decrypt"),
+			secretsKeyUse(storage, "kms:GenerateDataKey", "kms:Decrypt"),
 			runLogAccess(storage, writeRunLog), cloudControl(), s.assumeExecutionRoles()),
 		publisher: newFunction(s, storage, found, functionSpec{
 			"Publisher", "publisher", "Publishes one asset", 1024,
@@ -156,7 +156,7 @@ func newFunction(s settings, storage stores, found archives, of functionSpec, un
 			controlplane.AssetStorageVariable:       s.assetStorage,
 			controlplane.AccountConcurrencyVariable: s.accountConcurrency,
 			controlplane.ConcurrencyLimitVariable:   s.limit,
-			controlplane.VaultKeyVariable:           storage.vault.AttrArn(),
+			controlplane.VaultKeyVariable:           storage.secretsKey.AttrArn(),
 		}},
 		LoggingConfig: &awslambda.CfnFunction_LoggingConfigProperty{LogGroup: log.Ref(), LogFormat: jsii.String("JSON")},
 		TracingConfig: &awslambda.CfnFunction_TracingConfigProperty{Mode: jsii.String("Active")},

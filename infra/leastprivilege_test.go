@@ -94,7 +94,7 @@ func TestEveryRecordedCallIsAllowed(t *testing.T) {
 		if err != nil {
 			t.Fatal(err)
 		}
-		tolerated := slices.ContainsFunc(refused, func(r struct{ principal, action, resource, why string }) bool {
+		tolerated := slices.ContainsFunc(deniedOnPurpose, func(r struct{ principal, action, resource, why string }) bool {
 			return r.principal == c.Principal && r.action == c.Action && iampolicy.Matches(r.resource, c.Resource)
 		})
 		if (d.Allowed || trusted(t, f, c)) == tolerated {
@@ -182,8 +182,8 @@ var unrecorded = []struct{ principal, action, resource, why string }{
 	{"caller", "s3:ListMultipartUploadParts", "*", "goes on with the upload of a large archive"},
 }
 
-// refused lists the recorded calls that are denied on purpose, each with the effect of the denial.
-var refused = []struct{ principal, action, resource, why string }{
+// deniedOnPurpose lists the recorded calls that are denied on purpose, each with the effect of the denial.
+var deniedOnPurpose = []struct{ principal, action, resource, why string }{
 	{"caller", "s3:ListBucket", "arn:aws:s3:::uploads-bucket", "S3 says 403 of an object that is absent in place of 404, and the caller takes the one for the other"},
 	{"planner", "cloudformation:DescribeStacks", "*", "the first deploy of a stack without an execution role warns and goes on; the permission would let every caller read the outputs of CloudFormation's stacks"},
 	{"planner", "sqs:ListQueues", "*", "without an execution role, the check for a taken name warns and goes on; the functions have no permissions for a stack's resources"},

@@ -10,34 +10,34 @@ import (
 	"github.com/slipway-cdk/slipway/statemachine"
 )
 
-// diedDefinition defines a state machine that receives the EventBridge event for an interrupted execution and converts the event to the
+// interruptedDefinition defines a state machine that receives the EventBridge event for an interrupted execution and converts the event to the
 // input of the recovery state machine. Unlike the other definitions, this one is not run by Slipway's local executor for state machines,
 // because the definition is not part of a run and calls an intrinsic function.
 //
 //go:embed died.asl.json
-var diedDefinition []byte
+var interruptedDefinition []byte
 
 type machines struct {
-	run, settle, died, rollout awsstepfunctions.CfnStateMachine
+	run, recovery, interrupted, rollout awsstepfunctions.CfnStateMachine
 }
 
 // all returns the state machines in the order in which the dashboard shows them.
 func (m machines) all() []awsstepfunctions.CfnStateMachine {
-	return []awsstepfunctions.CfnStateMachine{m.run, m.settle, m.died, m.rollout}
+	return []awsstepfunctions.CfnStateMachine{m.run, m.recovery, m.interrupted, m.rollout}
 }
 
 // newMachines adds the state machines. A machine that starts another machine needs that machine's ARN, so the machine that is started is
 // added first.
 func newMachines(s settings, fns functions) machines {
 	var m machines
-	m.settle = newMachine(s, "SettleMachine", "settle", statemachine.Settle,
+	m.recovery = newMachine(s, "SettleMachine", "settle", statemachine.Settle,
 		map[string]any{statemachine.JanitorFunction: fns.janitor.AttrArn()},
 		statement{Sid: "Functions", Action: []string{"lambda:InvokeFunction"}, Resource: []any{fns.janitor.AttrArn()}})
-	startRecovery := statement{Sid: "Settle", Action: []string{"states:StartExecution"}, Resource: []any{m.settle.AttrArn()}}
+	startRecovery := statement{Sid: "Settle", Action: []string{"states:StartExecution"}, Resource: []any{m.recovery.AttrArn()}}
 	m.run = newMachine(s, "RunMachine", "run", statemachine.Run,
 		map[string]any{
 			statemachine.PlannerFunction: fns.planner.AttrArn(), statemachine.ProvisionerFunction: fns.provisioner.AttrArn(),
-			statemachine.PublisherFunction: fns.publisher.AttrArn(), statemachine.SettleStateMachine: m.settle.AttrArn(),
+			statemachine.PublisherFunction: fns.publisher.AttrArn(), statemachine.SettleStateMachine: m.recovery.AttrArn(),
 		},
 		statement{Sid: "Functions", Action: []string{"lambda:InvokeFunction"}, Resource: []any{
 			fns.planner.AttrArn(), fns.provisioner.AttrArn(), fns.publisher.AttrArn(),
@@ -49,7 +49,7 @@ func newMachines(s settings, fns functions) machines {
 		statement{Sid: "WaitForSuccessor", Action: []string{"states:DescribeExecution", "states:StopExecution"}, Resource: []any{s.runExecutionsARN()}},
 		managedRule())
 	m.rollout = newRolloutMachine(s, fns.rollout, m.run)
-	m.died = newMachine(s, "DiedMachine", "died", diedDefinition, map[string]any{statemachine.SettleStateMachine: m.settle.AttrArn()}, startRecovery)
+	m.interrupted = newMachine(s, "DiedMachine", "died", interruptedDefinition, map[string]any{statemachine.SettleStateMachine: m.recovery.AttrArn()}, startRecovery)
 	return m
 }
 
@@ -66,7 +66,7 @@ func newMachine(s settings, id, name string, definition []byte, substitutions ma
 	// Names under /aws/vendedlogs/ do not count towards the size of the account's log resource policy
 	// (https://docs.aws.amazon.com/step-functions/latest/dg/bp-cwl.html).
 	log := newLogGroup(s, id+"Log", "/aws/vendedlogs/states/"+*s.name(name))
-	role := newRole(s, id+"Role", "states.amazonaws.com", "Slipway: the state machine "+name, append(may, machineObservation()...)...)
+	role := newRole(s, id+"Role", "states.amazonaws.com", "Slipway: the state machine "+name, append(may, machineObservability()...)...)
 	substitutions[statemachine.Partition] = awscdk.Aws_PARTITION()
 	return awsstepfunctions.NewCfnStateMachine(s.stack, jsii.String(id), &awsstepfunctions.CfnStateMachineProps{
 		StateMachineName: s.name(name), StateMachineType: jsii.String("STANDARD"), RoleArn: role.AttrArn(),

@@ -86,7 +86,7 @@ func newControlPlane(app awscdk.App, found archives) {
 	storage := newStores(s)
 	undelivered := newUndelivered(s)
 	fns := newFunctions(s, storage, undelivered, found)
-	newResponses(s, fns)
+	newResponseURLRole(s, fns)
 	m := newMachines(s, fns)
 	newRules(s, storage, fns, m, undelivered)
 	newCallers(s, storage, m)
@@ -104,7 +104,7 @@ func newOutputs(s settings, storage stores, fns functions, m machines) {
 		{"RunStateMachineArn", "Starts a run: its input is {\"runId\": …}", m.run.AttrArn()},
 		{"TableName", "The run log", storage.table.Ref()},
 		{"UploadsBucketName", "The bucket for uploaded assemblies (uploads/) and inboxes (inbox/)", storage.uploads.Ref()},
-		{"VaultKeyArn", "Encrypts the secrets of runs", storage.vault.AttrArn()},
+		{"VaultKeyArn", "Encrypts the secrets of runs", storage.secretsKey.AttrArn()},
 		{"PlannerRoleArn", "The planner's role, which recovers the operations of interrupted runs", fns.planner.role.AttrArn()},
 		{"ProvisionerRoleArn", "The provisioner's role: needs the permissions for the resources of your stacks", fns.provisioner.role.AttrArn()},
 		{"PublisherRoleArn", "The publisher's role, which publishes the assets of stacks without an execution role", fns.publisher.role.AttrArn()},

@@ -150,8 +150,8 @@ func listRuns(storage stores, indexes ...string) []statement {
 	}
 }
 
-func vault(storage stores, actions ...string) statement {
-	return statement{Sid: "Vault", Action: actions, Resource: []any{storage.vault.AttrArn()}}
+func secretsKeyUse(storage stores, actions ...string) statement {
+	return statement{Sid: "Vault", Action: actions, Resource: []any{storage.secretsKey.AttrArn()}}
 }
 
 // describeRuns lets a function check whether a run's execution is still running.
@@ -159,8 +159,8 @@ func (s settings) describeRuns() statement {
 	return statement{Sid: "DescribeRuns", Action: []string{"states:DescribeExecution"}, Resource: []any{s.runExecutionsARN()}}
 }
 
-// wake lets a function resume a waiting execution. The action has no resource-level permissions; the task token authorizes the call.
-func wake() statement {
+// resumeExecutions lets a function resume a waiting execution. The action has no resource-level permissions; the task token authorizes the call.
+func resumeExecutions() statement {
 	return statement{Sid: "Wake", Action: []string{"states:SendTaskSuccess"}, Resource: []any{"*"}}
 }
 
@@ -284,9 +284,9 @@ func tracing() statement {
 	return statement{Sid: "Tracing", Action: []string{"xray:PutTraceSegments", "xray:PutTelemetryRecords"}, Resource: []any{"*"}}
 }
 
-// machineObservation lets a state machine write traces and set up log delivery. Step Functions requires these actions on all resources
+// machineObservability lets a state machine write traces and set up log delivery. Step Functions requires these actions on all resources
 // (https://docs.aws.amazon.com/step-functions/latest/dg/cw-logs.html, .../xray-iam.html).
-func machineObservation() []statement {
+func machineObservability() []statement {
 	return []statement{
 		{Sid: "Tracing", Resource: []any{"*"}, Action: []string{
 			"xray:PutTraceSegments", "xray:PutTelemetryRecords", "xray:GetSamplingRules", "xray:GetSamplingTargets",

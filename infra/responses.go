@@ -8,10 +8,10 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/controlplane"
 )
 
-// newResponses adds the role that presigns the response URLs of custom resources. Such a URL grants this role's access to one object until
+// newResponseURLRole adds the role that presigns the response URLs of custom resources. Such a URL grants this role's access to one object until
 // the role session expires. The functions need no permission to assume the role, because its trust policy names them and they are in the
 // same account (https://docs.aws.amazon.com/STS/latest/APIReference/API_AssumeRole.html).
-func newResponses(s settings, fns functions) awsiam.CfnRole {
+func newResponseURLRole(s settings, fns functions) awsiam.CfnRole {
 	callers := []function{fns.planner, fns.provisioner, fns.janitor}
 	var trusted []any
 	for _, fn := range callers {

@@ -27,7 +27,7 @@ func newRolloutFunction(s settings, storage stores, undelivered awssqs.CfnQueue,
 		// allows for three minutes in which the program may start new calls, plus five minutes for the last call.
 		"Rollout", "rollout", "Admits rollouts and decisions, and advances rollouts by replay", 1769, maxTimeout, 0,
 	}, []condition{s.stateKeyUse(), s.tableKeyUse(), s.uploadsKeyUse("kms:Decrypt", "kms:GenerateDataKey")},
-		runLogAccess(storage, []string{"dynamodb:GetItem", "dynamodb:PutItem", "dynamodb:Query"}), vault(storage, "kms:GenerateDataKey", "kms:Decrypt"),
+		runLogAccess(storage, []string{"dynamodb:GetItem", "dynamodb:PutItem", "dynamodb:Query"}), secretsKeyUse(storage, "kms:GenerateDataKey", "kms:Decrypt"),
 		s.assumeExecutionRoles(), s.notify(), sendDeadLetters(undelivered),
 		// A bake step, which watches alarms after a deploy, uses these permissions if the admission rule has no execution roles. CloudWatch
 		// returns composite alarms only if the policy allows the action on all resources
@@ -35,7 +35,7 @@ func newRolloutFunction(s settings, storage stores, undelivered awssqs.CfnQueue,
 		statement{Sid: "Alarms", Action: []string{"cloudwatch:DescribeAlarms", "cloudwatch:DescribeAlarmHistory"}, Resource: []any{"*"}},
 		statement{Sid: "Carry", Action: []string{"states:StartExecution"}, Resource: []any{s.rolloutMachineARN()}},
 		statement{Sid: "DescribeRollouts", Action: []string{"states:DescribeExecution"}, Resource: []any{s.rolloutExecutionsARN()}},
-		wake())
+		resumeExecutions())
 	fn.AddPropertyOverride(jsii.String("Environment.Variables."+controlplane.RolloutStateMachineVariable), s.rolloutMachineARN())
 	return fn
 }
@@ -61,7 +61,7 @@ func newRolloutRules(s settings, fn function, machine awsstepfunctions.CfnStateM
 			Description: jsii.String("Slipway: closes rollouts that have no running execution"), ScheduleExpression: jsii.String(sweepSchedule),
 		}),
 		newSweepRule(s, "RolloutStopped", fn, queue, &awsevents.CfnRuleProps{
-			Description: jsii.String("Slipway: closes rollouts whose execution was stopped"), EventPattern: endings(machine, "TIMED_OUT", "ABORTED"),
+			Description: jsii.String("Slipway: closes rollouts whose execution was stopped"), EventPattern: executionEndPattern(machine, "TIMED_OUT", "ABORTED"),
 		}),
 	}
 }

@@ -26,7 +26,7 @@ func newRules(s settings, storage stores, fns functions, m machines, undelivered
 	})
 	rules := []awsevents.CfnRule{newRecoveryRule(s, m, queue), sweep, newInboxRule(s, storage, fns.trigger, queue)}
 	rules = append(rules, newRolloutRules(s, fns.rollout, m.rollout, queue)...)
-	rules = append(rules, newUpkeepRules(s, fns.janitor, queue)...)
+	rules = append(rules, newMaintenanceRules(s, fns.janitor, queue)...)
 	// EventBridge stops retrying once Lambda has accepted an event. If the function then fails, Lambda retries the asynchronous invocation
 	// with the following settings.
 	newFailureTarget(s, fns.trigger, queue, 6*60*60)
@@ -66,12 +66,12 @@ func retries(age, attempts float64) *awsevents.CfnRule_RetryPolicyProperty {
 // ordinary failed run. Such a run has already cleaned up, so recovering it changes nothing.
 func newRecoveryRule(s settings, m machines, queue *string) awsevents.CfnRule {
 	role := newRole(s, "RuleRole", eventsService, "Slipway: the role of the rule that starts the recovery of interrupted runs",
-		statement{Sid: "Start", Action: []string{"states:StartExecution"}, Resource: []any{m.died.AttrArn()}})
+		statement{Sid: "Start", Action: []string{"states:StartExecution"}, Resource: []any{m.interrupted.AttrArn()}})
 	return awsevents.NewCfnRule(s.stack, jsii.String("RunDied"), &awsevents.CfnRuleProps{
 		Description:  jsii.String("Slipway: recovers runs whose execution was interrupted"),
-		EventPattern: endings(m.run, "FAILED", "TIMED_OUT", "ABORTED"),
+		EventPattern: executionEndPattern(m.run, "FAILED", "TIMED_OUT", "ABORTED"),
 		Targets: []any{&awsevents.CfnRule_TargetProperty{
-			Id: jsii.String("settle"), Arn: m.died.AttrArn(), RoleArn: role.AttrArn(), InputPath: jsii.String("$.detail"),
+			Id: jsii.String("settle"), Arn: m.interrupted.AttrArn(), RoleArn: role.AttrArn(), InputPath: jsii.String("$.detail"),
 			DeadLetterConfig: deadLetters(queue),
 			// The stack stays locked until the run is recovered. Retries stop after four hours, because by then an operator should
 			// investigate.
@@ -80,8 +80,8 @@ func newRecoveryRule(s settings, m machines, queue *string) awsevents.CfnRule {
 	})
 }
 
-// endings returns the event pattern for a state machine's executions that end with one of the statuses.
-func endings(machine awsstepfunctions.CfnStateMachine, statuses ...any) map[string]any {
+// executionEndPattern returns the event pattern for a state machine's executions that end with one of the statuses.
+func executionEndPattern(machine awsstepfunctions.CfnStateMachine, statuses ...any) map[string]any {
 	return map[string]any{
 		"source":      []any{"aws.states"},
 		"detail-type": []any{"Step Functions Execution Status Change"},

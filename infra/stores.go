@@ -15,13 +15,13 @@ import (
 
 // stores holds the stateful resources. They are retained when the stack is deleted.
 type stores struct {
-	uploads awss3.CfnBucket
-	table   awsdynamodb.CfnTable
-	vault   awskms.CfnKey
+	uploads    awss3.CfnBucket
+	table      awsdynamodb.CfnTable
+	secretsKey awskms.CfnKey
 }
 
 func newStores(s settings) stores {
-	return stores{uploads: newUploads(s), table: newTable(s), vault: newVault(s)}
+	return stores{uploads: newUploads(s), table: newTable(s), secretsKey: newSecretsKey(s)}
 }
 
 // newUploads adds the bucket for assemblies. It is versioned, because the version of an inbox object identifies its deployment. Old
@@ -131,9 +131,9 @@ func newTable(s settings) awsdynamodb.CfnTable {
 	return table
 }
 
-// newVault adds the KMS key that encrypts the secrets of runs. If the key is lost, the digests of NoEcho values can't be compared, and the
+// newSecretsKey adds the KMS key that encrypts the secrets of runs. If the key is lost, the digests of NoEcho values can't be compared, and the
 // next deploy treats each such value as changed.
-func newVault(s settings) awskms.CfnKey {
+func newSecretsKey(s settings) awskms.CfnKey {
 	key := awskms.NewCfnKey(s.stack, jsii.String("Vault"), &awskms.CfnKeyProps{
 		Description:       jsii.String("Slipway: secrets of runs"),
 		EnableKeyRotation: true,

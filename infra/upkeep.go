@@ -10,8 +10,8 @@ import (
 
 const daily = "rate(1 day)"
 
-// newUpkeepRules adds the schedules on which the janitor checks for drift and deletes old runs.
-func newUpkeepRules(s settings, janitor function, queue *string) []awsevents.CfnRule {
+// newMaintenanceRules adds the schedules on which the janitor checks for drift and deletes old runs.
+func newMaintenanceRules(s settings, janitor function, queue *string) []awsevents.CfnRule {
 	schedule := awscdk.NewCfnParameter(s.stack, jsii.String("DriftSchedule"), &awscdk.CfnParameterProps{
 		Type: jsii.String("String"), Default: daily, AllowedPattern: jsii.String(`^(off|rate\([1-9][0-9]* (hour|day)s?\)|cron\(.+\))$`),
 		Description: jsii.String("The EventBridge schedule for checking all stacks for drift, at most once an hour, or off."),

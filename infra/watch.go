@@ -24,9 +24,9 @@ type alarm struct {
 func newMonitoring(s settings, storage stores, fns functions, m machines, undelivered awssqs.CfnQueue) {
 	alarms := []alarm{
 		{"SettleFailed", "An interrupted run could not be recovered. Its stack is still locked, and its state is not saved.",
-			"AWS/States", "ExecutionsFailed", "StateMachineArn", m.settle.AttrArn(), "Sum", 1},
+			"AWS/States", "ExecutionsFailed", "StateMachineArn", m.recovery.AttrArn(), "Sum", 1},
 		{"SettleNotStarted", "The recovery of an interrupted run could not be started.",
-			"AWS/States", "ExecutionsFailed", "StateMachineArn", m.died.AttrArn(), "Sum", 1},
+			"AWS/States", "ExecutionsFailed", "StateMachineArn", m.interrupted.AttrArn(), "Sum", 1},
 		{"PreviewCleanupFailed", "An expired preview could not be destroyed. The janitor's log names it and its run.",
 			controlplane.MetricsNamespace, controlplane.FailedCleanupsMetric, controlplane.PlaneDimension, s.prefix, "Maximum", 1},
 		{"UndeliveredEvents", "An event about an interrupted run or an inbox upload could not be delivered. See the dead-letter queue.",

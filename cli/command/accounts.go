@@ -95,8 +95,8 @@ var (
 	}
 )
 
-// takeStateAccount adds --state-account to the commands that read the state of stacks.
-func takeStateAccount(root *cobra.Command, global *globalFlags) {
+// addStateAccountFlag adds --state-account to the commands that read the state of stacks.
+func addStateAccountFlag(root *cobra.Command, global *globalFlags) {
 	for _, name := range slices.Concat(stateAccountImplied, stateAccountOthers) {
 		cmd := commandAt(root, name)
 		grouped(cmd.Flags(), groupSelection, func(fs *pflag.FlagSet) {
@@ -108,7 +108,7 @@ func takeStateAccount(root *cobra.Command, global *globalFlags) {
 
 // scopeOf returns the account and region that a command's flags select.
 func scopeOf(cmd *cobra.Command, g *globalFlags) scope {
-	s := scope{account: g.Account, region: askedRegion(cmd, g), stateAccount: g.StateAccount}
+	s := scope{account: g.Account, region: explicitRegion(cmd, g), stateAccount: g.StateAccount}
 	// A control plane of release 0.2.0 rejects the state account option, so --account implies it only with --local or --direct.
 	implied := slices.Contains(stateAccountImplied, commandName(cmd)) && (g.Local || g.Direct)
 	if implied && cmd.Flags().Changed("account") {

@@ -12,7 +12,7 @@ import (
 // asControlPlane wraps the simulated AWS to imitate a control plane, whose callers can't read state directly.
 type asControlPlane struct{ Plane }
 
-func (p asControlPlane) States() *state.Store { return &state.Store{Objects: outOfReach{}} }
+func (p asControlPlane) States() *state.Store { return &state.Store{Objects: unreachableStore{}} }
 
 func (p asControlPlane) Capabilities() plane.Capabilities {
 	can := p.Plane.Capabilities()
@@ -21,7 +21,7 @@ func (p asControlPlane) Capabilities() plane.Capabilities {
 }
 
 func TestAddressesWorkThroughAControlPlane(t *testing.T) {
-	k := newKept(t, `{"Resources": {"Jobs5": {"Type": "AWS::SQS::Queue", "Metadata": {"aws:cdk:path": "Dev/App/Jobs/Resource"}}},
+	k := newDeployedProject(t, `{"Resources": {"Jobs5": {"Type": "AWS::SQS::Queue", "Metadata": {"aws:cdk:path": "Dev/App/Jobs/Resource"}}},
 		"Outputs": {"Size": {"Value": "large"}}}`)
 	k.write("manifest.json", `{"version": "48.0.0", "artifacts": {"App": {"type": "aws:cloudformation:stack", "displayName": "Dev/App",
 		"properties": {"templateFile": "App.json"}}}}`)
@@ -29,13 +29,13 @@ func TestAddressesWorkThroughAControlPlane(t *testing.T) {
 		p, err := openPlane(ctx, g)
 		return asControlPlane{p}, err
 	}
-	k.does("state rm App Jobs5 --dry-run", exitDone, "App/Jobs5")
-	k.does("orphan Dev/App Dev/App/Jobs --app @ --dry-run", exitDone, "App/Jobs5")
-	if runs := k.does("runs list --all", exitDone); strings.Contains(runs, "state-pull") {
+	k.expectRun("state rm App Jobs5 --dry-run", exitDone, "App/Jobs5")
+	k.expectRun("orphan Dev/App Dev/App/Jobs --app @ --dry-run", exitDone, "App/Jobs5")
+	if runs := k.expectRun("runs list --all", exitDone); strings.Contains(runs, "state-pull") {
 		t.Errorf("a logical ID or a whole path has needed the state:\n%s", runs)
 	}
-	k.does("state rm App App/Jobs --dry-run", exitDone, "App/Jobs5")
-	k.does("orphan Dev/App App/Jobs --app @ --dry-run", exitDone, "App/Jobs5")
-	k.does("drift Dev/App --app @", exitDone, "1 in sync")
-	k.does("outputs App Size", exitDone, "large")
+	k.expectRun("state rm App App/Jobs --dry-run", exitDone, "App/Jobs5")
+	k.expectRun("orphan Dev/App App/Jobs --app @ --dry-run", exitDone, "App/Jobs5")
+	k.expectRun("drift Dev/App --app @", exitDone, "1 in sync")
+	k.expectRun("outputs App Size", exitDone, "large")
 }

@@ -51,7 +51,7 @@ const failingLine = `{"Resources": {
 	"Behind": {"Type": "AWS::SQS::Queue", "DependsOn": "Twin"},
 	"Apart": {"Type": "AWS::SQS::Queue", "DependsOn": "First"}}}`
 
-func TestWhatIsSkippedSaysWhy(t *testing.T) {
+func TestSkippedOperationsShowTheReason(t *testing.T) {
 	p := newProject(t)
 	p.write("line.template.json", failingLine)
 	_, errs := p.piped(exitFailed, "deploy --yes --concurrency 1 --app app")

@@ -64,16 +64,16 @@ func (env *environment) synthOptions(ctx context.Context, plane Plane, a appFlag
 	return opts, nil
 }
 
-// atHome returns the stack selection options with the default account and region filled in. These defaults apply to environment-agnostic
+// withDefaultEnvironment returns the stack selection options with the default account and region filled in. These defaults apply to environment-agnostic
 // stacks.
-func (env *environment) atHome(opts assembly.SelectOptions) assembly.SelectOptions {
+func (env *environment) withDefaultEnvironment(opts assembly.SelectOptions) assembly.SelectOptions {
 	opts.Home = env.home.Account
 	opts.HomeRegion = env.home.Region
 	return opts
 }
 
-// ready waits for the Plane's setup checks, which run in the background during synthesis, and prints their diagnostics.
-func (env *environment) ready(ctx context.Context, plane Plane) error {
+// awaitSetupChecks waits for the Plane's setup checks, which run in the background during synthesis, and prints their diagnostics.
+func (env *environment) awaitSetupChecks(ctx context.Context, plane Plane) error {
 	wait := plane.Capabilities().Ready
 	if wait == nil {
 		return nil
@@ -87,7 +87,7 @@ func (env *environment) ready(ctx context.Context, plane Plane) error {
 // stacks without an account are assigned to that account, and stacks of other accounts are left out. The plane argument may be nil.
 func (env *environment) chooseStacks(ctx context.Context, plane Plane, asm *assembly.Assembly, patterns []string, opts assembly.SelectOptions) ([]*assembly.Stack, error) {
 	asm.AssignAccount(env.scope.account)
-	opts = env.atHome(opts)
+	opts = env.withDefaultEnvironment(opts)
 	everywhere, _, _ := assembly.Select(asm, patterns, opts) // Ignore the error, because the second call of Select below reports it.
 	opts.Account = env.scope.account
 	opts.Unambiguous = true
@@ -180,7 +180,7 @@ func (env *environment) desired(ctx context.Context, plane Plane, args []string,
 	if d.asm, err = env.synthesize(ctx, plane, app, global); err != nil {
 		return d, err
 	}
-	if err = env.ready(ctx, plane); err != nil {
+	if err = env.awaitSetupChecks(ctx, plane); err != nil {
 		return d, err
 	}
 	opts := assembly.SelectOptions{All: selection.All, Exclusively: selection.Exclusively, OtherAccounts: selection.otherAccounts}

@@ -74,7 +74,7 @@ func (env *environment) forSelection(plane Plane, patterns []string, a appFlags,
 	narrow := len(patterns) > 0 && (selection.Exclusively || env.ownOutput != nil)
 	if narrow && env.mayLeavePartial(a) && plane.Capabilities().Reports == nil && env.scope.account == "" {
 		a.needed = func(asm *assembly.Assembly) ([]*assembly.Stack, error) {
-			stacks, _, err := assembly.Select(asm, patterns, env.atHome(assembly.SelectOptions{All: selection.All}))
+			stacks, _, err := assembly.Select(asm, patterns, env.withDefaultEnvironment(assembly.SelectOptions{All: selection.All}))
 			return stacks, err
 		}
 	}

@@ -154,9 +154,9 @@ type installation struct {
 	installed       bootstrap.Installed // the control plane as it was when the command began
 	before          installed.Stack     // the control plane's stack as it was when the command began
 	standby         *installed.Standby  // the control plane given by --standby
-	// judge checks the execution role's policies for missing permissions. It is nil in the sandbox. Its results are stored in the role field.
-	judge func(ctx context.Context) []doctor.Check
-	role  []doctor.Check
+	// checkRolePolicies checks the execution role's policies for missing permissions. It is nil in the sandbox. Its results are stored in the role field.
+	checkRolePolicies func(ctx context.Context) []doctor.Check
+	role              []doctor.Check
 }
 
 // newInstallation reads the control plane's assembly, and its parameters from the command line.
@@ -253,10 +253,10 @@ func (env *environment) bootstrap(ctx context.Context, g globalFlags, f *bootstr
 			if err := in.findStandby(ctx, cfg); err != nil {
 				return err
 			}
-			in.judge = func(ctx context.Context) []doctor.Check {
+			in.checkRolePolicies = func(ctx context.Context) []doctor.Check {
 				return doctor.ExecutionPolicies(ctx, cfg, account, bootstrap.RoleName(in.name, in.region), f.Policies)
 			}
-			env.judge(ctx, in)
+			env.warnOfMissingPermissions(ctx, in)
 			if err := env.fitConcurrency(ctx, cfg, in); err != nil {
 				return err
 			}
@@ -308,7 +308,7 @@ func (env *environment) bootstrap(ctx context.Context, g globalFlags, f *bootstr
 		case f.Destroy || f.NoRole:
 			return nil
 		}
-		return env.admit(ctx, plane, in)
+		return env.writeAdmissionPolicy(ctx, plane, in)
 	})
 }
 
@@ -403,12 +403,12 @@ func (env *environment) install(ctx context.Context, plane Plane, in *installati
 	return env.change(ctx, plane, in.asm, stacks, in.f.change, change{command: runlog.CommandDeploy, parameters: values, options: options, role: in.role})
 }
 
-// judge warns about permissions that the execution role's policies lack, before the role is created.
-func (env *environment) judge(ctx context.Context, in *installation) {
-	if in.judge == nil || in.f.NoRole || in.f.Destroy {
+// warnOfMissingPermissions warns about permissions that the execution role's policies lack, before the role is created.
+func (env *environment) warnOfMissingPermissions(ctx context.Context, in *installation) {
+	if in.checkRolePolicies == nil || in.f.NoRole || in.f.Destroy {
 		return
 	}
-	in.role = in.judge(ctx)
+	in.role = in.checkRolePolicies(ctx)
 	env.streams.Diagnostics(roleWarnings(in.role))
 }
 
@@ -440,7 +440,7 @@ func (env *environment) roleStack(ctx context.Context, plane Plane, in *installa
 		if in.f.Policies, err = env.askPolicies(ctx); err != nil {
 			return nil, err
 		}
-		env.judge(ctx, in)
+		env.warnOfMissingPermissions(ctx, in)
 	}
 	standby, err := in.chooseStandby(ctx, plane.States())
 	if err != nil {

@@ -44,8 +44,8 @@ func (env *environment) checkStoredPolicies(ctx context.Context, objects objects
 	})
 }
 
-// admit writes an admission policy that uses the execution role, unless the stored policy has custom rules.
-func (env *environment) admit(ctx context.Context, plane Plane, in *installation) error {
+// writeAdmissionPolicy writes an admission policy that uses the execution role, unless the stored policy has custom rules.
+func (env *environment) writeAdmissionPolicy(ctx context.Context, plane Plane, in *installation) error {
 	rec, _, err := plane.States().Load(ctx, bootstrap.RoleStackName(in.name), in.region)
 	if err != nil {
 		return err

@@ -62,9 +62,9 @@ func TestSeveralControlPlanesCanShareARegion(t *testing.T) {
 
 // bootstrapStep is one bootstrap command and its expected standard output.
 type bootstrapStep struct {
-	what string
-	args []string
-	says string
+	what       string
+	args       []string
+	wantOutput string
 }
 
 // bootstraps runs a sequence of bootstraps in one sandbox.
@@ -72,8 +72,8 @@ func bootstraps(t *testing.T, steps []bootstrapStep) {
 	t.Helper()
 	dir, simulated := planeAssembly(t), t.TempDir()
 	for _, step := range steps {
-		if code, out, errs := bootstrapIn(t, dir, simulated, step.args); code != exitDone || !strings.Contains(out, step.says) {
-			t.Fatalf("%s: exit code %d, want %q:\n%s%s", step.what, code, step.says, out, errs)
+		if code, out, errs := bootstrapIn(t, dir, simulated, step.args); code != exitDone || !strings.Contains(out, step.wantOutput) {
+			t.Fatalf("%s: exit code %d, want %q:\n%s%s", step.what, code, step.wantOutput, out, errs)
 		}
 	}
 }

@@ -41,9 +41,9 @@ type changeFlags struct {
 	JSONInto          string
 	CloudControl      []string
 	CloudFormation    []string
-	habits            cdkFlags
+	cdkCompat         cdkFlags
 	policies          policyFiles
-	instead           lookAhead
+	inspect           deployInspector
 	// keepsStateful, if set, makes the deploy always ask before it deletes or replaces a stateful resource. The value is the reason: "watch"
 	// or "--hotswap".
 	keepsStateful string
@@ -78,8 +78,8 @@ type change struct {
 	saved bool
 	// ignoresDeleteRetained is true if the user has passed --delete-retained outside the sandbox.
 	ignoresDeleteRetained bool
-	// holds, if set, checks the new plan against a saved plan that was already reviewed. It returns an error if the two plans differ.
-	holds func([]plan.StackView) error
+	// checkSavedPlan, if set, checks the new plan against a saved plan that was already reviewed. It returns an error if the two plans differ.
+	checkSavedPlan func([]plan.StackView) error
 }
 
 // words returns three texts for the command's messages: the title of the progress display, the past participle for the result, and the
@@ -106,13 +106,13 @@ func (env *environment) change(ctx context.Context, plane Plane, asm *assembly.A
 	if f.Detach && f.JSONInto != "" {
 		return usage("--json-into can't be written if the command returns before the run ends", "Leave out --detach.")
 	}
-	if f.Detach && f.habits.OutputsFile != "" {
+	if f.Detach && f.cdkCompat.OutputsFile != "" {
 		return usage("--outputs-file can't be written if the command returns before the run ends", "Leave out --detach.")
 	}
-	if err := f.habits.check(env.streams); err != nil {
+	if err := f.cdkCompat.check(env.streams); err != nil {
 		return err
 	}
-	f.Yes = f.Yes || f.habits.RequireApproval == approveNever
+	f.Yes = f.Yes || f.cdkCompat.RequireApproval == approveNever
 	c.options.StateAccount = cmp.Or(c.options.StateAccount, env.scope.stateAccount)
 	c.options.WaitForLock = int((f.WaitForLock + time.Second - 1) / time.Second)
 	if err := env.chooseFormat(&c); err != nil {
@@ -126,14 +126,14 @@ func (env *environment) change(ctx context.Context, plane Plane, asm *assembly.A
 		return err
 	}
 	c.options.Policies = policies
-	if f.instead != nil {
-		return f.instead(ctx, plane, desired{asm: asm, stacks: stacks, parameters: c.parameters}, c)
+	if f.inspect != nil {
+		return f.inspect(ctx, plane, desired{asm: asm, stacks: stacks, parameters: c.parameters}, c)
 	}
-	return env.carryOut(ctx, plane, asm, stacks, f, c)
+	return env.executeChange(ctx, plane, asm, stacks, f, c)
 }
 
-// carryOut implements the change method, after the flags have been validated.
-func (env *environment) carryOut(ctx context.Context, plane Plane, asm *assembly.Assembly, stacks []*assembly.Stack, f changeFlags, c change) error {
+// executeChange implements the change method, after the flags have been validated.
+func (env *environment) executeChange(ctx context.Context, plane Plane, asm *assembly.Assembly, stacks []*assembly.Stack, f changeFlags, c change) error {
 	events, err := openEvents(f.JSONInto)
 	if err != nil {
 		return err
@@ -152,8 +152,8 @@ func (env *environment) carryOut(ctx context.Context, plane Plane, asm *assembly
 	if submitted {
 		sub.Commit = <-commit
 		p, err = env.submitAndPlan(ctx, plane, asm, stacks, sub)
-	} else if p, err = env.plan(ctx, plane, asm, stacks, c); err == nil && c.holds != nil {
-		err = c.holds(p.views)
+	} else if p, err = env.plan(ctx, plane, asm, stacks, c); err == nil && c.checkSavedPlan != nil {
+		err = c.checkSavedPlan(p.views)
 	}
 	if err != nil {
 		return err
@@ -180,7 +180,7 @@ func (env *environment) carryOut(ctx context.Context, plane Plane, asm *assembly
 	// run can't make changes that are not in the plan.
 	if atRisk := statefulAtRisk(p.views, c); f.keepsStateful != "" && len(atRisk) > 0 {
 		err = env.approveStateful(ctx, p, f, atRisk)
-	} else if !f.Yes && reachesLevel(f.habits.RequireApproval, p.views) {
+	} else if !f.Yes && reachesLevel(f.cdkCompat.RequireApproval, p.views) {
 		err = env.approve(ctx, p, f, c)
 	}
 	if err != nil {
@@ -190,7 +190,7 @@ func (env *environment) carryOut(ctx context.Context, plane Plane, asm *assembly
 	if !submitted {
 		// With --yes and --wait-for-lock, the run need not match the plan. The process that holds the lock is likely to change the stack, which
 		// would make the plan stale.
-		if !f.Yes || f.WaitForLock == 0 || c.holds != nil || f.keepsStateful != "" {
+		if !f.Yes || f.WaitForLock == 0 || c.checkSavedPlan != nil || f.keepsStateful != "" {
 			sub.PlanRun = p.runID
 		}
 		sub.Commit = <-commit
@@ -231,9 +231,9 @@ func (env *environment) approve(ctx context.Context, p planned, f changeFlags, c
 		env.streams.Plan(env.streams.Err, p.views, views.Summary)
 	}
 	switch { // show the changes that need approval
-	case f.habits.RequireApproval == approveBroadening && !env.streams.Verbose:
+	case f.cdkCompat.RequireApproval == approveBroadening && !env.streams.Verbose:
 		env.streams.Security(env.streams.Err, p.views)
-	case f.habits.RequireApproval == approveDestructive:
+	case f.cdkCompat.RequireApproval == approveDestructive:
 		env.streams.Destructive(env.streams.Err, views.RisksOf(p.views))
 	}
 	if !env.streams.InTerminal {
@@ -296,7 +296,7 @@ func (env *environment) plan(ctx context.Context, plane Plane, asm *assembly.Ass
 	}
 	if header.Result != runlog.ResultSucceeded {
 		env.requests.save(runID)
-		return planned{}, planRefusal(header, stacks, c.parameters)
+		return planned{}, planFailureReason(header, stacks, c.parameters)
 	}
 	found := withValues(planDiagnostics(header), stacks, c.parameters)
 	env.streams.Diagnostics(found)
@@ -313,8 +313,8 @@ func (env *environment) plan(ctx context.Context, plane Plane, asm *assembly.Ass
 	return planned{runID: runID, views: list, warnings: found}, nil
 }
 
-// planRefusal returns the reason why a run failed to produce a plan.
-func planRefusal(h runlog.Header, stacks []*assembly.Stack, parameters map[string]map[string]string) diag.Diagnostics {
+// planFailureReason returns the reason why a run failed to produce a plan.
+func planFailureReason(h runlog.Header, stacks []*assembly.Stack, parameters map[string]map[string]string) diag.Diagnostics {
 	found := withValues(planDiagnostics(h), stacks, parameters)
 	if !found.HasErrors() {
 		found = append(found, diag.Diagnostic{Severity: diag.Error, Summary: "the plan could not be computed", Detail: "run " + h.RunID + " ended as " + string(h.Result)})

@@ -79,7 +79,7 @@ func TestDeployAsksOnATerminal(t *testing.T) {
 	}
 }
 
-func TestADeployWithoutChangesIsCarriedOutWithoutAsking(t *testing.T) {
+func TestADeployWithoutChangesRunsWithoutAPrompt(t *testing.T) {
 	s := &session{plane: onePlan()}
 	if code := s.run(t.Context(), "", "deploy", "Shop/Data", "--app", "testdata/assembly"); code != exitDone {
 		t.Fatalf("exit code %d:\n%s", code, s.errs.String())
@@ -176,13 +176,13 @@ func TestCtrlCThatComesTooLateSaysSo(t *testing.T) {
 	}
 }
 
-func TestASecondCtrlCLeavesAtOnce(t *testing.T) {
+func TestASecondCtrlCExitsImmediately(t *testing.T) {
 	for _, json := range []bool{false, true} {
 		var more []string
 		if json {
 			more = append(more, "--json")
 		}
-		s, code := interruptedDeploy(t, 2, func(p *fakePlane) { p.stubborn = true }, more...)
+		s, code := interruptedDeploy(t, 2, func(p *fakePlane) { p.ignoresCancel = true }, more...)
 		if code != exitInterrupted || s.plane.cancelled["d1"] == "" {
 			t.Errorf("exit code %d, cancelled %v", code, s.plane.cancelled)
 		}
@@ -193,7 +193,7 @@ func TestASecondCtrlCLeavesAtOnce(t *testing.T) {
 	}
 }
 
-func TestCtrlCAtTheQuestionDeploysNothing(t *testing.T) {
+func TestCtrlCAtThePromptDeploysNothing(t *testing.T) {
 	ctx, cancel := context.WithCancelCause(t.Context())
 	cancel(errInterrupted)
 	s := &session{plane: onePlan(create)}

@@ -55,7 +55,7 @@ in any form that "slipway diagnose" accepts.`,
 				}
 				defer func() { _ = listener.Close() }() // Serve may have closed the listener already.
 				server := console.New(p, console.Options{
-					Address: listener.Addr().String(), Place: consolePlace(global), AllowActions: actions,
+					Address: listener.Addr().String(), Place: consoleLocation(global), AllowActions: actions,
 					Caller: caller(env.getenv), Reader: env.diagnosisReader(cmd, global), Checkout: ".",
 					NextLink: func(link string) { fmt.Fprintln(env.streams.Err, "Opened. For another browser:", link) },
 				})
@@ -90,7 +90,7 @@ func (env *environment) announceConsole(link string, open bool) error {
 	return nil
 }
 
-func consolePlace(g *globalFlags) string {
+func consoleLocation(g *globalFlags) string {
 	switch {
 	case g.Local:
 		return "simulated AWS"

@@ -29,9 +29,9 @@ func (env *environment) loginProblem(ctx context.Context, err error) diag.Diagno
 	return diag.Diagnostics{d}
 }
 
-// withoutLogin returns the advice to print when credentials expire during a run. It describes the state of the run's stacks, and how to
+// expiredCredentialsAdvice returns the advice to print when credentials expire during a run. It describes the state of the run's stacks, and how to
 // continue.
-func withoutLogin(plane Plane, stacks []*assembly.Stack, runID string, c change) string {
+func expiredCredentialsAdvice(plane Plane, stacks []*assembly.Stack, runID string, c change) string {
 	if plane.Capabilities().Reports != nil {
 		return "The control plane continues the run. Log in again, and follow it with `slipway runs watch " + runID + "`."
 	}

@@ -148,7 +148,7 @@ the Stages of pipelines, and "**" includes them.`,
 			deploy := func(ctx context.Context, logs *watchedLogs) error {
 				began := env.clock.Now()
 				return env.withPlane(ctx, global, func(plane Plane) error {
-					d, err := env.desired(ctx, plane, args, *global, env.forDeploy(plane, args, f.app, f.selection, f.change.instead != nil), f.selection, f.values)
+					d, err := env.desired(ctx, plane, args, *global, env.forDeploy(plane, args, f.app, f.selection, f.change.inspect != nil), f.selection, f.values)
 					if err != nil {
 						return err
 					}
@@ -161,7 +161,7 @@ the Stages of pipelines, and "**" includes them.`,
 					if err != nil {
 						return err
 					}
-					tags, err := parseTags(f.change.habits.Tags)
+					tags, err := parseTags(f.change.cdkCompat.Tags)
 					if err != nil {
 						return err
 					}
@@ -200,7 +200,7 @@ the Stages of pipelines, and "**" includes them.`,
 	f.selection.register(cmd.Flags(), "their dependencies")
 	f.group.register(cmd.Flags())
 	f.change.register(cmd, "deploy")
-	f.change.habits.register(cmd, &f.change.DryRun)
+	f.change.cdkCompat.register(cmd, &f.change.DryRun)
 	grouped(cmd.Flags(), groupRun, func(fs *pflag.FlagSet) {
 		fs.BoolVar(&f.NoRollback, "no-rollback", false, "keep the changes of a failed deploy, so that the next deploy continues from there")
 		fs.BoolVar(&f.Replace, "replace", false, "allow replacing resources that have a custom name; the old resource is deleted first")

@@ -50,7 +50,7 @@ func (o onDrift) beforeDeploy(ctx context.Context, env *environment, plane Plane
 			env.streams.Notice("The deploy would revert this drift first.")
 			return nil
 		}
-		if !f.Yes && f.habits.RequireApproval != approveNever {
+		if !f.Yes && f.cdkCompat.RequireApproval != approveNever {
 			if err := env.confirm(ctx, "Revert these changes?"); err != nil {
 				return err
 			}

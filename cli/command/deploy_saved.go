@@ -41,7 +41,7 @@ func (env *environment) deploySaved(cmd *cobra.Command, args []string, global *g
 			return err
 		}
 		f.app.inPreview(file.Options.Group)
-		d, err := env.savedDesire(ctx, plane, *global, file, f)
+		d, err := env.desiredFromPlan(ctx, plane, *global, file, f)
 		if err != nil {
 			return err
 		}
@@ -50,7 +50,7 @@ func (env *environment) deploySaved(cmd *cobra.Command, args []string, global *g
 			return err
 		}
 		c := change{command: runlog.CommandDeploy, options: file.Options, parameters: d.parameters}
-		c.holds = func(now []plan.StackView) error { return env.requests.checkFresh(file, now) }
+		c.checkSavedPlan = func(now []plan.StackView) error { return env.requests.checkFresh(file, now) }
 		c.options.Outline = true
 		f.change.Yes = true
 		return env.change(ctx, plane, d.asm, d.stacks, f.change, c)
@@ -66,7 +66,7 @@ func decidedByPlan(cmd *cobra.Command, args []string) (name string) {
 		return "watch"
 	}
 	cmd.LocalNonPersistentFlags().VisitAll(func(flag *pflag.Flag) {
-		open := ofTheRun(flag) || flag.Hidden || slices.Contains(flag.Annotations[flagGroup], groupApp) ||
+		open := isRunOnlyFlag(flag) || flag.Hidden || slices.Contains(flag.Annotations[flagGroup], groupApp) ||
 			slices.Contains([]string{"plan", "policy", "parameters", "parameters-file"}, flag.Name)
 		if flag.Changed && !open {
 			name = "--" + flag.Name
@@ -75,9 +75,9 @@ func decidedByPlan(cmd *cobra.Command, args []string) (name string) {
 	return name
 }
 
-// savedDesire finds the stacks of a saved plan. It runs the app only if --app is given, because a plan file must never be able to execute
+// desiredFromPlan finds the stacks of a saved plan. It runs the app only if --app is given, because a plan file must never be able to execute
 // a shell command.
-func (env *environment) savedDesire(ctx context.Context, plane Plane, global globalFlags, file planfile.File, f deployFlags) (d desired, err error) {
+func (env *environment) desiredFromPlan(ctx context.Context, plane Plane, global globalFlags, file planfile.File, f deployFlags) (d desired, err error) {
 	global.Account = file.OnlyAccount
 	if f.app.App != "" {
 		d.asm, err = env.synthesize(ctx, plane, f.app, global)
@@ -90,7 +90,7 @@ func (env *environment) savedDesire(ctx context.Context, plane Plane, global glo
 	if err != nil {
 		return d, err
 	}
-	if err = env.ready(ctx, plane); err != nil {
+	if err = env.awaitSetupChecks(ctx, plane); err != nil {
 		return d, err
 	}
 	d.asm.AssignAccount(file.OnlyAccount)

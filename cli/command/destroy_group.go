@@ -22,7 +22,7 @@ func (env *environment) destroyGroup(ctx context.Context, plane Plane, args []st
 	case len(args) > 0 || f.selection.All || f.selection.Exclusively || f.FromState:
 		return usage("--group selects the stacks by itself", "Leave out the names of stacks, --all, --exclusively and --from-state.")
 	}
-	if err := cmp.Or(stackgroup.Spec{Name: f.Group}.Check(runlog.CommandDestroy), env.ready(ctx, plane)); err != nil {
+	if err := cmp.Or(stackgroup.Spec{Name: f.Group}.Check(runlog.CommandDestroy), env.awaitSetupChecks(ctx, plane)); err != nil {
 		return err
 	}
 	g, stacks, err := env.stacksOfGroup(ctx, plane, f.Group, !f.change.DryRun)

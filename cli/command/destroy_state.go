@@ -34,7 +34,7 @@ func (env *environment) stacksToDestroy(ctx context.Context, plane Plane, args [
 			return nil, nil, err
 		}
 	}
-	if err := env.ready(ctx, plane); err != nil {
+	if err := env.awaitSetupChecks(ctx, plane); err != nil {
 		return nil, nil, err
 	}
 	var patterns []string
@@ -42,7 +42,7 @@ func (env *environment) stacksToDestroy(ctx context.Context, plane Plane, args [
 	for _, arg := range args {
 		var unmatched error
 		if withApp {
-			if _, _, unmatched = assembly.Select(asm, []string{arg}, env.atHome(assembly.SelectOptions{})); unmatched == nil || isPattern(arg) || f.selection.All {
+			if _, _, unmatched = assembly.Select(asm, []string{arg}, env.withDefaultEnvironment(assembly.SelectOptions{})); unmatched == nil || isPattern(arg) || f.selection.All {
 				patterns = append(patterns, arg)
 				continue
 			}

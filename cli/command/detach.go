@@ -49,8 +49,8 @@ func detachedRunner(dir string, where ...string) inprocess.Carrier {
 	}
 }
 
-// newRunsCarry returns the internal command that executes a detached run or rollout.
-func newRunsCarry(env *environment, global *globalFlags) *cobra.Command {
+// newRunsExecute returns the internal command that executes a detached run or rollout.
+func newRunsExecute(env *environment, global *globalFlags) *cobra.Command {
 	return &cobra.Command{
 		Use:    "carry RUN",
 		Hidden: true,

@@ -83,7 +83,7 @@ func (env *environment) diagnosisReader(cmd *cobra.Command, global *globalFlags)
 	}
 	cmd.Flags().Visit(func(f *pflag.Flag) {
 		switch {
-		case !slices.Contains(f.Annotations[flagGroup], groupWhere):
+		case !slices.Contains(f.Annotations[flagGroup], groupMode):
 		case f.Value.Type() == "bool" && f.Value.String() == "true":
 			r.Flags = append(r.Flags, "--"+f.Name)
 		default:
@@ -120,7 +120,7 @@ func (s scope) runToDiagnose(ctx context.Context, log runlog.Store, args []strin
 	newestFirst(latest)
 	if len(args) == 0 {
 		for _, h := range latest {
-			if s.account != "" && h.Stack.Account != s.account && !s.refusedIn(h) {
+			if s.account != "" && h.Stack.Account != s.account && !s.wasRejectedIn(h) {
 				continue
 			}
 			if slices.Contains(deploying, h.Command) || h.Command != runlog.CommandCancel && h.Result == runlog.ResultFailed {
@@ -133,7 +133,7 @@ func (s scope) runToDiagnose(ctx context.Context, log runlog.Store, args []strin
 	if m := executionOfRun.FindStringSubmatch(word); m != nil {
 		word = m[1]
 	}
-	refuses := func(d diag.Diagnostic) bool { return s.refuses(d, word) }
+	refuses := func(d diag.Diagnostic) bool { return s.isErrorFor(d, word) }
 	for _, h := range latest {
 		if slices.ContainsFunc(h.Diagnostics, refuses) && (scope{account: s.account}).has(h.Stack) {
 			return h.RunID, nil
@@ -149,10 +149,10 @@ func (s scope) runToDiagnose(ctx context.Context, log runlog.Store, args []strin
 	return h.RunID, err
 }
 
-// refusedIn reports whether a run was rejected because of a stack that may be in the scope. It applies only to runs that don't belong to a
+// wasRejectedIn reports whether a run was rejected because of a stack that may be in the scope. It applies only to runs that don't belong to a
 // single stack.
-func (s scope) refusedIn(h runlog.Header) bool {
-	return h.Stack.Name == "" && slices.ContainsFunc(h.Diagnostics, func(d diag.Diagnostic) bool { return s.refuses(d, d.Stack) })
+func (s scope) wasRejectedIn(h runlog.Header) bool {
+	return h.Stack.Name == "" && slices.ContainsFunc(h.Diagnostics, func(d diag.Diagnostic) bool { return s.isErrorFor(d, d.Stack) })
 }
 
 // showEvidence prints the AWS logs that explain a run's errors. They go only to standard error, and never into a report.

@@ -19,13 +19,13 @@ func TestASecretThatIsPassedToNestedStacksAsBeforeIsNoChange(t *testing.T) {
 	app := `{"Parameters":{"Word":{"Type":"String","NoEcho":true}},"Resources":{"Kid":` + nested("kid.json") + `,
 		"Reader":{"Type":"AWS::SNS::Topic","Properties":{"DisplayName":{"Fn::GetAtt":["Kid","Outputs.Back"]}}}}}`
 	kid := begin + `"Resources":{"Middle":` + topic + `,"Leaf":` + nested("leaf.json") + `},"Outputs":{"Back":{"Value":{"Ref":"Word"}}}}`
-	k := kept{newInside(t, app)}
+	k := deployedProject{newInProcess(t, app)}
 	k.write("kid.json", kid)
 	k.write("leaf.json", begin+`"Conditions":{"Empty":{"Fn::Equals":[{"Ref":"Word"},"--"]}},
 		"Resources":{"Deep":`+topic+`,"Spare":{"Type":"AWS::SNS::Topic","Condition":"Empty"}}}`)
 	does := func(command string, code int, says ...string) string {
 		t.Helper()
-		said := k.does(command+" --app @", code, says...)
+		said := k.expectRun(command+" --app @", code, says...)
 		if strings.Contains(said, "mArKeR") {
 			t.Errorf("%s shows the secret:\n%s", command, said)
 		}

@@ -55,7 +55,7 @@ read, accepted or reverted.`,
 			ctx := cmd.Context()
 			return env.withPlane(ctx, global, func(plane Plane) error {
 				env.app = f.app
-				stacks, err := env.eachStack(ctx, plane, args, scope.recordedStacks)
+				stacks, err := env.eachStack(ctx, plane, args, scope.deployedRootStacks)
 				if len(args) == 0 {
 					stacks, err = env.unnamedStacks(ctx, plane, *global, *f)
 				}

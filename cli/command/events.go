@@ -129,7 +129,7 @@ func (s scope) findRun(ctx context.Context, log runlog.Store, stack, runID strin
 		return h, nil, err
 	}
 	if len(changes) == 0 {
-		if h, err := s.refusedPlan(ctx, log, stack); err != nil || h.RunID != "" {
+		if h, err := s.rejectedPlan(ctx, log, stack); err != nil || h.RunID != "" {
 			return h, nil, err
 		}
 		next := "`slipway state list` shows the stacks that have been deployed."
@@ -152,15 +152,15 @@ func (s scope) findRun(ctx context.Context, log runlog.Store, stack, runID strin
 	return changes[at], others[:min(len(others), maxOtherRuns)], nil
 }
 
-// refusedPlan returns the latest plan run that failed because of the given stack. If the stack was never deployed, such a run is the only
+// rejectedPlan returns the latest plan run that failed because of the given stack. If the stack was never deployed, such a run is the only
 // history that it has.
-func (s scope) refusedPlan(ctx context.Context, log runlog.Store, stack string) (runlog.Header, error) {
+func (s scope) rejectedPlan(ctx context.Context, log runlog.Store, stack string) (runlog.Header, error) {
 	runs, err := log.ListRuns(ctx, runlog.Filter{Limit: listedRuns})
 	if err != nil {
 		return runlog.Header{}, fmt.Errorf("listing the runs: %w", err)
 	}
 	for _, h := range runs {
-		refused := func(d diag.Diagnostic) bool { return s.refuses(d, stack) }
+		refused := func(d diag.Diagnostic) bool { return s.isErrorFor(d, stack) }
 		if h.Command == runlog.CommandPlan && slices.ContainsFunc(h.Diagnostics, refused) {
 			h.Stack.Name = stack // The plan may have covered several stacks.
 			return h, nil
@@ -169,7 +169,7 @@ func (s scope) refusedPlan(ctx context.Context, log runlog.Store, stack string) 
 	return runlog.Header{}, nil
 }
 
-// refuses reports whether a diagnostic is an error about the given stack within the scope.
-func (s scope) refuses(d diag.Diagnostic, stack string) bool {
+// isErrorFor reports whether a diagnostic is an error about the given stack within the scope.
+func (s scope) isErrorFor(d diag.Diagnostic, stack string) bool {
 	return d.Severity == diag.Error && d.Stack == stack && s.has(runlog.StackRef{Account: d.Account})
 }

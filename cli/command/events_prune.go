@@ -42,7 +42,7 @@ Without STACK, "slipway events prune" shows the events of a stack that is named 
 				if err := checkRef(state.Ref{Stack: state.OutermostStack(stack), Region: env.scope.region}); err != nil {
 					return err
 				}
-				stacks, err := env.scope.recordedOrNew(ctx, plane, stack) // a stack can still have events after its state was deleted
+				stacks, err := env.scope.deployedOrNew(ctx, plane, stack) // a stack can still have events after its state was deleted
 				if err != nil {
 					return err
 				}

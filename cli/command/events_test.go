@@ -5,8 +5,8 @@ import (
 	"testing"
 )
 
-func TestEventsOfAStackThatWasNeverDeployedTellWhyItsPlanWasRefused(t *testing.T) {
-	in := newInside(t, `{"Resources":{"Q":{"Type":"AWS::SQS::Queue","Properties":{"MessageRetentionPeriod":4}}}}`)
+func TestEventsOfAnUndeployedStackShowWhyItsPlanFailed(t *testing.T) {
+	in := newInProcess(t, `{"Resources":{"Q":{"Type":"AWS::SQS::Queue","Properties":{"MessageRetentionPeriod":4}}}}`)
 	for _, c := range []struct {
 		args []string
 		code int

@@ -45,9 +45,9 @@ type fakePlane struct {
 	record    string // file that submissions are written to
 	onEvents  func()
 	closed    bool
-	// cancelled maps each cancelled run to the caller that cancelled it. If the stubborn field is true, runs ignore the cancellation.
-	cancelled map[string]string
-	stubborn  bool
+	// cancelled maps each cancelled run to the caller that cancelled it. If ignoresCancel is true, runs ignore the cancellation.
+	cancelled     map[string]string
+	ignoresCancel bool
 }
 
 type submission struct {
@@ -139,7 +139,7 @@ func (f *fakePlane) Cancel(_ context.Context, runID, by string) error {
 	}
 	for i := range f.Runs {
 		h := &f.Runs[i]
-		if h.Status != runlog.StatusClosed && !f.stubborn {
+		if h.Status != runlog.StatusClosed && !f.ignoresCancel {
 			h.Status, h.Result = runlog.StatusClosed, runlog.ResultFailed
 			h.Failure = &runlog.Failure{Summary: "the run was cancelled by " + by}
 		}

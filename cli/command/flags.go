@@ -56,9 +56,9 @@ type login struct {
 	connections sync.Map
 }
 
-// askedRegion returns the value of an explicit --region, or "". The default region must not limit a search for stacks, because a stack may
+// explicitRegion returns the value of an explicit --region, or "". The default region must not limit a search for stacks, because a stack may
 // specify a different region.
-func askedRegion(cmd *cobra.Command, global *globalFlags) string {
+func explicitRegion(cmd *cobra.Command, global *globalFlags) string {
 	if !cmd.Flags().Changed("region") {
 		return ""
 	}
@@ -86,12 +86,12 @@ const (
 	groupRun       = "Behavior"
 	groupApp       = "CDK app"
 	groupOutput    = "Output"
-	groupWhere     = "Mode and environment"
+	groupMode      = "Mode and environment"
 )
 
 func (g *globalFlags) register(fs *pflag.FlagSet, getenv func(string) string) {
 	on := func(name string) bool { v := getenv(name); return v != "" && v != "0" && v != "false" }
-	grouped(fs, groupWhere, func(fs *pflag.FlagSet) {
+	grouped(fs, groupMode, func(fs *pflag.FlagSet) {
 		fs.BoolVar(&g.Local, "local", on("SLIPWAY_LOCAL"), "deploy to a simulated AWS on this machine (env SLIPWAY_LOCAL=1)")
 		fs.StringVar(&g.LocalDir, "local-dir", cmp.Or(getenv("SLIPWAY_LOCAL_DIR"), ".slipway"), "`directory` of the simulated AWS and its state (env SLIPWAY_LOCAL_DIR)")
 		fs.Float64Var(&g.SandboxSpeed, "sandbox-speed", 0, "run the simulated AWS at `N` times real time; 0 is instant")

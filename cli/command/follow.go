@@ -28,7 +28,7 @@ func (env *environment) follow(ctx context.Context, plane Plane, stacks []*assem
 	if events.view != nil {
 		follower.Renderers = append(follower.Renderers, events.view)
 	}
-	env.unfinished = withoutLogin(plane, stacks, runID, c)
+	env.unfinished = expiredCredentialsAdvice(plane, stacks, runID, c)
 	early := newEarlyOutcomes(plane, stacks, follower)
 	root, interrupted, err := env.watchOrCancel(ctx, early, follower, runID)
 	ctx = context.WithoutCancel(ctx)
@@ -54,7 +54,7 @@ func (env *environment) follow(ctx context.Context, plane Plane, stacks []*assem
 	}
 	if err == nil {
 		err = env.report(ctx, plane, root, outcomes, view, f.JSON, env.waited)
-		if writing := writeOutputs(outcomes, f.habits.OutputsFile); writing != nil {
+		if writing := writeOutputs(outcomes, f.cdkCompat.OutputsFile); writing != nil {
 			env.streams.Diagnostics(diag.From(writing))
 			err = exitError{exitFailed}
 		}
@@ -225,15 +225,15 @@ func completeOutcomes(ctx context.Context, plane Plane, stacks []*assembly.Stack
 	return list, nil
 }
 
-// outcomesAtOnce is how many runs' outcomes are read concurrently.
-const outcomesAtOnce = 16
+// outcomeConcurrency is how many runs' outcomes are read concurrently.
+const outcomeConcurrency = 16
 
 // readOutcomes reads the outcome of each given run that belongs to a stack, in the given order. The known map has the outcomes that were
 // already read, by run ID.
 func readOutcomes(ctx context.Context, plane Plane, stacks []*assembly.Stack, runs []string, known map[string]views.Outcome) ([]views.Outcome, error) {
 	list := make([]views.Outcome, len(runs))
 	var reads errgroup.Group
-	reads.SetLimit(outcomesAtOnce)
+	reads.SetLimit(outcomeConcurrency)
 	for i, id := range runs {
 		if o, ok := known[id]; ok {
 			list[i] = o

@@ -52,15 +52,15 @@ and "slipway cancel" stops a running one.`,
 				if locks[0].Account != states.Account() || env.scope.account != "" {
 					where.account = locks[0].Account
 				}
-				env.streams.Text("Unlocked stack %s%s, which was held by %s.", stack, where, holder(*held))
+				env.streams.Text("Unlocked stack %s%s, which was held by %s.", stack, where, describeLock(*held))
 				return nil
 			})
 		},
 	}
 }
 
-// holder describes a lock's holder, operation and expiry.
-func holder(l state.StandingLock) string {
+// describeLock describes a lock's holder, operation and expiry.
+func describeLock(l state.StandingLock) string {
 	if l.Unreadable {
 		return "an unreadable lock"
 	}

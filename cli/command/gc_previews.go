@@ -23,7 +23,7 @@ func (env *environment) collectPreviews(ctx context.Context, plane Plane, f gcFl
 	if f.Delete && plane.Capabilities().Reports != nil {
 		return usage("a control plane destroys its expired previews itself", "To destroy one now, run `slipway destroy --group NAME`.")
 	}
-	if err := env.ready(ctx, plane); err != nil {
+	if err := env.awaitSetupChecks(ctx, plane); err != nil {
 		return err
 	}
 	all, err := env.readGroups(ctx, plane, "")

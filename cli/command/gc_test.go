@@ -18,11 +18,11 @@ import (
 
 // assetApp is a test fixture with one stack. The stack refers to its assets only in values that are redacted in the state, so only the
 // asset lists in the sidecar can stop gc from deleting the assets.
-type assetApp struct{ kept }
+type assetApp struct{ deployedProject }
 
 func newAssetApp(t *testing.T) assetApp {
 	t.Parallel()
-	a := assetApp{kept{newInside(t, "{}")}}
+	a := assetApp{deployedProject{newInProcess(t, "{}")}}
 	a.write("manifest.json", `{"version":"48.0.0","artifacts":{"App.assets":{"type":"cdk:asset-manifest","properties":{"file":"assets.json"}},
 		"App":{"type":"aws:cloudformation:stack","environment":"aws://unknown-account/unknown-region","dependencies":["App.assets"],
 		"properties":{"templateFile":"App.json"}}}}`)
@@ -69,13 +69,13 @@ func (a assetApp) synth(assets string, resources ...string) {
 func (a assetApp) deploy(assets string, resources ...string) {
 	a.Helper()
 	a.synth(assets, resources...)
-	a.does("deploy --yes --app @", exitDone)
+	a.expectRun("deploy --yes --app @", exitDone)
 }
 
 // collectLater runs gc with the clock advanced by 40 days. It checks the remaining assets against the sorted list in want.
 func (a assetApp) collectLater(want string, says ...string) {
 	a.Helper()
-	a.attended(40, "", "gc --delete --yes", append(says, "assets deleted")...)
+	a.runInteractive(40, "", "gc --delete --yes", append(says, "assets deleted")...)
 	files, err := filepath.Glob(filepath.Join(a.dir, "local", "assets", "*", "*.sh"))
 	var left []string
 	for _, file := range files {
@@ -93,7 +93,7 @@ func (a assetApp) collectLater(want string, says ...string) {
 
 // forgetAssets rewrites a stack's sidecar file as release 0.2.0 would have written it, without asset lists.
 func (a assetApp) forgetAssets(stack string) {
-	a.behind(func(p *local.Plane, _ *state.Record) error {
+	a.withDirectAccess(func(p *local.Plane, _ *state.Record) error {
 		sidecar, etag, err := p.States().LoadSidecar(a.Context(), stack, localRegion)
 		if err == nil {
 			sidecar.Assets = nil
@@ -109,9 +109,9 @@ func TestGCKeepsTheAssetsOfTheLastDeploy(t *testing.T) {
 	a.collectLater("one removed")
 	a.deploy("two", userOf("A", "two", ""))
 	a.collectLater("two")
-	a.does("deploy --yes --skip-assets --app @", exitDone)
+	a.expectRun("deploy --yes --skip-assets --app @", exitDone)
 	a.collectLater("two")
-	a.does("destroy --yes --app @", exitDone)
+	a.expectRun("destroy --yes --app @", exitDone)
 	a.collectLater("")
 }
 
@@ -122,7 +122,7 @@ func TestGCKeepsTheAssetsOfRetainedResources(t *testing.T) {
 		userOf("Deleted", "deleted", ""), userOf("Destroyed", "destroyed", retain), userOf("Removed", "removed", retain), userOf("Replaced", "replaced", retain))
 	a.deploy("added destroyed replacement", userOf("Added", "added", ""), userOf("Destroyed", "destroyed", retain), renamed)
 	a.collectLater("added destroyed removed replaced replacement")
-	a.does("destroy --yes --delete-retained=false --app @", exitDone)
+	a.expectRun("destroy --yes --delete-retained=false --app @", exitDone)
 	// Assets are recorded by logical ID, so gc keeps the assets of both the old resource and its replacement.
 	a.collectLater("destroyed removed replaced replacement")
 }
@@ -131,7 +131,7 @@ func TestGCKeepsTheAssetsOfAStackWhoseStateWasRemoved(t *testing.T) {
 	a := newAssetApp(t)
 	a.deploy("one", userOf("A", "one", ""))
 	a.deploy("two", userOf("A", "two", ""))
-	a.does("state rm App --yes", exitDone)
+	a.expectRun("state rm App --yes", exitDone)
 	a.collectLater("two")
 }
 
@@ -139,7 +139,7 @@ func TestGCKeepsWhatARollbackNeeds(t *testing.T) {
 	a := newAssetApp(t)
 	a.deploy("one", userOf("A", "one", ""), taken)
 	a.synth("two", userOf("A", "two", ""), taken, failsLast)
-	a.does("deploy --disable-validation --yes --no-rollback --app @", exitFailed)
+	a.expectRun("deploy --disable-validation --yes --no-rollback --app @", exitFailed)
 	a.collectLater("one two")
 	a.deploy("three", userOf("A", "three", ""), taken)
 	a.collectLater("three")
@@ -157,7 +157,7 @@ func TestGCKeepsTheAssetsOfNestedStacks(t *testing.T) {
 	// The nested stack succeeds, and is rolled back because its parent fails.
 	a.write("Child.json", secretTemplate(userOf("B", "three", "")))
 	a.synth("three", fmt.Sprintf(child, "v3"), taken, failsLast)
-	a.does("deploy --disable-validation --yes --app @", exitFailed)
+	a.expectRun("deploy --disable-validation --yes --app @", exitFailed)
 	a.collectLater("three two")
 
 	// A nested stack may be unchanged since an earlier release deployed it. Its assets are then protected by the parent stack's asset list.
@@ -171,11 +171,11 @@ func TestGCKeepsEverythingUntilAStackHasRecordedItsAssets(t *testing.T) {
 	for name, interfere := range map[string]func(assetApp){
 		"an earlier release deployed it": func(a assetApp) { a.forgetAssets("App") },
 		"another tool wrote its state": func(a assetApp) {
-			a.behind(func(p *local.Plane, rec *state.Record) error {
+			a.withDirectAccess(func(p *local.Plane, rec *state.Record) error {
 				rec.Resources["A"].Attributes = map[string]any{"Other": "tool"}
 				body, err := rec.Encode()
 				if err == nil {
-					_, err = p.States().Objects.Put(a.Context(), appRecord, body, objectstore.Condition{})
+					_, err = p.States().Objects.Put(a.Context(), appStateKey, body, objectstore.Condition{})
 				}
 				return err
 			})
@@ -186,8 +186,8 @@ func TestGCKeepsEverythingUntilAStackHasRecordedItsAssets(t *testing.T) {
 			a.deploy("one", userOf("A", "one", ""))
 			a.deploy("two", userOf("A", "two", ""))
 			interfere(a)
-			a.collectLater("one two", appRecord, "Deploy each of these stacks")
-			a.does("deploy --yes --app @", exitDone)
+			a.collectLater("one two", appStateKey, "Deploy each of these stacks")
+			a.expectRun("deploy --yes --app @", exitDone)
 			a.collectLater("two")
 		})
 	}
@@ -197,8 +197,8 @@ func TestGCKeepsTheAssetsOfASavedPlanUntilItIsOutdated(t *testing.T) {
 	a := newAssetApp(t)
 	a.deploy("one", userOf("A", "one", ""))
 	a.synth("two", userOf("A", "two", ""))
-	a.does("publish-assets --app @", exitDone)
-	a.does("plan --skip-assets -o @/plan.json --app @", exitDone)
+	a.expectRun("publish-assets --app @", exitDone)
+	a.expectRun("plan --skip-assets -o @/plan.json --app @", exitDone)
 	a.collectLater("one two")
 	a.deploy("three", userOf("A", "three", ""), taken)
 	a.collectLater("three")
@@ -213,11 +213,11 @@ func TestAnAgeIsDaysOrADuration(t *testing.T) {
 			t.Errorf("%s is %s, want %s: %v", text, got, want, err)
 		}
 	}
-	k := newKept(t, keptApp)
+	k := newDeployedProject(t, deployedAppTemplate)
 	for _, command := range []string{"gc", "gc --runs", "events prune App --dry-run"} {
 		for _, text := range []string{"30", "30d", "720h"} {
-			k.does(command+" --older-than "+text, exitDone)
+			k.expectRun(command+" --older-than "+text, exitDone)
 		}
-		k.does(command+" --older-than 4w", exitFailed, "such as 30d, 12h")
+		k.expectRun(command+" --older-than 4w", exitFailed, "such as 30d, 12h")
 	}
 }

@@ -20,17 +20,17 @@ import (
 
 // groupWorld runs commands on an app whose stacks change, in a sandbox with a clock that the test advances.
 type groupWorld struct {
-	inside
+	inProcess
 	plane *local.Plane
 	clock *clock.Fake
 }
 
 func newGroupWorld(t *testing.T) groupWorld {
 	t.Parallel()
-	w := groupWorld{inside: newInside(t, "{}"), clock: clock.NewFake(time.Now())}
+	w := groupWorld{inProcess: newInProcess(t, "{}"), clock: clock.NewFake(time.Now())}
 	var err error
 	w.plane, err = local.Open(t.Context(), local.Options{
-		Dir: filepath.Join(w.dir, "local"), Region: localRegion, Clock: aheadClock{offset: w.clock, zero: w.clock.Now()},
+		Dir: filepath.Join(w.dir, "local"), Region: localRegion, Clock: offsetClock{offset: w.clock, zero: w.clock.Now()},
 		WrapProvider: func(p provider.Provider) provider.Provider { return walkFaults{p, &walkWorld{}} },
 	})
 	if err != nil {
@@ -41,14 +41,14 @@ func newGroupWorld(t *testing.T) groupWorld {
 	return w
 }
 
-// aheadClock runs ahead of the real clock by the amount that the test has advanced a fake clock.
-type aheadClock struct {
+// offsetClock runs ahead of the real clock by the amount that the test has advanced a fake clock.
+type offsetClock struct {
 	clock.Real
 	offset *clock.Fake
 	zero   time.Time
 }
 
-func (c aheadClock) Now() time.Time { return time.Now().Add(c.offset.Now().Sub(c.zero)) }
+func (c offsetClock) Now() time.Time { return time.Now().Add(c.offset.Now().Sub(c.zero)) }
 
 // synth replaces the app. It takes pairs of a stack and its template. A stack is "Name", "Name<Dependency" or "Name@region".
 func (w groupWorld) synth(pairs ...string) {
@@ -172,7 +172,7 @@ func TestAGroupIsPrunedAfterItsImportersHaveMoved(t *testing.T) {
 	}
 }
 
-func TestAGroupIsNotPrunedIfAnythingIsInDoubt(t *testing.T) {
+func TestAGroupIsNotPrunedUnlessItIsKnownToBeSafe(t *testing.T) {
 	w := newGroupWorld(t)
 	w.synth("Api", oneQueue, "Data", exportsQueue, "Far@eu-west-1", oneQueue)
 	w.expect(0, deployShop)

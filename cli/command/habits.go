@@ -43,8 +43,8 @@ func (h *cdkFlags) register(cmd *cobra.Command, dryRun *bool) {
 	})
 }
 
-// takeHabits adds the CDK CLI's global flags --version and --ci.
-func takeHabits(root *cobra.Command, streams *views.Streams) {
+// addCDKGlobalFlags adds the CDK CLI's global flags --version and --ci.
+func addCDKGlobalFlags(root *cobra.Command, streams *views.Streams) {
 	root.Version = releaseName()
 	hidden(root.Flags(), func(fs *pflag.FlagSet) { fs.Bool("version", false, "slipway version") })
 	ci := false

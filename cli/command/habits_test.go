@@ -9,7 +9,7 @@ import (
 
 // This test uses the CDK CLI's flags in the sandbox.
 func TestDeploysAreApprovedAsWithCDK(t *testing.T) {
-	in := newInside(t, "")
+	in := newInProcess(t, "")
 	role := func(service string) string {
 		return `"R":{"Type":"AWS::IAM::Role","Properties":{"AssumeRolePolicyDocument":{"Statement":[{"Effect":"Allow","Action":"sts:AssumeRole","Principal":{"Service":"` + service + `"}}]}}}`
 	}
@@ -40,7 +40,7 @@ func TestDeploysAreApprovedAsWithCDK(t *testing.T) {
 }
 
 func TestTagsOfTheCommandLineWin(t *testing.T) {
-	in := newInside(t, `{"Resources":{"Q":{"Type":"AWS::SQS::Queue"}}}`)
+	in := newInProcess(t, `{"Resources":{"Q":{"Type":"AWS::SQS::Queue"}}}`)
 	for _, c := range []struct {
 		args []string
 		code int

@@ -63,7 +63,7 @@ func commandsHelp(b *strings.Builder, cmd *cobra.Command) {
 }
 
 func flagsHelp(b *strings.Builder, cmd *cobra.Command) {
-	headings := []string{groupSelection, groupRun, groupApp, groupOutput, groupWhere, ""}
+	headings := []string{groupSelection, groupRun, groupApp, groupOutput, groupMode, ""}
 	sets := map[string]*pflag.FlagSet{}
 	collect := func(f *pflag.Flag) {
 		if f.Hidden || f.Annotations[unlisted] != nil {

@@ -13,16 +13,16 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/clock"
 )
 
-// inside is a test fixture that runs commands in this process. It has its own sandbox and an assembly with one stack, App.
-type inside struct {
+// inProcess is a test fixture that runs commands in this process. It has its own sandbox and an assembly with one stack, App.
+type inProcess struct {
 	*testing.T
 	dir, app string
 	open     func(context.Context, globalFlags) (Plane, error)
 }
 
-func newInside(t *testing.T, template string) inside {
+func newInProcess(t *testing.T, template string) inProcess {
 	t.Helper()
-	in := inside{T: t, dir: t.TempDir(), open: openPlane}
+	in := inProcess{T: t, dir: t.TempDir(), open: openPlane}
 	in.app = filepath.Join(in.dir, "cdk.out")
 	if err := os.MkdirAll(in.app, 0o755); err != nil {
 		t.Fatal(err)
@@ -33,13 +33,13 @@ func newInside(t *testing.T, template string) inside {
 }
 
 // write writes a file of the assembly.
-func (in inside) write(name, body string) {
+func (in inProcess) write(name, body string) {
 	in.Helper()
 	testfiles.Write(in, in.app, name, body)
 }
 
 // execute runs a command and returns all that it prints, and its exit code.
-func (in inside) execute(args ...string) (text string, code int) {
+func (in inProcess) execute(args ...string) (text string, code int) {
 	in.Helper()
 	var out, errs bytes.Buffer
 	env := &environment{

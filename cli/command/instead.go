@@ -5,8 +5,8 @@ import (
 	"strings"
 )
 
-// instead is a table of advice for the CDK CLI flags that Slipway does not support. Each entry also covers the flag's "no-" form.
-var instead = []struct{ flags, advice string }{
+// unsupportedFlags is a table of advice for the CDK CLI flags that Slipway does not support. Each entry also covers the flag's "no-" form.
+var unsupportedFlags = []struct{ flags, advice string }{
 	{"method change-set-name change-set changeset execute", "Leave it out: there are no change sets. --dry-run shows the plan and stops."},
 	{"toolkit-stack-name toolkit-bucket-name", "Leave it out: no bootstrap stack is needed."},
 	{"notification-arns", "Subscribe to the events of the control plane."},
@@ -33,10 +33,10 @@ var instead = []struct{ flags, advice string }{
 	{"hotswap-ecs-minimum-healthy-percent hotswap-ecs-maximum-healthy-percent hotswap-ecs-stabilization-timeout-seconds", "Set it on the service in the app."},
 }
 
-// insteadOf returns the advice for the flag in an "unknown flag" error, or "" if there is none.
-func insteadOf(err error) string {
+// unsupportedFlagAdvice returns the advice for the flag in an "unknown flag" error, or "" if there is none.
+func unsupportedFlagAdvice(err error) string {
 	_, flag, _ := strings.Cut(err.Error(), "unknown flag: --")
-	for _, i := range instead {
+	for _, i := range unsupportedFlags {
 		if slices.Contains(strings.Fields(i.flags), strings.TrimPrefix(flag, "no-")) {
 			return i.advice
 		}

@@ -37,7 +37,7 @@ func newList(env *environment, global *globalFlags) *cobra.Command {
 				stacks := asm.Stacks
 				if len(args) > 0 || global.Account != "" {
 					opts := assembly.SelectOptions{All: len(args) == 0, Exclusively: true, Account: global.Account}
-					if stacks, _, err = assembly.Select(asm, args, env.atHome(opts)); err != nil {
+					if stacks, _, err = assembly.Select(asm, args, env.withDefaultEnvironment(opts)); err != nil {
 						return err
 					}
 				}

@@ -12,8 +12,8 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/synth"
 )
 
-// awsHere clears this process's AWS configuration, and then sets the given variables.
-func awsHere(t *testing.T, variables map[string]string) {
+// setAWSEnv clears this process's AWS configuration, and then sets the given variables.
+func setAWSEnv(t *testing.T, variables map[string]string) {
 	t.Helper()
 	none := filepath.Join(t.TempDir(), "none")
 	for name, value := range map[string]string{
@@ -66,7 +66,7 @@ func TestWithoutAPlaneTheAccountIsThatOfTheCredentials(t *testing.T) {
 		"without credentials": {nil, ""},
 	} {
 		t.Run(name, func(t *testing.T) {
-			awsHere(t, c.variables)
+			setAWSEnv(t, c.variables)
 			var opts synth.Options
 			env.lookups(&opts, nil, globalFlags{})
 			account, region := opts.Identify(t.Context())

@@ -202,7 +202,7 @@ func TestAdviceNamesCommandsThatExist(t *testing.T) {
 // placeholder matches the placeholders in a quoted message, such as STACK.
 var placeholder = regexp.MustCompile(`\b(STACK|LOGICALID|OTHER|TYPE|ID|NAME|PROPERTY|MACRO|ACCOUNT|DIRECTORY)\b`)
 
-func TestTheManualQuotesMessagesOfToday(t *testing.T) {
+func TestTheManualQuotesCurrentMessages(t *testing.T) {
 	page, err := os.ReadFile("../../docs/troubleshooting.md")
 	if err != nil {
 		t.Fatal(err)

@@ -12,7 +12,7 @@ import (
 // needsNoPlanRun reports whether a deploy can skip the separate plan run because it needs no approval. The command then shows the plan
 // that the deploy run computes. Stacks with container images are always planned first, because submitting the deploy builds the images.
 func needsNoPlanRun(plane Plane, stacks []*assembly.Stack, f changeFlags, c change) bool {
-	decided := f.Yes && !f.DryRun && f.keepsStateful == "" && c.holds == nil
+	decided := f.Yes && !f.DryRun && f.keepsStateful == "" && c.checkSavedPlan == nil
 	hasImages := slices.ContainsFunc(stacks, func(s *assembly.Stack) bool {
 		return slices.ContainsFunc(s.Assets, func(a assembly.Asset) bool { return a.Kind == assembly.AssetImage })
 	})
@@ -36,7 +36,7 @@ func (env *environment) submitAndPlan(ctx context.Context, plane Plane, asm *ass
 	case err != nil:
 		env.streams.Notice("The plan of run %s can't be shown: %v", runID, err)
 	case list == nil:
-		return planned{}, planRefusal(header, stacks, sub.Parameters)
+		return planned{}, planFailureReason(header, stacks, sub.Parameters)
 	case env.reports.wanted:
 		env.reports.Plans = list
 	}

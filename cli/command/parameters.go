@@ -44,8 +44,8 @@ func (f *parameterFlags) register(fs *pflag.FlagSet) {
 type given struct {
 	stack, key, value string
 	from              string // the flag that supplied the value, for error messages
-	// meant holds the stacks that the value is meant for. The resolve method finds them from the address in the stack field.
-	meant []*assembly.Stack
+	// targets holds the stacks that the value is meant for. The resolve method finds them from the address in the stack field.
+	targets []*assembly.Stack
 }
 
 // resolve returns the parameter values by Stack.ID and parameter name. It fails if a value matches no parameter, or if a parameter gets
@@ -62,7 +62,7 @@ func (f parameterFlags) resolve(ctx context.Context, stacks []*assembly.Stack) (
 	for i, g := range list {
 		if addrs.ParseStack(g.stack).Account != "" {
 			opts := assembly.SelectOptions{Exclusively: true, Home: f.home.Account, HomeRegion: f.home.Region}
-			list[i].meant, _, _ = assembly.Select(&assembly.Assembly{Stacks: stacks}, []string{g.stack}, opts) // the assign function reports unknown stacks
+			list[i].targets, _, _ = assembly.Select(&assembly.Assembly{Stacks: stacks}, []string{g.stack}, opts) // the assign function reports unknown stacks
 			continue
 		}
 		// A value that is meant for a stack in one account must not be applied to a stack of the same name in another account.
@@ -70,7 +70,7 @@ func (f parameterFlags) resolve(ctx context.Context, stacks []*assembly.Stack) (
 		if g.stack == "" || len(named) < 2 {
 			continue
 		}
-		if list[i].meant, err = assembly.InOneAccount(g.stack, named, ""); err != nil {
+		if list[i].targets, err = assembly.InOneAccount(g.stack, named, ""); err != nil {
 			problem := diag.From(err)
 			problem[0].Summary += ", so " + g.from + " can't give it a value by that name"
 			return nil, nil, problem
@@ -130,8 +130,8 @@ func (g given) stacks(all []*assembly.Stack) ([]*assembly.Stack, *diag.Diagnosti
 	if g.stack == "" {
 		return all, nil
 	}
-	if g.meant != nil {
-		return g.meant, nil
+	if g.targets != nil {
+		return g.targets, nil
 	}
 	var chosen []*assembly.Stack
 	var names []string
@@ -270,7 +270,7 @@ func parseParameters(body []byte) (list []given, problem string) {
 		}
 		return list, ""
 	}
-	entries, problem := members(dec)
+	entries, problem := decodeObject(dec)
 	if problem != "" {
 		return nil, problem
 	}
@@ -301,21 +301,21 @@ type entry struct {
 	value any
 }
 
-// members decodes a JSON object, including nested objects, into entries.
-func members(dec *json.Decoder) ([]entry, string) {
+// decodeObject decodes a JSON object, including nested objects, into entries.
+func decodeObject(dec *json.Decoder) ([]entry, string) {
 	const invalid = "it is not valid JSON"
 	if t, err := dec.Token(); err != nil || t != json.Delim('{') {
 		return nil, "it is not a JSON object or list"
 	}
-	list, problem := rest(dec)
+	list, problem := decodeObjectFields(dec)
 	if problem == "" && dec.More() {
 		problem = invalid
 	}
 	return list, problem
 }
 
-// rest reads an object whose opening brace has been read.
-func rest(dec *json.Decoder) ([]entry, string) {
+// decodeObjectFields reads an object whose opening brace has been read.
+func decodeObjectFields(dec *json.Decoder) ([]entry, string) {
 	const invalid = "it is not valid JSON"
 	list := []entry{}
 	for dec.More() {
@@ -333,7 +333,7 @@ func rest(dec *json.Decoder) ([]entry, string) {
 			if delim != '{' {
 				return nil, name + " is a list; a list parameter's value is text with commas"
 			}
-			inner, problem := rest(dec)
+			inner, problem := decodeObjectFields(dec)
 			if problem != "" {
 				return nil, problem
 			}

@@ -16,18 +16,18 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/run"
 )
 
-// lookAhead is a callback that replaces the execution of a deploy. Commands such as plan and rehearse use it to inspect a deploy without
+// deployInspector is a callback that replaces the execution of a deploy. Commands such as plan and rehearse use it to inspect a deploy without
 // running it.
-type lookAhead func(ctx context.Context, plane Plane, d desired, c change) error
+type deployInspector func(ctx context.Context, plane Plane, d desired, c change) error
 
 // beforeDeploy makes cmd accept the same arguments as the deploy command, and the deploy flags that determine what is deployed. When cmd
 // runs, it prepares a deploy, but calls the given callback instead of deploying.
-func beforeDeploy(env *environment, global *globalFlags, cmd *cobra.Command, instead lookAhead) {
+func beforeDeploy(env *environment, global *globalFlags, cmd *cobra.Command, instead deployInspector) {
 	deploy, f := deployCommand(env, global)
-	f.change.instead = instead
+	f.change.inspect = instead
 	f.change.DryRun = true
 	deploy.Flags().VisitAll(func(flag *pflag.Flag) {
-		if flag.Hidden || ofTheRun(flag) || flag.Name == "watch" || flag.Name == "plan" {
+		if flag.Hidden || isRunOnlyFlag(flag) || flag.Name == "watch" || flag.Name == "plan" {
 			return
 		}
 		if cmd.Flags().ShorthandLookup(flag.Shorthand) != nil {
@@ -39,8 +39,8 @@ func beforeDeploy(env *environment, global *globalFlags, cmd *cobra.Command, ins
 	cmd.ValidArgsFunction = deploy.ValidArgsFunction
 }
 
-// ofTheRun reports whether a flag of deploy only affects how the run is started and displayed.
-func ofTheRun(flag *pflag.Flag) bool {
+// isRunOnlyFlag reports whether a flag of deploy only affects how the run is started and displayed.
+func isRunOnlyFlag(flag *pflag.Flag) bool {
 	return slices.Contains(flag.Annotations[flagGroup], groupOutput) ||
 		slices.Contains([]string{"yes", "dry-run", "wait-for-lock", "detach", "require-approval", "on-drift"}, flag.Name)
 }

@@ -188,7 +188,7 @@ func (p project) converges() views.ResultDocument {
 	return doc
 }
 
-func TestCtrlCOnceSavesAndTheNextDeployGoesOn(t *testing.T) {
+func TestCtrlCOnceSavesAndTheNextDeployContinues(t *testing.T) {
 	t.Parallel()
 	p := newProject(t)
 	x := p.begin(slow("deploy", "--json")...)
@@ -335,7 +335,7 @@ func (p project) detach(more ...string) string {
 	return doc.Runs[0].RunID
 }
 
-func TestADetachedDeployGoesOnByItself(t *testing.T) {
+func TestADetachedDeployContinuesInTheBackground(t *testing.T) {
 	t.Parallel()
 	p := newProject(t)
 	id := p.detach()

@@ -54,7 +54,7 @@ func TestDeploysEndAsOnRealAccounts(t *testing.T) {
 		{"a route that an API gets", []object{api("First", "a"), api("Second", "b")}, exitDone, "SUCCEEDED", "Warning"},
 	} {
 		t.Run(c.name, func(t *testing.T) {
-			in, text, code := newInside(t, ""), "", 0
+			in, text, code := newInProcess(t, ""), "", 0
 			for _, template := range c.templates {
 				body, err := json.Marshal(template)
 				if err != nil {

@@ -12,8 +12,8 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/state"
 )
 
-// withheld redacts the stack's instance ID in a state file.
-func withheld(record []byte) []byte {
+// redactInstanceID redacts the stack's instance ID in a state file.
+func redactInstanceID(record []byte) []byte {
 	var head struct {
 		ID string `json:"stackInstanceId"`
 	}

@@ -68,7 +68,7 @@ Use rehearse before a large or first deploy. To see the changes property by prop
 			return err
 		}
 		if failAt == "" && r.Seconds > 0 {
-			env.keepRehearsal(p.views, r)
+			env.saveRehearsal(p.views, r)
 		}
 		if asJSON {
 			err = views.WriteJSON(env.streams.Out, r)
@@ -117,7 +117,7 @@ func rehearsalFile(key string) (string, error) {
 	return filepath.Join(dir, "slipway", "rehearsals", key+".json"), err
 }
 
-func (env *environment) keepRehearsal(list []plan.StackView, r rehearsal.Rehearsal) {
+func (env *environment) saveRehearsal(list []plan.StackView, r rehearsal.Rehearsal) {
 	path, err := rehearsalFile(rehearsal.Key(list))
 	if err == nil {
 		err = saveJSON(path, r)

@@ -38,7 +38,7 @@ const (
 	unreleasedFile = "testdata/unreleased.txt"
 )
 
-func TestWhatScriptsRelyOnStays(t *testing.T) {
+func TestReleasedInterfacesStayCompatible(t *testing.T) {
 	now := slices.Concat(commandLines(t), environmentLines(t), exitLines(), documentLines(), targetLines(t))
 	slices.Sort(now)
 	now = slices.Compact(now)
@@ -230,7 +230,7 @@ func documentLines() []string {
 		for _, command := range d.commands {
 			lines = append(lines, "json of slipway "+command+" is "+name)
 		}
-		for _, m := range jsonMembers(reflect.TypeOf(d.shape), "") {
+		for _, m := range jsonFields(reflect.TypeOf(d.shape), "") {
 			lines = append(lines, "json "+name+" "+m)
 		}
 	}
@@ -260,11 +260,11 @@ var (
 	marshalsText = reflect.TypeFor[encoding.TextMarshaler]()
 )
 
-// jsonMembers lists the fields of a type's JSON encoding, such as "runs[].runId string".
-func jsonMembers(t reflect.Type, path string) []string {
+// jsonFields lists the fields of a type's JSON encoding, such as "runs[].runId string".
+func jsonFields(t reflect.Type, path string) []string {
 	switch {
 	case t.Kind() == reflect.Pointer:
-		return jsonMembers(t.Elem(), path)
+		return jsonFields(t.Elem(), path)
 	case t == reflect.TypeFor[time.Time]():
 		return []string{path + " time"}
 	case t.Implements(marshalsJSON) || t.Implements(marshalsText):
@@ -277,16 +277,16 @@ func jsonMembers(t reflect.Type, path string) []string {
 			name, _, _ := strings.Cut(f.Tag.Get("json"), ",")
 			switch {
 			case f.Anonymous && name == "":
-				list = append(list, jsonMembers(f.Type, path)...)
+				list = append(list, jsonFields(f.Type, path)...)
 			case f.IsExported() && name != "-":
-				list = append(list, jsonMembers(f.Type, strings.TrimPrefix(path+"."+orName(name, f), "."))...)
+				list = append(list, jsonFields(f.Type, strings.TrimPrefix(path+"."+orName(name, f), "."))...)
 			}
 		}
 		return list
 	case reflect.Slice, reflect.Array:
-		return jsonMembers(t.Elem(), path+"[]")
+		return jsonFields(t.Elem(), path+"[]")
 	case reflect.Map:
-		return jsonMembers(t.Elem(), path+"{}")
+		return jsonFields(t.Elem(), path+"{}")
 	case reflect.Bool:
 		return []string{path + " boolean"}
 	case reflect.String:

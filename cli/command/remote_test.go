@@ -29,17 +29,17 @@ type reportingFake struct {
 	outputs map[string]map[string]any
 }
 
-type outOfReach struct{ objectstore.Store }
+type unreachableStore struct{ objectstore.Store }
 
-func (outOfReach) Get(context.Context, string) (objectstore.Object, error) {
+func (unreachableStore) Get(context.Context, string) (objectstore.Object, error) {
 	return objectstore.Object{}, errors.New("out of reach")
 }
 
-func (outOfReach) List(context.Context, string) ([]objectstore.Info, error) {
+func (unreachableStore) List(context.Context, string) ([]objectstore.Info, error) {
 	return nil, errors.New("out of reach")
 }
 
-func (f reportingFake) States() *state.Store { return &state.Store{Objects: outOfReach{}} }
+func (f reportingFake) States() *state.Store { return &state.Store{Objects: unreachableStore{}} }
 
 func (f reportingFake) Capabilities() plane.Capabilities { return plane.Capabilities{Reports: f} }
 
@@ -113,7 +113,7 @@ func TestRunsThatOnlyCancelAreNotListed(t *testing.T) {
 	}
 }
 
-func TestWithoutRegionOrCredentialsThereIsNowhereToLook(t *testing.T) {
+func TestFindingAControlPlaneNeedsARegionAndCredentials(t *testing.T) {
 	noInstance := ec2rolecreds.New(func(o *ec2rolecreds.Options) {
 		o.Client = imds.New(imds.Options{ClientEnableState: imds.ClientDisabled})
 	})

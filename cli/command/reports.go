@@ -58,8 +58,8 @@ func readPipelineSettings(getenv func(string) string) pipelineSettings {
 	}
 }
 
-// takeReports adds the report flags to the commands, and prepares the reports before each command runs.
-func takeReports(root *cobra.Command, env *environment) {
+// addReportFlags adds the report flags to the commands, and prepares the reports before each command runs.
+func addReportFlags(root *cobra.Command, env *environment) {
 	r := &env.reports
 	reporting := map[*cobra.Command]bool{}
 	r.pipelineSettings = readPipelineSettings(env.getenv)
@@ -104,14 +104,14 @@ func (r *reports) guardLog(cmd *cobra.Command, streams *views.Streams) {
 	switch {
 	case wantsJSON(cmd):
 		streams.Out.Writer = pipeline.NoCommandsInJSON(streams.Out.Writer)
-	case slices.Contains(quoting, commandName(cmd)):
+	case slices.Contains(logFilteredCommands, commandName(cmd)):
 		streams.Out.Writer = pipeline.NoCommands(streams.Out.Writer)
 	}
 }
 
-// quoting lists the commands whose standard output guardLog filters. Their output is human-readable, and may quote text from templates or
+// logFilteredCommands lists the commands whose standard output guardLog filters. Their output is human-readable, and may quote text from templates or
 // from AWS. Other commands may print the content of a file, so their output must not be altered.
-var quoting = slices.Concat(reportPlans, reportRuns, []string{"rehearse", "show", "outputs", "events", "runs show", "state show", "rollout show", "diagnose", "drift"})
+var logFilteredCommands = slices.Concat(reportPlans, reportRuns, []string{"rehearse", "show", "outputs", "events", "runs show", "state show", "rollout show", "diagnose", "drift"})
 
 // prepare checks that each report can be written, before the command changes anything. It truncates the files, so that no old report
 // remains.

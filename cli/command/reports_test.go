@@ -83,7 +83,7 @@ func TestReportsOmitSecretsAndIncludeErrors(t *testing.T) {
 	p.file("plan.json").lacks("create")
 }
 
-func TestAReportThatCantBeMadeIsRefusedBeforeAnything(t *testing.T) {
+func TestAnInvalidReportIsRejectedBeforeAnyWork(t *testing.T) {
 	t.Chdir(t.TempDir())
 	for flags, want := range map[string]string{
 		"--junit .":                 "can't be written",

@@ -51,8 +51,8 @@ func rolloutQueriesOf(p Plane) (plane.RolloutQueries, error) {
 	return nil, usage("this control plane does not remember the versions of rollouts", "`slipway bootstrap` upgrades it.")
 }
 
-// aboutRollout configures cmd to load the rollout given as its argument and pass that rollout to the callback.
-func (env *environment) aboutRollout(cmd *cobra.Command, global *globalFlags, do func(context.Context, Plane, *views.RolloutDocument) error) *cobra.Command {
+// withRollout configures cmd to load the rollout given as its argument and pass that rollout to the callback.
+func (env *environment) withRollout(cmd *cobra.Command, global *globalFlags, do func(context.Context, Plane, *views.RolloutDocument) error) *cobra.Command {
 	cmd.Args = oneArgument("a ROLLOUT")
 	cmd.ValidArgsFunction = cobra.NoFileCompletions
 	cmd.RunE = func(cmd *cobra.Command, args []string) error {
@@ -66,7 +66,7 @@ func (env *environment) aboutRollout(cmd *cobra.Command, global *globalFlags, do
 				return err
 			}
 			r := views.NewRolloutDocument(id)
-			if err := env.readOn(ctx, p, r); err != nil {
+			if err := env.readNewRolloutEvents(ctx, p, r); err != nil {
 				return err
 			}
 			return do(ctx, p, r)
@@ -93,8 +93,8 @@ func findRollout(ctx context.Context, p Plane, word string) (string, error) {
 	return "", usage(fmt.Sprintf("%d rollouts end with %s", len(ids), word), "Give more digits; `slipway rollout list` shows them.")
 }
 
-// readOn appends the events that a rollout has emitted since it was last read.
-func (env *environment) readOn(ctx context.Context, p Plane, r *views.RolloutDocument) error {
+// readNewRolloutEvents appends the events that a rollout has emitted since it was last read.
+func (env *environment) readNewRolloutEvents(ctx context.Context, p Plane, r *views.RolloutDocument) error {
 	events, err := eventlog.Log{Store: p.Log()}.Events(ctx, r.ID, len(r.Events))
 	r.Events = append(r.Events, events...)
 	r.Add(events...)

@@ -33,7 +33,7 @@ The retry is as old as the failed rollout, so it fails as stale if something new
 		f.registerReceiver(fs)
 	})
 	f.registerWaiting(cmd)
-	return env.aboutRollout(cmd, global, func(ctx context.Context, p Plane, r *views.RolloutDocument) error {
+	return env.withRollout(cmd, global, func(ctx context.Context, p Plane, r *views.RolloutDocument) error {
 		return env.beginWithoutApp(ctx, p, f, &spec.Order{Retry: &spec.Retry{Of: r.ID, AllowStale: allowStale}})
 	})
 }
@@ -102,7 +102,7 @@ func (env *environment) versionOf(ctx context.Context, p Plane, word string) (id
 		}
 	}
 	r := views.NewRolloutDocument(id)
-	err = env.readOn(ctx, p, r)
+	err = env.readNewRolloutEvents(ctx, p, r)
 	return cmp.Or(r.Version, id), err
 }
 
@@ -115,7 +115,7 @@ func (env *environment) beginWithoutApp(ctx context.Context, p Plane, f *rollout
 	if _, err := rolloutQueriesOf(p); err != nil {
 		return err
 	}
-	if err := env.ready(ctx, p); err != nil {
+	if err := env.awaitSetupChecks(ctx, p); err != nil {
 		return err
 	}
 	return env.beginRollout(ctx, p, f, o, spec.Secrets{Token: token}, nil)

@@ -38,7 +38,7 @@ fails as stale if anything else changes one of their stacks first.`
 			fs.BoolVar(&d.AllowStale, "allow-stale", false, "approve although an earlier stage has been reverted")
 		}
 	})
-	return env.aboutRollout(cmd, global, func(ctx context.Context, p Plane, r *views.RolloutDocument) error {
+	return env.withRollout(cmd, global, func(ctx context.Context, p Plane, r *views.RolloutDocument) error {
 		if cmd.Flags().Arg(0) == "latest" {
 			if err := env.checkOnlyWaiting(ctx, p, result); err != nil {
 				return err
@@ -67,13 +67,13 @@ fails as stale if anything else changes one of their stacks first.`
 	})
 }
 
-// searchedForWaiting is how many of the newest rollouts checkOnlyWaiting reads.
-const searchedForWaiting = 100
+// maxRolloutsSearched is how many of the newest rollouts checkOnlyWaiting reads.
+const maxRolloutsSearched = 100
 
 // checkOnlyWaiting returns an error if several rollouts are waiting for approval. In that case, "latest" might not refer to the rollout
 // that the user reviewed.
 func (env *environment) checkOnlyWaiting(ctx context.Context, p Plane, command string) error {
-	list, err := env.newestRollouts(ctx, p, searchedForWaiting)
+	list, err := env.newestRollouts(ctx, p, maxRolloutsSearched)
 	if err != nil {
 		return fmt.Errorf("listing the rollouts: %w", err)
 	}
@@ -109,7 +109,7 @@ func (env *environment) reviewPlans(ctx context.Context, p Plane, r *views.Rollo
 }
 
 func newRolloutCancel(env *environment, global *globalFlags) *cobra.Command {
-	return env.aboutRollout(&cobra.Command{
+	return env.withRollout(&cobra.Command{
 		Use:   "cancel ROLLOUT",
 		Short: "Stop a rollout after its current operations",
 		Long: `Cancel stops a rollout. Its current runs are cancelled, its step and stage are reported as failed, and nothing is

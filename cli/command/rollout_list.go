@@ -83,7 +83,7 @@ func (env *environment) newestRollouts(ctx context.Context, p Plane, limit int) 
 	for i := range list {
 		reading.Go(func() error {
 			r := views.NewRolloutDocument(ids[i])
-			err := env.readOn(ctx, p, r)
+			err := env.readNewRolloutEvents(ctx, p, r)
 			if err == nil {
 				err = notePaused(ctx, p, r)
 			}
@@ -95,7 +95,7 @@ func (env *environment) newestRollouts(ctx context.Context, p Plane, limit int) 
 }
 
 func newRolloutShow(env *environment, global *globalFlags) *cobra.Command {
-	return env.aboutRollout(&cobra.Command{
+	return env.withRollout(&cobra.Command{
 		Use:   "show ROLLOUT",
 		Short: "Show the events and the status of a rollout",
 		Long: `Show prints the events of a rollout, with its runs and decisions, and what it is waiting for. For an approval, it

@@ -59,7 +59,7 @@ func (e *example) release(p *local.Plane, most int, draw func(time.Duration) tim
 		before := len(r.Events)
 		id, err := findRollout(ctx, p, "latest")
 		r.ID = id
-		e.must(errors.Join(err, env.readOn(ctx, p, r)))
+		e.must(errors.Join(err, env.readNewRolloutEvents(ctx, p, r)))
 		life = life * 5 / 4
 		if len(r.Events) > before {
 			life /= 2

@@ -73,7 +73,7 @@ func TestARevertIsStaleIfItsRetainedTableIsTakenAfterThePlan(t *testing.T) {
 	w.wantTable(w.second)
 }
 
-func TestARevertToAVersionWithoutItsFactsAsks(t *testing.T) {
+func TestARevertToAVersionWithoutItsFactsNeedsApproval(t *testing.T) {
 	w := newReplacedTable(t)
 	// Rewrite the stack's version history in the format of release 0.3.0, by deleting the JSON keys that were added later.
 	objects, key := w.plane.States().Objects, layout.RolloutVersions.Key(w.at.account, "us-east-1", "B")

@@ -118,7 +118,7 @@ func (env *environment) runRollout(ctx context.Context, p Plane, g globalFlags, 
 	if err != nil {
 		return err
 	}
-	if err := env.ready(ctx, p); err != nil {
+	if err := env.awaitSetupChecks(ctx, p); err != nil {
 		return err
 	}
 	if err := env.checkRollout(ctx, p, o, asm, secrets); err != nil {

@@ -175,7 +175,7 @@ func (e *example) killed(app string, most int, draw func(time.Duration) time.Dur
 		}
 		before := len(r.Events)
 		r.ID, err = findRollout(ctx, p, "latest")
-		e.must(errors.Join(err, (&environment{clock: clock.Real{}}).readOn(ctx, p, r)))
+		e.must(errors.Join(err, (&environment{clock: clock.Real{}}).readNewRolloutEvents(ctx, p, r)))
 		// Adapt the time before the next kill to this machine's speed, so that each process runs just long enough to make some progress.
 		life = life * 5 / 4
 		if len(r.Events) > before {

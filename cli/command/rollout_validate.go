@@ -77,7 +77,7 @@ func (env *environment) flowProblems(ctx context.Context, o *spec.Order, paramet
 	}
 	problems, err := engineProblems(ctx, *o, all, func(line string) { env.streams.Notice("%s", line) })
 	if err != nil && !errors.Is(err, rollout.ErrCalls) {
-		return nil, refusedDriver(err)
+		return nil, driverDiagnostic(err)
 	}
 	problems = append(flowcheck.Merge(o, problems), parameters...)
 	switch {
@@ -89,8 +89,8 @@ func (env *environment) flowProblems(ctx context.Context, o *spec.Order, paramet
 	return problems, nil
 }
 
-// refusedDriver converts an error from loading the drivers to a diagnostic.
-func refusedDriver(err error) error {
+// driverDiagnostic converts an error from loading the drivers to a diagnostic.
+func driverDiagnostic(err error) error {
 	if err == nil {
 		return nil
 	}
@@ -118,7 +118,7 @@ share a namespace, so it is an error if two of them define the same name.`,
 			}
 			program, err := rollout.Assemble(list)
 			if err != nil {
-				return refusedDriver(err)
+				return driverDiagnostic(err)
 			}
 			if env.json {
 				return views.WriteJSON(env.streams.Out, views.ProgramDocument{Program: program})

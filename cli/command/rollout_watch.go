@@ -23,7 +23,7 @@ func newRolloutWatch(env *environment, global *globalFlags) *cobra.Command {
 		Example: `  slipway rollout watch latest --local`,
 	}
 	untilApprovalFlag(cmd, &untilApproval)
-	return env.aboutRollout(cmd, global, func(ctx context.Context, p Plane, r *views.RolloutDocument) error {
+	return env.withRollout(cmd, global, func(ctx context.Context, p Plane, r *views.RolloutDocument) error {
 		return env.followRollout(ctx, p, r, untilApproval)
 	})
 }
@@ -44,7 +44,7 @@ func (env *environment) followRollout(ctx context.Context, p Plane, r *views.Rol
 	for shown := 0; ; shown = len(r.Events) {
 		busy, err := p.Capabilities().Rollouts.Attend(ctx, r.ID)
 		if err == nil {
-			err = env.readOn(ctx, p, r)
+			err = env.readNewRolloutEvents(ctx, p, r)
 		}
 		env.streams.RolloutProgress(r, shown)
 		if err == nil && !busy && (r.Over() || untilApproval && r.Approval != nil) {
@@ -86,7 +86,7 @@ func (env *environment) leaveRollout(ctx context.Context, p Plane, r *views.Roll
 		return err
 	}
 	for until := env.clock.Now().Add(30 * time.Second); ; {
-		if err := env.readOn(ctx, p, r); err != nil {
+		if err := env.readNewRolloutEvents(ctx, p, r); err != nil {
 			return err
 		}
 		if r.Approval == nil || r.Approval.Reply != answered || env.clock.Now().After(until) {

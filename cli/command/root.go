@@ -76,9 +76,9 @@ put {"context": {"slipway": {"mode": "direct"}}} into cdk.json.`,
 	group("Set up", newBootstrap(env, global), newOnboard(env, global), newPolicy(env, global), newDoctor(env, global), newSandbox(env, global))
 	const other = "Other"
 	group(other, newVersion(env), newSchema(env), newCompletion(env))
-	takeHabits(root, env.streams)
-	takeReports(root, env)
-	takeStateAccount(root, global)
+	addCDKGlobalFlags(root, env.streams)
+	addReportFlags(root, env)
+	addStateAccountFlag(root, global)
 	mergeCommands(root)
 	root.SetHelpCommandGroupID(other)
 	root.SetHelpFunc(func(cmd *cobra.Command, _ []string) { env.streams.Help(helpText(cmd)) })
@@ -89,7 +89,7 @@ put {"context": {"slipway": {"mode": "direct"}}} into cdk.json.`,
 		if args := cmd.Flags().Args(); cmd.HasSubCommands() && cmd.Use == cmd.Name() && len(args) > 0 {
 			return cmd.Args(cmd, args) // Report the unknown command instead of its unknown flags.
 		}
-		return usage(err.Error(), cmp.Or(insteadOf(err), "`"+cmd.CommandPath()+" --help` lists the flags."))
+		return usage(err.Error(), cmp.Or(unsupportedFlagAdvice(err), "`"+cmd.CommandPath()+" --help` lists the flags."))
 	})
 	return root
 }

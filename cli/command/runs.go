@@ -31,7 +31,7 @@ run of its own.`,
 	}
 	subcommandsOnly(cmd)
 	cmd.AddCommand(newRunsList(env, global), newRunsShow(env, global), newRunsWatch(env, global), newRunsReview(env, global, approval.Approve), newRunsReview(env, global, approval.Reject),
-		newCancel(env, global, "runs cancel"), newRunsCarry(env, global))
+		newCancel(env, global, "runs cancel"), newRunsExecute(env, global))
 	return cmd
 }
 
@@ -133,19 +133,19 @@ func newestFirst(list []runlog.Header) {
 	})
 }
 
-// firstBegunFirst sorts the runs of a deployment's stacks by start time. Runs that have not started come last.
-func firstBegunFirst(list []runlog.Header) {
+// sortByStartTime sorts the runs of a deployment's stacks by start time. Runs that have not started come last.
+func sortByStartTime(list []runlog.Header) {
 	slices.SortStableFunc(list, func(a, b runlog.Header) int {
 		if a.StartedAt.IsZero() != b.StartedAt.IsZero() {
 			return b.StartedAt.Compare(a.StartedAt)
 		}
 		return cmp.Or(a.StartedAt.Compare(b.StartedAt), strings.Compare(a.Stack.Name, b.Stack.Name), strings.Compare(a.Stack.String(), b.Stack.String()))
 	})
-	copy(list, inFamilies(list))
+	copy(list, groupNestedRuns(list))
 }
 
-// inFamilies puts the run of each nested stack after the run of its parent stack.
-func inFamilies(list []runlog.Header) []runlog.Header {
+// groupNestedRuns puts the run of each nested stack after the run of its parent stack.
+func groupNestedRuns(list []runlog.Header) []runlog.Header {
 	known := map[string]bool{}
 	for _, h := range list {
 		known[h.RunID] = true
@@ -174,7 +174,7 @@ func withNested(ctx context.Context, log runlog.Store, h runlog.Header) ([]runlo
 	if err != nil {
 		return nil, fmt.Errorf("listing the runs of %s: %w", h.Root, err)
 	}
-	firstBegunFirst(list)
+	sortByStartTime(list)
 	family := map[string]bool{h.RunID: true}
 	out := []runlog.Header{h}
 	for _, inner := range list {
@@ -189,7 +189,7 @@ func withNested(ctx context.Context, log runlog.Store, h runlog.Header) ([]runlo
 // runEntry builds a run's entry for a list of runs. The children argument holds the runs of the individual stacks.
 func runEntry(h runlog.Header, children []runlog.Header) views.RunEntry {
 	e := views.NewRunEntry(h)
-	firstBegunFirst(children)
+	sortByStartTime(children)
 	e.Waiting = timeline.WaitingRun(h, children).Waiting
 	for _, c := range children {
 		e.AddStack(c.Stack)

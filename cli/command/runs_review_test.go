@@ -100,24 +100,24 @@ func TestRunsAreApprovedAndRejectedThroughAControlPlane(t *testing.T) {
 }
 
 func TestTheAuditTrailOutlivesTheRuns(t *testing.T) {
-	k := newKept(t, keptApp)
+	k := newDeployedProject(t, deployedAppTemplate)
 	var first []views.RunEntry
-	if err := json.Unmarshal([]byte(k.does("runs list --json", exitDone)), &first); err != nil {
+	if err := json.Unmarshal([]byte(k.expectRun("runs list --json", exitDone)), &first); err != nil {
 		t.Fatal(err)
 	}
 	for _, word := range []string{"second", "third"} {
-		k.write("App.json", strings.Replace(keptApp, "first", word, 1))
-		k.does("deploy --app @ --yes --no-rollback", exitDone)
+		k.write("App.json", strings.Replace(deployedAppTemplate, "first", word, 1))
+		k.expectRun("deploy --app @ --yes --no-rollback", exitDone)
 	}
-	k.attended(31, "y\n", "gc --runs --delete", "Deleted")
+	k.runInteractive(31, "y\n", "gc --runs --delete", "Deleted")
 	id := first[0].RunID
-	if listed := k.does("runs list", exitDone); strings.Contains(listed, id) {
+	if listed := k.expectRun("runs list", exitDone); strings.Contains(listed, id) {
 		t.Fatalf("the first run has not been deleted:\n%s", listed)
 	}
-	k.does("runs show "+id, exitDone, "requested by  "+caller(os.Getenv), first[0].Audit.Assembly)
-	k.does("runs list --since 1h --stack App --assembly "+first[0].Audit.Assembly[:8], exitDone, id)
-	if listed := k.does("runs list --with-option noRollback", exitDone); strings.Count(listed, "deploy") != 2 {
+	k.expectRun("runs show "+id, exitDone, "requested by  "+caller(os.Getenv), first[0].Audit.Assembly)
+	k.expectRun("runs list --since 1h --stack App --assembly "+first[0].Audit.Assembly[:8], exitDone, id)
+	if listed := k.expectRun("runs list --with-option noRollback", exitDone); strings.Count(listed, "deploy") != 2 {
 		t.Errorf("the runs without rollback are:\n%s", listed)
 	}
-	k.does("runs list --since 1d --until 2d", exitFailed, "--since must be longer ago")
+	k.expectRun("runs list --since 1d --until 2d", exitFailed, "--since must be longer ago")
 }

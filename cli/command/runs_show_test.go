@@ -7,7 +7,7 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/runlog"
 )
 
-func TestARefusedDeployIsNotSaidToContinue(t *testing.T) {
+func TestARejectedDeployIsNotReportedAsContinuing(t *testing.T) {
 	h := runlog.Header{Kind: runlog.KindDeployment, Command: runlog.CommandDeploy, Status: runlog.StatusClosed, Result: runlog.ResultFailed}
 	if next := nextStep(h, nil); !strings.HasPrefix(next, "Nothing was deployed.") {
 		t.Errorf("the advice for a deploy without stack runs is %q", next)

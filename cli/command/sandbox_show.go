@@ -29,7 +29,7 @@ func newSandboxShow(env *environment, global *globalFlags) *cobra.Command {
 		RunE: func(cmd *cobra.Command, args []string) error {
 			ctx := cmd.Context()
 			return env.withSimulation(ctx, global, func(_ Plane, sim *plane.Simulation) error {
-				region := askedRegion(cmd, global)
+				region := explicitRegion(cmd, global)
 				list, err := sim.List(ctx, sandbox.Filter{Account: global.Account, Region: region, Type: args[0], Identifier: args[1]})
 				if err != nil {
 					return err

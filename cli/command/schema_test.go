@@ -23,9 +23,9 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/clock"
 )
 
-// occasions holds custom titles for the schemas of some JSON documents. The default title only lists the commands that print the document,
+// schemaTitles holds custom titles for the schemas of some JSON documents. The default title only lists the commands that print the document,
 // which is not always enough.
-var occasions = map[string]string{
+var schemaTitles = map[string]string{
 	"check": "migrate --check; the file of --share",
 	"plan":  "plan, show; the file of deploy --plan", "deployed": "rollout list --versions",
 	"started": "deploy, destroy, rollback with --detach", "failure": "A command that has failed", "event": "A line of --json-into", "outputs": "outputs; the file of --outputs-file",
@@ -34,7 +34,7 @@ var occasions = map[string]string{
 func TestJSONSchemas(t *testing.T) {
 	for name, d := range documents {
 		if name != "record" { // pkg/state generates this schema
-			shapes.Keep(t, name, cmp.Or(occasions[name], strings.Join(d.commands, ", ")), shapes.Of(t, d.shape, shapes.Options{}))
+			shapes.Keep(t, name, cmp.Or(schemaTitles[name], strings.Join(d.commands, ", ")), shapes.Of(t, d.shape, shapes.Options{}))
 		}
 	}
 	t.Run("parameters", parametersSchema)
@@ -236,7 +236,7 @@ func firstOutputOf(t *testing.T, args ...string) string {
 	return out.String()
 }
 
-func TestASchemaIsPrintedAndRefusesWhatDoesNotFit(t *testing.T) {
+func TestASchemaIsPrintedAndRejectsInvalidDocuments(t *testing.T) {
 	printed{t, firstOutputOf(t, "schema", "result")}.has(`"SUCCEEDED"`, "`plan` is set for a dry run")
 	for _, document := range []string{`{"runs": []}`, `{"result": 1, "runs": []}`, `{"result": "FAILED", "runs": [{}]}`} {
 		if shapes.Check("result", []byte(document)) == nil {

@@ -99,7 +99,7 @@ func TestNoCommandCallsAWSOrSavesInventedValuesWithLocal(t *testing.T) {
 	}
 }
 
-func TestTheModeOfAProjectGivesWayToFlagsAndVariables(t *testing.T) {
+func TestFlagsAndVariablesOverrideTheProjectsMode(t *testing.T) {
 	t.Parallel()
 	for _, c := range []struct {
 		mode, variable, flag string

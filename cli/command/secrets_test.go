@@ -103,27 +103,27 @@ func secretsApp(round int) object {
 	}}
 }
 
-// answering is a test provider in which the custom resource named Handler returns a secret. If its "refuses" field is true, operations on
+// secretProvider is a test provider in which the custom resource named Handler returns a secret. If failsWorkgroups is true, operations on
 // Athena workgroups fail. The error then quotes the request in every encoding that a service may use.
-type answering struct {
+type secretProvider struct {
 	provider.Provider
-	refuses bool
+	failsWorkgroups bool
 }
 
-func (a answering) Create(ctx context.Context, req provider.Request) (provider.Progress, error) {
+func (a secretProvider) Create(ctx context.Context, req provider.Request) (provider.Progress, error) {
 	p, err := a.Provider.Create(ctx, req)
-	return answered(req, p), err
+	return withSecretResponse(req, p), err
 }
 
-func (a answering) Update(ctx context.Context, req provider.Request) (provider.Progress, error) {
-	if a.refuses && strings.HasSuffix(req.LogicalID, "Group") {
+func (a secretProvider) Update(ctx context.Context, req provider.Request) (provider.Progress, error) {
+	if a.failsWorkgroups && strings.HasSuffix(req.LogicalID, "Group") {
 		return provider.Progress{}, &provider.Error{Kind: provider.KindInvalid, Code: "Refused", Message: quoted(req.Properties)}
 	}
 	p, err := a.Provider.Update(ctx, req)
-	return answered(req, p), err
+	return withSecretResponse(req, p), err
 }
 
-func answered(req provider.Request, p provider.Progress) provider.Progress {
+func withSecretResponse(req provider.Request, p provider.Progress) provider.Progress {
 	if round, ok := req.Properties["Round"].(string); ok && req.LogicalID == "Handler" {
 		p.NoEcho, p.Attributes = true, object{"Password": secretOf("Answer", int(round[0]-'0'))}
 	}
@@ -163,14 +163,14 @@ func (o executionRecorder) AppendHistory(_ context.Context, _ string, events []a
 	return json.NewEncoder(o).Encode(events)
 }
 
-// searched is a test fixture that searches all output and stored data for leaked secrets, which it recognizes by the marker constant.
-type searched struct {
-	inside
+// leakScanner is a test fixture that searches all output and stored data for leaked secrets, which it recognizes by the marker constant.
+type leakScanner struct {
+	inProcess
 	step  string
 	forms []string // the marker as plain text, in hex, and in Base64 at every alignment
 }
 
-func (s *searched) search(where string, text []byte) {
+func (s *leakScanner) search(where string, text []byte) {
 	s.Helper()
 	for _, form := range s.forms {
 		if i := bytes.Index(text, []byte(form)); i >= 0 {
@@ -182,7 +182,7 @@ func (s *searched) search(where string, text []byte) {
 
 // files searches the local directory for leaked secrets, and skips the sandbox's own files. It also queries every database column, because
 // a long value is not stored contiguously in the database file.
-func (s *searched) files(db *sql.DB) {
+func (s *leakScanner) files(db *sql.DB) {
 	s.Helper()
 	err := filepath.WalkDir(filepath.Join(s.dir, "local"), func(path string, d fs.DirEntry, err error) error {
 		if err != nil || d.IsDir() || strings.HasPrefix(d.Name(), localdir.Simulation) {
@@ -205,7 +205,7 @@ func (s *searched) files(db *sql.DB) {
 	}
 }
 
-func (s *searched) query(db *sql.DB, text string) (cells []string) {
+func (s *leakScanner) query(db *sql.DB, text string) (cells []string) {
 	s.Helper()
 	rows, err := db.QueryContext(s.Context(), text)
 	if err != nil {
@@ -226,7 +226,7 @@ func (s *searched) query(db *sql.DB, text string) (cells []string) {
 }
 
 // live checks that the sandbox's workgroups have the given version of the secrets, and that no resource received a placeholder instead.
-func (s *searched) live(round int) {
+func (s *leakScanner) live(round int) {
 	s.Helper()
 	p, err := local.Open(s.Context(), local.Options{Dir: filepath.Join(s.dir, "local")})
 	if err != nil {
@@ -254,7 +254,7 @@ func (s *searched) live(round int) {
 }
 
 func TestASecretIsFoundNowhereButInTheCallToAWS(t *testing.T) {
-	s := searched{inside: newInside(t, "{}"), forms: []string{marker, hex.EncodeToString([]byte(marker))}}
+	s := leakScanner{inProcess: newInProcess(t, "{}"), forms: []string{marker, hex.EncodeToString([]byte(marker))}}
 	for before := range 3 {
 		digits := base64.RawStdEncoding.EncodeToString([]byte(strings.Repeat(" ", before) + marker))
 		s.forms = append(s.forms, digits[before+min(before, 1):len(digits)-1])
@@ -270,7 +270,7 @@ func TestASecretIsFoundNowhereButInTheCallToAWS(t *testing.T) {
 	s.open = func(ctx context.Context, g globalFlags) (Plane, error) {
 		p, err := local.Open(ctx, local.Options{
 			Dir: g.LocalDir, Logger: slog.New(slog.NewJSONHandler(heard, &slog.HandlerOptions{Level: slog.LevelDebug})),
-			WrapProvider: func(p provider.Provider) provider.Provider { return answering{p, refuses} },
+			WrapProvider: func(p provider.Provider) provider.Provider { return secretProvider{p, refuses} },
 		})
 		if err != nil {
 			return nil, err
@@ -343,7 +343,7 @@ func TestASecretIsFoundNowhereButInTheCallToAWS(t *testing.T) {
 			args = append(args, "--app", s.app)
 		}
 		if strings.Contains(c.command, "MEDDLED") {
-			kept{s.inside}.driftNextToSecrets()
+			deployedProject{s.inProcess}.driftNextToSecrets()
 		}
 		text, code := s.execute(args...)
 		if args[1] == "pull" {

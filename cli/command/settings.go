@@ -29,7 +29,7 @@ type appliedSettings struct {
 	tags map[string]string
 }
 
-func (a appliedSettings) place() string {
+func (a appliedSettings) profileAndRegion() string {
 	return strings.Join(slices.DeleteFunc([]string{a.profile, a.region}, func(s string) bool { return s == "" }), " and ")
 }
 
@@ -55,7 +55,7 @@ func (env *environment) applySettings(cmd *cobra.Command, g *globalFlags) error 
 	if err := env.applyMode(cmd, g, settings); err != nil {
 		return err
 	}
-	if err := env.applyPlace(cmd, g, settings); err != nil {
+	if err := env.applyProfileAndRegion(cmd, g, settings); err != nil {
 		return err
 	}
 	if hasApp {
@@ -113,7 +113,7 @@ func (env *environment) warnOfDuplicateKeys(home string) {
 	}
 }
 
-func (env *environment) applyPlace(cmd *cobra.Command, g *globalFlags, settings synth.Settings) error {
+func (env *environment) applyProfileAndRegion(cmd *cobra.Command, g *globalFlags, settings synth.Settings) error {
 	if s, ok := settings.Flags["profile"]; ok && !g.Local && !cmd.Flags().Changed("profile") {
 		switch other := cmp.Or(env.getenv("AWS_PROFILE"), env.getenv("AWS_DEFAULT_PROFILE")); {
 		case other == "":
@@ -132,7 +132,7 @@ func (env *environment) applyPlace(cmd *cobra.Command, g *globalFlags, settings 
 			env.streams.Notice("Using the region %s of the environment instead of %s.", other, describeSetting("region", s))
 		}
 	}
-	if place := env.settings.place(); place != "" {
+	if place := env.settings.profileAndRegion(); place != "" {
 		env.streams.Notice("Using %s.", place)
 	}
 	return nil
@@ -168,7 +168,7 @@ func (env *environment) applyDeploySettings(cmd *cobra.Command, settings *synth.
 // checkNotMoved returns an error if the "profile" or "region" of cdk.json would send a deployed stack to another account or region.
 // Earlier releases ignored both settings, so a deploy would create a second copy and a destroy would miss the stack.
 func (env *environment) checkNotMoved(ctx context.Context, plane Plane, g globalFlags, asm *assembly.Assembly, stacks []*assembly.Stack) error {
-	if env.settings.place() == "" {
+	if env.settings.profileAndRegion() == "" {
 		return nil
 	}
 	deployed, err := env.deployedWithNames(ctx, plane, stacks)
@@ -201,7 +201,7 @@ func (env *environment) checkNotMoved(ctx context.Context, plane Plane, g global
 		}
 		if err != nil {
 			env.streams.Diagnostics(diag.Diagnostics{{
-				Severity: diag.Warning, Summary: "it is not known whether the stacks were deployed without " + env.settings.place(), Detail: err.Error(),
+				Severity: diag.Warning, Summary: "it is not known whether the stacks were deployed without " + env.settings.profileAndRegion(), Detail: err.Error(),
 			}})
 			return ctx.Err()
 		}
@@ -225,7 +225,7 @@ func (env *environment) checkNotMoved(ctx context.Context, plane Plane, g global
 
 func (env *environment) movedStack(was, now runlog.StackRef) diag.Diagnostic {
 	d := diag.Diagnostic{
-		Severity: diag.Error, Summary: env.settings.place() + " would move stack " + now.Name,
+		Severity: diag.Error, Summary: env.settings.profileAndRegion() + " would move stack " + now.Name,
 		Detail: "the stack is deployed in " + describePlace(was) + ", and the setting sends it to " + describePlace(now) + ", where it has no state",
 		Next:   "Correct or remove the setting to keep the stack where it is. To work in the new place, pass the same values as --profile or --region.",
 	}

@@ -14,7 +14,7 @@ import (
 // CLI. If Slipway has already deployed a pipeline's Stage, every command except destroy selects that Stage too.
 func (env *environment) chooseWithStages(ctx context.Context, plane Plane, asm *assembly.Assembly, patterns []string, opts assembly.SelectOptions) ([]*assembly.Stack, error) {
 	asm.AssignAccount(env.scope.account)
-	implied := impliedStacks(asm, patterns, env.atHome(opts))
+	implied := impliedStacks(asm, patterns, env.withDefaultEnvironment(opts))
 	pipelines := asm.PipelineStages()
 	ofPipeline := slices.DeleteFunc(slices.Clone(implied), func(s *assembly.Stack) bool { return !slices.Contains(pipelines, s.Stage()) })
 	var kept []string

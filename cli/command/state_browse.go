@@ -29,7 +29,7 @@ to search, and "q" or an empty line to quit. Each KEY argument starts one level 
 				return err
 			}
 			var record any
-			if format.Unmarshal(withheld(body), &record) != nil {
+			if format.Unmarshal(redactInstanceID(body), &record) != nil {
 				return usage("the state of stack "+args[0]+" is not JSON", "`slipway state pull "+args[0]+"` prints it as it is.")
 			}
 			member, ok := secret.At(record, args[1:])

@@ -29,7 +29,7 @@ deletion. A nested stack is named PARENT~LOGICALID.`,
 		RunE: func(cmd *cobra.Command, args []string) error {
 			ctx := cmd.Context()
 			return env.withStack(ctx, global, args[0], func(plane Plane, stack string) error {
-				stacks, err := env.scope.recordedStacks(ctx, plane, []string{stack})
+				stacks, err := env.scope.deployedRootStacks(ctx, plane, []string{stack})
 				if err != nil {
 					return err
 				}

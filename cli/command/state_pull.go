@@ -54,7 +54,7 @@ func (env *environment) pull(ctx context.Context, plane Plane, within scope, sta
 		}
 		return files.Stored(ctx)
 	}
-	stacks, err := within.recordedStacks(ctx, plane, []string{stack})
+	stacks, err := within.deployedRootStacks(ctx, plane, []string{stack})
 	if err != nil {
 		return nil, err
 	}

@@ -47,7 +47,7 @@ export that another stack imports.`,
 				within := env.scope
 				within.region = ref.Region
 				t.input = tasks.PushInput{Stack: stack, Record: body}
-				if t.stacks, err = within.recordedOrNew(ctx, plane, ref.Stack); err != nil {
+				if t.stacks, err = within.deployedOrNew(ctx, plane, ref.Stack); err != nil {
 					return err
 				}
 				return changeState(ctx, env, plane, t, *f, "Replace the state?", views.Edits)

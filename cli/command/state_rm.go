@@ -31,7 +31,7 @@ Without --force, rm refuses state that is damaged, protected or left by a failed
 		RunE: func(cmd *cobra.Command, args []string) error {
 			ctx := cmd.Context()
 			return env.withStack(ctx, global, args[0], func(plane Plane, stack string) (err error) {
-				if t.stacks, err = env.scope.recordedStacks(ctx, plane, []string{stack}); err != nil {
+				if t.stacks, err = env.scope.deployedRootStacks(ctx, plane, []string{stack}); err != nil {
 					return err
 				}
 				ids, err := env.logicalIDs(ctx, plane, t.stacks[0], stack, args[1:])

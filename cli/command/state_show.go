@@ -37,7 +37,7 @@ For a backup use "slipway state pull", and for the outputs alone "slipway output
 					if err != nil {
 						return err
 					}
-					return views.WriteStored(env.streams.Out, withheld(body))
+					return views.WriteStored(env.streams.Out, redactInstanceID(body))
 				}
 				rec, _, warnings, err := files.LoadLenient(ctx)
 				if err != nil {

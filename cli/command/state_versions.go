@@ -57,7 +57,7 @@ func (env *environment) withVersionedStack(ctx context.Context, global *globalFl
 		if err := checkRef(ref); err != nil {
 			return err
 		}
-		stacks, err := env.scope.recordedOrNew(ctx, plane, ref.Stack)
+		stacks, err := env.scope.deployedOrNew(ctx, plane, ref.Stack)
 		if err != nil {
 			return err
 		}

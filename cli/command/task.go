@@ -194,16 +194,16 @@ func (env *environment) confirm(ctx context.Context, question string) error {
 	return err
 }
 
-// recordedStacks finds deployed stacks by name, without running the app. For a nested stack it returns the root stack, because admission
+// deployedRootStacks finds deployed stacks by name, without running the app. For a nested stack it returns the root stack, because admission
 // policies and locks apply to root stacks.
-func (s scope) recordedStacks(ctx context.Context, plane Plane, wanted []string) ([]*assembly.Stack, error) {
+func (s scope) deployedRootStacks(ctx context.Context, plane Plane, wanted []string) ([]*assembly.Stack, error) {
 	var stacks []*assembly.Stack
 	for _, name := range wanted {
 		outermost := state.OutermostStack(name)
 		if slices.ContainsFunc(stacks, func(s *assembly.Stack) bool { return s.Name == outermost }) {
 			continue
 		}
-		ref, err := s.recorded(ctx, plane, name)
+		ref, err := s.deployedByName(ctx, plane, name)
 		if err != nil {
 			return nil, err
 		}
@@ -213,9 +213,9 @@ func (s scope) recordedStacks(ctx context.Context, plane Plane, wanted []string)
 	return stacks, nil
 }
 
-// recorded returns the deployed stack with the given name. With a control plane, it does not check that the stack exists; the run checks
+// deployedByName returns the deployed stack with the given name. With a control plane, it does not check that the stack exists; the run checks
 // that later.
-func (s scope) recorded(ctx context.Context, plane Plane, name string) (runlog.StackRef, error) {
+func (s scope) deployedByName(ctx context.Context, plane Plane, name string) (runlog.StackRef, error) {
 	if plane.Capabilities().Reports != nil {
 		return s.guess(ctx, plane, state.OutermostStack(name))
 	}
@@ -223,9 +223,9 @@ func (s scope) recorded(ctx context.Context, plane Plane, name string) (runlog.S
 	return runlog.StackRef{Account: files.Account, Region: cmp.Or(files.Region, s.region), Name: name}, err
 }
 
-// recordedOrNew is like recordedStacks, for one stack that may have no state.
-func (s scope) recordedOrNew(ctx context.Context, plane Plane, name string) ([]*assembly.Stack, error) {
-	stacks, err := s.recordedStacks(ctx, plane, []string{name})
+// deployedOrNew is like deployedRootStacks, for one stack that may have no state.
+func (s scope) deployedOrNew(ctx context.Context, plane Plane, name string) ([]*assembly.Stack, error) {
+	stacks, err := s.deployedRootStacks(ctx, plane, []string{name})
 	if errors.Is(err, errNoState) {
 		return []*assembly.Stack{stackAt(runlog.StackRef{Account: s.account, Region: s.region, Name: state.OutermostStack(name)})}, nil
 	}

@@ -16,24 +16,24 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/state"
 )
 
-const keptApp = `{"Resources":{
+const deployedAppTemplate = `{"Resources":{
 	"Jobs":{"Type":"AWS::SQS::Queue","Properties":{"QueueName":"jobs","DelaySeconds":1}},
 	"Mail":{"Type":"AWS::SQS::Queue","Properties":{"QueueName":"mail"}},
 	"Group":{"Type":"AWS::Athena::WorkGroup","Properties":{"Name":"group","Description":"first"}},
 	"Hook":{"Type":"Custom::Hook","Properties":{"ServiceToken":"arn:aws:lambda:us-east-1:000000000000:function:f"}}},
 	"Outputs":{"Jobs":{"Value":{"Ref":"Jobs"},"Export":{"Name":"jobs"}}}}`
 
-// kept is a test project in which the stack named App is already deployed.
-type kept struct{ inside }
+// deployedProject is a test project in which the stack named App is already deployed.
+type deployedProject struct{ inProcess }
 
-func newKept(t *testing.T, source string) kept {
-	k := kept{newInside(t, source)}
-	k.does("deploy --yes --app @", exitDone)
+func newDeployedProject(t *testing.T, source string) deployedProject {
+	k := deployedProject{newInProcess(t, source)}
+	k.expectRun("deploy --yes --app @", exitDone)
 	return k
 }
 
-// does runs a command line, and checks its exit code and output. An @ in the command line stands for the assembly's directory.
-func (k kept) does(command string, code int, says ...string) string {
+// expectRun runs a command line, and checks its exit code and output. An @ in the command line stands for the assembly's directory.
+func (k deployedProject) expectRun(command string, code int, says ...string) string {
 	k.Helper()
 	text, got := k.execute(strings.Fields(strings.ReplaceAll(command, "@", k.app))...)
 	if got != code || slices.ContainsFunc(says, func(part string) bool { return !strings.Contains(text, part) }) {
@@ -42,8 +42,8 @@ func (k kept) does(command string, code int, says ...string) string {
 	return text
 }
 
-// behind calls the given function with direct access to the sandbox and the stack's state, bypassing the CLI.
-func (k kept) behind(do func(p *local.Plane, rec *state.Record) error) {
+// withDirectAccess calls the given function with direct access to the sandbox and the stack's state, bypassing the CLI.
+func (k deployedProject) withDirectAccess(do func(p *local.Plane, rec *state.Record) error) {
 	k.Helper()
 	p, err := local.Open(k.Context(), local.Options{Dir: filepath.Join(k.dir, "local")})
 	if err != nil {
@@ -56,18 +56,18 @@ func (k kept) behind(do func(p *local.Plane, rec *state.Record) error) {
 }
 
 // store puts an object into the state bucket.
-func (k kept) store(key, body string) {
-	k.behind(func(p *local.Plane, _ *state.Record) error {
+func (k deployedProject) store(key, body string) {
+	k.withDirectAccess(func(p *local.Plane, _ *state.Record) error {
 		_, err := p.States().Objects.Put(k.Context(), key, []byte(body), objectstore.Condition{})
 		return err
 	})
 }
 
-// byHand changes the live resources whose logical IDs have the given suffix, as a person might outside of a deploy. If the callback is nil,
+// changeOutOfBand changes the live resources whose logical IDs have the given suffix, as a person might outside of a deploy. If the callback is nil,
 // it deletes those resources.
-func (k kept) byHand(suffix string, change func(live object)) {
+func (k deployedProject) changeOutOfBand(suffix string, change func(live object)) {
 	k.Helper()
-	k.behind(func(p *local.Plane, rec *state.Record) (err error) {
+	k.withDirectAccess(func(p *local.Plane, rec *state.Record) (err error) {
 		for id, r := range rec.Resources {
 			if strings.HasSuffix(id, suffix) {
 				service, _, _ := p.Engine.Providers.For(r.ResourceType, provider.Route(r.ProvisionedBy), nil)
@@ -100,11 +100,11 @@ func changeLive(ctx context.Context, service provider.Provider, r *state.Resourc
 }
 
 func TestBadInputChangesNoState(t *testing.T) {
-	k := newKept(t, keptApp)
+	k := newDeployedProject(t, deployedAppTemplate)
 	k.store("cdkd/Other/us-east-1/state.json", `{"version":8,"stackName":"Other","region":"us-east-1","outputs":{},"lastModified":1,
 		"imports":[{"sourceStack":"App","sourceRegion":"us-east-1","exportName":"jobs"}],
 		"resources":{"Theirs":{"physicalId":"theirs","resourceType":"AWS::Athena::WorkGroup","properties":{}}}}`)
-	before := k.does("state pull App", exitDone)
+	before := k.expectRun("state pull App", exitDone)
 	for command, says := range map[string]string{
 		"drift":                                  "2 stacks have been deployed",
 		"drift Nope":                             `stack "Nope" has no state`,
@@ -135,7 +135,7 @@ func TestBadInputChangesNoState(t *testing.T) {
 		"events prune App --json --older-than x": "must be a duration",
 		"gc --runs --older-than 1":               "at least 2 days",
 	} {
-		k.does(command+" --json", exitFailed, says, `"error": {`)
+		k.expectRun(command+" --json", exitFailed, says, `"error": {`)
 	}
 	for _, c := range []struct{ from, to, says string }{
 		{`"version"`, `version`, "line 2"},
@@ -151,13 +151,13 @@ func TestBadInputChangesNoState(t *testing.T) {
 		{`"jobs": `, `"gone": `, "still imports"},
 	} {
 		k.write("record.json", strings.ReplaceAll(before, c.from, c.to))
-		k.does("state push App @/record.json --yes --region us-east-1", exitFailed, c.says)
+		k.expectRun("state push App @/record.json --yes --region us-east-1", exitFailed, c.says)
 	}
-	k.does("state pull App", exitDone, before)
+	k.expectRun("state pull App", exitDone, before)
 }
 
 func TestTheLockOfAllStacksCanBeForced(t *testing.T) {
-	k := newKept(t, keptApp)
+	k := newDeployedProject(t, deployedAppTemplate)
 	k.store("cdkd/_owners/global/lock.json", `{"owner":"another plane","timestamp":1,"expiresAt":2}`)
-	k.does("force-unlock _owners", exitDone, "another plane")
+	k.expectRun("force-unlock _owners", exitDone, "another plane")
 }

@@ -41,17 +41,17 @@ func mergeCommands(root *cobra.Command) {
 	}
 	unlist("runs cancel", "cancel")
 	for _, verb := range []string{"show", "watch", "approve", "reject"} {
-		takeRollouts(commandAt(root, "runs "+verb), unlist("rollout "+verb, "runs "+verb))
+		acceptRolloutIDs(commandAt(root, "runs "+verb), unlist("rollout "+verb, "runs "+verb))
 	}
-	takeRollouts(commandAt(root, "cancel"), unlist("rollout cancel", "cancel"))
+	acceptRolloutIDs(commandAt(root, "cancel"), unlist("rollout cancel", "cancel"))
 	for _, name := range []string{"detach", "plan", "watch"} {
 		unlistFlag(commandAt(root, "watch").Flags().Lookup(name), "It is a flag of `deploy`.")
 	}
 }
 
-// takeRollouts makes cmd accept a rollout ID as well as a run ID. For a rollout ID, cmd delegates to the second command. The second
+// acceptRolloutIDs makes cmd accept a rollout ID as well as a run ID. For a rollout ID, cmd delegates to the second command. The second
 // command's flags are also added to cmd.
-func takeRollouts(cmd, forRollouts *cobra.Command) {
+func acceptRolloutIDs(cmd, forRollouts *cobra.Command) {
 	cmd.Use += "|ROLLOUT"
 	var borrowed []*pflag.Flag
 	forRollouts.Flags().VisitAll(func(f *pflag.Flag) {

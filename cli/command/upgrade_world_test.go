@@ -149,13 +149,13 @@ func (u *upgrade) check(err error) {
 func (u *upgrade) open(ctx context.Context, g globalFlags) (Plane, error) {
 	switch u.mode {
 	case releases.Local:
-		return local.Open(ctx, local.Options{Dir: g.LocalDir, Clock: u.clock, Carrier: u.carry})
+		return local.Open(ctx, local.Options{Dir: g.LocalDir, Clock: u.clock, Carrier: u.runDetached})
 	case releases.Direct:
 		bucket, err := stateBucketChoice(g)
 		if err != nil {
 			return nil, err
 		}
-		return direct.Open(ctx, direct.Options{Config: fakeplane.Config(u.cloud), Bucket: bucket, Dir: processDir(), Role: g.RoleARN, Carrier: u.carry})
+		return direct.Open(ctx, direct.Options{Config: fakeplane.Config(u.cloud), Bucket: bucket, Dir: processDir(), Role: g.RoleARN, Carrier: u.runDetached})
 	default:
 		p, err := remote.Open(ctx, fakeplane.Config(u.cloud), g.Plane)
 		if err == nil && u.who != "" {
@@ -165,8 +165,8 @@ func (u *upgrade) open(ctx context.Context, g globalFlags) (Plane, error) {
 	}
 }
 
-// carry simulates a detached process by running its command in a goroutine.
-func (u *upgrade) carry(_ context.Context, id string) (<-chan struct{}, error) {
+// runDetached simulates a detached process by running its command in a goroutine.
+func (u *upgrade) runDetached(_ context.Context, id string) (<-chan struct{}, error) {
 	ended := make(chan struct{})
 	u.background.Go(func() {
 		defer close(ended)

@@ -39,7 +39,7 @@ func withValues(list diag.Diagnostics, stacks []*assembly.Stack, given map[strin
 				templates[s.ID] = t
 			}
 			values := submit.Values(s, run.Submission{Parameters: given})
-			text := written(t, d, values)
+			text := templateValueAt(t, d, values)
 			property, ofResource := strings.CutPrefix(d.Path, "Properties.")
 			switch {
 			case ofResource && text != "":
@@ -62,8 +62,8 @@ func mayBeIn(s *assembly.Stack, account string, all []*assembly.Stack) bool {
 	return account == "" || named(s) || s.Account == "" && !slices.ContainsFunc(all, named)
 }
 
-// written returns the template's value at a diagnostic's path, or "" if it is unknown.
-func written(t *template.Template, d diag.Diagnostic, values map[string]string) string {
+// templateValueAt returns the template's value at a diagnostic's path, or "" if it is unknown.
+func templateValueAt(t *template.Template, d diag.Diagnostic, values map[string]string) string {
 	path := strings.Split(d.Path, ".")
 	name := path[len(path)-1]
 	if path[0] == "Parameters" && d.LogicalID == "" {
@@ -78,7 +78,7 @@ func written(t *template.Template, d diag.Diagnostic, values map[string]string) 
 		switch at := v.(type) {
 		case map[string]any:
 			if _, _, function := template.Intrinsic(at); function {
-				return shown(at) // The path points inside the result of an intrinsic function, so show the function call.
+				return truncatedJSON(at) // The path points inside the result of an intrinsic function, so show the function call.
 			}
 			v = at[name]
 		case []any:
@@ -95,7 +95,7 @@ func written(t *template.Template, d diag.Diagnostic, values map[string]string) 
 			return valueOfParameter(t.Parameters[of], values)
 		}
 	}
-	return shown(v)
+	return truncatedJSON(v)
 }
 
 // valueOfParameter returns the value given for a parameter, or else the parameter's Default.
@@ -104,13 +104,13 @@ func valueOfParameter(p *template.Parameter, values map[string]string) string {
 		return ""
 	}
 	if text, found := values[p.Name]; found {
-		return shown(text)
+		return truncatedJSON(text)
 	}
-	return shown(p.Default)
+	return truncatedJSON(p.Default)
 }
 
-// shown formats a value as JSON, truncated to maxShown characters.
-func shown(v any) string {
+// truncatedJSON formats a value as JSON, truncated to maxShown characters.
+func truncatedJSON(v any) string {
 	if v == nil {
 		return ""
 	}

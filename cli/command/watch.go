@@ -41,7 +41,7 @@ func (env *environment) redeploy(ctx context.Context, f deployFlags, global glob
 	if err != nil {
 		return err
 	}
-	for _, written := range []string{global.LocalDir, f.change.JSONInto, f.change.habits.OutputsFile} {
+	for _, written := range []string{global.LocalDir, f.change.JSONInto, f.change.cdkCompat.OutputsFile} {
 		files = files.Without(written)
 	}
 	changes, err := filewatch.Open(files)

@@ -9,7 +9,7 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/schema"
 )
 
-func TestTheQuestionCountsTheStatefulResourcesThatAreDeleted(t *testing.T) {
+func TestThePromptCountsTheStatefulResourcesThatAreDeleted(t *testing.T) {
 	s, _, errs := buffers()
 	s.In = strings.NewReader("n\n")
 	plans := []plan.StackView{{Stack: "App", Changes: []diff.Change{
@@ -23,7 +23,7 @@ func TestTheQuestionCountsTheStatefulResourcesThatAreDeleted(t *testing.T) {
 	}
 }
 
-func TestWhatOnlyTheDeployDecidesIsARisk(t *testing.T) {
+func TestAChangeKnownOnlyAtDeployTimeIsARisk(t *testing.T) {
 	update := func(r schema.Replacement) []plan.StackView {
 		return []plan.StackView{{Changes: []diff.Change{{Action: diff.ActionUpdate, Speculative: true, Changes: []diff.PropertyChange{{Replacement: r}}}}}}
 	}

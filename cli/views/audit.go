@@ -45,7 +45,7 @@ func printAudit(w io.Writer, a *runlog.Audit) {
 		if r.Approved {
 			label = "approved by"
 		}
-		fact(label, strings.TrimSuffix(fmt.Sprintf("%s at %s for %s: %s", principalAndName(r.Principal, r.Name), moment(r.At), stackNames(r.Stacks), r.Comment), ": "))
+		fact(label, strings.TrimSuffix(fmt.Sprintf("%s at %s for %s: %s", principalAndName(r.Principal, r.Name), formatTime(r.At), stackNames(r.Stacks), r.Comment), ": "))
 	}
 	var accounts, roles []string
 	for _, s := range a.Stacks {

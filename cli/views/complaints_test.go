@@ -24,7 +24,7 @@ import (
 func shows(t *testing.T, text string, parts ...string) {
 	t.Helper()
 	for _, part := range parts {
-		if !strings.Contains(squeezed(text), squeezed(part)) {
+		if !strings.Contains(withoutWhitespace(text), withoutWhitespace(part)) {
 			t.Errorf("%q is missing:\n%s", part, text)
 		}
 	}
@@ -34,7 +34,7 @@ func shows(t *testing.T, text string, parts ...string) {
 func TestComplaintAProgressBarHidesDetail(t *testing.T) {
 	v := newTerminal(t, 80, 24)
 	l := NewLive(v.stream(), "Deploying shop", nil)
-	for _, e := range eventful()[:11] {
+	for _, e := range sampleDeployEvents()[:11] {
 		l.Events([]runlog.Event{e})
 		l.Tick(e.Time)
 	}
@@ -46,7 +46,7 @@ func TestComplaintAnErrorIsLostWhenTheScreenIsRedrawn(t *testing.T) {
 	v := newTerminal(t, 40, 12)
 	l := NewLive(v.stream(), "Deploying shop", nil)
 	message := strings.Repeat("a long story, ", 12) + "and at its end the cause"
-	events := eventful()
+	events := sampleDeployEvents()
 	events[11].Error.Message = message
 	for _, e := range events {
 		l.Events([]runlog.Event{e})
@@ -58,14 +58,14 @@ func TestComplaintAnErrorIsLostWhenTheScreenIsRedrawn(t *testing.T) {
 	shows(t, strings.Join(v.screen(), "\n"), "shop/Bucket", message)
 }
 
-// yesterday is a run log with an earlier run, in which a database took ten minutes to deploy.
-type yesterday struct{}
+// earlierRunLog is a run log with an earlier run, in which a database took ten minutes to deploy.
+type earlierRunLog struct{}
 
-func (yesterday) ListRuns(context.Context, runlog.Filter) ([]runlog.Header, error) {
+func (earlierRunLog) ListRuns(context.Context, runlog.Filter) ([]runlog.Header, error) {
 	return []runlog.Header{{Status: runlog.StatusClosed, Counts: runlog.Counts{Updated: 1}}}, nil
 }
 
-func (yesterday) Events(context.Context, string, string) ([]runlog.Event, error) {
+func (earlierRunLog) Events(context.Context, string, string) ([]runlog.Event, error) {
 	return []runlog.Event{database(runlog.OpStarted, -86400), database(runlog.OpDone, -85800)}, nil
 }
 
@@ -77,7 +77,7 @@ func database(t runlog.EventType, second float64) runlog.Event {
 func waitForDatabase(t *testing.T, s *Streams, seconds int) {
 	synctest.Test(t, func(*testing.T) {
 		change := diff.Change{LogicalID: "Db", Type: "AWS::RDS::DBInstance", Action: diff.ActionUpdate}
-		forecast := timeleft.New(yesterday{}, []plan.StackView{{Stack: "shop", Region: "eu-west-1", Changes: []diff.Change{change}}})
+		forecast := timeleft.New(earlierRunLog{}, []plan.StackView{{Stack: "shop", Region: "eu-west-1", Changes: []diff.Change{change}}})
 		view := s.Progress("Deploying shop", Expectation{"shop": 1}, forecast.Estimate)
 		started := []runlog.Event{database(runlog.OpStarted, 0)}
 		forecast.Events(started)

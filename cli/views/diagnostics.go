@@ -32,9 +32,9 @@ func (s *Streams) diagnostic(d diag.Diagnostic) {
 	}
 	summary := strings.TrimSpace(CleanLines(s.hint(d.Summary)))
 	first, rest, _ := strings.Cut(summary, "\n")
-	s.Err.say(head+p.bold(first), 2)
+	s.Err.printWrapped(head+p.bold(first), 2)
 	if rest != "" {
-		s.Err.say(indent(rest, "  "), 0)
+		s.Err.printWrapped(indent(rest, "  "), 0)
 	}
 	part := func(label, text string) {
 		text = strings.TrimSpace(CleanLines(text))
@@ -42,9 +42,9 @@ func (s *Streams) diagnostic(d diag.Diagnostic) {
 			return
 		}
 		first, rest, _ := strings.Cut(text, "\n")
-		s.Err.say("  "+p.dim(pad(label+":", 7))+first, 7)
+		s.Err.printWrapped("  "+p.dim(pad(label+":", 7))+first, 7)
 		if rest != "" {
-			s.Err.say(indent(rest, "         "), 0)
+			s.Err.printWrapped(indent(rest, "         "), 0)
 		}
 	}
 	part("why", s.hint(d.Detail))
@@ -60,7 +60,7 @@ func inApp(o construct.Origin) string {
 
 // Notice prints one line of information on Err.
 func (s *Streams) Notice(format string, args ...any) {
-	s.Err.say(Clean(s.hint(fmt.Sprintf(format, args...))), 2)
+	s.Err.printWrapped(Clean(s.hint(fmt.Sprintf(format, args...))), 2)
 }
 
 // Working prints the current activity on an interactive terminal. It prints nothing if the output goes to a log, because logs are read
@@ -71,8 +71,8 @@ func (s *Streams) Working(on string) {
 	}
 }
 
-// slow is the interval at which Waiting prints the elapsed time.
-const slow = 10 * time.Second
+// waitingInterval is the interval at which Waiting prints the elapsed time.
+const waitingInterval = 10 * time.Second
 
 // Waiting is like Working, for a step that may take long. It also prints the elapsed time periodically until done is called.
 func (s *Streams) Waiting(on string, clk clock.Clock) (done func()) {
@@ -85,7 +85,7 @@ func (s *Streams) Waiting(on string, clk clock.Clock) (done func()) {
 	over := make(chan struct{})
 	go func() {
 		defer close(over)
-		for clk.Sleep(ctx, slow) == nil {
+		for clk.Sleep(ctx, waitingInterval) == nil {
 			s.Notice("%s: %s", on, clk.Now().Sub(began).Round(time.Second))
 		}
 	}()
@@ -130,8 +130,8 @@ func (s *Streams) Note(summary, where string) {
 		return
 	}
 	p := s.Err.palette()
-	s.Err.say(p.cyan("Info: ")+Clean(summary), 2)
+	s.Err.printWrapped(p.cyan("Info: ")+Clean(summary), 2)
 	if where = Clean(where); where != "" {
-		s.Err.say("  "+p.dim(pad("where:", 7))+where, 7)
+		s.Err.printWrapped("  "+p.dim(pad("where:", 7))+where, 7)
 	}
 }

@@ -37,9 +37,9 @@ const (
 	// followPerRun, multiplied by the number of followed runs, is a lower bound for the time between polls. It limits the rate of reads
 	// when many stacks deploy at once.
 	followPerRun = 4 * time.Millisecond
-	// A run with at most followWhole events is read in full at every poll. A larger run is read in full at most once every followSweep polls.
-	followWhole = 256
-	followSweep = 16
+	// A run with at most fullReadLimit events is read in full at every poll. A larger run is read in full at most once every followSweep polls.
+	fullReadLimit = 256
+	followSweep   = 16
 	// followRetryTimeout is how long the follower keeps retrying when reads of the run log fail.
 	followRetryTimeout = 30 * time.Second
 	// followConcurrency is how many runs are read concurrently from a remote store.
@@ -89,7 +89,7 @@ type followedRun struct {
 
 // after returns the event ID after which the next poll reads, or "" for a full read.
 func (r *followedRun) after() string {
-	if r.sweep--; len(r.seen) <= followWhole || r.sweep <= 0 || r.wave <= 1 {
+	if r.sweep--; len(r.seen) <= fullReadLimit || r.sweep <= 0 || r.wave <= 1 {
 		r.sweep = max(followSweep, len(r.seen)/followSweep)
 		return ""
 	}
@@ -158,14 +158,14 @@ func (f *Follower) Follow(ctx context.Context, runID string) (runlog.Header, err
 	}
 }
 
-// noticer is a renderer that can show a line of text among the events.
-type noticer interface{ Notice(text string) }
+// noticeRenderer is a renderer that can show a line of text among the events.
+type noticeRenderer interface{ Notice(text string) }
 
 func (f *Follower) notice() {
 	for len(f.Notices) > 0 {
 		text := <-f.Notices
 		for _, r := range f.Renderers {
-			if n, ok := r.(noticer); ok {
+			if n, ok := r.(noticeRenderer); ok {
 				n.Notice(text)
 			}
 		}

@@ -126,7 +126,7 @@ func (l *Live) block(width, height int) []string {
 	if rows == 0 {
 		return nil
 	}
-	flights := l.p.flights()
+	flights := l.p.activeOps()
 	ended, total := l.p.counts()
 
 	head := fmt.Sprintf("%s %d/%d done, %d in flight", spinner[l.spin%len(spinner)], ended, total, len(flights))
@@ -176,7 +176,7 @@ func (l *Live) draw(block []string, width int) {
 		b.WriteString("\r \x1b[J\r")
 	}
 	for _, s := range l.pending {
-		b.WriteString(strings.ReplaceAll(wrap(s, limit, tailHang)+"\n", "\n", "\r\n"))
+		b.WriteString(strings.ReplaceAll(wrap(s, limit, tailIndent)+"\n", "\n", "\r\n"))
 	}
 	l.pending = nil
 	l.drawn = block

@@ -33,8 +33,8 @@ func runEvent(t runlog.EventType, second float64, runID string) runlog.Event {
 	return e
 }
 
-// eventful returns the events of a deploy that exercises every feature of a renderer.
-func eventful() []runlog.Event {
+// sampleDeployEvents returns the events of a deploy that exercises every feature of a renderer.
+func sampleDeployEvents() []runlog.Event {
 	planned := runEvent(runlog.Planned, 0, "s1")
 	planned.Total = 5
 	done := resource(runlog.OpDone, 2, "Queue", "AWS::SQS::Queue", "create")
@@ -101,7 +101,7 @@ func TestLiveFrames(t *testing.T) {
 			v := newTerminal(t, size[0], size[1])
 			l := NewLive(v.stream(), "Deploying shop", Expectation{"shop": 5})
 			var frames strings.Builder
-			for i, e := range eventful() {
+			for i, e := range sampleDeployEvents() {
 				l.Events([]runlog.Event{e})
 				l.Tick(e.Time)
 				checkScreen(t, v, l)
@@ -153,8 +153,8 @@ func TestLiveShowsEveryFinishedLineOnceWhateverHappensBelow(t *testing.T) {
 	}
 }
 
-// squeezed removes all white space from text, so that comparisons don't depend on line wrapping.
-func squeezed(text string) string { return strings.Join(strings.Fields(text), "") }
+// withoutWhitespace removes all white space from text, so that comparisons don't depend on line wrapping.
+func withoutWhitespace(text string) string { return strings.Join(strings.Fields(text), "") }
 
 func TestResizingWith200InFlightLeavesTheScrollbackWhole(t *testing.T) {
 	sizes := [][2]int{{40, 24}, {80, 24}, {80, 8}, {132, 50}, {80, 24}, {27, 24}, {80, 24}, {60, 15}, {80, 24}}
@@ -178,7 +178,7 @@ func TestResizingWith200InFlightLeavesTheScrollbackWhole(t *testing.T) {
 			want += "✓ created shop/" + name(i)
 		}
 		l.Finish()
-		if squeezed(v.text()) != squeezed(want) || v.wrapped > 0 {
+		if withoutWhitespace(v.text()) != withoutWhitespace(want) || v.wrapped > 0 {
 			t.Errorf("reflow %t: the terminal has more or less than each line once:\n%s", reflow, v.text())
 		}
 	}
@@ -187,7 +187,7 @@ func TestResizingWith200InFlightLeavesTheScrollbackWhole(t *testing.T) {
 func TestLiveColoursAreNeverCutOpen(t *testing.T) {
 	var out strings.Builder
 	l := NewLive(Stream{Writer: &out, Terminal: true, Color: true, Size: func() (int, int) { return 24, 8 }}, "Deploying shop", nil)
-	for _, e := range eventful() {
+	for _, e := range sampleDeployEvents() {
 		l.Events([]runlog.Event{e})
 		l.Tick(e.Time)
 	}
@@ -206,7 +206,7 @@ func TestLiveIgnoresAStartThatComesAfterTheEnd(t *testing.T) {
 		resource(runlog.OpDone, 1, "Queue", "AWS::SQS::Queue", "create"),
 		resource(runlog.OpStarted, 0, "Queue", "AWS::SQS::Queue", "create"),
 	})
-	if n := len(l.p.flights()); n != 0 {
+	if n := len(l.p.activeOps()); n != 0 {
 		t.Errorf("%d operations in flight, want none", n)
 	}
 }

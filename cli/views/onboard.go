@@ -41,7 +41,7 @@ func (s *Streams) OnboardPlan(d OnboardDocument) {
 	for _, r := range d.Resources {
 		s.Notice("  %-6s %s %s", r.Action, r.Type, r.Name)
 		for _, detail := range r.Details {
-			s.Err.say(Clean(fmt.Sprintf("%9s%s", "", detail)), 2)
+			s.Err.printWrapped(Clean(fmt.Sprintf("%9s%s", "", detail)), 2)
 		}
 	}
 }

@@ -12,12 +12,12 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/clock"
 )
 
-// outlet wraps a non-interactive output, such as a pipe, a file or a CI log. It ignores a broken pipe, so that the command continues when a
+// pipeWriter wraps a non-interactive output, such as a pipe, a file or a CI log. It ignores a broken pipe, so that the command continues when a
 // reader such as head exits early.
-type outlet struct {
+type pipeWriter struct {
 	to io.Writer
-	// used is set by every write. gone is set once the reader has closed the pipe.
-	used, gone atomic.Bool
+	// used is set by every write. readerClosed is set once the reader has closed the pipe.
+	used, readerClosed atomic.Bool
 }
 
 // Windows returns these errors instead of EPIPE.
@@ -26,11 +26,11 @@ const (
 	windowsNoData     = syscall.Errno(232)
 )
 
-func (o *outlet) Write(p []byte) (int, error) {
+func (o *pipeWriter) Write(p []byte) (int, error) {
 	o.used.Store(true)
 	n, err := o.to.Write(p)
 	if errors.Is(err, syscall.EPIPE) || runtime.GOOS == "windows" && (errors.Is(err, windowsBrokenPipe) || errors.Is(err, windowsNoData)) {
-		o.gone.Store(true)
+		o.readerClosed.Store(true)
 		return len(p), nil
 	}
 	return n, err

@@ -91,7 +91,7 @@ func (v *Plain) print(ln line) {
 
 func (v *Plain) heartbeat(now time.Time) {
 	ended, total := v.p.counts()
-	flights := v.p.flights()
+	flights := v.p.activeOps()
 	var names []string
 	for i, f := range flights {
 		if i == heartbeatNames {

@@ -13,7 +13,7 @@ import (
 func TestPlainIsOneLinePerChange(t *testing.T) {
 	var out bytes.Buffer
 	v := NewPlain(&out, "Deploying shop", Expectation{"shop": 5})
-	for _, e := range eventful() {
+	for _, e := range sampleDeployEvents() {
 		v.Events([]runlog.Event{e})
 		v.Tick(e.Time)
 	}

@@ -73,7 +73,7 @@ type planPrinter struct {
 	preview bool
 }
 
-func (p planPrinter) line(s string) { p.to.say(s, tailHang) }
+func (p planPrinter) line(s string) { p.to.printWrapped(s, tailIndent) }
 
 func (p planPrinter) stack(v plan.StackView) {
 	p.preview = v.Preview != ""

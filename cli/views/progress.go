@@ -22,7 +22,7 @@ type progress struct {
 	started  time.Time
 	command  runlog.Command
 	runs     map[string]*runProgress
-	inFlight map[opKey]*flight
+	inFlight map[opKey]*activeOp
 	done     map[opKey]int // attempts that have ended; used to ignore a start event that arrives late
 	failures []runlog.Event
 	stacks   map[string]int // expected operations by stack, from the plan that was shown
@@ -38,8 +38,8 @@ type runProgress struct {
 
 type opKey struct{ run, logicalID, action string }
 
-// flight is an operation in progress.
-type flight struct {
+// activeOp is an operation in progress.
+type activeOp struct {
 	key     opKey
 	name    string
 	label   string
@@ -57,7 +57,7 @@ func newProgress(expect Expectation) *progress {
 		expected: expect,
 		names:    &addrs.Set{},
 		runs:     map[string]*runProgress{},
-		inFlight: map[opKey]*flight{},
+		inFlight: map[opKey]*activeOp{},
 		done:     map[opKey]int{},
 		stacks:   map[string]int{},
 	}
@@ -166,7 +166,7 @@ func (p *progress) start(e runlog.Event) {
 	if p.inFlight[k] != nil || p.done[k] > 0 && e.Attempt <= p.done[k]-1 {
 		return
 	}
-	p.inFlight[k] = &flight{key: k, name: p.name(e), label: p.label(e), kind: Clean(e.ResourceType), verb: present(e.Action), since: e.Time}
+	p.inFlight[k] = &activeOp{key: k, name: p.name(e), label: p.label(e), kind: Clean(e.ResourceType), verb: present(e.Action), since: e.Time}
 }
 
 func (p *progress) end(e runlog.Event) {
@@ -180,7 +180,7 @@ func (p *progress) end(e runlog.Event) {
 
 // drop removes the operations that a finished run has left in flight.
 func (p *progress) drop(runID string) {
-	maps.DeleteFunc(p.inFlight, func(k opKey, _ *flight) bool { return k.run == runID })
+	maps.DeleteFunc(p.inFlight, func(k opKey, _ *activeOp) bool { return k.run == runID })
 }
 
 // counts returns the finished and total numbers of operations on resources and assets. The total uses the engine's plan for stacks that
@@ -207,9 +207,9 @@ func (p *progress) counts() (ended, total int) {
 	return ended, total
 }
 
-// flights returns the operations in progress, oldest first.
-func (p *progress) flights() []*flight {
-	return slices.SortedFunc(maps.Values(p.inFlight), func(a, b *flight) int {
+// activeOps returns the operations in progress, oldest first.
+func (p *progress) activeOps() []*activeOp {
+	return slices.SortedFunc(maps.Values(p.inFlight), func(a, b *activeOp) int {
 		return cmp.Or(a.since.Compare(b.since), cmp.Compare(a.name, b.name), cmp.Compare(a.verb, b.verb))
 	})
 }
@@ -280,7 +280,7 @@ func (p *progress) finished(e runlog.Event) line {
 	if e.Failure.Cancelled() || e.Failure.NotBegun() {
 		l.tone = toneWarn
 	}
-	if e.DurationMs > 0 && e.DurationMs < never {
+	if e.DurationMs > 0 && e.DurationMs < neverStartedMillis {
 		l.took = Elapsed(time.Duration(e.DurationMs) * time.Millisecond)
 	}
 	if e.Counts != nil {
@@ -295,9 +295,9 @@ func (p *progress) finished(e runlog.Event) line {
 	return l
 }
 
-// never is the duration, in milliseconds, that the final event reports for a run that never started. The value is the largest
+// neverStartedMillis is the duration, in milliseconds, that the final event reports for a run that never started. The value is the largest
 // time.Duration, and results from an overflow.
-const never = math.MaxInt64 / int64(time.Millisecond)
+const neverStartedMillis = math.MaxInt64 / int64(time.Millisecond)
 
 func (p *progress) stackName(e runlog.Event) string {
 	return Clean(cmp.Or(p.names.Label(addrs.OfEvent(e)), e.LogicalID))

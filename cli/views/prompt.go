@@ -40,7 +40,7 @@ func (s *Streams) AskText(ctx context.Context, question string) (string, error) 
 // ask prints a question and reads a line. bold is the length of the question's prefix that is printed in bold.
 func (s *Streams) ask(ctx context.Context, question string, bold int) (string, error) {
 	_, _ = fmt.Fprint(s.Err, s.Err.palette().bold(Clean(question[:bold]))+Clean(question[bold:])+" ")
-	if s.log != nil && s.log.gone.Load() {
+	if s.log != nil && s.log.readerClosed.Load() {
 		return "", nil // Standard error is a closed pipe, so nobody saw the question.
 	}
 	if s.Asking != nil {

@@ -12,8 +12,8 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/runlog"
 )
 
-// namedAtMost is the number of resources that are listed before a long list ends with "and N more".
-const namedAtMost = 4
+// maxNamedResources is the number of resources that are listed before a long list ends with "and N more".
+const maxNamedResources = 4
 
 // Rehearsal prints the predicted steps and duration of a deploy.
 func (s *Streams) Rehearsal(r rehearsal.Rehearsal) {
@@ -57,7 +57,7 @@ func (s *Streams) rehearsedStack(stack rehearsal.Stack, among *addrs.Set) {
 			end = max(end, rest[0].Start+rest[0].Seconds)
 			ids = append(ids, rest[0].LogicalID)
 		}
-		rows = append(rows, []string{strconv.Itoa(first.Wave), predicted(first.Start), predicted(end), someOf(ids)})
+		rows = append(rows, []string{strconv.Itoa(first.Wave), predicted(first.Start), predicted(end), abbreviatedList(ids)})
 	}
 	if len(rows) > 0 {
 		s.table([]string{"wave", "from", "until", "resources"}, rows)
@@ -68,7 +68,7 @@ func (s *Streams) rehearsedStack(stack rehearsal.Stack, among *addrs.Set) {
 		}
 	}
 	if len(stack.NotBegun) > 0 {
-		s.Text("Skipped: %s", someOf(stack.NotBegun))
+		s.Text("Skipped: %s", abbreviatedList(stack.NotBegun))
 	}
 	if len(stack.Rollback) > 0 {
 		s.Text("The rollback:")
@@ -106,9 +106,9 @@ func predicted(seconds float64) string {
 	return Elapsed(time.Duration(seconds * float64(time.Second)).Round(time.Millisecond))
 }
 
-func someOf(ids []string) string {
-	if len(ids) <= namedAtMost+1 {
+func abbreviatedList(ids []string) string {
+	if len(ids) <= maxNamedResources+1 {
 		return strings.Join(ids, ", ")
 	}
-	return fmt.Sprintf("%s and %d more", strings.Join(ids[:namedAtMost], ", "), len(ids)-namedAtMost)
+	return fmt.Sprintf("%s and %d more", strings.Join(ids[:maxNamedResources], ", "), len(ids)-maxNamedResources)
 }

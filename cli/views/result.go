@@ -148,18 +148,18 @@ func (s *Streams) FailuresAmong(list []runlog.Event, stacks *addrs.Set) {
 		return
 	}
 	p := s.Err.palette()
-	s.Err.say(p.red(plural(len(list), "operation")+" failed:"), 0)
+	s.Err.printWrapped(p.red(plural(len(list), "operation")+" failed:"), 0)
 	for _, e := range list {
 		name := Clean(e.LogicalID)
 		if e.Stack != "" && e.Type == runlog.OpFail {
 			name = Clean(stacks.Label(addrs.OfEvent(e))) + "/" + name
 		}
-		s.Err.say("  "+p.red("FAILED "+Clean(cmp.Or(e.Action, "publish")))+" "+texts.JoinNonEmpty("  ", name, Clean(e.ResourceType)), 2)
+		s.Err.printWrapped("  "+p.red("FAILED "+Clean(cmp.Or(e.Action, "publish")))+" "+texts.JoinNonEmpty("  ", name, Clean(e.ResourceType)), 2)
 		if e.Error != nil {
-			s.Err.say(indent(strings.TrimSpace(CleanLines(errorLines(e.Error))), "    "), 0)
+			s.Err.printWrapped(indent(strings.TrimSpace(CleanLines(errorLines(e.Error))), "    "), 0)
 		}
 		if where := inApp(e.Origin); where != "" {
-			s.Err.say("    "+p.dim("at "+where), 3)
+			s.Err.printWrapped("    "+p.dim("at "+where), 3)
 		}
 	}
 }
@@ -204,13 +204,13 @@ func (s *Streams) ResultAfter(waited time.Duration, root runlog.Header, list []O
 			}
 			line += " in " + Elapsed(took) + ": " + OutcomeLine(h)
 		}
-		s.Out.say(line, tailHang)
+		s.Out.printWrapped(line, tailIndent)
 		if h.Command == runlog.CommandDeploy && !cleanup {
 			s.Outputs(o.Outputs, "  ")
 		}
 	}
 	if len(list) > 1 {
-		s.Out.say(fmt.Sprintf("%s  %s in %s: %s", p.bold(plural(len(listed), "stack")), endingWord(p, root), Elapsed(cmp.Or(waited, Duration(root))), CountsLine(total)+rolledBackStacks(list)), tailHang)
+		s.Out.printWrapped(fmt.Sprintf("%s  %s in %s: %s", p.bold(plural(len(listed), "stack")), endingWord(p, root), Elapsed(cmp.Or(waited, Duration(root))), CountsLine(total)+rolledBackStacks(list)), tailIndent)
 	}
 }
 

@@ -50,7 +50,7 @@ func NewReviewDocument(h runlog.Header, asked approval.Request) ReviewDocument {
 
 // Review prints who requested a run, and the plan that is to be approved.
 func (s *Streams) Review(w Stream, h runlog.Header, asked approval.Request) error {
-	w.say(fmt.Sprintf("%s  %s, requested %s", w.palette().bold("Run "+Clean(h.RunID)), Clean(string(h.Command)), moment(h.CreatedAt)), 2)
+	w.printWrapped(fmt.Sprintf("%s  %s, requested %s", w.palette().bold("Run "+Clean(h.RunID)), Clean(string(h.Command)), formatTime(h.CreatedAt)), 2)
 	printAudit(w, h.Audit)
 	_, _ = fmt.Fprintln(w)
 	switch {
@@ -82,7 +82,7 @@ func (s *Streams) ReviewOutcome(d ReviewDocument) {
 		s.Notice("Run %s is %s. `slipway runs watch %s` shows its result.", d.RunID, strings.ToLower(d.Status), d.RunID)
 		return
 	}
-	s.Notice("Run %s waits for the approval of %s until %s.", d.RunID, stackNames(d.Unreviewed), moment(d.Expires))
+	s.Notice("Run %s waits for the approval of %s until %s.", d.RunID, stackNames(d.Unreviewed), formatTime(d.Expires))
 }
 
 func stackNames(stacks []runlog.StackRef) string {

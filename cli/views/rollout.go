@@ -53,7 +53,7 @@ func (s *Streams) Rollouts(list []eventlog.Summary, asJSON bool) error {
 	var rows [][]string
 	for _, r := range list {
 		at := cmp.Or(r.Failure, r.Approval, r.Service, r.Step, r.Stage, &rollout.Data{})
-		rows = append(rows, []string{r.ID, r.Flow, r.Caller, moment(r.StartedAt), statusOf(r), place(*at)})
+		rows = append(rows, []string{r.ID, r.Flow, r.Caller, formatTime(r.StartedAt), statusOf(r), stepDisplayName(*at)})
 	}
 	s.table([]string{"rollout", "flow", "by", "started", "status", "at"}, rows)
 	return nil
@@ -90,7 +90,7 @@ func (s *Streams) Versions(list []versions.Deployed, asJSON bool) error {
 			previous = d.Earlier[0]
 		}
 		if !d.Since.IsZero() {
-			since = moment(d.Since)
+			since = formatTime(d.Since)
 		}
 		rows = append(rows, []string{d.Environment, d.Account, d.Region, d.Version, shortCommit(d.Commit), d.Status, since, previous, strings.Join(d.Stacks, ", ")})
 	}
@@ -117,14 +117,14 @@ func shortCommit(commit string) string {
 // RolloutPlans prints a rollout's plans that are awaiting approval, each with its warnings.
 func (s *Streams) RolloutPlans(r *RolloutDocument) {
 	for _, p := range r.Plans {
-		title := place(p.Step)
+		title := stepDisplayName(p.Step)
 		if p.Version != "" {
 			title = "revert of " + p.Step.Environment + " to version " + p.Version
 		} else if p.Step.Environment == p.Step.Stage {
 			title += " in " + p.Step.Environment
 		}
 		s.Text("")
-		s.Out.say(s.Out.palette().bold("Plan for "+Clean(title)), 2)
+		s.Out.printWrapped(s.Out.palette().bold("Plan for "+Clean(title)), 2)
 		if p.Commit != "" {
 			s.Text("Commit %s", texts.JoinNonEmpty(": ", shortCommit(p.Commit), p.Subject))
 		}
@@ -191,7 +191,7 @@ func (s *Streams) rolloutEvents(to Stream, r *RolloutDocument, shown int, quiet 
 		case e.Type == rollout.ApprovalRequested || e.Type == eventlog.Warned:
 			paint = to.palette().yellow
 		}
-		to.say(strings.TrimSpace(e.Time.Local().Format(time.TimeOnly)+"  "+pad(paint(Clean(what)), 20)+Clean(rolloutEvent(r.ID, e))), 10)
+		to.printWrapped(strings.TrimSpace(e.Time.Local().Format(time.TimeOnly)+"  "+pad(paint(Clean(what)), 20)+Clean(rolloutEvent(r.ID, e))), 10)
 		if e.Type == rollout.ApprovalRequested && r.Approval != nil && r.Approval.Reply == e.Data.Reply {
 			s.Notice("Approve it with `slipway runs approve %s`, or stop it with `reject`.", r.ID)
 		}
@@ -215,11 +215,11 @@ func rolloutEvent(id string, e eventlog.Event) string {
 	case eventlog.ApprovalDecided:
 		return texts.JoinNonEmpty(": ", texts.JoinNonEmpty(" by ", e.Result, e.By), e.Message)
 	}
-	return texts.JoinNonEmpty(": ", place(e.Data), e.Message, cmp.Or(e.Data.Error, e.Data.Reason))
+	return texts.JoinNonEmpty(": ", stepDisplayName(e.Data), e.Message, cmp.Or(e.Data.Error, e.Data.Reason))
 }
 
-// place returns the display name of a stage, a step or a service.
-func place(d rollout.Data) string {
+// stepDisplayName returns the display name of a stage, a step or a service.
+func stepDisplayName(d rollout.Data) string {
 	if d.Environment == d.Stage {
 		d.Environment = ""
 	}

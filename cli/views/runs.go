@@ -212,7 +212,7 @@ func (s *Streams) RunTable(list []RunEntry) {
 		if e.Counts == (runlog.Counts{}) && (e.Status != runlog.StatusClosed || e.Command == runlog.CommandPlan) {
 			changes = "-"
 		}
-		rows = append(rows, []string{e.RunID, string(e.Command), e.labels(among), moment(e.CreatedAt), requester(e.Audit), took, stateOf(e), changes})
+		rows = append(rows, []string{e.RunID, string(e.Command), e.labels(among), formatTime(e.CreatedAt), requester(e.Audit), took, stateOf(e), changes})
 	}
 	s.table([]string{"run", "command", "stacks", "requested", "by", "took", "state", "changes"}, rows)
 }
@@ -220,7 +220,7 @@ func (s *Streams) RunTable(list []RunEntry) {
 // RunDetail prints one run with its stacks and operations.
 func (s *Streams) RunDetail(d RunDetailDocument) {
 	p := s.Out.palette()
-	s.Out.say(fmt.Sprintf("%s  %s, requested %s: %s", p.bold("Run "+Clean(d.RunID)), d.Command, moment(d.CreatedAt), s.state(d.RunEntry)), 2)
+	s.Out.printWrapped(fmt.Sprintf("%s  %s, requested %s: %s", p.bold("Run "+Clean(d.RunID)), d.Command, formatTime(d.CreatedAt), s.state(d.RunEntry)), 2)
 	printAudit(s.Out, d.Audit)
 	s.cause(d.RunEntry, "")
 	among := addrs.Of(d.stacks...)
@@ -251,7 +251,7 @@ func (s *Streams) RunDetail(d RunDetailDocument) {
 		}
 	}
 	if d.Next != "" {
-		s.Out.say("\n"+CleanLines(s.hint(d.Next)), 2)
+		s.Out.printWrapped("\n"+CleanLines(s.hint(d.Next)), 2)
 	}
 }
 
@@ -267,8 +267,8 @@ func (s *Streams) cause(e RunEntry, margin string) {
 	if e.Error == nil {
 		return
 	}
-	s.Out.say(margin+s.Out.palette().red(Clean(e.Error.Summary)), 2)
+	s.Out.printWrapped(margin+s.Out.palette().red(Clean(e.Error.Summary)), 2)
 	if e.Error.Detail != "" {
-		s.Out.say(indent(strings.TrimSpace(CleanLines(e.Error.Detail)), margin+"  "), 0)
+		s.Out.printWrapped(indent(strings.TrimSpace(CleanLines(e.Error.Detail)), margin+"  "), 0)
 	}
 }

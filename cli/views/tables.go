@@ -91,12 +91,12 @@ func (s *Streams) StateTable(list []StateEntry) {
 			n = "newer format"
 		}
 		lock := cmp.Or(e.LockedBy, "-")
-		rows = append(rows, []string{e.Stack, e.Region, n, moment(e.LastModified), lock})
+		rows = append(rows, []string{e.Stack, e.Region, n, formatTime(e.LastModified), lock})
 	}
 	s.tableWithAccounts([]string{"stack", "region", "resources", "last modified", "locked by"}, rows, func(i int) string { return list[i].Account })
 }
 
-func moment(t time.Time) string {
+func formatTime(t time.Time) string {
 	if t.IsZero() {
 		return "-"
 	}
@@ -109,7 +109,7 @@ type RecordResource struct{ LogicalID, Type, PhysicalID, ProvisionedBy string }
 // Record prints a stack's state without its property values; --json shows those.
 func (s *Streams) Record(e StateEntry, resources []RecordResource, outputs map[string]any) {
 	p := s.Out.palette()
-	_, _ = fmt.Fprintf(s.Out, "%s (%s), last modified %s\n", p.bold("Stack "+Clean(e.Stack)), Clean(texts.JoinNonEmpty(", ", e.Account, e.Region)), moment(e.LastModified))
+	_, _ = fmt.Fprintf(s.Out, "%s (%s), last modified %s\n", p.bold("Stack "+Clean(e.Stack)), Clean(texts.JoinNonEmpty(", ", e.Account, e.Region)), formatTime(e.LastModified))
 	if e.StatePrefix != "" {
 		_, _ = fmt.Fprintf(s.Out, "State prefix: %s\n", Clean(e.StatePrefix))
 	}
@@ -186,7 +186,7 @@ func (s *Streams) EventTree(stack string, list []runlog.Event) {
 			detail = strings.TrimSuffix(runlog.Ending(e.Result, e.Failure)+": "+detail, ": ")
 		}
 		took := ""
-		if e.DurationMs > 0 && e.DurationMs < never {
+		if e.DurationMs > 0 && e.DurationMs < neverStartedMillis {
 			took = Elapsed(time.Duration(e.DurationMs) * time.Millisecond)
 		}
 		row := []string{e.Time.UTC().Format("15:04:05.000"), string(e.Type), within(stack, e), e.Action, took, e.ResourceType, detail}
@@ -218,7 +218,7 @@ func (s *Streams) RunHeading(h runlog.Header) {
 	if h.Stack.Region != "" {
 		stack += " (" + Clean(texts.JoinNonEmpty(", ", h.Stack.Account, h.Stack.Region)) + ")"
 	}
-	s.Out.say(fmt.Sprintf("%s  %s of %s, %s: %s", p.bold("Run "+Clean(h.RunID)), h.Command, stack, moment(h.CreatedAt), result), 2)
+	s.Out.printWrapped(fmt.Sprintf("%s  %s of %s, %s: %s", p.bold("Run "+Clean(h.RunID)), h.Command, stack, formatTime(h.CreatedAt), result), 2)
 }
 
 // Text prints a line on Out, without control characters.

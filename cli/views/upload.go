@@ -27,20 +27,20 @@ type upload struct {
 	streams *Streams
 	now     func() time.Time
 
-	mu     sync.Mutex
-	most   int64
-	begun  bool
-	drawn  bool
-	logged time.Time
+	mu      sync.Mutex
+	maxSent int64
+	begun   bool
+	drawn   bool
+	logged  time.Time
 }
 
 func (u *upload) sent(done, total int64) {
 	u.mu.Lock()
 	defer u.mu.Unlock()
-	if u.begun && done <= u.most {
+	if u.begun && done <= u.maxSent {
 		return // Concurrent calls can arrive out of order.
 	}
-	u.most = done
+	u.maxSent = done
 	first := !u.begun
 	u.begun = true
 	text := fmt.Sprintf("Uploading %s…", size(total))

@@ -73,15 +73,15 @@ func (m *verbosity) timeLeft(now time.Time) string {
 		m.estimate = "slower than before"
 	case e.Left < time.Second:
 	case e.AtLeast:
-		m.estimate = "at least " + roughly(e.Left) + " left"
+		m.estimate = "at least " + formatEstimate(e.Left) + " left"
 	default:
-		m.estimate = "about " + roughly(e.Left) + " left"
+		m.estimate = "about " + formatEstimate(e.Left) + " left"
 	}
 	return m.estimate
 }
 
-// roughly formats an estimate, and rounds longer durations more coarsely.
-func roughly(d time.Duration) string {
+// formatEstimate formats an estimate, and rounds longer durations more coarsely.
+func formatEstimate(d time.Duration) string {
 	switch {
 	case d < 10*time.Second:
 		return fmt.Sprintf("%.0f s", d.Seconds())

@@ -80,7 +80,7 @@ type Streams struct {
 	WithoutApp bool
 
 	// log is the writer behind Err when Live is false, and nil otherwise.
-	log *outlet
+	log *pipeWriter
 	// unfiltered is the writer that Err had before Filter was called.
 	unfiltered io.Writer
 }
@@ -110,10 +110,10 @@ func NewStreams(in, out, errs *os.File, getenv func(string) string) *Streams {
 	s := &Streams{Out: stream(out), Err: stream(errs), In: in, InTerminal: term.IsTerminal(int(in.Fd()))}
 	s.Live = s.Err.Terminal && !dumb && !ci
 	if !s.Out.Terminal {
-		s.Out.Writer = &outlet{to: out}
+		s.Out.Writer = &pipeWriter{to: out}
 	}
 	if !s.Live {
-		s.log = &outlet{to: errs}
+		s.log = &pipeWriter{to: errs}
 		s.Err.Writer = s.log
 	}
 	return s

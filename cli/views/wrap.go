@@ -57,9 +57,9 @@ func wrap(line string, width, hang int) string {
 // painted matches a colour code and its text, so that wrap can reset the colour at the end of each row.
 var painted = regexp.MustCompile(`\x1b\[[1-9]\d*m[^\x1b]*`)
 
-// say prints text from which the caller has already removed control characters. On a terminal it wraps each line. The hang argument is the
+// printWrapped prints text from which the caller has already removed control characters. On a terminal it wraps each line. The hang argument is the
 // extra indentation of continuation rows, relative to their line.
-func (s Stream) say(text string, hang int) {
+func (s Stream) printWrapped(text string, hang int) {
 	width := s.Width()
 	for line := range strings.SplitSeq(text, "\n") {
 		_, _ = fmt.Fprintln(s, wrap(line, width, len(line)-len(strings.TrimLeft(line, " "))+hang))
@@ -68,10 +68,10 @@ func (s Stream) say(text string, hang int) {
 
 const (
 	columnGap = 2
-	// tailRoom is the minimum width needed to wrap a row's remaining cells on the same line. With less room, they move to the next line,
-	// indented by tailHang.
-	tailRoom = 24
-	tailHang = 4
+	// minTailWidth is the minimum width needed to wrap a row's remaining cells on the same line. With less room, they move to the next line,
+	// indented by tailIndent.
+	minTailWidth = 24
+	tailIndent   = 4
 )
 
 // columns aligns rows in columns without truncating anything. If the table is wider than width (0 means no limit), the cells after an
@@ -133,9 +133,9 @@ func columnTail(line, rest string, start, width int, crowded bool) string {
 	room := width - start
 	switch {
 	case line == "":
-		return wrap(rest, width, tailHang)
-	case crowded || room < tailRoom || slices.ContainsFunc(strings.Fields(rest), func(w string) bool { return ansi.StringWidth(w) > room }):
-		return line + "\n" + wrap(pad("", tailHang)+rest, width, tailHang)
+		return wrap(rest, width, tailIndent)
+	case crowded || room < minTailWidth || slices.ContainsFunc(strings.Fields(rest), func(w string) bool { return ansi.StringWidth(w) > room }):
+		return line + "\n" + wrap(pad("", tailIndent)+rest, width, tailIndent)
 	}
 	return pad(line, start) + strings.ReplaceAll(wrap(rest, room, 0), "\n", "\n"+pad("", start))
 }

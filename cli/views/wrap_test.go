@@ -15,11 +15,11 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/runlog"
 )
 
-func TestAtAnyWidthNothingIsCutAndNothingSticksOut(t *testing.T) {
+func TestNoWidthTruncatesOrOverflows(t *testing.T) {
 	show := func(s *Streams) {
 		s.Plan(s.Out, bigPlan(), Detail)
-		s.EventTable(eventful())
-		s.Failures(eventful()[11:12])
+		s.EventTable(sampleDeployEvents())
+		s.Failures(sampleDeployEvents()[11:12])
 		s.Notice("%s", strings.Repeat("a notice ", 30))
 		s.Diagnostics(diag.Diagnostics{{Summary: strings.Repeat("名前", 50), Detail: strings.Repeat("why not ", 30) + "\nand more", Stack: "shop"}})
 	}
@@ -31,8 +31,8 @@ func TestAtAnyWidthNothingIsCutAndNothingSticksOut(t *testing.T) {
 		to := v.stream()
 		to.Color = width%2 == 0
 		show(&Streams{Out: to, Err: to})
-		if v.wrapped > 0 || squeezed(v.text()) != squeezed(whole.String()) {
-			t.Errorf("width %d, %d lines too wide:\n%s", width, v.wrapped, cmp.Diff(squeezed(whole.String()), squeezed(v.text())))
+		if v.wrapped > 0 || withoutWhitespace(v.text()) != withoutWhitespace(whole.String()) {
+			t.Errorf("width %d, %d lines too wide:\n%s", width, v.wrapped, cmp.Diff(withoutWhitespace(whole.String()), withoutWhitespace(v.text())))
 		}
 	}
 }
@@ -78,7 +78,7 @@ func TestQuietAndVerboseProgress(t *testing.T) {
 	s, _, log := buffers()
 	for _, quiet := range []bool{true, false} {
 		s.Quiet, s.Verbose = quiet, !quiet
-		events := eventful()
+		events := sampleDeployEvents()
 		events[6].PhysicalID = "shop-queue-1"
 		view := s.Progress("Deploying shop", nil, nil)
 		view.Events(events)

@@ -144,7 +144,7 @@ func outputs(a *app) {
 	}
 }
 
-func fixedNames(a *app) {
+func customNames(a *app) {
 	s := a.stack("FixedNames")
 	suffix := "one"
 	if a.since(2) {

@@ -33,7 +33,7 @@ func catalogue() []entry {
 		{"unicode", "text from many scripts", 2, unicode},
 		{"deep-properties", "properties nested many levels deep; version 2 changes one at the bottom", 2, deepProperties},
 		{"outputs", "outputs of every kind; version 2 changes only them", 2, outputs},
-		{"fixed-names", "resources with names of their own; version 2 gives new ones", 2, fixedNames},
+		{"fixed-names", "resources with names of their own; version 2 gives new ones", 2, customNames},
 
 		// Services (app_services.go).
 		{"custom-resource", "a custom resource with the role and policy of its handler; version 2 changes its properties", 2, customResource},

@@ -17,7 +17,7 @@ func Edited(dir, name string, edit int) (Spec, error) {
 			bucket, key := s.directory(id+"/Code", map[string]string{
 				"index.js": fmt.Sprintf("exports.handler = async () => '%s %s %d';\n", name, id, version),
 			})
-			properties := told(s.queue(id+"Queue", nil))
+			properties := withRefVariables(s.queue(id+"Queue", nil))
 			properties["Code"] = object{"S3Bucket": bucket, "S3Key": key}
 			s.worker(id, properties, id+"Queue")
 		}

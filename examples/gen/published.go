@@ -63,11 +63,11 @@ func publishedServerless(a *app) {
 			"Condition": object{"ArnEquals": object{"aws:SourceArn": ref("Topic")}}},
 	}}})
 	s.add("Subscription", "AWS::SNS::Subscription", object{"TopicArn": ref("Topic"), "Protocol": "sqs", "Endpoint": att("Queue", "Arn")}, dependsOn("QueuePolicy"))
-	s.worker("ApiFn", told("Table"), "Table", "Topic")
-	s.worker("QueueFn", told("Table"), "Table", "Queue")
-	s.worker("SchedFn", told("Table"), "Table")
+	s.worker("ApiFn", withRefVariables("Table"), "Table", "Topic")
+	s.worker("QueueFn", withRefVariables("Table"), "Table", "Queue")
+	s.worker("SchedFn", withRefVariables("Table"), "Table")
 	s.add("QueueFnEsm", "AWS::Lambda::EventSourceMapping", object{"EventSourceArn": att("Queue", "Arn"), "FunctionName": ref("QueueFn")})
-	s.frontDoor("ApiFn")
+	s.addHTTPAPI("ApiFn")
 	s.add("Rule", "AWS::Events::Rule", object{"ScheduleExpression": "rate(5 minutes)", "Targets": list{object{"Id": "Target0", "Arn": att("SchedFn", "Arn")}}})
 	s.permission("RulePermission", "SchedFn", "events.amazonaws.com", att("Rule", "Arn"))
 }
@@ -97,10 +97,10 @@ func publishedWebApp(a *app) {
 	s.table("Table", "id", nil)
 	s.queue("Queue", nil)
 	s.bucket("Bucket", nil)
-	s.worker("ApiFn", told("Table", "Queue", "Bucket"), "Table", "Queue", "Bucket")
-	s.worker("ConsumerFn", told("Table"), "Table", "Queue")
+	s.worker("ApiFn", withRefVariables("Table", "Queue", "Bucket"), "Table", "Queue", "Bucket")
+	s.worker("ConsumerFn", withRefVariables("Table"), "Table", "Queue")
 	s.add("ConsumerEsm", "AWS::Lambda::EventSourceMapping", object{"EventSourceArn": att("Queue", "Arn"), "FunctionName": ref("ConsumerFn")})
-	s.frontDoor("ApiFn")
+	s.addHTTPAPI("ApiFn")
 }
 
 func publishedService(a *app) {
@@ -153,7 +153,7 @@ func publishedSample(a *app) {
 	s.add("RestrictSg", "AWS::CloudFormation::CustomResource", object{"ServiceToken": att("CrFn", "Arn"), "DefaultSecurityGroupId": att("Vpc", "DefaultSecurityGroup")}, deletionPolicy("Delete"), dependsOn("CrRole"))
 	inside := object{"VpcConfig": object{"SubnetIds": list{ref("Private1Subnet"), ref("Private2Subnet")}, "SecurityGroupIds": list{att("LambdaSg", "GroupId")}}}
 	s.worker("ConsumerFn", inside, "Queue")
-	inside["Environment"] = told("Queue")["Environment"]
+	inside["Environment"] = withRefVariables("Queue")["Environment"]
 	s.worker("ApiFn", inside, "Queue")
 	s.logGroup("ApiFnLogs", 7)
 	s.logGroup("ConsumerFnLogs", 7)
@@ -178,8 +178,8 @@ func (s *stack) worker(id string, properties object, uses ...string) {
 	s.function(id, id+"Role", properties, dependsOn(id+"Policy", id+"Role"))
 }
 
-// told returns function properties that pass each resource's Ref in an environment variable.
-func told(names ...string) object {
+// withRefVariables returns function properties that pass each resource's Ref in an environment variable.
+func withRefVariables(names ...string) object {
 	variables := object{}
 	for _, n := range names {
 		variables[n] = ref(n)
@@ -187,8 +187,8 @@ func told(names ...string) object {
 	return object{"Environment": object{"Variables": variables}}
 }
 
-// frontDoor adds an HTTP API with one route to a function.
-func (s *stack) frontDoor(function string) {
+// addHTTPAPI adds an HTTP API with one route to a function.
+func (s *stack) addHTTPAPI(function string) {
 	s.add("Api", "AWS::ApiGatewayV2::Api", object{"Name": s.name, "ProtocolType": "HTTP"})
 	s.add("ApiStage", "AWS::ApiGatewayV2::Stage", object{"ApiId": ref("Api"), "StageName": "$default", "AutoDeploy": true})
 	s.add("ApiIntegration", "AWS::ApiGatewayV2::Integration", object{"ApiId": ref("Api"), "IntegrationType": "AWS_PROXY", "IntegrationUri": att(function, "Arn"), "PayloadFormatVersion": "2.0"})

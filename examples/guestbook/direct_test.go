@@ -26,9 +26,9 @@ import (
 
 // These variables configure a child process that the test kills during its deploy.
 const (
-	doomedAssembly = "GUESTBOOK_DOOMED_ASSEMBLY"
-	doomedBucket   = "GUESTBOOK_DOOMED_BUCKET"
-	doomedDir      = "GUESTBOOK_DOOMED_DIR"
+	killedAssemblyVariable = "GUESTBOOK_DOOMED_ASSEMBLY"
+	killedBucketVariable   = "GUESTBOOK_DOOMED_BUCKET"
+	killedDirVariable      = "GUESTBOOK_DOOMED_DIR"
 )
 
 // TestDirect deploys to an emulator in --direct mode.
@@ -49,15 +49,15 @@ func TestDirect(t *testing.T) {
 	first, second := forAccount(t, account), forAccount(t, account, "message=Hello", "visibility=90", "archive=true")
 
 	p := openDirect(t, name, dir, nil)
-	if c := directly(t, p, first, runlog.CommandDeploy); c.Created != 17 {
+	if c := runDirect(t, p, first, runlog.CommandDeploy); c.Created != 17 {
 		t.Errorf("the first deploy has done %+v", c)
 	}
-	if c := directly(t, p, first, runlog.CommandDeploy); c.Unchanged != 17 {
+	if c := runDirect(t, p, first, runlog.CommandDeploy); c.Unchanged != 17 {
 		t.Errorf("the second deploy is not without changes: %+v", c)
 	}
 	// Another process deploys the change and is killed in the middle of it.
 	doomed := exec.Command(os.Args[0], "-test.run", "^TestADoomedDeploy$")
-	doomed.Env = append(os.Environ(), doomedAssembly+"="+second.Dir, doomedBucket+"="+name, doomedDir+"="+dir)
+	doomed.Env = append(os.Environ(), killedAssemblyVariable+"="+second.Dir, killedBucketVariable+"="+name, killedDirVariable+"="+dir)
 	out, err := doomed.StdoutPipe()
 	if err == nil {
 		err = doomed.Start()
@@ -74,17 +74,17 @@ func TestDirect(t *testing.T) {
 	_ = doomed.Wait() // the error is expected, because the child was killed
 
 	// The killed deploy may already have created the new queue.
-	if c := directly(t, p, second, runlog.CommandDeploy); c.Created > 1 || c.Updated < 1 || c.Failed+c.Replaced+c.Deleted != 0 {
+	if c := runDirect(t, p, second, runlog.CommandDeploy); c.Created > 1 || c.Updated < 1 || c.Failed+c.Replaced+c.Deleted != 0 {
 		t.Errorf("the deploy after the dead one has done %+v", c)
 	}
-	if c := directly(t, p, second, runlog.CommandDeploy); c.Unchanged != 18 {
+	if c := runDirect(t, p, second, runlog.CommandDeploy); c.Unchanged != 18 {
 		t.Errorf("the last deploy is not without changes: %+v", c)
 	}
 	open, err := p.Log().ListRuns(t.Context(), runlog.Filter{Open: true})
 	if err != nil || len(open) != 0 {
 		t.Errorf("%d runs are open, %v", len(open), err)
 	}
-	if c := directly(t, p, second, runlog.CommandDestroy); c.Deleted != 18 {
+	if c := runDirect(t, p, second, runlog.CommandDestroy); c.Deleted != 18 {
 		t.Errorf("the destroy has done %+v", c)
 	}
 	if refs, err := p.States().List(t.Context()); err != nil || len(refs) != 0 {
@@ -94,23 +94,23 @@ func TestDirect(t *testing.T) {
 
 // TestADoomedDeploy runs as the child process that TestDirect kills. Its provider calls for queues never return.
 func TestADoomedDeploy(t *testing.T) {
-	if os.Getenv(doomedAssembly) == "" {
+	if os.Getenv(killedAssemblyVariable) == "" {
 		return // This is not the child process of TestDirect.
 	}
-	asm, err := assembly.Read(os.Getenv(doomedAssembly))
+	asm, err := assembly.Read(os.Getenv(killedAssemblyVariable))
 	if err != nil {
 		t.Fatal(err)
 	}
-	p := openDirect(t, os.Getenv(doomedBucket), os.Getenv(doomedDir), func(next provider.Provider) provider.Provider {
-		return stuck{next}
+	p := openDirect(t, os.Getenv(killedBucketVariable), os.Getenv(killedDirVariable), func(next provider.Provider) provider.Provider {
+		return blockingProvider{next}
 	})
-	directly(t, p, asm, runlog.CommandDeploy)
+	runDirect(t, p, asm, runlog.CommandDeploy)
 }
 
-// stuck is a provider whose Update prints a line and then blocks.
-type stuck struct{ provider.Provider }
+// blockingProvider is a provider whose Update prints a line and then blocks.
+type blockingProvider struct{ provider.Provider }
 
-func (stuck) Update(ctx context.Context, _ provider.Request) (provider.Progress, error) {
+func (blockingProvider) Update(ctx context.Context, _ provider.Request) (provider.Progress, error) {
 	fmt.Println("stuck")
 	<-ctx.Done()
 	return provider.Progress{}, ctx.Err()
@@ -132,8 +132,8 @@ func openDirect(t *testing.T, bucket, dir string, wrap func(provider.Provider) p
 	return p
 }
 
-// directly is a helper that runs a command in --direct mode. It returns the combined counts of both stacks.
-func directly(t *testing.T, p *direct.Plane, asm *assembly.Assembly, command runlog.Command) runlog.Counts {
+// runDirect is a helper that runs a command in --direct mode. It returns the combined counts of both stacks.
+func runDirect(t *testing.T, p *direct.Plane, asm *assembly.Assembly, command runlog.Command) runlog.Counts {
 	t.Helper()
 	ctx, cancel := context.WithTimeout(t.Context(), 3*time.Minute)
 	defer cancel()

@@ -75,8 +75,8 @@ func deploy(t *testing.T, p *local.Plane, asm *assembly.Assembly, opts run.Optio
 	return h
 }
 
-// record returns the web stack's state, or nil if it has none.
-func record(t *testing.T, p *local.Plane) *state.Record {
+// webState returns the web stack's state, or nil if it has none.
+func webState(t *testing.T, p *local.Plane) *state.Record {
 	t.Helper()
 	rec, _, err := p.States().Load(context.Background(), webName, region)
 	if state.IsNotFound(err) {
@@ -149,7 +149,7 @@ func testFailingResource(t *testing.T, good, bad *assembly.Assembly) {
 	fixed := mustSynthesize(t, settings("letters")...)
 	t.Run("is rolled back to what was before", func(t *testing.T) { testRolledBack(t, good, bad) })
 	t.Run("of a first deploy leaves nothing", func(t *testing.T) { testFirstDeploy(t, bad) })
-	t.Run("without rollback is gone on with", func(t *testing.T) { testGoneOn(t, bad, fixed) })
+	t.Run("without rollback is gone on with", func(t *testing.T) { testContinueAfterFailure(t, bad, fixed) })
 }
 
 func testRolledBack(t *testing.T, good, bad *assembly.Assembly) {
@@ -157,12 +157,12 @@ func testRolledBack(t *testing.T, good, bad *assembly.Assembly) {
 	if h := deploy(t, p, good, run.Options{}); h.Result != runlog.ResultSucceeded {
 		t.Fatalf("%s %+v", h.Result, h.Failure)
 	}
-	was, lived := record(t, p), live(t, p)
+	was, lived := webState(t, p), live(t, p)
 	h := deploy(t, p, bad, run.Options{})
 	if h.Result != runlog.ResultFailed || h.Failure == nil || !strings.HasPrefix(h.Failure.LogicalID, "Inbox") {
 		t.Fatalf("%s %+v", h.Result, h.Failure)
 	}
-	if d := gocmp.Diff(was, record(t, p)); d != "" {
+	if d := gocmp.Diff(was, webState(t, p)); d != "" {
 		t.Errorf("the record (-before +after):\n%s", d)
 	}
 	if d := gocmp.Diff(lived, live(t, p)); d != "" {
@@ -192,12 +192,12 @@ func testFirstDeploy(t *testing.T, bad *assembly.Assembly) {
 	}
 }
 
-func testGoneOn(t *testing.T, bad, fixed *assembly.Assembly) {
+func testContinueAfterFailure(t *testing.T, bad, fixed *assembly.Assembly) {
 	p := newPlane(t)
 	if h := deploy(t, p, bad, run.Options{NoRollback: true}); h.Result != runlog.ResultFailed {
 		t.Fatalf("%s %+v", h.Result, h.Failure)
 	}
-	kept := record(t, p)
+	kept := webState(t, p)
 	if kept == nil || len(kept.Resources) == 0 {
 		t.Fatal("nothing is kept")
 	}
@@ -206,7 +206,7 @@ func testGoneOn(t *testing.T, bad, fixed *assembly.Assembly) {
 	if h.Result != runlog.ResultSucceeded {
 		t.Fatalf("%s %+v", h.Result, h.Failure)
 	}
-	is := record(t, p)
+	is := webState(t, p)
 	if made, missing := creations(p)-before, len(is.Resources)-len(kept.Resources); made != missing {
 		t.Errorf("%d requests to create, %d resources were missing", made, missing)
 	}
@@ -222,15 +222,15 @@ func testGoneOn(t *testing.T, bad, fixed *assembly.Assembly) {
 	if h := deploy(t, clean, fixed, run.Options{}); h.Result != runlog.ResultSucceeded {
 		t.Fatalf("%s %+v", h.Result, h.Failure)
 	}
-	if d := gocmp.Diff(anonymous(t, record(t, clean)), anonymous(t, is)); d != "" {
+	if d := gocmp.Diff(withStableNames(t, webState(t, clean)), withStableNames(t, is)); d != "" {
 		t.Errorf("the record (-clean deploy +resumed one):\n%s", d)
 	}
 }
 
 var generated = regexp.MustCompile(`-[0-9a-f]{12}\b`)
 
-// anonymous returns the state with each generated name replaced by a stable label, so that two deploys can be compared.
-func anonymous(t *testing.T, rec *state.Record) map[string]any {
+// withStableNames returns the state with each generated name replaced by a stable label, so that two deploys can be compared.
+func withStableNames(t *testing.T, rec *state.Record) map[string]any {
 	t.Helper()
 	body, err := rec.Encode()
 	if err != nil {

@@ -23,8 +23,8 @@ var assumed = map[string]struct{ memory, seconds float64 }{
 	"planner": {1769.0 / 1024, 1.5}, "provisioner": {0.5, 8}, "publisher": {1, 3}, "janitor": {1769.0 / 1024, 0.5}, "trigger": {0.25, 0.3},
 }
 
-// loggedEach is the log volume of one invocation in GB: a few lines of JSON, plus the lines that Lambda adds.
-const loggedEach = 2e3 / 1e9
+// logGBPerInvocation is the log volume of one invocation in GB: a few lines of JSON, plus the lines that Lambda adds.
+const logGBPerInvocation = 2e3 / 1e9
 
 // counted has the request counts of one deploy, as stored in counts.json.
 type counted struct {
@@ -68,12 +68,12 @@ func (c counted) bill() []line {
 		// Most recorded uses of s3:ListBucket are GETs of missing objects, which need that permission.
 		{prices.Get, of("s3:GetObject", "s3:GetObjectVersion", "s3:ListBucket")},
 		{prices.KeyUse, of("kms:GenerateDataKey", "kms:Decrypt", "kms:Encrypt")},
-		{prices.Logged, invocations * loggedEach},
+		{prices.Logged, invocations * logGBPerInvocation},
 	}
 }
 
-// atRest returns the bill for a month without deploys: the fixed charges and the janitor's scheduled sweeps.
-func atRest() []line {
+// idleBill returns the bill for a month without deploys: the fixed charges and the janitor's scheduled sweeps.
+func idleBill() []line {
 	bill := []line{{prices.Key, 1}, {prices.Alarm, 11}, {prices.Dashboard, 1}}
 	for _, price := range []string{prices.Invocation, prices.GBSecond, prices.Read, prices.Put, prices.Logged} {
 		bill = append(bill, line{price, prices.IdleSweeps()[price]})
@@ -113,7 +113,7 @@ func summary(w io.Writer, deploys []counted) {
 	for _, c := range deploys {
 		fmt.Fprintf(w, "| a %s, of %d resources in one stack | %.4f |\n", c.What, c.Resources, total(c.bill()))
 	}
-	fmt.Fprintf(w, "| a month in which nothing is deployed | %.2f |\n", total(atRest()))
+	fmt.Fprintf(w, "| a month in which nothing is deployed | %.2f |\n", total(idleBill()))
 	// A drift check costs the same as a deploy without changes: one execution with one invocation of the planner.
 	for _, c := range deploys {
 		if c.What == "deploy without changes" {
@@ -130,7 +130,7 @@ func report(w io.Writer, deploys []counted) {
 		fmt.Fprintln(w)
 	}
 	fmt.Fprint(w, "A month in which nothing is deployed:\n\n")
-	table(w, atRest())
+	table(w, idleBill())
 	fmt.Fprint(w, "\nAssumed: ")
 	var parts []string
 	for _, name := range []string{"planner", "provisioner", "publisher", "janitor", "trigger"} {

@@ -37,11 +37,11 @@ func TestABillAddsUp(t *testing.T) {
 		Transitions: 1000, Invocations: map[string]int{"provisioner": 100},
 		Requests: map[string]int{"dynamodb:ConditionCheckItem": 10, "dynamodb:PutItem": 30, "dynamodb:Query": 5, "s3:PutObject": 20, "s3:GetObject": 50, "kms:Decrypt": 3},
 	}
-	want := 1000*0.000025 + 100*2e-7 + 100*0.5*8*0.0000133334 + (60+40)*0.625e-6 + 20*0.125e-6 + 20*5e-6 + 50*4e-7 + 3*3e-6 + 100*loggedEach*0.5
+	want := 1000*0.000025 + 100*2e-7 + 100*0.5*8*0.0000133334 + (60+40)*0.625e-6 + 20*0.125e-6 + 20*5e-6 + 50*4e-7 + 3*3e-6 + 100*logGBPerInvocation*0.5
 	if got := total(c.bill()); math.Abs(got-want) > 1e-9 {
 		t.Errorf("the sum is %v, want %v", got, want)
 	}
-	for _, l := range append(c.bill(), atRest()...) {
+	for _, l := range append(c.bill(), idleBill()...) {
 		if _, ok := prices.Table()[l.price]; !ok {
 			t.Errorf("%s has no price", l.price)
 		}

@@ -27,9 +27,9 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/upload"
 )
 
-// submissionLife is how long a submission remains valid after it is uploaded. The limit prevents someone from running a forgotten
+// submissionTTL is how long a submission remains valid after it is uploaded. The limit prevents someone from running a forgotten
 // submission years later.
-const submissionLife = 24 * time.Hour
+const submissionTTL = 24 * time.Hour
 
 // maxAuditedStacks limits the stacks listed in a run's header, so that the header fits in a single DynamoDB item that callers can read.
 // Each stack beyond the limit is still recorded in that stack's own run.
@@ -55,9 +55,9 @@ var _ run.Admission = (*Desk)(nil)
 
 // Caller implements run.Admission.
 func (d *Desk) Caller(ref run.UploadRef) (string, error) {
-	p, ok := placeOf(ref.Key)
+	p, ok := parseUploadKey(ref.Key)
 	if !ok {
-		return "", refusal("the upload has no known owner", fmt.Sprintf("%q is neither below uploads/CALLER/ nor below inbox/NAME/", clip(ref.Key)),
+		return "", rejection("the upload has no known owner", fmt.Sprintf("%q is neither below uploads/CALLER/ nor below inbox/NAME/", clip(ref.Key)),
 			"Upload archives to an inbox: inbox/NAME/FILE.zip.")
 	}
 	return p.who.String(), nil
@@ -65,7 +65,7 @@ func (d *Desk) Caller(ref run.UploadRef) (string, error) {
 
 // Request implements run.Admission. If it rejects the upload, the returned request contains only the audit record collected so far.
 func (d *Desk) Request(ctx context.Context, runID string, command runlog.Command, ref run.UploadRef) (run.Request, error) {
-	p, ok := placeOf(ref.Key)
+	p, ok := parseUploadKey(ref.Key)
 	if !ok {
 		_, err := d.Caller(ref)
 		return run.Request{}, err
@@ -74,7 +74,7 @@ func (d *Desk) Request(ctx context.Context, runID string, command runlog.Command
 	if err != nil {
 		return run.Request{}, err
 	}
-	a := &admitting{desk: d, policy: policy, ref: ref, place: p, runID: runID, command: command}
+	a := &uploadAdmission{admitter: d, policy: policy, ref: ref, uploadKey: p, runID: runID, command: command}
 	var req run.Request
 	if p.who.Inbox != "" {
 		req, err = a.inbox(ctx)
@@ -82,19 +82,19 @@ func (d *Desk) Request(ctx context.Context, runID string, command runlog.Command
 		req, err = a.submission(ctx)
 	}
 	if err != nil {
-		return run.Request{Audit: a.audit}, asRefusal(err)
+		return run.Request{Audit: a.audit}, asRejection(err)
 	}
 	return req, nil
 }
 
-// admitting holds the data for turning one upload into a request.
-type admitting struct {
-	desk    *Desk
-	policy  Policy
-	ref     run.UploadRef
-	place   place
-	runID   string
-	command runlog.Command
+// uploadAdmission holds the data for turning one upload into a request.
+type uploadAdmission struct {
+	admitter  *Desk
+	policy    Policy
+	ref       run.UploadRef
+	uploadKey parsedKey
+	runID     string
+	command   runlog.Command
 	// account is the target account for environment-agnostic stacks. "" means the control plane's account.
 	account string
 	// uploader is the principal who uploaded the archive. "" means the caller.
@@ -103,14 +103,14 @@ type admitting struct {
 	audit *runlog.Audit
 }
 
-// record starts the audit record. name is the caller's self-reported name.
-func (a *admitting) record(name string, sub run.Submission) {
-	a.audit = &runlog.Audit{Principal: a.place.who.String(), Name: clip(name), Commit: audit.Commit(sub.Commit), Options: audit.OptionNames(sub.Options)}
+// startAudit starts the audit record. name is the caller's self-reported name.
+func (a *uploadAdmission) startAudit(name string, sub run.Submission) {
+	a.audit = &runlog.Audit{Principal: a.uploadKey.who.String(), Name: clip(name), Commit: audit.Commit(sub.Commit), Options: audit.OptionNames(sub.Options)}
 }
 
 // caller describes the caller for locks and logs, by its self-reported name and its verified identity.
-func (a *admitting) caller(name string) string {
-	who := a.place.who.String()
+func (a *uploadAdmission) caller(name string) string {
+	who := a.uploadKey.who.String()
 	if name = clip(state.Printable(name)); name == "" {
 		return who
 	}
@@ -118,47 +118,47 @@ func (a *admitting) caller(name string) string {
 }
 
 // read reads the uploaded submission, and checks that it belongs to this run.
-func (a *admitting) read(ctx context.Context) (Submission, error) {
+func (a *uploadAdmission) read(ctx context.Context) (Submission, error) {
 	var s Submission
-	if a.ref.Key != SubmissionKey(a.place.who.Principal, a.runID) {
-		return s, refusal("the upload is not a submission of this run", fmt.Sprintf("it is %q", clip(a.ref.Key)), "")
+	if a.ref.Key != SubmissionKey(a.uploadKey.who.Principal, a.runID) {
+		return s, rejection("the upload is not a submission of this run", fmt.Sprintf("it is %q", clip(a.ref.Key)), "")
 	}
 	if err := a.document(ctx, &s); err != nil {
 		return s, err
 	}
 	switch {
 	case s.Version != submissionVersion:
-		return s, refusal("the submission can't be read", fmt.Sprintf("its version is %d, and this control plane reads version %d", s.Version, submissionVersion), "Use the release of Slipway that the control plane has.")
+		return s, rejection("the submission can't be read", fmt.Sprintf("its version is %d, and this control plane reads version %d", s.Version, submissionVersion), "Use the release of Slipway that the control plane has.")
 	case s.RunID != a.runID || s.Command != a.command:
-		return s, refusal("the submission is for another run", "", "")
+		return s, rejection("the submission is for another run", "", "")
 	}
 	return s, nil
 }
 
 // document decodes the uploaded JSON document. It rejects an upload that is more than a day old.
-func (a *admitting) document(ctx context.Context, into any) error {
-	obj, err := upload.OpenObject(ctx, a.desk.Bucket, a.desk.Name, a.desk.Account, upload.Ref{Key: a.ref.Key, Version: a.ref.Version})
+func (a *uploadAdmission) document(ctx context.Context, into any) error {
+	obj, err := upload.OpenObject(ctx, a.admitter.Bucket, a.admitter.Name, a.admitter.Account, upload.Ref{Key: a.ref.Key, Version: a.ref.Version})
 	if err != nil {
 		return err
 	}
 	switch {
 	case obj.Size > maxSubmission:
-		return refusal("the submission is too large", fmt.Sprintf("it has %d bytes, and the limit is %d", obj.Size, maxSubmission), "")
-	case !obj.Modified.IsZero() && a.desk.Engine.Clock.Now().Sub(obj.Modified) > submissionLife:
-		return refusal("the submission has expired", "it was uploaded more than a day ago and never started", "Run the command again.")
+		return rejection("the submission is too large", fmt.Sprintf("it has %d bytes, and the limit is %d", obj.Size, maxSubmission), "")
+	case !obj.Modified.IsZero() && a.admitter.Engine.Clock.Now().Sub(obj.Modified) > submissionTTL:
+		return rejection("the submission has expired", "it was uploaded more than a day ago and never started", "Run the command again.")
 	}
 	body, err := io.ReadAll(io.NewSectionReader(obj, 0, obj.Size))
 	if err != nil {
 		return err
 	}
-	if err := strictly(body, into); err != nil {
-		return refusal("the submission can't be read", err.Error(), "Use the release of Slipway that the control plane has.")
+	if err := decodeStrict(body, into); err != nil {
+		return rejection("the submission can't be read", err.Error(), "Use the release of Slipway that the control plane has.")
 	}
 	return nil
 }
 
 // submission builds the request from a caller's submission.
-func (a *admitting) submission(ctx context.Context) (run.Request, error) {
+func (a *uploadAdmission) submission(ctx context.Context) (run.Request, error) {
 	s, err := a.read(ctx)
 	if err != nil {
 		return run.Request{}, err
@@ -167,9 +167,9 @@ func (a *admitting) submission(ctx context.Context) (run.Request, error) {
 		Command: s.Command, Of: s.Of, Options: s.Options, PlanRun: s.PlanRun, Caller: a.caller(s.Caller), Parameters: s.Parameters, Commit: s.Commit,
 		ShowPlan: s.ShowPlan,
 	}
-	a.record(s.Caller, sub)
+	a.startAudit(s.Caller, sub)
 	if s.Command == runlog.CommandPlan && !slices.Contains([]runlog.Command{runlog.CommandDeploy, runlog.CommandDestroy, runlog.CommandRollback}, s.Of) {
-		return run.Request{}, refusal("the submission does not say what to plan", "", "")
+		return run.Request{}, rejection("the submission does not say what to plan", "", "")
 	}
 	a.account = s.Account
 	req, err := a.submitted(ctx, s, sub)
@@ -178,7 +178,7 @@ func (a *admitting) submission(ctx context.Context) (run.Request, error) {
 }
 
 // submitted builds the request for the stacks of a submission.
-func (a *admitting) submitted(ctx context.Context, s Submission, sub run.Submission) (run.Request, error) {
+func (a *uploadAdmission) submitted(ctx context.Context, s Submission, sub run.Submission) (run.Request, error) {
 	if !sub.Deploys() {
 		return a.request(ctx, nil, s.describedStacks(), sub, s.Region, s.Role)
 	}
@@ -202,11 +202,11 @@ func (a *admitting) submitted(ctx context.Context, s Submission, sub run.Submiss
 }
 
 // uploaded opens the archive that has the given digest, and reads its assembly.
-func (a *admitting) uploaded(ctx context.Context, digest string) (*archive, *assembly.Assembly, error) {
+func (a *uploadAdmission) uploaded(ctx context.Context, digest string) (*archive, *assembly.Assembly, error) {
 	if b, err := hex.DecodeString(digest); err != nil || len(b) != sha256.Size {
-		return nil, nil, refusal("the submission has no assembly", "it has no assembly digest", "")
+		return nil, nil, rejection("the submission has no assembly", "it has no assembly digest", "")
 	}
-	arch, err := a.desk.open(ctx, upload.Ref{Key: ArchiveKey(cmp.Or(a.uploader, a.place.who.Principal), digest)})
+	arch, err := a.admitter.open(ctx, upload.Ref{Key: ArchiveKey(cmp.Or(a.uploader, a.uploadKey.who.Principal), digest)})
 	if err != nil {
 		return nil, nil, err
 	}
@@ -243,26 +243,26 @@ func (s Submission) stacksIn(asm *assembly.Assembly) ([]*assembly.Stack, error) 
 		}
 	}
 	if len(wanted) > 0 {
-		return nil, refusal("the assembly lacks some of the submission's stacks", "it lacks "+clip(strings.Join(slices.Sorted(maps.Keys(wanted)), ", ")), "")
+		return nil, rejection("the assembly lacks some of the submission's stacks", "it lacks "+clip(strings.Join(slices.Sorted(maps.Keys(wanted)), ", ")), "")
 	}
 	return out, nil
 }
 
 // unseal decrypts the NoEcho parameters of a submission, and returns them together with its other parameters.
-func (a *admitting) unseal(ctx context.Context, s Submission) (map[string]map[string]string, error) {
-	if a.desk.Engine.Vault == nil {
-		return nil, refusal("sealed parameters can't be opened", "this control plane has no vault key", "")
+func (a *uploadAdmission) unseal(ctx context.Context, s Submission) (map[string]map[string]string, error) {
+	if a.admitter.Engine.Vault == nil {
+		return nil, rejection("sealed parameters can't be opened", "this control plane has no vault key", "")
 	}
-	plain, err := a.desk.Engine.Vault.Sealer.Open(ctx, s.Sealed, a.ref.Key)
+	plain, err := a.admitter.Engine.Vault.Sealer.Open(ctx, s.Sealed, a.ref.Key)
 	if errors.Is(err, secret.ErrSealed) {
-		return nil, refusal("sealed parameters can't be opened", "they were sealed with another key, or for another submission", "Run the command again.")
+		return nil, rejection("sealed parameters can't be opened", "they were sealed with another key, or for another submission", "Run the command again.")
 	}
 	if err != nil {
 		return nil, fmt.Errorf("opening the sealed parameters of run %s: %w", a.runID, err)
 	}
 	var secrets map[string]map[string]string
 	if json.NewDecoder(bytes.NewReader(plain)).Decode(&secrets) != nil {
-		return nil, refusal("sealed parameters can't be read", "they are not what was expected", "") // omit the decoder's error, because it could quote a secret
+		return nil, rejection("sealed parameters can't be read", "they are not what was expected", "") // omit the decoder's error, because it could quote a secret
 	}
 	all := map[string]map[string]string{}
 	for _, values := range []map[string]map[string]string{s.Parameters, secrets} {
@@ -297,7 +297,7 @@ func rejectPlaintextSecrets(stacks []*assembly.Stack, parameters map[string]map[
 }
 
 // deploy builds the request for stacks from an archive, after checking that their assets were uploaded.
-func (a *admitting) deploy(ctx context.Context, arch *archive, asm *assembly.Assembly, stacks []*assembly.Stack, sub run.Submission, images map[string]string, region, role string) (run.Request, error) {
+func (a *uploadAdmission) deploy(ctx context.Context, arch *archive, asm *assembly.Assembly, stacks []*assembly.Stack, sub run.Submission, images map[string]string, region, role string) (run.Request, error) {
 	a.audit.Assembly = arch.reader.Digest()
 	if sub.Command == runlog.CommandDeploy && !sub.Options.SkipAssets {
 		if diags := arch.missingAssets(stacks, images); diags.HasErrors() {
@@ -306,7 +306,7 @@ func (a *admitting) deploy(ctx context.Context, arch *archive, asm *assembly.Ass
 	}
 	req, err := a.request(ctx, asm, stacks, sub, region, role)
 	if err != nil {
-		return req, arch.reason(err)
+		return req, arch.rootCause(err)
 	}
 	req.Upload = arch.upload()
 	req.Images = images
@@ -314,11 +314,11 @@ func (a *admitting) deploy(ctx context.Context, arch *archive, asm *assembly.Ass
 }
 
 // request checks every stack against the policy and builds the request.
-func (a *admitting) request(ctx context.Context, asm *assembly.Assembly, stacks []*assembly.Stack, sub run.Submission, region, role string) (run.Request, error) {
-	d := a.desk
+func (a *uploadAdmission) request(ctx context.Context, asm *assembly.Assembly, stacks []*assembly.Stack, sub run.Submission, region, role string) (run.Request, error) {
+	d := a.admitter
 	region = cmp.Or(region, d.Region)
 	if len(stacks) == 0 {
-		return run.Request{}, refusal("the submission names no stack", "", "")
+		return run.Request{}, rejection("the submission names no stack", "", "")
 	}
 	roles := map[string]*run.Role{}
 	desk := submit.Desk{
@@ -329,14 +329,14 @@ func (a *admitting) request(ctx context.Context, asm *assembly.Assembly, stacks 
 	approvals := make([]*request.Approval, len(stacks))
 	for i, s := range stacks {
 		if why := whyInvalid(desk.Place(s)); why != "" {
-			return run.Request{}, refusal("the submission names an invalid stack", clip(s.Name)+": "+why, "Synthesize the app again.")
+			return run.Request{}, rejection("the submission names an invalid stack", clip(s.Name)+": "+why, "Synthesize the app again.")
 		}
-		ask := Ask{Who: a.place.who, Command: sub.Command, Of: sub.Of, Stack: desk.Place(s), Options: sub.Options, Role: role, Own: d.Account}
+		ask := Ask{Who: a.uploadKey.who, Command: sub.Command, Of: sub.Of, Stack: desk.Place(s), Options: sub.Options, Role: role, Own: d.Account}
 		rule, no := a.policy.ruleFor(ask)
 		if no != nil {
 			denied = append(denied, *no)
 		}
-		roles[s.ID], approvals[i] = rule.role(ask).assumedBy(ask.Who), rule.Approval.demand()
+		roles[s.ID], approvals[i] = rule.role(ask).assumedBy(ask.Who), rule.Approval.toRequest()
 		if i < maxAuditedStacks {
 			a.audit.Stacks = append(a.audit.Stacks, runlog.AuditedStack{StackRef: ask.Stack, Role: cmp.Or(roles[s.ID], &run.Role{}).ARN})
 		}

@@ -19,9 +19,9 @@ const (
 )
 
 const (
-	defaultApprovalLife = 24 * time.Hour
-	// maxApprovalLife limits the wait for an approval, so that the waiting execution stays within the Step Functions quota on history size.
-	maxApprovalLife = 7 * 24 * time.Hour
+	defaultApprovalTTL = 24 * time.Hour
+	// maxApprovalTTL limits the wait for an approval, so that the waiting execution stays within the Step Functions quota on history size.
+	maxApprovalTTL = 7 * 24 * time.Hour
 )
 
 // Approval specifies when the runs that a rule allows need approval, and who can approve them.
@@ -48,28 +48,28 @@ func (a Approval) check() error {
 			return fmt.Errorf(`"when" can't have %q: use %q or %q, or leave it out to approve every change`, when, WhenDestructive, WhenBroadening)
 		}
 	}
-	if life := a.life(); life < time.Minute || life > maxApprovalLife {
+	if life := a.ttl(); life < time.Minute || life > maxApprovalTTL {
 		return fmt.Errorf(`"expires" is %q, and must be a duration from 1m to 7d`, a.Expires)
 	}
 	return checkPatterns(a.By)
 }
 
-// life parses the Expires field as a duration. It returns 0 if the value is invalid.
-func (a Approval) life() time.Duration {
+// ttl parses the Expires field as a duration. It returns 0 if the value is invalid.
+func (a Approval) ttl() time.Duration {
 	if a.Expires == "" {
-		return defaultApprovalLife
+		return defaultApprovalTTL
 	}
 	life, _ := userfile.ParseDuration(a.Expires)
 	return life
 }
 
-// demand converts the approval settings to the form that is stored in a request. The receiver may be nil.
-func (a *Approval) demand() *request.Approval {
+// toRequest converts the approval settings to the form that is stored in a request. The receiver may be nil.
+func (a *Approval) toRequest() *request.Approval {
 	if a == nil {
 		return nil
 	}
 	return &request.Approval{
-		Destructive: slices.Contains(a.When, WhenDestructive), Broadening: slices.Contains(a.When, WhenBroadening), Seconds: int(a.life().Seconds()),
+		Destructive: slices.Contains(a.When, WhenDestructive), Broadening: slices.Contains(a.When, WhenBroadening), Seconds: int(a.ttl().Seconds()),
 	}
 }
 

@@ -50,7 +50,7 @@ func (d *Desk) open(ctx context.Context, ref upload.Ref) (*archive, error) {
 func (a *archive) assembly() (*assembly.Assembly, error) {
 	asm, err := assembly.ReadFS(a.reader.FS())
 	if err != nil {
-		return nil, a.reason(err)
+		return nil, a.rootCause(err)
 	}
 	for _, s := range asm.Stacks {
 		for i := range s.Assets {
@@ -87,7 +87,7 @@ func (a *archive) missingAssets(stacks []*assembly.Stack, separateImages map[str
 				Next: "Put it into the assembly with `slipway synth --images`, or use `slipway deploy`.",
 			}
 			if !errors.Is(err, fs.ErrNotExist) {
-				d.Summary, d.Detail = "the container image "+clip(cmp.Or(i.DisplayName, i.ID))+" in the upload can't be used", clip(a.reason(err).Error())
+				d.Summary, d.Detail = "the container image "+clip(cmp.Or(i.DisplayName, i.ID))+" in the upload can't be used", clip(a.rootCause(err).Error())
 			}
 			diags = append(diags, d)
 		}
@@ -95,9 +95,9 @@ func (a *archive) missingAssets(stacks []*assembly.Stack, separateImages map[str
 	return diags
 }
 
-// reason returns the S3 error that occurred while reading the archive, or err if there was none. The S3 error takes precedence because a
+// rootCause returns the S3 error that occurred while reading the archive, or err if there was none. The S3 error takes precedence because a
 // failed read can look like a missing file.
-func (a *archive) reason(err error) error {
+func (a *archive) rootCause(err error) error {
 	if failed := a.object.Err(); failed != nil {
 		return failed
 	}
@@ -132,25 +132,25 @@ func (d *Desk) storeIndex(ctx context.Context, runID string, a *archive) error {
 func (d *Desk) Source(req run.Request) asset.Source { return d.source(req) }
 
 func (d *Desk) source(req run.Request) *source {
-	return &source{desk: d, runID: cmp.Or(req.Root, req.RunID), from: *req.Upload, images: req.Images}
+	return &source{admitter: d, runID: cmp.Or(req.Root, req.RunID), from: *req.Upload, images: req.Images}
 }
 
 // source reads assets out of an admitted archive, entry by entry.
 type source struct {
-	desk  *Desk
-	runID string
-	from  run.Upload
+	admitter *Desk
+	runID    string
+	from     run.Upload
 	// images are the container images that were uploaded outside the archive.
 	images map[string]string
 }
 
 func (s *source) open(ctx context.Context) (*archive, error) {
-	a, err := s.desk.open(ctx, upload.Ref{Key: s.from.Key, Version: s.from.Version})
+	a, err := s.admitter.open(ctx, upload.Ref{Key: s.from.Key, Version: s.from.Version})
 	if err != nil {
 		return nil, err
 	}
 	if s.from.Computed {
-		obj, err := s.desk.Engine.Objects.Get(ctx, indexKey(s.runID))
+		obj, err := s.admitter.Engine.Objects.Get(ctx, indexKey(s.runID))
 		if err != nil {
 			return nil, fmt.Errorf("reading the index of the upload of run %s: %w", s.runID, err)
 		}

@@ -47,7 +47,7 @@ type Ask struct {
 func (a Ask) migrated() string {
 	var in tasks.HandoverInput
 	// A decoding error can be ignored here, because the run rejects such input later.
-	if a.Command != tasks.Migrate || a.Options.Task == nil || strictly(a.Options.Task.Input, &in) != nil || in.Name == "" {
+	if a.Command != tasks.Migrate || a.Options.Task == nil || decodeStrict(a.Options.Task.Input, &in) != nil || in.Name == "" {
 		return a.Stack.Name
 	}
 	return cfn.Name(in.Name)
@@ -65,11 +65,11 @@ func Changes(command runlog.Command) bool {
 	return !slices.Contains(reading, command)
 }
 
-// condition is one requirement that a rule must meet. The "lacking" message explains why a single rule fails the requirement. The
-// "refusal" message is returned to the caller if all of the caller's rules fail it.
+// condition is one requirement that a rule must meet. The unmetReason message explains why a single rule fails the requirement. The
+// rejection message is returned to the caller if all of the caller's rules fail it.
 type condition struct {
-	holds            func(Rule) bool
-	lacking, refusal string
+	holds                      func(Rule) bool
+	unmetReason, denialMessage string
 }
 
 // conditions returns the conditions that a rule must meet to allow the request, in the order in which they are checked.
@@ -80,7 +80,7 @@ func (a Ask) conditions() []condition {
 	}
 	migrated := "the CloudFormation stack " + clip(a.migrated())
 	list := []condition{
-		{func(r Rule) bool { return r.concerns(a.Who) }, "it is not for " + a.Who.String(), "no rule of this control plane's policy is for " + a.Who.String()},
+		{func(r Rule) bool { return r.matchesCaller(a.Who) }, "it is not for " + a.Who.String(), "no rule of this control plane's policy is for " + a.Who.String()},
 		{func(r Rule) bool { return matches(r.Stacks, a.Stack.Name) }, "it is not for stack " + a.Stack.Name, none + "is for stack " + a.Stack.Name},
 		{func(r Rule) bool { return !a.changesControlPlane() || slices.Contains(r.Stacks, a.Stack.Name) },
 			"the stack belongs to a control plane, and the rule does not list its exact name", none + "lists the exact name of " + a.Stack.Name + ", which belongs to a control plane"},
@@ -96,7 +96,7 @@ func (a Ask) conditions() []condition {
 		imports := func(r Rule) bool { return slices.Contains(r.Commands, string(tasks.Import)) }
 		list = append(list, allowing(imports, forIt, "the command import, which --import-existing-resources needs"))
 	}
-	set := guarded(a.Options)
+	set := guardedOptions(a.Options)
 	for _, option := range slices.Sorted(maps.Keys(set)) {
 		if set[option] {
 			allows := func(r Rule) bool { return slices.Contains(r.Options, "*") || slices.Contains(r.Options, option) }
@@ -113,7 +113,7 @@ func (p Policy) Explain(a Ask) []string {
 	conditions := a.conditions()
 	for i, r := range p.Rules {
 		if at := slices.IndexFunc(conditions, func(c condition) bool { return !c.holds(r) }); at >= 0 {
-			reasons[i] = conditions[at].lacking
+			reasons[i] = conditions[at].unmetReason
 		}
 	}
 	return reasons
@@ -134,7 +134,7 @@ func (p Policy) ruleFor(a Ask) (Rule, *diag.Diagnostic) {
 	rules := slices.Clone(p.Rules)
 	for _, c := range a.conditions() {
 		if rules = slices.DeleteFunc(rules, func(r Rule) bool { return !c.holds(r) }); len(rules) == 0 {
-			return Rule{}, denied(a, c.refusal)
+			return Rule{}, denied(a, c.denialMessage)
 		}
 	}
 	return rules[0], nil
@@ -143,7 +143,7 @@ func (p Policy) ruleFor(a Ask) (Rule, *diag.Diagnostic) {
 // covers reports whether the caller has any rule for a stack, regardless of which commands the rule allows.
 func (p Policy) covers(a Ask) bool {
 	return slices.ContainsFunc(p.Rules, func(r Rule) bool {
-		return r.concerns(a.Who) && matches(r.Stacks, a.Stack.Name) && r.allowsAccount(a) && r.allowsRegion(a)
+		return r.matchesCaller(a.Who) && matches(r.Stacks, a.Stack.Name) && r.allowsAccount(a) && r.allowsRegion(a)
 	})
 }
 
@@ -181,7 +181,7 @@ func (r Rule) allowsRegion(a Ask) bool {
 	return len(r.Regions) == 0 || matches(r.Regions, a.Stack.Region)
 }
 
-func (r Rule) concerns(w Who) bool {
+func (r Rule) matchesCaller(w Who) bool {
 	if w.Inbox != "" {
 		return matches(r.Inboxes, w.Inbox)
 	}

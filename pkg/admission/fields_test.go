@@ -32,9 +32,9 @@ func fieldsOf(t reflect.Type, into map[string]bool) {
 	}
 }
 
-// accounted lists the request fields that a caller can set, except for the options that a rule must allow explicitly. Each entry explains
+// harmlessFields lists the request fields that a caller can set, except for the options that a rule must allow explicitly. Each entry explains
 // why a caller can't use the field to gain permissions beyond the admission policy.
-var accounted = map[string]string{
+var harmlessFields = map[string]string{
 	"a rule must allow it": `admission.Submission: command of stacks region account role
 		admission.Stack: id name account region
 		admission.Options: stacks exclusively region role
@@ -118,11 +118,11 @@ func TestEveryFieldOfASubmissionIsGuardedOrDeclaredHarmless(t *testing.T) {
 			fieldsOf(reflect.TypeOf(input), fields)
 		}
 	}
-	decided := slices.Collect(maps.Keys(guarded(run.Options{})))
+	decided := slices.Collect(maps.Keys(guardedOptions(run.Options{})))
 	for i := range decided {
 		decided[i] = "request.Options." + decided[i]
 	}
-	for _, lines := range accounted {
+	for _, lines := range harmlessFields {
 		for line := range strings.Lines(lines) {
 			owner, keys, _ := strings.Cut(strings.TrimSpace(line), ":")
 			for key := range strings.FieldsSeq(keys) {
@@ -142,10 +142,10 @@ func TestEveryFieldOfASubmissionIsGuardedOrDeclaredHarmless(t *testing.T) {
 }
 
 func TestEachGuardedOptionIsRefusedUnlessARuleNamesIt(t *testing.T) {
-	for option := range guarded(run.Options{}) {
+	for option := range guardedOptions(run.Options{}) {
 		value := cmp.Or(map[string]string{"recreateVia": `{"A": "sdk"}`, "stateAccount": `"111122223333"`}[option], "true")
 		ask := Ask{Who: Who{Principal: "AIDA"}, Command: runlog.CommandDeploy, Stack: runlog.StackRef{Name: "web"}}
-		if err := strictly([]byte(`{"`+option+`": `+value+`}`), &ask.Options); err != nil {
+		if err := decodeStrict([]byte(`{"`+option+`": `+value+`}`), &ask.Options); err != nil {
 			t.Fatal(err)
 		}
 		p := Policy{Rules: []Rule{{Principals: []string{"*"}, Stacks: []string{"*"}}, {Principals: []string{"*"}, Stacks: []string{"*"}, Options: []string{option}}}}

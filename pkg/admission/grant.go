@@ -23,20 +23,20 @@ func RolloutKey(who, id string) string {
 
 // Grant holds the permissions that the policy currently gives to the sender of a rollout message. A rollout keeps running long after the
 // message was sent, so the rollout checks the policy again before each action. A denial is returned as diag.Diagnostics.
-type Grant struct{ a admitting }
+type Grant struct{ a uploadAdmission }
 
 // Grant returns the permissions of the principal who uploaded the message at key. It fails if the policy has no rule for that principal.
 func (d *Desk) Grant(ctx context.Context, key string) (*Grant, error) {
-	p, ok := placeOf(key)
+	p, ok := parseUploadKey(key)
 	if !ok || p.who.Principal == "" || !strings.HasPrefix(key, layout.RolloutMessage.Prefix(p.who.Principal)) {
-		return nil, refusal("the upload is not a valid rollout message", "it is not below "+layout.RolloutMessage.Prefix("CALLER"), "")
+		return nil, rejection("the upload is not a valid rollout message", "it is not below "+layout.RolloutMessage.Prefix("CALLER"), "")
 	}
 	policy, err := ReadPolicy(ctx, d.Engine.Objects)
 	if err != nil {
 		return nil, err
 	}
-	policy.Rules = slices.DeleteFunc(policy.Rules, func(r Rule) bool { return !r.concerns(p.who) })
-	g := &Grant{admitting{desk: d, policy: policy, ref: run.UploadRef{Key: key}, place: p}}
+	policy.Rules = slices.DeleteFunc(policy.Rules, func(r Rule) bool { return !r.matchesCaller(p.who) })
+	g := &Grant{uploadAdmission{admitter: d, policy: policy, ref: run.UploadRef{Key: key}, uploadKey: p}}
 	if len(policy.Rules) == 0 {
 		return nil, g.denied("no rule of this control plane's policy is for " + p.who.String())
 	}
@@ -44,30 +44,32 @@ func (d *Desk) Grant(ctx context.Context, key string) (*Grant, error) {
 }
 
 func (g *Grant) denied(why string) error {
-	return diag.Diagnostics{*denied(Ask{Who: g.a.place.who}, why)}
+	return diag.Diagnostics{*denied(Ask{Who: g.a.uploadKey.who}, why)}
 }
 
 // Principal returns the sender's verified identity.
-func (g *Grant) Principal() string { return g.a.place.who.Principal }
+func (g *Grant) Principal() string { return g.a.uploadKey.who.Principal }
 
 // Caller describes the sender for display, by its self-reported name and its verified identity.
 func (g *Grant) Caller(name string) string { return g.a.caller(name) }
 
 // Sent reports whether the message at the given S3 key was uploaded by the principal to whom this grant applies.
 func (g *Grant) Sent(key string) bool {
-	p, ok := placeOf(key)
-	return ok && p.who == g.a.place.who
+	p, ok := parseUploadKey(key)
+	return ok && p.who == g.a.uploadKey.who
 }
 
 // Read reads the message, which must be no older than a day.
-func (g *Grant) Read(ctx context.Context, into any) error { return asRefusal(g.a.document(ctx, into)) }
+func (g *Grant) Read(ctx context.Context, into any) error {
+	return asRejection(g.a.document(ctx, into))
+}
 
 // Stack returns an error unless the policy allows the sender's request for a stack.
 func (g *Grant) Stack(ask Ask) error {
-	ask.Who = g.a.place.who
-	ask.Own = g.a.desk.Account
+	ask.Who = g.a.uploadKey.who
+	ask.Own = g.a.admitter.Account
 	if why := whyInvalid(ask.Stack); why != "" && ask.Command != CommandApprove && ask.Command != runlog.CommandCancel {
-		return refusal("the rollout names an invalid stack", clip(ask.Stack.Name)+": "+why, "Synthesize the app again.")
+		return rejection("the rollout names an invalid stack", clip(ask.Stack.Name)+": "+why, "Synthesize the app again.")
 	}
 	if _, no := g.a.policy.Decide(ask); no != nil {
 		return diag.Diagnostics{*no}
@@ -88,7 +90,7 @@ func (g *Grant) Origin(origin string) error {
 func (g *Grant) Function(arn, account, role string) (run.Role, error) {
 	for _, r := range g.a.policy.Rules {
 		if found := r.role(Ask{Stack: runlog.StackRef{Account: account}, Role: role}); found != nil && matches(r.Functions, arn) {
-			return *found.assumedBy(g.a.place.who), nil
+			return *found.assumedBy(g.a.uploadKey.who), nil
 		}
 	}
 	return run.Role{}, g.denied("none of your rules has " + clip(arn) + " among its functions, and a role of its account")
@@ -101,9 +103,9 @@ func (g *Grant) Request(ctx context.Context, s Submission, sub run.Submission, a
 	a.runID = s.RunID
 	a.account = account
 	sub.Commit = s.Commit
-	a.record(s.Caller, sub)
+	a.startAudit(s.Caller, sub)
 	req, err := a.submitted(ctx, s, sub)
-	return req, asRefusal(err)
+	return req, asRejection(err)
 }
 
 // RequestFrom is like Request, but takes the assembly as an argument instead of reading it from an upload. The run publishes no assets.
@@ -113,20 +115,20 @@ func (g *Grant) RequestFrom(ctx context.Context, asm *assembly.Assembly, s Submi
 	a.account = account
 	sub.Commit = s.Commit
 	sub.Options.SkipAssets = true
-	a.record(s.Caller, sub)
+	a.startAudit(s.Caller, sub)
 	stacks, err := s.stacksIn(asm)
 	if err != nil {
 		return run.Request{}, err
 	}
 	req, err := a.request(ctx, asm, stacks, sub, s.Region, s.Role)
-	return req, asRefusal(err)
+	return req, asRejection(err)
 }
 
 // WithUploadsOf returns a grant that reads archives and images from another caller's uploads. The key parameter is the S3 key of a message
 // from that caller.
 func (g *Grant) WithUploadsOf(key string) *Grant {
 	other := *g
-	if p, ok := placeOf(key); ok {
+	if p, ok := parseUploadKey(key); ok {
 		other.a.uploader = p.who.Principal
 	}
 	return &other
@@ -136,15 +138,15 @@ func (g *Grant) WithUploadsOf(key string) *Grant {
 func (g *Grant) Assembly(ctx context.Context, digest string, use func(*assembly.Assembly) error) error {
 	arch, asm, err := g.a.uploaded(ctx, digest)
 	if err == nil {
-		err = arch.reason(use(asm))
+		err = arch.rootCause(use(asm))
 	}
-	return asRefusal(err)
+	return asRejection(err)
 }
 
 // Role returns the role under which the policy allows the sender's request. The zero value means the control plane's own permissions.
 func (g *Grant) Role(ask Ask) (run.Role, error) {
-	ask.Who = g.a.place.who
-	ask.Own = g.a.desk.Account
+	ask.Who = g.a.uploadKey.who
+	ask.Own = g.a.admitter.Account
 	role, no := g.a.policy.Decide(ask)
 	if no != nil {
 		return run.Role{}, diag.Diagnostics{*no}
@@ -154,5 +156,5 @@ func (g *Grant) Role(ask Ask) (run.Role, error) {
 
 // Covers reports whether the sender has any rule for a stack.
 func (g *Grant) Covers(stack runlog.StackRef) bool {
-	return g.a.policy.covers(Ask{Who: g.a.place.who, Stack: stack, Own: g.a.desk.Account})
+	return g.a.policy.covers(Ask{Who: g.a.uploadKey.who, Stack: stack, Own: g.a.admitter.Account})
 }

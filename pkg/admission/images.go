@@ -44,7 +44,7 @@ func (s images) Image(ctx context.Context, a assembly.Asset) (*image.Image, erro
 		return r, nil
 	})
 	if !errors.Is(err, fs.ErrNotExist) || a.Path == "" {
-		return i, arch.reason(err)
+		return i, arch.rootCause(err)
 	}
 	f, err := os.CreateTemp(s.tempDir, "slipway-image-*.tar")
 	if err != nil {
@@ -53,19 +53,19 @@ func (s images) Image(ctx context.Context, a assembly.Asset) (*image.Image, erro
 	defer os.Remove(f.Name())
 	defer f.Close()
 	if _, err := arch.reader.Copy(f, a.Path); err != nil {
-		return nil, arch.reason(err)
+		return nil, arch.rootCause(err)
 	}
 	return image.FromArchive(ctx, f.Name(), s.tempDir)
 }
 
 // fromLayers reads an image whose manifest and layers were uploaded separately, below the caller's prefix.
 func (s images) fromLayers(ctx context.Context, digest string) (*image.Image, error) {
-	from, ok := placeOf(s.source.from.Key)
+	from, ok := parseUploadKey(s.source.from.Key)
 	if !ok || from.who.Principal == "" {
 		return nil, errors.New("it is not under a caller's prefix")
 	}
 	open := func(ctx context.Context, digest string) (*upload.Object, error) {
-		d := s.source.desk
+		d := s.source.admitter
 		return upload.OpenObject(ctx, d.Bucket, d.Name, d.Account, upload.Ref{Key: LayerKey(from.who.Principal, digest)})
 	}
 	document := func(digest string) ([]byte, error) {

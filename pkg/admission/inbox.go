@@ -16,11 +16,11 @@ import (
 )
 
 // inbox builds the deploy request for an archive in an inbox, with the options from the archive's slipway.json.
-func (a *admitting) inbox(ctx context.Context) (run.Request, error) {
+func (a *uploadAdmission) inbox(ctx context.Context) (run.Request, error) {
 	if a.command != runlog.CommandDeploy {
-		return run.Request{}, refusal("an inbox is for deploys", "the run is a "+string(a.command), "")
+		return run.Request{}, rejection("an inbox is for deploys", "the run is a "+string(a.command), "")
 	}
-	arch, err := a.desk.open(ctx, upload.Ref{Key: a.ref.Key, Version: a.ref.Version})
+	arch, err := a.admitter.open(ctx, upload.Ref{Key: a.ref.Key, Version: a.ref.Version})
 	if err != nil {
 		return run.Request{}, err
 	}
@@ -29,7 +29,7 @@ func (a *admitting) inbox(ctx context.Context) (run.Request, error) {
 			return run.Request{}, err
 		}
 		arch.computed = true
-		if err := a.desk.storeIndex(ctx, a.runID, arch); err != nil {
+		if err := a.admitter.storeIndex(ctx, a.runID, arch); err != nil {
 			return run.Request{}, err
 		}
 	}
@@ -42,14 +42,14 @@ func (a *admitting) inbox(ctx context.Context) (run.Request, error) {
 		return run.Request{}, err
 	}
 	if o.Commit != "" && audit.Commit(o.Commit) == "" {
-		return run.Request{}, refusal(upload.OptionsFile+" in the upload can't be read", "its commit is not a valid git commit", "Use the output of `git rev-parse HEAD`.")
+		return run.Request{}, rejection(upload.OptionsFile+" in the upload can't be read", "its commit is not a valid git commit", "Use the output of `git rev-parse HEAD`.")
 	}
 	stacks, _, err := assembly.Select(asm, o.Stacks, assembly.SelectOptions{All: len(o.Stacks) == 0, Exclusively: o.Exclusively})
 	if err != nil {
 		return run.Request{}, err
 	}
 	sub := run.Submission{Command: runlog.CommandDeploy, Options: o.Options, Caller: a.caller(""), Parameters: o.Parameters, Commit: o.Commit}
-	a.record("", sub)
+	a.startAudit("", sub)
 	if err := rejectPlaintextSecrets(stacks, o.Parameters); err != nil {
 		return run.Request{}, err
 	}
@@ -94,19 +94,19 @@ func (a *archive) options() (Options, error) {
 	}
 	body, err := fs.ReadFile(a.reader.FS(), upload.OptionsFile)
 	if err != nil {
-		return o, a.reason(err)
+		return o, a.rootCause(err)
 	}
-	if body, err = plain(body); err == nil {
-		err = strictly(body, &o)
+	if body, err = toStandardJSON(body); err == nil {
+		err = decodeStrict(body, &o)
 	}
 	if err != nil {
-		return o, refusal(upload.OptionsFile+" in the upload can't be read", err.Error(), "Correct it. docs/admission.md lists its fields.")
+		return o, rejection(upload.OptionsFile+" in the upload can't be read", err.Error(), "Correct it. docs/admission.md lists its fields.")
 	}
 	if !setsWaitForLock(body) {
 		o.Options.WaitForLock = run.MaxWaitForLock
 	}
 	if o.Version != submissionVersion {
-		return o, refusal(upload.OptionsFile+" in the upload can't be read", fmt.Sprintf("its version is %d, and this control plane reads version %d", o.Version, submissionVersion), "Set its version.")
+		return o, rejection(upload.OptionsFile+" in the upload can't be read", fmt.Sprintf("its version is %d, and this control plane reads version %d", o.Version, submissionVersion), "Set its version.")
 	}
 	return o, nil
 }

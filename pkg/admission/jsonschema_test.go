@@ -22,7 +22,7 @@ func TestJSONSchemas(t *testing.T) {
 
 	policy := shapes.Of(t, Policy{}, o)
 	policy.Required, policy.Properties["version"].Enum = []string{"version"}, []any{policyVersion}
-	for member, known := range map[string][]string{"commands": knownCommands(), "options": append(slices.Sorted(maps.Keys(guarded(Options{}.Options))), "*")} {
+	for member, known := range map[string][]string{"commands": knownCommands(), "options": append(slices.Sorted(maps.Keys(guardedOptions(Options{}.Options))), "*")} {
 		item := policy.Properties["rules"].Items.Properties[member].Items
 		for _, name := range known {
 			item.Enum = append(item.Enum, name)
@@ -43,7 +43,7 @@ func TestJSONSchemas(t *testing.T) {
 		`{"rules": []}`: false, `{"version": 1, "rules": [{"stack": ["a"]}]}`: false,
 		`{"version": 1, "rules": [{"commands": ["dploy"]}]}`: false, `{"version": 1, "rules": [{"options": ["all"]}]}`: false,
 	})
-	shapes.Agree(t, "inbox-file", func(b []byte) error { return strictly(b, &Options{}) }, map[string]bool{
+	shapes.Agree(t, "inbox-file", func(b []byte) error { return decodeStrict(b, &Options{}) }, map[string]bool{
 		documented("exclusively"): true, `{"version": 1}`: true,
 		`{"version": 1, "options": {"rollback": false}}`: false, `{"version": 1, "stacks": "a"}`: false,
 	})

@@ -130,9 +130,9 @@ func knownCommands() []string {
 	return known
 }
 
-// guarded returns a map with an entry for each dangerous option, meaning an option that a rule must allow explicitly. The entry is true if
+// guardedOptions returns a map with an entry for each dangerous option, meaning an option that a rule must allow explicitly. The entry is true if
 // the option is set in o.
-func guarded(o run.Options) map[string]bool {
+func guardedOptions(o run.Options) map[string]bool {
 	return map[string]bool{
 		"forceStatefulRecreation": o.ForceStatefulRecreation,
 		"replace":                 o.Replace,
@@ -178,9 +178,9 @@ func ReadPolicy(ctx context.Context, objects objectstore.Store) (Policy, error) 
 // may have intended the field as a restriction.
 func ParsePolicy(b []byte) (Policy, error) {
 	var p Policy
-	text, err := plain(b)
+	text, err := toStandardJSON(b)
 	if err == nil {
-		err = strictly(text, &p)
+		err = decodeStrict(text, &p)
 	}
 	if err != nil {
 		return Policy{}, fmt.Errorf("it is not a policy: %w", err)
@@ -217,7 +217,7 @@ func (r Rule) check() error {
 			return fmt.Errorf("there is no command %q", c)
 		}
 	}
-	known := guarded(run.Options{})
+	known := guardedOptions(run.Options{})
 	for _, o := range r.Options {
 		if _, ok := known[o]; !ok && o != "*" {
 			return fmt.Errorf("there is no option %q to allow", o)

@@ -146,12 +146,12 @@ func TestParsePolicyRefuses(t *testing.T) {
 	}
 }
 
-func TestPlaceOf(t *testing.T) {
+func TestParseUploadKey(t *testing.T) {
 	for key, want := range map[string]string{
 		"uploads/AROAX:me/submissions/x.json": "AROAX:me", "inbox/web/app.zip": "inbox/web", "inbox/web/a/b.zip": "inbox/web",
 		"uploads/x": "", "uploads//x": "", "inbox/app.zip": "", "inbox//app.zip": "", "other/x/y": "", "": "", "uploads/me/": "",
 	} {
-		p, ok := placeOf(key)
+		p, ok := parseUploadKey(key)
 		if ok != (want != "") || ok && p.who.String() != want {
 			t.Errorf("%q is the place of %q, %v", key, p.who, ok)
 		}

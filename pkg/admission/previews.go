@@ -29,7 +29,7 @@ type Previews struct {
 func (p *Previews) check() error {
 	switch {
 	case p == nil:
-	case p.life() < time.Second || p.life() > stackgroup.MaxLife:
+	case p.maxTTL() < time.Second || p.maxTTL() > stackgroup.MaxLife:
 		return fmt.Errorf(`previews: "maxLife" is %q, and must be a duration from 1s to 365d`, p.MaxLife)
 	case p.MaxCount < 1:
 		return errors.New(`previews: "maxCount" must be at least 1`)
@@ -37,8 +37,8 @@ func (p *Previews) check() error {
 	return nil
 }
 
-// life parses the MaxLife field as a duration. It returns 0 if the value is invalid.
-func (p *Previews) life() time.Duration {
+// maxTTL parses the MaxLife field as a duration. It returns 0 if the value is invalid.
+func (p *Previews) maxTTL() time.Duration {
 	life, _ := userfile.ParseDuration(p.MaxLife)
 	return life
 }
@@ -53,7 +53,7 @@ func (a Ask) previewConditions() []condition {
 		long := "a preview that expires after " + group.Life().String()
 		return []condition{
 			{func(r Rule) bool { return r.Previews != nil }, "it does not allow previews", none + "previews"},
-			{func(r Rule) bool { return r.Previews != nil && group.Life() <= r.Previews.life() }, "it does not allow " + long, none + long},
+			{func(r Rule) bool { return r.Previews != nil && group.Life() <= r.Previews.maxTTL() }, "it does not allow " + long, none + long},
 		}
 	case group.Preview && a.Command == runlog.CommandDestroy, !Changes(a.Command):
 		return nil
@@ -64,22 +64,22 @@ func (a Ask) previewConditions() []condition {
 // admitGroup checks the side effects of a deploy against the policy. For each stack that the deploy prunes (removes from its group), a rule
 // must allow destroying that stack. A deploy also extends the lifetime of all stacks in its preview, so the caller needs a rule for each of
 // those stacks.
-func (a *admitting) admitGroup(ctx context.Context, req *run.Request) error {
+func (a *uploadAdmission) admitGroup(ctx context.Context, req *run.Request) error {
 	group := req.Options.Group
 	if group.Name == "" || !(run.Submission{Command: req.Command, Of: req.Of}).Deploys() {
 		return nil
 	}
-	deploy := Ask{Who: a.place.who, Command: req.Command, Of: req.Of, Options: req.Options, Role: req.RoleAsked, Own: a.desk.Account}
+	deploy := Ask{Who: a.uploadKey.who, Command: req.Command, Of: req.Of, Options: req.Options, Role: req.RoleAsked, Own: a.admitter.Account}
 	var refused diag.Diagnostics
 	for i := range req.Stacks {
 		s := &req.Stacks[i]
-		rule, no := a.policy.ruleFor(deploy.about(*s))
+		rule, no := a.policy.ruleFor(deploy.forStack(*s))
 		switch {
 		case no != nil:
 			refused = append(refused, *no)
 		case s.Part.Pruned:
-			s.Role = rule.role(deploy.about(*s)).assumedBy(deploy.Who)
-			s.Approval = rule.Approval.demand()
+			s.Role = rule.role(deploy.forStack(*s)).assumedBy(deploy.Who)
+			s.Approval = rule.Approval.toRequest()
 		case group.Preview:
 			s.Part.Limit = &stackgroup.Limit{Stacks: rule.Stacks, Accounts: rule.Accounts, Max: rule.Previews.MaxCount}
 			if len(rule.Accounts) == 0 {
@@ -93,20 +93,20 @@ func (a *admitting) admitGroup(ctx context.Context, req *run.Request) error {
 	if refused != nil || !group.Preview {
 		return refused.Err()
 	}
-	e := a.desk.Engine
+	e := a.admitter.Engine
 	all, err := stackgroup.Index{Objects: e.Objects, States: stackstate.New(e.States, e.Log)}.Read(ctx)
 	for _, member := range all[group.Name].Stacks {
 		extend := Ask{Who: deploy.Who, Command: req.Command, Of: req.Of, Stack: member.StackRef, Options: run.Options{Group: group}, Own: deploy.Own}
 		if _, no := a.policy.ruleFor(extend); no != nil {
-			return refusal("the name "+group.Name+" is taken", "its group has a stack for which your rules don't allow this preview", "Choose another name.")
+			return rejection("the name "+group.Name+" is taken", "its group has a stack for which your rules don't allow this preview", "Choose another name.")
 		}
 	}
 	return err
 }
 
-// about returns a copy of the request that applies to the given stack. If the deploy prunes (removes) that stack, the copy's command is
+// forStack returns a copy of the request that applies to the given stack. If the deploy prunes (removes) that stack, the copy's command is
 // "destroy".
-func (a Ask) about(s run.StackRequest) Ask {
+func (a Ask) forStack(s run.StackRequest) Ask {
 	a.Stack = s.StackRef
 	switch {
 	case !s.Part.Pruned:

@@ -29,5 +29,5 @@ func (p *Publisher) PublishUpload(ctx context.Context, req run.Request, a assemb
 		to.Images = &image.Publisher{Registry: p.Registry, Source: images{source: from, tempDir: p.TempDir}}
 	}
 	out, err := to.Publish(ctx, a, env)
-	return out, asRefusal(err)
+	return out, asRejection(err)
 }

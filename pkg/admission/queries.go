@@ -58,18 +58,18 @@ func (d *Desk) Answer(ctx context.Context, runID string, command runlog.Command,
 }
 
 // query reads the admission policy and the uploaded submission for a command that the Desk handles itself, such as a cancellation.
-func (d *Desk) query(ctx context.Context, runID string, command runlog.Command, ref run.UploadRef) (*admitting, Submission, error) {
-	p, ok := placeOf(ref.Key)
+func (d *Desk) query(ctx context.Context, runID string, command runlog.Command, ref run.UploadRef) (*uploadAdmission, Submission, error) {
+	p, ok := parseUploadKey(ref.Key)
 	if !ok || p.who.Principal == "" {
-		return nil, Submission{}, refusal("the upload can't "+string(command)+" a run", "it is not under a caller's prefix", "")
+		return nil, Submission{}, rejection("the upload can't "+string(command)+" a run", "it is not under a caller's prefix", "")
 	}
 	policy, err := ReadPolicy(ctx, d.Engine.Objects)
 	if err != nil {
 		return nil, Submission{}, err
 	}
-	a := &admitting{desk: d, policy: policy, ref: ref, place: p, runID: runID, command: command}
+	a := &uploadAdmission{admitter: d, policy: policy, ref: ref, uploadKey: p, runID: runID, command: command}
 	sub, err := a.read(ctx)
-	return a, sub, asRefusal(err)
+	return a, sub, asRejection(err)
 }
 
 // requestOf returns the request of the run that a submission refers to. If there is no such run, it returns the given error.
@@ -90,13 +90,13 @@ func (d *Desk) Cancellation(ctx context.Context, runID string, ref run.UploadRef
 	if err != nil {
 		return "", "", err
 	}
-	unknown := refusal("there is no run "+clip(sub.Run)+" that you may cancel", "the run does not exist, or your rules do not allow it", "`slipway runs list` shows the runs.")
+	unknown := rejection("there is no run "+clip(sub.Run)+" that you may cancel", "the run does not exist, or your rules do not allow it", "`slipway runs list` shows the runs.")
 	of, err := d.requestOf(ctx, sub, unknown)
 	if err != nil {
 		return "", "", err
 	}
 	for _, s := range of.Stacks {
-		ask := Ask{Who: a.place.who, Command: runlog.CommandCancel, Of: of.Command, Stack: s.StackRef, Own: d.Account}
+		ask := Ask{Who: a.uploadKey.who, Command: runlog.CommandCancel, Of: of.Command, Stack: s.StackRef, Own: d.Account}
 		if _, no := a.policy.Decide(ask); no != nil {
 			return "", "", unknown
 		}
@@ -106,14 +106,14 @@ func (d *Desk) Cancellation(ctx context.Context, runID string, ref run.UploadRef
 
 // listStacks describes the deployed stacks for which the caller has a rule. The entries contain only names and counts, and no property or
 // output values.
-func (a *admitting) listStacks(ctx context.Context) ([]stacklist.Entry, error) {
-	states := stackstate.New(a.desk.Engine.States, a.desk.Engine.Log)
+func (a *uploadAdmission) listStacks(ctx context.Context) ([]stacklist.Entry, error) {
+	states := stackstate.New(a.admitter.Engine.States, a.admitter.Engine.Log)
 	all, err := states.List(ctx)
 	if err != nil {
 		return nil, err
 	}
 	return stacklist.Describe(ctx, states, slices.DeleteFunc(all, func(at runlog.StateAddress) bool {
 		outermost := at.Named(state.OutermostStack(at.Name)).StackRef
-		return !a.policy.covers(Ask{Who: a.place.who, Stack: outermost, Own: a.desk.Account})
+		return !a.policy.covers(Ask{Who: a.uploadKey.who, Stack: outermost, Own: a.admitter.Account})
 	}))
 }

@@ -34,22 +34,22 @@ func whyInvalid(s runlog.StackRef) string {
 	return ""
 }
 
-func refusal(summary, detail, next string) diag.Diagnostics {
+func rejection(summary, detail, next string) diag.Diagnostics {
 	next = cmp.Or(next, "Run the command again, with the release of Slipway that the control plane has.")
 	return diag.Diagnostics{{Severity: diag.Error, Summary: summary, Detail: detail, Next: next}}
 }
 
-// asRefusal converts an error that the upload caused into diagnostics. It returns service errors unchanged.
-func asRefusal(err error) error {
+// asRejection converts an error that the upload caused into diagnostics. It returns service errors unchanged.
+func asRejection(err error) error {
 	var no *upload.Refusal
 	var diags diag.Diagnostics
 	switch {
 	case errors.As(err, &diags):
 		return diags
 	case errors.As(err, &no):
-		return refusal("the upload is refused", strings.TrimPrefix(no.Error(), "the upload is refused: "), "Create the archive again from a cdk.out that the app has synthesized.")
+		return rejection("the upload is refused", strings.TrimPrefix(no.Error(), "the upload is refused: "), "Create the archive again from a cdk.out that the app has synthesized.")
 	case errors.Is(err, upload.ErrNoUpload):
-		return refusal("the upload is gone", err.Error(), "Upload it again: uploads are kept for a limited time.")
+		return rejection("the upload is gone", err.Error(), "Upload it again: uploads are kept for a limited time.")
 	}
 	return err
 }

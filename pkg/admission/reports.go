@@ -67,7 +67,7 @@ func (r *Reports) Finished(ctx context.Context, req run.Request, report request.
 }
 
 func (r *Reports) write(ctx context.Context, req run.Request, report Report) error {
-	p, ok := placeOf(req.From)
+	p, ok := parseUploadKey(req.From)
 	if !ok || p.who.Principal == "" {
 		return nil
 	}

@@ -21,18 +21,18 @@ const maxComment = 1000
 
 // review stores an approver's decision, if the submission contains one. It returns the approval request, filtered to the stacks and plans
 // that this approver may review.
-func (a *admitting) review(ctx context.Context, sub Submission) (approval.Request, error) {
-	engine := a.desk.Engine
+func (a *uploadAdmission) review(ctx context.Context, sub Submission) (approval.Request, error) {
+	engine := a.admitter.Engine
 	decision := *cmp.Or(sub.Decision, &approval.Decision{})
 	if !slices.Contains([]string{"", approval.Approve, approval.Reject}, decision.Verdict) {
-		return approval.Request{}, refusal("the submission can't be read", "its verdict is neither approve nor reject", "")
+		return approval.Request{}, rejection("the submission can't be read", "its verdict is neither approve nor reject", "")
 	}
 	if len(decision.Comment) > maxComment {
-		return approval.Request{}, refusal("the comment is too long", fmt.Sprintf("the limit is %d bytes", maxComment), "Shorten it.")
+		return approval.Request{}, rejection("the comment is too long", fmt.Sprintf("the limit is %d bytes", maxComment), "Shorten it.")
 	}
-	notWaiting := refusal("run "+clip(sub.Run)+" is not waiting for approval", "it does not exist, needs none, has been decided, or has ended",
+	notWaiting := rejection("run "+clip(sub.Run)+" is not waiting for approval", "it does not exist, needs none, has been decided, or has ended",
 		"`slipway runs list` shows the runs that wait.")
-	req, err := a.desk.requestOf(ctx, sub, notWaiting)
+	req, err := a.admitter.requestOf(ctx, sub, notWaiting)
 	if err == nil && req.Root != "" { // this is a child run, so check the policy against the top-level run that the caller submitted
 		req, err = engine.Request(ctx, req.Root)
 	}
@@ -49,7 +49,7 @@ func (a *admitting) review(ctx context.Context, sub Submission) (approval.Reques
 			return nil, err
 		}
 		review := runlog.Review{
-			Approved: decision.Verdict == approval.Approve, Principal: a.place.who.Principal, Name: clip(sub.Caller),
+			Approved: decision.Verdict == approval.Approve, Principal: a.uploadKey.who.Principal, Name: clip(sub.Caller),
 			At: engine.Clock.Now().UTC(), Comment: state.Printable(decision.Comment),
 			Stacks: slices.DeleteFunc(asked.Unreviewed(), func(s runlog.StackRef) bool { return !slices.Contains(mine, s) }),
 		}
@@ -60,12 +60,12 @@ func (a *admitting) review(ctx context.Context, sub Submission) (approval.Reques
 		case h.Result != "" || !asked.Pending(review.At):
 			return nil, notWaiting
 		case len(review.Stacks) == 0:
-			return nil, refusal("the stacks that you may review have been approved", "run "+sub.Run+" waits for the approvers of its other stacks",
+			return nil, rejection("the stacks that you may review have been approved", "run "+sub.Run+" waits for the approvers of its other stacks",
 				"`slipway runs show "+sub.Run+"` shows who has approved it.")
 		case decision.Verdict == "":
 			return nil, nil
 		case review.Approved && decision.Digest != "" && decision.Digest != digestOf(sub.Run, mine):
-			return nil, refusal("the approval is not for the plan that you would approve now", "the admission policy has changed which stacks you may review",
+			return nil, rejection("the approval is not for the plan that you would approve now", "the admission policy has changed which stacks you may review",
 				"Read the plan again, and then decide.")
 		}
 		return []runlog.Review{review}, nil
@@ -92,12 +92,12 @@ func digestOf(runID string, stacks []runlog.StackRef) string {
 
 // reviewable returns the stacks that the caller may review. It uses the current policy, so that an approver who has been removed from the
 // policy can't approve runs that were already waiting.
-func (a *admitting) reviewable(req run.Request, asked approval.Request) (mine []runlog.StackRef, err error) {
-	from, _ := placeOf(req.From) // an invalid key matches no rule
-	me := a.place.who.Principal
+func (a *uploadAdmission) reviewable(req run.Request, asked approval.Request) (mine []runlog.StackRef, err error) {
+	from, _ := parseUploadKey(req.From) // an invalid key matches no rule
+	me := a.uploadKey.who.Principal
 	why := "it needs no approval"
 	for _, s := range asked.Stacks {
-		ask := Ask{Who: from.who, Command: req.Command, Stack: s, Options: req.Options, Role: req.RoleAsked, Own: a.desk.Account}
+		ask := Ask{Who: from.who, Command: req.Command, Stack: s, Options: req.Options, Role: req.RoleAsked, Own: a.admitter.Account}
 		if slices.ContainsFunc(req.Stacks, func(other run.StackRequest) bool { return other.StackRef == s && other.Part.Pruned }) {
 			ask.Command = runlog.CommandDestroy
 		}
@@ -116,7 +116,7 @@ func (a *admitting) reviewable(req run.Request, asked approval.Request) (mine []
 	// The report of a task, such as a state command, can't be split by stack. Its reviewer must therefore be allowed to review all of the
 	// stacks.
 	if len(mine) == 0 || len(asked.Task.Body) > 0 && len(mine) < len(asked.Stacks) {
-		return nil, refusal("you may not review run "+req.RunID, why, "Ask an approver whom the admission policy names.")
+		return nil, rejection("you may not review run "+req.RunID, why, "Ask an approver whom the admission policy names.")
 	}
 	return mine, nil
 }

@@ -10,15 +10,15 @@ import (
 )
 
 // viewStacks responds to a query from the console. The response contains only data that the caller's rules allow it to see.
-func (a *admitting) viewStacks(ctx context.Context, q stackview.Query) (stackview.Response, error) {
-	e := a.desk.Engine
+func (a *uploadAdmission) viewStacks(ctx context.Context, q stackview.Query) (stackview.Response, error) {
+	e := a.admitter.Engine
 	return stackview.Reader{States: e.States, Log: e.Log, Objects: e.Objects, Plans: e.PlanViews, Access: a.rights}.Read(ctx, q)
 }
 
 // rights returns the caller's access to a stack. The caller can see the stack if any of the caller's rules covers it. The caller can also
 // read the values in the stack's state if the policy allows the caller to run `slipway state pull`.
-func (a *admitting) rights(stack runlog.StackRef) stackview.Rights {
-	ask := Ask{Who: a.place.who, Command: tasks.StatePull, Stack: stack, Own: a.desk.Account}
+func (a *uploadAdmission) rights(stack runlog.StackRef) stackview.Rights {
+	ask := Ask{Who: a.uploadKey.who, Command: tasks.StatePull, Stack: stack, Own: a.admitter.Account}
 	rights := stackview.Rights{Names: a.policy.covers(ask)}
 	if rights.Names {
 		_, no := a.policy.Decide(ask)

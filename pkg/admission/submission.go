@@ -138,26 +138,26 @@ type Options struct {
 	Commit string `json:"commit,omitempty"`
 }
 
-// strictly decodes one JSON document. It rejects unknown fields, so that an older control plane does not silently ignore a new option.
-func strictly(b []byte, into any) error { return input.DecodeKnown(b, into) }
+// decodeStrict decodes one JSON document. It rejects unknown fields, so that an older control plane does not silently ignore a new option.
+func decodeStrict(b []byte, into any) error { return input.DecodeKnown(b, into) }
 
-// plain checks the size of a hand-written document and converts it to standard JSON.
-func plain(b []byte) ([]byte, error) {
+// toStandardJSON checks the size of a hand-written document and converts it to standard JSON.
+func toStandardJSON(b []byte) ([]byte, error) {
 	if err := input.Size(int64(len(b)), limits.Settings); err != nil {
 		return nil, err
 	}
 	return input.JSON(b)
 }
 
-// place is the parsed S3 key of an upload.
-type place struct {
+// parsedKey is the parsed S3 key of an upload.
+type parsedKey struct {
 	who Who
 	// rest is the part of the key that follows the caller's prefix.
 	rest string
 }
 
-// placeOf parses the S3 key of an upload. ok is false if the key is not below the prefix of a caller or an inbox.
-func placeOf(key string) (p place, ok bool) {
+// parseUploadKey parses the S3 key of an upload. ok is false if the key is not below the prefix of a caller or an inbox.
+func parseUploadKey(key string) (p parsedKey, ok bool) {
 	kind := ""
 	in := false
 	if kind, in = strings.CutPrefix(key, layout.UploadsPrefix); in {
@@ -168,5 +168,5 @@ func placeOf(key string) (p place, ok bool) {
 		p.who.Inbox, p.rest, ok = strings.Cut(kind, "/")
 		return p, ok && p.who.Inbox != "" && p.rest != ""
 	}
-	return place{}, false
+	return parsedKey{}, false
 }

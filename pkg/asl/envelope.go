@@ -8,9 +8,9 @@ import (
 	"strconv"
 )
 
-// enveloped adds the HTTP headers and the request ID to a service's response, as Step Functions does. This metadata counts towards the
+// addResponseMetadata adds the HTTP headers and the request ID to a service's response, as Step Functions does. This metadata counts towards the
 // size of a task's result. The length parameter is the size of the response body.
-func (v *visit) enveloped(response map[string]any, length int, headers map[string]string) map[string]any {
+func (v *visit) addResponseMetadata(response map[string]any, length int, headers map[string]string) map[string]any {
 	id := v.requestID()
 	one := map[string]any{}
 	all := map[string]any{}

@@ -16,7 +16,7 @@ import (
 )
 
 // IAM is eventually consistent, so tasks that use a new role can fail with this error for the first few minutes.
-const notYet = "The principal states.amazonaws.com is not authorized to assume the provided role."
+const roleNotPropagatedMessage = "The principal states.amazonaws.com is not authorized to assume the provided role."
 
 // planner is a fake planner function whose response depends on the requested action. Before the time in its "until" field, it fails with
 // the error in its "name" field.
@@ -27,9 +27,9 @@ type planner struct {
 	fail   func() error // if set, supplies the error instead of the name field
 	until  time.Duration
 
-	mu      sync.Mutex
-	calls   map[string]int
-	answers map[string][]string
+	mu        sync.Mutex
+	calls     map[string]int
+	responses map[string][]string
 }
 
 func (p *planner) Invoke(_ context.Context, _ string, payload []byte) ([]byte, error) {
@@ -44,13 +44,13 @@ func (p *planner) Invoke(_ context.Context, _ string, payload []byte) ([]byte, e
 		if p.fail != nil {
 			return nil, p.fail()
 		}
-		return nil, &asl.FunctionError{Type: p.name, Message: notYet}
+		return nil, &asl.FunctionError{Type: p.name, Message: roleNotPropagatedMessage}
 	}
-	if len(p.answers[in.Action]) == 0 {
+	if len(p.responses[in.Action]) == 0 {
 		return []byte(`{}`), nil
 	}
-	answer := p.answers[in.Action][0]
-	p.answers[in.Action] = p.answers[in.Action][1:]
+	answer := p.responses[in.Action][0]
+	p.responses[in.Action] = p.responses[in.Action][1:]
 	return []byte(answer), nil
 }
 
@@ -61,22 +61,22 @@ func (p *planner) counts() map[string]int {
 	return maps.Clone(p.calls)
 }
 
-// refusingStore fails the first attempts to create the execution with a given name. The "times" field is the number of failures, and
+// failingCreateStore fails the first attempts to create the execution with a given name. The "times" field is the number of failures, and
 // "code" is their error code.
-type refusingStore struct {
+type failingCreateStore struct {
 	asl.Store
 	execution, code string
 
-	mu    sync.Mutex
-	times int
-	asked int
+	mu       sync.Mutex
+	times    int
+	attempts int
 }
 
-func (s *refusingStore) Create(ctx context.Context, x asl.Execution, first []asl.Event) (asl.Execution, bool, error) {
+func (s *failingCreateStore) Create(ctx context.Context, x asl.Execution, first []asl.Event) (asl.Execution, bool, error) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	if x.Name == s.execution {
-		if s.asked++; s.asked <= s.times {
+		if s.attempts++; s.attempts <= s.times {
 			return asl.Execution{}, false, &asl.APIError{Code: s.code, Message: "Rate exceeded"}
 		}
 	}
@@ -84,7 +84,7 @@ func (s *refusingStore) Create(ctx context.Context, x asl.Execution, first []asl
 }
 
 // runShipped executes Slipway's real "run" state machine with the given fake planner and store.
-func runShipped(t *testing.T, p *planner, s *refusingStore, input string) asl.Execution {
+func runShipped(t *testing.T, p *planner, s *failingCreateStore, input string) asl.Execution {
 	t.Helper()
 	machines := map[string]*asl.Machine{}
 	for arn, definition := range map[string][]byte{runARN: statemachine.Run, settleARN: statemachine.Settle} {
@@ -117,7 +117,7 @@ func TestARunRetriesWhileItsNewRolePropagates(t *testing.T) {
 		{"the end", `{"runId":"r-1"}`, "close", 20 * time.Second},
 	} {
 		for _, name := range []string{"States.TaskFailed", "Lambda.AWSLambdaException"} {
-			p := &planner{action: test.action, name: name, until: test.until, answers: map[string][]string{
+			p := &planner{action: test.action, name: name, until: test.until, responses: map[string][]string{
 				"admit": {`{"kind":"OPEN","runId":"r-1"}`}, "open": {next}, "next": {done}, "close": {`{"result":"SUCCEEDED"}`},
 			}}
 			if x := runShipped(t, p, nil, test.input); summary(x) != finished {
@@ -151,21 +151,21 @@ func TestAnExecutionThatCannotBeStartedYetIsStartedAgain(t *testing.T) {
 	child := []string{wave(1, `{"kind":"stack","op":"o-1","execution":"x-2","childRun":"r-2"}`), `{"kind":"REFUSED","runId":"r-2"}`}
 	for name, open := range map[string][]string{"a successor": successor, "a stack's run": child} {
 		for _, code := range []string{"AWSStepFunctions", "ExecutionLimitExceeded"} {
-			p := &planner{answers: map[string][]string{"open": open, "next": {done}, "close": {`{"result":"SUCCEEDED"}`}}}
-			s := &refusingStore{execution: "x-2", code: code, times: 5}
-			if x := runShipped(t, p, s, `{"runId":"r-1"}`); summary(x) != finished || s.asked != 6 || p.counts()["unstarted"] > 0 {
-				t.Errorf("%s, %s: %s after %d starts, %v", name, code, summary(x), s.asked, p.counts())
+			p := &planner{responses: map[string][]string{"open": open, "next": {done}, "close": {`{"result":"SUCCEEDED"}`}}}
+			s := &failingCreateStore{execution: "x-2", code: code, times: 5}
+			if x := runShipped(t, p, s, `{"runId":"r-1"}`); summary(x) != finished || s.attempts != 6 || p.counts()["unstarted"] > 0 {
+				t.Errorf("%s, %s: %s after %d starts, %v", name, code, summary(x), s.attempts, p.counts())
 			}
 		}
 	}
 }
 
 func TestAPermanentStartErrorIsReportedImmediately(t *testing.T) {
-	p := &planner{answers: map[string][]string{
+	p := &planner{responses: map[string][]string{
 		"open": {wave(1, `{"kind":"stack","op":"o-1","execution":"x-2","childRun":"r-2"}`)}, "next": {done}, "close": {`{"result":"FAILED"}`},
 	}}
-	s := &refusingStore{execution: "x-2", code: "StateMachineDeleting", times: 99}
-	if x := runShipped(t, p, s, `{"runId":"r-1"}`); !strings.HasPrefix(summary(x), "FAILED Slipway.RunFailed") || s.asked != 1 || p.counts()["unstarted"] != 1 {
-		t.Errorf("%s after %d starts, %v", summary(x), s.asked, p.counts())
+	s := &failingCreateStore{execution: "x-2", code: "StateMachineDeleting", times: 99}
+	if x := runShipped(t, p, s, `{"runId":"r-1"}`); !strings.HasPrefix(summary(x), "FAILED Slipway.RunFailed") || s.attempts != 1 || p.counts()["unstarted"] != 1 {
+		t.Errorf("%s after %d starts, %v", summary(x), s.attempts, p.counts())
 	}
 }

@@ -43,7 +43,7 @@ func (v *visit) invoke(arguments map[string]any) (any, error) {
 		}
 	}
 	if !a.late {
-		return v.invoked(function, a)
+		return v.invokeResult(function, a)
 	}
 	if e.base.Err() != nil {
 		return nil, ErrClosed
@@ -70,8 +70,8 @@ func invokeSafely(ctx context.Context, f Functions, function string, payload []b
 	return response{payload: out, err: err}
 }
 
-// invoked converts a function's response to the result of lambda:invoke.
-func (v *visit) invoked(function string, a response) (any, error) {
+// invokeResult converts a function's response to the result of lambda:invoke.
+func (v *visit) invokeResult(function string, a response) (any, error) {
 	if a.err != nil {
 		return nil, functionFailure(function, a.err)
 	}
@@ -83,7 +83,7 @@ func (v *visit) invoked(function string, a response) (any, error) {
 		}
 	}
 	const version = "$LATEST"
-	return v.enveloped(map[string]any{"ExecutedVersion": version, "Payload": payload, "StatusCode": json.Number("200")}, len(a.payload), map[string]string{
+	return v.addResponseMetadata(map[string]any{"ExecutedVersion": version, "Payload": payload, "StatusCode": json.Number("200")}, len(a.payload), map[string]string{
 		"Content-Type": "application/json", "X-Amz-Executed-Version": version, "x-amzn-Remapped-Content-Length": "0", "X-Amzn-Trace-Id": v.traceID(),
 	}), nil
 }

@@ -52,7 +52,7 @@ type loader struct {
 	hasToken      bool // true while loading the Parameters of a task that waits for a task token
 }
 
-func (l *loader) refuse(state, format string, args ...any) {
+func (l *loader) addProblem(state, format string, args ...any) {
 	l.problems = append(l.problems, &DefinitionError{State: state, Reason: fmt.Sprintf(format, args...)})
 }
 
@@ -72,7 +72,7 @@ func (l *loader) substitute(field string, v any) any {
 				return "aws"
 			}
 			if !ok {
-				l.refuse("", "%s: placeholder %s has no substitution", field, match)
+				l.addProblem("", "%s: placeholder %s has no substitution", field, match)
 			}
 			return s
 		})
@@ -107,15 +107,15 @@ func (l *loader) scope(where string, o *object) scope {
 		return sc
 	}
 	if len(states) == 0 {
-		l.refuse(where, "States is empty")
+		l.addProblem(where, "States is empty")
 		return sc
 	}
 	for _, name := range slices.Sorted(maps.Keys(states)) {
 		if n := utf8.RuneCountInString(name); n == 0 || n > maxNameLength {
-			l.refuse(name, "the name of a state has 1 to %d characters", maxNameLength)
+			l.addProblem(name, "the name of a state has 1 to %d characters", maxNameLength)
 		}
 		if l.seen[name] {
-			l.refuse(name, "another state of the machine has the same name")
+			l.addProblem(name, "another state of the machine has the same name")
 		}
 		l.seen[name] = true
 		sc.states[name] = l.state(name, states[name])
@@ -128,7 +128,7 @@ func (l *loader) scope(where string, o *object) scope {
 // reachable.
 func (l *loader) connections(where string, sc scope) {
 	if sc.startAt != "" && sc.states[sc.startAt] == nil {
-		l.refuse(where, "StartAt names state %q, which does not exist", sc.startAt)
+		l.addProblem(where, "StartAt names state %q, which does not exist", sc.startAt)
 		return
 	}
 	reached := map[string]bool{}
@@ -146,18 +146,18 @@ func (l *loader) connections(where string, sc scope) {
 		}
 		for _, t := range s.targets() {
 			if t.name != "" && sc.states[t.name] == nil {
-				l.refuse(s.name, "%s names state %q, which does not exist", t.field, t.name)
+				l.addProblem(s.name, "%s names state %q, which does not exist", t.field, t.name)
 			}
 			queue = append(queue, t.name)
 		}
 	}
 	for _, name := range slices.Sorted(maps.Keys(sc.states)) {
 		if !reached[name] {
-			l.refuse(name, "no transition leads to this state")
+			l.addProblem(name, "no transition leads to this state")
 		}
 	}
 	if !ends {
-		l.refuse(where, "no state ends the machine")
+		l.addProblem(where, "no state ends the machine")
 	}
 }
 
@@ -183,16 +183,16 @@ func (s *state) targets() []target {
 // path parses a path. It rejects a path into the context object unless contextAllowed is set.
 func (l *loader) path(state, field, text string, contextAllowed bool) path {
 	if strings.HasPrefix(text, "States.") {
-		l.refuse(state, "%s calls an intrinsic function: %s is not supported", field, strings.SplitN(text, "(", 2)[0])
+		l.addProblem(state, "%s calls an intrinsic function: %s is not supported", field, strings.SplitN(text, "(", 2)[0])
 		return path{}
 	}
 	p, err := parsePath(text)
 	if err != nil {
-		l.refuse(state, "%s: %v", field, err)
+		l.addProblem(state, "%s: %v", field, err)
 		return path{}
 	}
 	if p.context && !contextAllowed {
-		l.refuse(state, "%s: path %q reads the context object, which is not supported here", field, text)
+		l.addProblem(state, "%s: path %q reads the context object, which is not supported here", field, text)
 		return path{}
 	}
 	l.contextPath(state, field, p)
@@ -223,9 +223,9 @@ func (l *loader) contextPath(state, field string, p path) {
 			continue
 		}
 		if strings.HasPrefix(provided, "Map.") && !l.inMap {
-			l.refuse(state, "%s: path %q has a value only inside a Map state", field, p.text)
+			l.addProblem(state, "%s: path %q has a value only inside a Map state", field, p.text)
 		}
 		return
 	}
-	l.refuse(state, "%s: path %q: the context object is supported as %s", field, p.text, strings.Join(contextFields, ", "))
+	l.addProblem(state, "%s: path %q: the context object is supported as %s", field, p.text, strings.Join(contextFields, ", "))
 }

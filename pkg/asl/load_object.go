@@ -21,7 +21,7 @@ type object struct {
 func (l *loader) object(state, what string, v any) *object {
 	fields, ok := v.(map[string]any)
 	if !ok {
-		l.refuse(state, "%s must be an object", cmp.Or(what, "it"))
+		l.addProblem(state, "%s must be an object", cmp.Or(what, "it"))
 	}
 	return &object{l: l, state: state, what: what, fields: fields, read: map[string]bool{}}
 }
@@ -46,7 +46,7 @@ func (o *object) get(name string) (any, bool) {
 func (o *object) done() {
 	for _, name := range slices.Sorted(maps.Keys(o.fields)) {
 		if !o.read[name] {
-			o.l.refuse(o.state, "field %s is not supported", o.field(name))
+			o.l.addProblem(o.state, "field %s is not supported", o.field(name))
 		}
 	}
 }
@@ -58,7 +58,7 @@ func (o *object) text(name string) string {
 	}
 	s, ok := v.(string)
 	if !ok {
-		o.l.refuse(o.state, "%s must be a string", o.field(name))
+		o.l.addProblem(o.state, "%s must be a string", o.field(name))
 	}
 	return s
 }
@@ -67,7 +67,7 @@ func (o *object) needText(name string) string {
 	s := o.text(name)
 	if s == "" {
 		if v, ok := o.fields[name]; !ok || v == "" {
-			o.l.refuse(o.state, "%s is missing", o.field(name))
+			o.l.addProblem(o.state, "%s is missing", o.field(name))
 		}
 	}
 	return s
@@ -76,12 +76,12 @@ func (o *object) needText(name string) string {
 func (o *object) needObject(name string) map[string]any {
 	v, ok := o.get(name)
 	if !ok {
-		o.l.refuse(o.state, "%s is missing", o.field(name))
+		o.l.addProblem(o.state, "%s is missing", o.field(name))
 		return nil
 	}
 	m, ok := v.(map[string]any)
 	if !ok {
-		o.l.refuse(o.state, "%s must be an object", o.field(name))
+		o.l.addProblem(o.state, "%s must be an object", o.field(name))
 	}
 	return m
 }
@@ -94,7 +94,7 @@ func (o *object) list(name string) []*object {
 	}
 	items, ok := v.([]any)
 	if !ok || len(items) == 0 {
-		o.l.refuse(o.state, "%s must be an array that is not empty", o.field(name))
+		o.l.addProblem(o.state, "%s must be an array that is not empty", o.field(name))
 		return nil
 	}
 	all := make([]*object, len(items))
@@ -114,7 +114,7 @@ func (o *object) texts(name string) []string {
 		}
 	}
 	if len(all) == 0 || len(all) != len(items) {
-		o.l.refuse(o.state, "%s must be an array of strings that is not empty", o.field(name))
+		o.l.addProblem(o.state, "%s must be an array of strings that is not empty", o.field(name))
 		return nil
 	}
 	return all
@@ -129,7 +129,7 @@ func (o *object) integer(name string, least, most int64) (int64, bool) {
 	n, _ := v.(json.Number)
 	i, err := n.Int64()
 	if err != nil || i < least || i > most {
-		o.l.refuse(o.state, "%s must be a whole number from %d to %d", o.field(name), least, most)
+		o.l.addProblem(o.state, "%s must be a whole number from %d to %d", o.field(name), least, most)
 		return 0, false
 	}
 	return i, true
@@ -153,7 +153,7 @@ func (o *object) readPath(name string, contextAllowed bool) *path {
 	}
 	s, ok := v.(string)
 	if !ok {
-		o.l.refuse(o.state, "%s must be a path or null", o.field(name))
+		o.l.addProblem(o.state, "%s must be a path or null", o.field(name))
 		return nil
 	}
 	p := o.l.path(o.state, o.field(name), s, contextAllowed)
@@ -165,7 +165,7 @@ func (o *object) resultPath() *path {
 	const name = "ResultPath"
 	p := o.readPath(name, false)
 	if p != nil && slices.ContainsFunc(p.steps, func(s step) bool { return s.isIndex }) {
-		o.l.refuse(o.state, "%s: path %q writes into an array, which is not supported", o.field(name), p.text)
+		o.l.addProblem(o.state, "%s: path %q writes into an array, which is not supported", o.field(name), p.text)
 	}
 	return p
 }
@@ -177,12 +177,12 @@ func (o *object) template(name string) *template {
 		return nil
 	}
 	if _, ok := v.(map[string]any); !ok {
-		o.l.refuse(o.state, "%s must be an object", o.field(name))
+		o.l.addProblem(o.state, "%s must be an object", o.field(name))
 		return nil
 	}
 	t, err := parseTemplate(v)
 	if err != nil {
-		o.l.refuse(o.state, "%s: %v", o.field(name), err)
+		o.l.addProblem(o.state, "%s: %v", o.field(name), err)
 		return nil
 	}
 	for _, p := range t.paths {

@@ -44,7 +44,7 @@ func (l *loader) state(name string, v any) *state {
 	case "":
 		return s
 	default:
-		l.refuse(name, "state type %s is not supported", s.kind)
+		l.addProblem(name, "state type %s is not supported", s.kind)
 		return s
 	}
 	o.done()
@@ -58,7 +58,7 @@ func (l *loader) textOrPath(s *state, o *object, field string) (string, *path) {
 		return text, nil
 	}
 	if o.has(field) {
-		l.refuse(s.name, "%s and %sPath exclude each other", field, field)
+		l.addProblem(s.name, "%s and %sPath exclude each other", field, field)
 	}
 	return "", new(l.path(s.name, field+"Path", o.text(field+"Path"), false))
 }
@@ -71,11 +71,11 @@ func (l *loader) transition(s *state, o *object) {
 	end, hasEnd := o.get("End")
 	switch {
 	case hasEnd && end != true:
-		l.refuse(s.name, "End must be true")
+		l.addProblem(s.name, "End must be true")
 	case hasEnd && o.has("Next"):
-		l.refuse(s.name, "Next and End exclude each other")
+		l.addProblem(s.name, "Next and End exclude each other")
 	case !hasEnd && s.next == "":
-		l.refuse(s.name, "Next or End is missing")
+		l.addProblem(s.name, "Next or End is missing")
 	}
 }
 
@@ -96,7 +96,7 @@ func (l *loader) task(s *state, o *object) {
 	if arn := o.needText("Resource"); arn != "" {
 		r, ok := resources[strings.TrimPrefix(arn, partitions.FindString(arn))]
 		if !ok {
-			l.refuse(s.name, "resource %s is not supported", arn)
+			l.addProblem(s.name, "resource %s is not supported", arn)
 		}
 		s.resource = r
 	}
@@ -106,7 +106,7 @@ func (l *loader) task(s *state, o *object) {
 	if parameters, ok := o.fields["Parameters"].(map[string]any); ok {
 		l.taskParameters(s, parameters)
 	} else if !o.has("Parameters") {
-		l.refuse(s.name, "Parameters is missing")
+		l.addProblem(s.name, "Parameters is missing")
 	}
 	s.resultSelector = o.template("ResultSelector")
 	s.resultPath = o.resultPath()
@@ -115,7 +115,7 @@ func (l *loader) task(s *state, o *object) {
 		p := l.path(s.name, "TimeoutSecondsPath", o.text("TimeoutSecondsPath"), false)
 		s.timeoutPath = &p
 		if s.timeout != 0 {
-			l.refuse(s.name, "TimeoutSeconds and TimeoutSecondsPath exclude each other")
+			l.addProblem(s.name, "TimeoutSeconds and TimeoutSecondsPath exclude each other")
 		}
 	}
 	l.errorHandlers(s, o)
@@ -130,12 +130,12 @@ func (l *loader) taskParameters(s *state, parameters map[string]any) {
 		name := strings.TrimSuffix(key, ".$")
 		given[name] = true
 		if _, ok := s.resource.fields[name]; !ok {
-			l.refuse(s.name, "field Parameters.%s is not supported for %s:%s", key, s.resource.service, s.resource.action)
+			l.addProblem(s.name, "field Parameters.%s is not supported for %s:%s", key, s.resource.service, s.resource.action)
 		}
 	}
 	for _, name := range slices.Sorted(maps.Keys(s.resource.fields)) {
 		if s.resource.fields[name] && !given[name] {
-			l.refuse(s.name, "Parameters.%s is missing", name)
+			l.addProblem(s.name, "Parameters.%s is missing", name)
 		}
 	}
 }
@@ -160,14 +160,14 @@ func (l *loader) mapState(s *state, o *object) {
 	s.itemSelector = o.template("ItemSelector")
 	processor, ok := o.get("ItemProcessor")
 	if !ok {
-		l.refuse(s.name, "ItemProcessor is missing")
+		l.addProblem(s.name, "ItemProcessor is missing")
 		return
 	}
 	p := l.object(s.name, "ItemProcessor", processor)
 	if config, ok := p.get("ProcessorConfig"); ok {
 		c := l.object(s.name, "ItemProcessor.ProcessorConfig", config)
 		if mode := c.text("Mode"); mode != "INLINE" && c.fields != nil {
-			l.refuse(s.name, "ItemProcessor.ProcessorConfig.Mode must be INLINE")
+			l.addProblem(s.name, "ItemProcessor.ProcessorConfig.Mode must be INLINE")
 		}
 		c.done()
 	}
@@ -181,7 +181,7 @@ func (l *loader) wait(s *state, o *object) {
 	switch {
 	case o.has("Seconds") == o.has("SecondsPath"):
 		if !o.has("Timestamp") && !o.has("TimestampPath") {
-			l.refuse(s.name, "a Wait state has either Seconds or SecondsPath")
+			l.addProblem(s.name, "a Wait state has either Seconds or SecondsPath")
 		}
 		o.get("Seconds")
 		o.get("SecondsPath")
@@ -204,7 +204,7 @@ func (l *loader) choiceState(s *state, o *object) {
 	s.inputPath, s.outputPath = o.path("InputPath"), o.path("OutputPath")
 	s.fallback = o.text("Default")
 	if !o.has("Choices") {
-		l.refuse(s.name, "Choices is missing")
+		l.addProblem(s.name, "Choices is missing")
 	}
 	for _, rule := range o.list("Choices") {
 		c := choice{next: rule.needText("Next")}
@@ -251,7 +251,7 @@ func (l *loader) condition(rule *object) condition {
 			v, _ := rule.get(operator)
 			want, ok := v.(bool)
 			if !ok {
-				l.refuse(rule.state, "%s must be true or false", rule.field(operator))
+				l.addProblem(rule.state, "%s must be true or false", rule.field(operator))
 			}
 			found = l.onlyCondition(rule, found, present{variable, want})
 			continue
@@ -262,19 +262,19 @@ func (l *loader) condition(rule *object) condition {
 		}
 		rule.get(operator)
 		if !ok {
-			l.refuse(rule.state, "%s has a constant of the wrong type", rule.field(operator))
+			l.addProblem(rule.state, "%s has a constant of the wrong type", rule.field(operator))
 		}
 		found = l.onlyCondition(rule, found, comparison{variable, match})
 	}
 	if found == nil {
-		l.refuse(rule.state, "%s has no comparison operator that is supported", rule.what)
+		l.addProblem(rule.state, "%s has no comparison operator that is supported", rule.what)
 	}
 	return found
 }
 
 func (l *loader) onlyCondition(rule *object, before, found condition) condition {
 	if before != nil {
-		l.refuse(rule.state, "%s has more than one comparison operator", rule.what)
+		l.addProblem(rule.state, "%s has more than one comparison operator", rule.what)
 	}
 	return found
 }
@@ -299,21 +299,21 @@ func (l *loader) errorHandlers(s *state, o *object) {
 			n, _ := v.(json.Number)
 			f, err := n.Float64()
 			if err != nil || f < 1 {
-				l.refuse(s.name, "%s must be a number of at least 1", r.field("BackoffRate"))
+				l.addProblem(s.name, "%s must be a number of at least 1", r.field("BackoffRate"))
 			}
 			t.backoff = f
 		}
 		if r.has("MaxDelaySeconds") {
 			t.maxDelay = r.seconds("MaxDelaySeconds", 1, maxRetryDelay)
 			if t.maxDelay > 0 && t.maxDelay <= t.interval {
-				l.refuse(s.name, "%s must be greater than IntervalSeconds", r.field("MaxDelaySeconds"))
+				l.addProblem(s.name, "%s must be greater than IntervalSeconds", r.field("MaxDelaySeconds"))
 			}
 		}
 		switch strategy := r.text("JitterStrategy"); {
 		case strategy == "FULL":
 			t.fullJitter = true
 		case strategy != "NONE" && r.has("JitterStrategy"):
-			l.refuse(s.name, "%s must be FULL or NONE", r.field("JitterStrategy"))
+			l.addProblem(s.name, "%s must be FULL or NONE", r.field("JitterStrategy"))
 		}
 		r.text("Comment")
 		r.done()
@@ -336,9 +336,9 @@ func (l *loader) errorEquals(o *object, last bool) []string {
 	for _, name := range names {
 		switch {
 		case name == errAll && (len(names) > 1 || !last):
-			l.refuse(o.state, "%s: States.ALL must stand alone, in the last entry", o.field("ErrorEquals"))
+			l.addProblem(o.state, "%s: States.ALL must stand alone, in the last entry", o.field("ErrorEquals"))
 		case strings.HasPrefix(name, "States.") && !errorNames[name]:
-			l.refuse(o.state, "%s: error name %s is not supported", o.field("ErrorEquals"), name)
+			l.addProblem(o.state, "%s: error name %s is not supported", o.field("ErrorEquals"), name)
 		}
 	}
 	return names

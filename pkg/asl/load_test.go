@@ -53,9 +53,9 @@ func TestTasksOfEveryPartitionAreKnown(t *testing.T) {
 	}
 }
 
-// refusals are definitions that Load must reject. An entry that starts with "Type" is only the body of a state, and is loaded as a
+// invalidDefinitions are definitions that Load must reject. An entry that starts with "Type" is only the body of a state, and is loaded as a
 // terminal state named S.
-var refusals = []struct{ name, definition string }{
+var invalidDefinitions = []struct{ name, definition string }{
 	{"not JSON", `{"StartAt":`},
 	{"two values", `{} {}`},
 	{"not an object", `[]`},
@@ -205,7 +205,7 @@ func mapOver(states string, fields ...string) string {
 
 func TestUnsupportedDefinitionsAreRejected(t *testing.T) {
 	var b strings.Builder
-	for _, r := range refusals {
+	for _, r := range invalidDefinitions {
 		definition := r.definition
 		if strings.HasPrefix(definition, `"`) {
 			if !strings.Contains(definition, `"End":`) {

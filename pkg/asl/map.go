@@ -168,7 +168,7 @@ func (its *iterations) walk(it *item, last int64) (doc, int64, error) {
 			return doc{}, last, err
 		}
 	}
-	input, err := v.limited(in, v.state.name)
+	input, err := v.encodeResult(in, v.state.name)
 	if err != nil {
 		return doc{}, last, err
 	}

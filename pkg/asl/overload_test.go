@@ -53,8 +53,8 @@ func TestEveryTaskOutsideAWaveOutlastsAnHourOfThrottling(t *testing.T) {
 	}
 }
 
-func TestAParkedRunAsksThePlannerAgainAfterThrottlingAndItsTimeout(t *testing.T) {
-	p := &planner{action: "park", name: "Slipway.Throttled", until: time.Minute, answers: map[string][]string{
+func TestAParkedRunInvokesThePlannerAgainAfterThrottlingAndItsTimeout(t *testing.T) {
+	p := &planner{action: "park", name: "Slipway.Throttled", until: time.Minute, responses: map[string][]string{
 		"open": {`{"kind":"WAIT","runId":"r-1","decision":1,"seconds":1,"park":true}`}, "next": {done}, "close": {`{"result":"SUCCEEDED"}`},
 	}}
 	if x := runShipped(t, p, nil, `{"runId":"r-1"}`); summary(x) != finished || p.counts()["park"] < 2 || p.counts()["next"] != 1 {
@@ -64,11 +64,11 @@ func TestAParkedRunAsksThePlannerAgainAfterThrottlingAndItsTimeout(t *testing.T)
 
 func TestASuccessorsFailureIsOnlyAnInterruptionIfTheSuccessorDied(t *testing.T) {
 	successor := `{"kind":"CONTINUE","runId":"r-1","decision":7,"successor":"x-2"}`
-	p := &planner{answers: map[string][]string{"open": {successor}, "next": {done}, "close": {`{"result":"FAILED"}`}}}
+	p := &planner{responses: map[string][]string{"open": {successor}, "next": {done}, "close": {`{"result":"FAILED"}`}}}
 	if x := runShipped(t, p, nil, `{"runId":"r-1"}`); x.Error != "Slipway.RunFailed" {
 		t.Errorf("after an orderly failure: %s", summary(x))
 	}
-	p = &planner{action: "next", name: "Slipway.LockLost", until: time.Hour, answers: map[string][]string{"open": {successor}}}
+	p = &planner{action: "next", name: "Slipway.LockLost", until: time.Hour, responses: map[string][]string{"open": {successor}}}
 	if x := runShipped(t, p, nil, `{"runId":"r-1"}`); x.Error != "States.TaskFailed" || !strings.Contains(x.Cause, "Slipway.LockLost") {
 		t.Errorf("after a death: %s", summary(x))
 	}

@@ -48,7 +48,7 @@ func TestAReferencePathFindsOneValueOrNone(t *testing.T) {
 	}
 }
 
-func TestAPathThatFindsNothingSaysWhereItEnds(t *testing.T) {
+func TestAPathThatFindsNothingReportsWhereItEnds(t *testing.T) {
 	data, err := decode([]byte(sample))
 	if err != nil {
 		t.Fatal(err)

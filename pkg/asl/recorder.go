@@ -111,7 +111,7 @@ func (r *recorder) unrecorded(events []Event) []Event {
 	return events[min(len(recorded), len(events)):]
 }
 
-// seal stops the background writer. Afterwards, r.last no longer changes, and r.rest returns the unwritten events.
+// seal stops the background writer. Afterwards, r.last no longer changes, and r.unwritten returns the unwritten events.
 func (r *recorder) seal() {
 	close(r.stopped)
 	<-r.idle
@@ -120,8 +120,8 @@ func (r *recorder) seal() {
 	r.mu.Unlock()
 }
 
-// rest returns the events that are not written yet. The recorder must be sealed.
-func (r *recorder) rest() []Event {
+// unwritten returns the events that are not written yet. The recorder must be sealed.
+func (r *recorder) unwritten() []Event {
 	r.pending = r.unrecorded(r.pending)
 	return r.pending
 }

@@ -72,7 +72,7 @@ func (r *run) drive() {
 		r.final, r.err = r.e.Store.Get(context.Background(), r.record.ARN)
 	default:
 		// The executor is closed. Store the remaining events, which help to recover the execution.
-		if rest := r.history.rest(); len(rest) > 0 {
+		if rest := r.history.unwritten(); len(rest) > 0 {
 			_ = r.e.Store.AppendHistory(context.Background(), r.record.ARN, rest) // the execution is abandoned whether or not this write succeeds
 		}
 		r.err = ErrClosed
@@ -136,7 +136,7 @@ func (r *run) finish(o Outcome, end Event) (Execution, error) {
 	delay := 100 * time.Millisecond
 	for attempt := 1; ; attempt++ {
 		// Use a background context, so that the outcome is stored even while the executor closes.
-		x, err := r.e.Store.Finish(context.Background(), r.record.ARN, o, append(r.history.rest(), end))
+		x, err := r.e.Store.Finish(context.Background(), r.record.ARN, o, append(r.history.unwritten(), end))
 		if err == nil || errors.Is(err, ErrNotRunning) {
 			return x, nil
 		}

@@ -43,7 +43,7 @@ func (v *visit) wait() (doc, error) {
 			return doc{}, err
 		}
 	}
-	if err := v.rest(d); err != nil {
+	if err := v.sleepUntilWoken(d); err != nil {
 		return doc{}, err
 	}
 	return v.output(data)

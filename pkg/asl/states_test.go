@@ -70,7 +70,7 @@ func TestStatesTransformTheirInput(t *testing.T) {
 	}
 }
 
-func TestAWaitLastsAsLongAsItSays(t *testing.T) {
+func TestAWaitLastsForItsConfiguredDuration(t *testing.T) {
 	for _, test := range []struct {
 		state, input string
 		want         time.Duration

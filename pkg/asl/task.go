@@ -21,7 +21,7 @@ func (v *visit) task() (doc, error) {
 	if v.timeout, err = v.taskTimeout(); err != nil {
 		return doc{}, err
 	}
-	parameters, err := v.within(arguments, "The state/task '"+v.state.name+"' provided parameters")
+	parameters, err := v.encodeWithinLimit(arguments, "The state/task '"+v.state.name+"' provided parameters")
 	if err != nil {
 		return doc{}, err
 	}
@@ -38,7 +38,7 @@ func (v *visit) task() (doc, error) {
 	result, err := v.call(of, arguments.(map[string]any))
 	var out doc
 	if err == nil {
-		out, err = v.limited(result, of.ResourceType)
+		out, err = v.encodeResult(result, of.ResourceType)
 	}
 	if err != nil {
 		return doc{}, v.taskFailed(of, err)
@@ -141,7 +141,7 @@ func (v *visit) serviceFailure(err error) error {
 // started builds the StartExecution response.
 func (v *visit) started(x Execution) map[string]any {
 	response := map[string]any{"ExecutionArn": x.ARN, "StartDate": integer(x.StartedAt.UnixMilli())}
-	return v.enveloped(response, len(x.ARN)+len(`{"executionArn":"","startDate":1.772366400000E9}`), map[string]string{"Content-Type": "application/x-amz-json-1.0"})
+	return v.addResponseMetadata(response, len(x.ARN)+len(`{"executionArn":"","startDate":1.772366400000E9}`), map[string]string{"Content-Type": "application/x-amz-json-1.0"})
 }
 
 // startExecutionSync starts a child execution and waits for it to end. If the task times out or the parent execution ends first, the child
@@ -162,7 +162,7 @@ func (v *visit) startExecutionSync(of TaskDetails, arguments map[string]any) (an
 	if err == nil {
 		var ended Execution
 		if ended, err = e.Wait(ctx, child.ARN); err == nil {
-			return described(ended)
+			return syncResult(ended)
 		}
 	}
 	switch {
@@ -184,9 +184,9 @@ func (v *visit) startExecutionSync(of TaskDetails, arguments map[string]any) (an
 	return nil, errTimedOut
 }
 
-// described builds the result of startExecution.sync:2, which is the DescribeExecution response with the input and output as JSON instead
+// syncResult builds the result of startExecution.sync:2, which is the DescribeExecution response with the input and output as JSON instead
 // of strings. If the execution did not succeed, it returns a failure with that response as its cause.
-func described(x Execution) (any, error) {
+func syncResult(x Execution) (any, error) {
 	d := map[string]any{
 		"ExecutionArn": x.ARN, "StateMachineArn": x.Machine, "Name": x.Name, "Status": string(x.Status),
 		"StartDate": integer(x.StartedAt.UnixMilli()), "StopDate": integer(x.StoppedAt.UnixMilli()),

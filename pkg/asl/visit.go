@@ -51,9 +51,9 @@ func (v *visit) enter() (doc, string, error) {
 	next := v.state.next
 	switch v.state.kind {
 	case kindTask:
-		out, next, err = v.handled(v.task)
+		out, next, err = v.withRetryAndCatch(v.task)
 	case kindMap:
-		out, next, err = v.handled(v.mapItems)
+		out, next, err = v.withRetryAndCatch(v.mapItems)
 	case kindChoice:
 		out, next, err = v.choose()
 	case kindWait:
@@ -188,17 +188,17 @@ func (v *visit) output(data any) (doc, error) {
 	if err != nil {
 		return doc{}, err
 	}
-	return v.limited(data, v.state.name)
+	return v.encodeResult(data, v.state.name)
 }
 
-// limited encodes the result of a state or task. It returns States.DataLimitExceeded if the result is too large.
-func (v *visit) limited(result any, of string) (doc, error) {
-	return v.within(result, "The state/task '"+of+"' returned a result")
+// encodeResult encodes the result of a state or task. It returns States.DataLimitExceeded if the result is too large.
+func (v *visit) encodeResult(result any, of string) (doc, error) {
+	return v.encodeWithinLimit(result, "The state/task '"+of+"' returned a result")
 }
 
-// within encodes data and checks the size limit. If the data is too large, the error is States.DataLimitExceeded, and its cause starts
+// encodeWithinLimit encodes data and checks the size limit. If the data is too large, the error is States.DataLimitExceeded, and its cause starts
 // with the origin string.
-func (v *visit) within(data any, origin string) (doc, error) {
+func (v *visit) encodeWithinLimit(data any, origin string) (doc, error) {
 	d, err := newDoc(data)
 	if err != nil {
 		return doc{}, err
@@ -209,8 +209,8 @@ func (v *visit) within(data any, origin string) (doc, error) {
 	return d, nil
 }
 
-// handled calls the given function and applies the state's Retry and Catch rules to any failure.
-func (v *visit) handled(work func() (doc, error)) (doc, string, error) {
+// withRetryAndCatch calls the given function and applies the state's Retry and Catch rules to any failure.
+func (v *visit) withRetryAndCatch(work func() (doc, error)) (doc, string, error) {
 	tried := make([]int, len(v.state.retriers))
 	for {
 		out, err := work()
@@ -274,14 +274,14 @@ func (v *visit) catch(f *failure) (doc, string, error) {
 		if err != nil {
 			return doc{}, "", err
 		}
-		d, err := v.limited(out, v.state.name)
+		d, err := v.encodeResult(out, v.state.name)
 		return d, c.next, err
 	}
 	return doc{}, "", f
 }
 
-// rest is like sleep, but returns early if Executor.Wake is called.
-func (v *visit) rest(d time.Duration) error {
+// sleepUntilWoken is like sleep, but returns early if Executor.Wake is called.
+func (v *visit) sleepUntilWoken(d time.Duration) error {
 	ctx, wake := context.WithCancel(v.ctx)
 	defer wake()
 	go func() {

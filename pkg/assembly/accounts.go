@@ -77,7 +77,7 @@ func (o SelectOptions) narrow(pattern string, matches []*Stack) ([]*Stack, error
 	case o.OtherAccounts && (!literal || len(within) == 0):
 		within = matches
 	case len(within) == 0:
-		return nil, o.elsewhere(fmt.Sprintf("%q matches no stack in account %s", pattern, o.Account), matches)
+		return nil, o.wrongAccountError(fmt.Sprintf("%q matches no stack in account %s", pattern, o.Account), matches)
 	}
 	if literal && o.Unambiguous {
 		return InOneAccount(pattern, within, o.Home)
@@ -85,7 +85,7 @@ func (o SelectOptions) narrow(pattern string, matches []*Stack) ([]*Stack, error
 	return within, nil
 }
 
-func (o SelectOptions) elsewhere(summary string, stacks []*Stack) error {
+func (o SelectOptions) wrongAccountError(summary string, stacks []*Stack) error {
 	return diag.Diagnostics{{
 		Severity: diag.Error, Summary: summary, Detail: "the app has " + withAccounts(stacks, o.Home),
 		Next: "Check --account and SLIPWAY_ACCOUNT. They don't override the account in a stack's env.",

@@ -112,16 +112,16 @@ func ReadImageBuild(a Asset) (ImageBuild, error) {
 	return ImageBuild{}, badAsset(label(a), fmt.Sprintf("%s does not describe it", a.Manifest))
 }
 
-// loads matches the command that the CDK's TarballImageAsset uses to load an image archive. Current CDK versions pass the archive's path
+// loadCommandPattern matches the command that the CDK's TarballImageAsset uses to load an image archive. Current CDK versions pass the archive's path
 // as an argument. Earlier versions embed the path in the command string.
-var loads = lazy.Regexp(`^\S+ load -i (?:"\$1"|(\S+)) \| tail -n 1 \| sed "s/Loaded image(?:\[\^:\]\*)?: //g"$`)
+var loadCommandPattern = lazy.Regexp(`^\S+ load -i (?:"\$1"|(\S+)) \| tail -n 1 \| sed "s/Loaded image(?:\[\^:\]\*)?: //g"$`)
 
 // archived returns the path of the image tarball that an asset's `docker load` command loads. It returns "" for any other command.
 func archived(executable []string) string {
 	if len(executable) < 3 || executable[0] != "sh" || executable[1] != "-c" {
 		return ""
 	}
-	m := loads().FindStringSubmatch(executable[2])
+	m := loadCommandPattern().FindStringSubmatch(executable[2])
 	switch {
 	case m == nil:
 		return ""

@@ -59,7 +59,7 @@ func Select(asm *Assembly, patterns []string, opts SelectOptions) (selected, add
 		eligible = opts.inAccount(eligible)
 	}
 	if len(eligible) == 0 {
-		return nil, nil, opts.elsewhere("the app has no stack in account "+opts.Account, asm.Stacks)
+		return nil, nil, opts.wrongAccountError("the app has no stack in account "+opts.Account, asm.Stacks)
 	}
 	patterns, excluded, err := opts.exclusions(asm, patterns)
 	if err != nil {

@@ -36,8 +36,8 @@ var bootstrapped = lazy.Regexp(`^(cdk-[a-z0-9]{1,10}-(?:container-)?assets-)(.+)
 // These constants match a template's references to the account and the region within a name. A reference is either inside an Fn::Sub, or
 // between the strings of an Fn::Join.
 const (
-	accountSpelled = `\$\{AWS::AccountId\}|"\s*,\s*\{\s*"Ref"\s*:\s*"AWS::AccountId"\s*\}\s*,\s*"`
-	regionSpelled  = `\$\{AWS::Region\}|"\s*,\s*\{\s*"Ref"\s*:\s*"AWS::Region"\s*\}(?:\s*,\s*")?`
+	accountRefPattern = `\$\{AWS::AccountId\}|"\s*,\s*\{\s*"Ref"\s*:\s*"AWS::AccountId"\s*\}\s*,\s*"`
+	regionRefPattern  = `\$\{AWS::Region\}|"\s*,\s*\{\s*"Ref"\s*:\s*"AWS::Region"\s*\}(?:\s*,\s*")?`
 )
 
 // NewRedirect returns a Redirect that sends a stack's assets to the given storage. The account and region are those of the stack.
@@ -63,7 +63,7 @@ func NewRedirect(assets []assembly.Asset, account, region string, to Storage) Re
 				continue
 			}
 			r.rules = append(r.rules, rule{prefix: m[1], to: target, name: regexp.MustCompile(
-				regexp.QuoteMeta(m[1]) + `(?:` + regexp.QuoteMeta(account) + `|` + accountSpelled + `)-(?:` + regexp.QuoteMeta(region) + `|` + regionSpelled + `)`)})
+				regexp.QuoteMeta(m[1]) + `(?:` + regexp.QuoteMeta(account) + `|` + accountRefPattern + `)-(?:` + regexp.QuoteMeta(region) + `|` + regionRefPattern + `)`)})
 		}
 	}
 	return r
@@ -122,12 +122,12 @@ func (r Redirect) Template(body []byte) ([]byte, error) {
 		}
 		b.WriteString(text[last:])
 		text = b.String()
-		if left := rule.left(text); left != "" {
-			return nil, unfollowed(left)
+		if left := rule.findUnredirected(text); left != "" {
+			return nil, cannotRedirectError(left)
 		}
 	}
 	if len(r.rules) > 0 && !json.Valid([]byte(text)) {
-		return nil, unfollowed(r.rules[0].prefix)
+		return nil, cannotRedirectError(r.rules[0].prefix)
 	}
 	return []byte(text), nil
 }
@@ -143,9 +143,9 @@ func inName(b byte) bool {
 	return b >= 'a' && b <= 'z' || b >= 'A' && b <= 'Z' || b >= '0' && b <= '9' || b == '-' || b == '_'
 }
 
-// left searches a template's text for a reference that was not redirected, and returns "" if there is none. Such a reference starts with
+// findUnredirected searches a template's text for a reference that was not redirected, and returns "" if there is none. Such a reference starts with
 // the rule's prefix, but does not continue with a complete account and region.
-func (r rule) left(text string) string {
+func (r rule) findUnredirected(text string) string {
 	for from := 0; ; {
 		i := strings.Index(text[from:], r.prefix)
 		if i < 0 {
@@ -153,16 +153,16 @@ func (r rule) left(text string) string {
 		}
 		i += from
 		from = i + len(r.prefix)
-		if begins(text, i) && !whole().MatchString(text[from:]) {
+		if begins(text, i) && !accountRegionSuffix().MatchString(text[from:]) {
 			return text[i:min(len(text), from+60)]
 		}
 	}
 }
 
-// whole matches the ACCOUNT-REGION suffix of a bucket or repository name from `cdk bootstrap`. The region must be a literal.
-var whole = lazy.Regexp(`^(?:[0-9]{12}|\$\{AWS::AccountId\})-[a-z]{2,8}(?:-[a-z]+)+-[0-9]+`)
+// accountRegionSuffix matches the ACCOUNT-REGION suffix of a bucket or repository name from `cdk bootstrap`. The region must be a literal.
+var accountRegionSuffix = lazy.Regexp(`^(?:[0-9]{12}|\$\{AWS::AccountId\})-[a-z]{2,8}(?:-[a-z]+)+-[0-9]+`)
 
-func unfollowed(where string) error {
+func cannotRedirectError(where string) error {
 	return diag.Diagnostics{{
 		Severity: diag.Error, Summary: "the template refers to the storage of CDK's bootstrap in a way that can't be redirected", Detail: "near " + where,
 		Next: "Refer to assets by what their constructs give, or use the CDK's storage: pass --use-cdk-bootstrap-assets with --direct, or give a control plane the parameter AssetStorage=cdk.",

@@ -120,7 +120,7 @@ func TestTheExecutionRoleTrustsTheFunctionsAndHasTheGivenPolicies(t *testing.T) 
 	}
 }
 
-func TestThePolicyOfSomebodyElseIsLeftAsItIs(t *testing.T) {
+func TestACustomPolicyIsNotOverwritten(t *testing.T) {
 	b := &memory.Objects{}
 	const role = "arn:aws:iam::111122223333:role/slipway-execution-slipway-eu-west-1"
 	for range 2 {

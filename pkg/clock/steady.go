@@ -11,9 +11,9 @@ import (
 type Steady struct {
 	source Clock
 
-	mu    sync.Mutex
-	read  time.Time // the last time read from the underlying clock
-	shown time.Time // the last value that Now returned
+	mu           sync.Mutex
+	read         time.Time // the last time read from the underlying clock
+	lastReturned time.Time // the last value that Now returned
 }
 
 var _ Clock = (*Steady)(nil)
@@ -30,12 +30,12 @@ func (s *Steady) Now() time.Time {
 	passed := max(now.Sub(s.read), 0)
 	s.read = now
 	// Strip the monotonic reading, so that the time compares the same way after it is stored.
-	if wall := now.Round(0); s.shown.IsZero() || wall.After(s.shown.Add(passed)) {
-		s.shown = wall
+	if wall := now.Round(0); s.lastReturned.IsZero() || wall.After(s.lastReturned.Add(passed)) {
+		s.lastReturned = wall
 	} else {
-		s.shown = s.shown.Add(passed)
+		s.lastReturned = s.lastReturned.Add(passed)
 	}
-	return s.shown
+	return s.lastReturned
 }
 
 // AtLeast advances the clock to t if the clock is behind t. Use it with a timestamp from another process.
@@ -43,8 +43,8 @@ func (s *Steady) AtLeast(t time.Time) {
 	s.Now()
 	s.mu.Lock()
 	defer s.mu.Unlock()
-	if t.After(s.shown) {
-		s.shown = t.Round(0)
+	if t.After(s.lastReturned) {
+		s.lastReturned = t.Round(0)
 	}
 }
 

@@ -22,9 +22,9 @@ import (
 // service is a fake that handles the requests of all AWS clients. It selects a reply by the request's host, and optionally by the target
 // operation.
 type service struct {
-	mu      sync.Mutex
-	asked   []string
-	replies map[string]reply
+	mu       sync.Mutex
+	requests []string
+	replies  map[string]reply
 }
 
 type reply struct {
@@ -50,7 +50,7 @@ func (s *service) RoundTrip(r *http.Request) (*http.Response, error) {
 	}
 	s.mu.Lock()
 	defer s.mu.Unlock()
-	s.asked = append(s.asked, name+" "+string(body))
+	s.requests = append(s.requests, name+" "+string(body))
 	a, ok := s.replies[name]
 	if !ok {
 		return nil, fmt.Errorf("nobody answers %s", name)
@@ -86,8 +86,8 @@ func TestZonesAreSortedAndOfTheStacksRegion(t *testing.T) {
 	if err != nil || !slices.Equal(zones, []string{"us-west-2a", "us-west-2b"}) {
 		t.Fatalf("Zones = %v, %v", zones, err)
 	}
-	if !strings.Contains(s.asked[0], "availability-zone") {
-		t.Errorf("local zones are not left out: %s", s.asked[0])
+	if !strings.Contains(s.requests[0], "availability-zone") {
+		t.Errorf("local zones are not left out: %s", s.requests[0])
 	}
 }
 
@@ -120,8 +120,8 @@ func TestAttributesForRulesAreReadFromEC2(t *testing.T) {
 	} {
 		p, s := plane(t, map[string]reply{"POST ec2.eu-west-1.amazonaws.com/": {200, nil, c.answer}})
 		got, known, err := p.Engine.Facts.(run.Attributes).Attribute(t.Context(), "111111111111", "eu-west-1", c.typeName, c.id, c.name)
-		if err != nil || !known || got != c.want || !strings.Contains(s.asked[0], c.asked) {
-			t.Errorf("%s of %s is %q, %v, %v; asked %v", c.name, c.id, got, known, err, s.asked)
+		if err != nil || !known || got != c.want || !strings.Contains(s.requests[0], c.asked) {
+			t.Errorf("%s of %s is %q, %v, %v; asked %v", c.name, c.id, got, known, err, s.requests)
 		}
 	}
 	p, _ := plane(t, map[string]reply{"POST ec2.eu-west-1.amazonaws.com/": {400, nil, `<Response><Errors><Error><Code>InvalidSubnetID.NotFound</Code><Message>no subnet-1</Message></Error></Errors></Response>`}})
@@ -174,8 +174,8 @@ func TestAnotherAccountIsRefusedWithoutACall(t *testing.T) {
 			t.Errorf("error is %v", err)
 		}
 	}
-	if len(s.asked) != 0 {
-		t.Errorf("it was called: %v", s.asked)
+	if len(s.requests) != 0 {
+		t.Errorf("it was called: %v", s.requests)
 	}
 }
 
@@ -190,8 +190,8 @@ func TestCloudControlIsCalledInTheStacksRegion(t *testing.T) {
 	if _, err := prov.Read(t.Context(), req); err != nil {
 		t.Fatal(err)
 	}
-	if len(s.asked) != 1 {
-		t.Errorf("calls are %v", s.asked)
+	if len(s.requests) != 1 {
+		t.Errorf("calls are %v", s.requests)
 	}
 }
 
@@ -204,7 +204,7 @@ func TestATypeThatCloudControlCannotProvisionIsRefused(t *testing.T) {
 	}
 }
 
-func TestAnExecutionRunsAsStepFunctionsSays(t *testing.T) {
+func TestAnExecutionIsRunningIfStepFunctionsReportsIt(t *testing.T) {
 	const call = "states.eu-west-1.amazonaws.com AWSStepFunctions.DescribeExecution"
 	for _, c := range []struct {
 		name    string
@@ -225,8 +225,8 @@ func TestAnExecutionRunsAsStepFunctionsSays(t *testing.T) {
 			if running != c.running || (err != nil) != c.failed {
 				t.Fatalf("Running = %t, %v", running, err)
 			}
-			if !strings.Contains(s.asked[0], "execution:slipway-run:App-deploy-1") || !strings.Contains(s.asked[0], "METADATA_ONLY") {
-				t.Errorf("it asks %s", s.asked[0])
+			if !strings.Contains(s.requests[0], "execution:slipway-run:App-deploy-1") || !strings.Contains(s.requests[0], "METADATA_ONLY") {
+				t.Errorf("it asks %s", s.requests[0])
 			}
 		})
 	}
@@ -259,7 +259,7 @@ func TestAssetsGoToTheBucketsRegionIfTheAccountOwnsIt(t *testing.T) {
 	if err := b.Put(ctx, "assets", "new.zip", bytes.NewReader([]byte("zip")), 3); err != nil {
 		t.Error(err)
 	}
-	if n := len(slices.DeleteFunc(slices.Clone(s.asked), func(a string) bool { return !strings.HasPrefix(a, "HEAD assets.s3.eu-west-1") })); n != 1 {
+	if n := len(slices.DeleteFunc(slices.Clone(s.requests), func(a string) bool { return !strings.HasPrefix(a, "HEAD assets.s3.eu-west-1") })); n != 1 {
 		t.Errorf("the region was asked for %d times", n)
 	}
 	if _, err := b.Exists(ctx, "foreign", "k"); err == nil {

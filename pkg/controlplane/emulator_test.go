@@ -33,9 +33,9 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/state"
 )
 
-// trial is a control plane that uses an emulator's S3 and DynamoDB. The real state machines run in this process and invoke the control
+// planeFixture is a control plane that uses an emulator's S3 and DynamoDB. The real state machines run in this process and invoke the control
 // plane's functions. Resources are deployed to the sandbox, because no emulator implements Cloud Control accurately.
-type trial struct {
+type planeFixture struct {
 	plane    *Plane
 	sandbox  *sandbox.Sandbox
 	executor *asl.Executor
@@ -43,12 +43,12 @@ type trial struct {
 }
 
 const (
-	trialRegion = "us-east-1"
-	runMachine  = "arn:aws:states:us-east-1:" + sandbox.DefaultAccount + ":stateMachine:slipway-run"
-	runName     = "arn:aws:states:us-east-1:" + sandbox.DefaultAccount + ":execution:slipway-run:"
+	fixtureRegion = "us-east-1"
+	runMachine    = "arn:aws:states:us-east-1:" + sandbox.DefaultAccount + ":stateMachine:slipway-run"
+	runName       = "arn:aws:states:us-east-1:" + sandbox.DefaultAccount + ":execution:slipway-run:"
 )
 
-func newTrial(t *testing.T) *trial {
+func newPlaneFixture(t *testing.T) *planeFixture {
 	t.Helper()
 	ctx := t.Context()
 	cfg := emulators.Config(t)
@@ -64,7 +64,7 @@ func newTrial(t *testing.T) *trial {
 		t.Fatal(err)
 	}
 	env := environment(t, map[string]string{StateBucketVariable: name, TableNameVariable: name, RunStateMachineVariable: runMachine})
-	tr := &trial{plane: New(cfg, env, nil), client: client}
+	tr := &planeFixture{plane: New(cfg, env, nil), client: client}
 	var err error
 	if tr.sandbox, err = sandbox.Open(ctx, t.TempDir(), sandbox.Options{}); err != nil {
 		t.Fatal(err)
@@ -91,15 +91,15 @@ func newTrial(t *testing.T) *trial {
 }
 
 // Running implements run.Executions.
-func (tr *trial) Running(ctx context.Context, name string) (bool, error) {
+func (tr *planeFixture) Running(ctx context.Context, name string) (bool, error) {
 	return machines.Running(ctx, tr.executor, runName+name)
 }
 
 // HolderAlive implements run.Executions.
-func (tr *trial) HolderAlive(context.Context, string) bool { return true }
+func (tr *planeFixture) HolderAlive(context.Context, string) bool { return true }
 
 // Invoke implements asl.Functions. It calls each handler through the same wrapper that is used in Lambda.
-func (tr *trial) Invoke(ctx context.Context, name string, payload []byte) ([]byte, error) {
+func (tr *planeFixture) Invoke(ctx context.Context, name string, payload []byte) ([]byte, error) {
 	handlers := map[string]Handler{
 		"planner": (*Plane).Planner, "provisioner": (*Plane).Provisioner, "publisher": (*Plane).Publisher, "janitor": (*Plane).Janitor,
 	}
@@ -112,13 +112,13 @@ func (tr *trial) Invoke(ctx context.Context, name string, payload []byte) ([]byt
 }
 
 // run executes a command on one stack, waits for it to finish, and returns the header of that stack's run.
-func (tr *trial) run(t *testing.T, command runlog.Command, template string) runlog.Header {
+func (tr *planeFixture) run(t *testing.T, command runlog.Command, template string) runlog.Header {
 	t.Helper()
 	ctx := t.Context()
 	e := tr.plane.Engine
 	now := time.Now().UTC()
 	stack := run.StackRequest{
-		StackRef: runlog.StackRef{Account: sandbox.DefaultAccount, Region: trialRegion, Name: "App"}, DisplayName: "App",
+		StackRef: runlog.StackRef{Account: sandbox.DefaultAccount, Region: fixtureRegion, Name: "App"}, DisplayName: "App",
 	}
 	if template != "" {
 		stack.TemplateKey = run.TemplateKey(fmt.Sprint(now.UnixNano()))
@@ -127,7 +127,7 @@ func (tr *trial) run(t *testing.T, command runlog.Command, template string) runl
 		}
 	}
 	h, err := e.Submit(ctx, run.Request{
-		Version: run.RequestVersion, RunID: run.NewRunID(now), Command: command, Caller: "me@host", Region: trialRegion,
+		Version: run.RequestVersion, RunID: run.NewRunID(now), Command: command, Caller: "me@host", Region: fixtureRegion,
 		Stacks: []run.StackRequest{stack}, CreatedAt: now,
 	})
 	if err != nil {
@@ -153,13 +153,13 @@ const twoQueues = `{"Resources":{
 	"Outputs":{"Url":{"Value":{"Ref":"Jobs"}}}}`
 
 func TestAStackIsDeployedChangedAndDestroyedByTheFunctions(t *testing.T) {
-	tr := newTrial(t)
+	tr := newPlaneFixture(t)
 	ctx := t.Context()
 	deployed := tr.run(t, runlog.CommandDeploy, fmt.Sprintf(twoQueues, 30))
 	if deployed.Status != runlog.StatusClosed || deployed.Result != runlog.ResultSucceeded || deployed.Counts.Created != 2 {
 		t.Fatalf("the deploy ended as %+v", deployed)
 	}
-	rec, _, err := tr.plane.Engine.States.Load(ctx, "App", trialRegion)
+	rec, _, err := tr.plane.Engine.States.Load(ctx, "App", fixtureRegion)
 	if err != nil || len(rec.Resources) != 2 {
 		t.Fatalf("the record is %+v, %v", rec, err)
 	}
@@ -188,7 +188,7 @@ func TestAStackIsDeployedChangedAndDestroyedByTheFunctions(t *testing.T) {
 	if left, err := tr.sandbox.List(ctx, sandbox.Filter{}); err != nil || len(left) != 0 {
 		t.Errorf("these live on: %v, %v", left, err)
 	}
-	if _, err := tr.plane.Engine.States.ReadLock(ctx, "App", trialRegion); !errors.Is(err, state.ErrNotFound) {
+	if _, err := tr.plane.Engine.States.ReadLock(ctx, "App", fixtureRegion); !errors.Is(err, state.ErrNotFound) {
 		t.Errorf("the lock: %v", err)
 	}
 	runs, err := tr.plane.Engine.Log.ListRuns(ctx, runlog.Filter{Stack: deployed.Stack})
@@ -197,7 +197,7 @@ func TestAStackIsDeployedChangedAndDestroyedByTheFunctions(t *testing.T) {
 	}
 }
 
-func (tr *trial) expires(t *testing.T, runID, sk string) bool {
+func (tr *planeFixture) expires(t *testing.T, runID, sk string) bool {
 	t.Helper()
 	partition := "run#"
 	if strings.HasPrefix(sk, "op#") {

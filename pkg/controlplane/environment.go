@@ -50,7 +50,7 @@ const (
 	StateFormatVariable = state.FormatVariable
 )
 
-const journalDays = 90
+const defaultRunLogDays = 90
 
 // Environment is the configuration that a function receives from its control plane.
 type Environment struct {
@@ -84,7 +84,7 @@ func ReadEnvironment(get func(string) string) (Environment, error) {
 	e := Environment{
 		StateBucket: get(StateBucketVariable), StateBucketRegion: get(StateBucketRegionVariable), TableName: get(TableNameVariable),
 		VaultKey: get(VaultKeyVariable), UploadsBucket: get(UploadsBucketVariable), ResponsesRole: get(ResponsesRoleVariable),
-		JournalRetention: journalDays * 24 * time.Hour, RolloutStateMachine: get(RolloutStateMachineVariable),
+		JournalRetention: defaultRunLogDays * 24 * time.Hour, RolloutStateMachine: get(RolloutStateMachineVariable),
 		EventBus: get(EventBusVariable), OwnStorage: get(AssetStorageVariable) == descriptor.OwnStorage,
 		FunctionName: get("AWS_LAMBDA_FUNCTION_NAME"), LogStream: get("AWS_LAMBDA_LOG_STREAM_NAME"),
 	}

@@ -69,11 +69,11 @@ func TestExecutionsBelongToTheStateMachineWhateverItsAlias(t *testing.T) {
 
 func TestLeaseHoldersHaveUniqueNames(t *testing.T) {
 	env := environment(t, map[string]string{"AWS_LAMBDA_FUNCTION_NAME": "f", "AWS_LAMBDA_LOG_STREAM_NAME": "2026/11/29/[$LATEST]ab"})
-	if got := holder(env); got != "f/2026/11/29/[$LATEST]ab" {
+	if got := leaseHolderName(env); got != "f/2026/11/29/[$LATEST]ab" {
 		t.Errorf("the holder is %s", got)
 	}
 	outside := environment(t, nil)
-	if a, b := holder(outside), holder(outside); a == b {
+	if a, b := leaseHolderName(outside), leaseHolderName(outside); a == b {
 		t.Errorf("two processes are both %s", a)
 	}
 }

@@ -97,7 +97,7 @@ func (f *Function) Invoke(ctx context.Context, payload []byte) (out []byte, err 
 		}
 		logger.Info("invocation done", took)
 		if f.metrics != nil {
-			f.metrics.write(measured(payload, out, f.metrics.now()), aboutOf(payload).texts())
+			f.metrics.write(metricsOf(payload, out, f.metrics.now()), logFieldsOf(payload).texts())
 		}
 	}()
 	plane, err := f.open(ctx)
@@ -123,7 +123,7 @@ func (f *Function) open(ctx context.Context) (*Plane, error) {
 
 // logger returns a logger with the request ID and the IDs from the payload.
 func (f *Function) logger(ctx context.Context, payload []byte) *slog.Logger {
-	input := aboutOf(payload)
+	input := logFieldsOf(payload)
 	var with []any
 	if lc, ok := lambdacontext.FromContext(ctx); ok {
 		with = append(with, "requestId", lc.AwsRequestID)
@@ -143,8 +143,8 @@ func (f *Function) logger(ctx context.Context, payload []byte) *slog.Logger {
 	return logger.With(with...)
 }
 
-// about holds the payload fields that identify an invocation in logs.
-type about struct {
+// logFields holds the payload fields that identify an invocation in logs.
+type logFields struct {
 	RunID   string `json:"runId"`
 	Rollout string `json:"rollout"`
 	Action  string `json:"action"`
@@ -152,15 +152,15 @@ type about struct {
 	Wave    int    `json:"wave"`
 }
 
-// aboutOf extracts the fields that identify an invocation from a payload. It ignores errors, because the handler rejects an invalid
+// logFieldsOf extracts the fields that identify an invocation from a payload. It ignores errors, because the handler rejects an invalid
 // payload.
-func aboutOf(payload []byte) about {
-	var a about
+func logFieldsOf(payload []byte) logFields {
+	var a logFields
 	_ = json.Unmarshal(payload, &a)
 	return a
 }
 
-func (a about) texts() map[string]string {
+func (a logFields) texts() map[string]string {
 	return map[string]string{"runId": texts.Clip(a.RunID, maxMessage), "op": texts.Clip(a.Op, maxMessage)}
 }
 

@@ -148,20 +148,20 @@ func TestMain(m *testing.M) {
 // runtimeAPI is a fake Lambda Runtime API (https://docs.aws.amazon.com/lambda/latest/dg/runtimes-api.html): it delivers one invocation and
 // no more.
 type runtimeAPI struct {
-	payload string
-	asked   bool
-	outcome chan outcome
+	payload   string
+	delivered bool
+	outcome   chan outcome
 }
 
 type outcome struct{ path, errorType, body string }
 
 func (r *runtimeAPI) ServeHTTP(w http.ResponseWriter, q *http.Request) {
 	if strings.HasSuffix(q.URL.Path, "/invocation/next") {
-		if r.asked {
+		if r.delivered {
 			<-q.Context().Done()
 			return
 		}
-		r.asked = true
+		r.delivered = true
 		w.Header().Set("Lambda-Runtime-Aws-Request-Id", "request-1")
 		w.Header().Set("Lambda-Runtime-Deadline-Ms", strconv.FormatInt(time.Now().Add(time.Minute).UnixMilli(), 10))
 		_, _ = io.WriteString(w, r.payload)

@@ -31,7 +31,7 @@ func (p *Plane) Publisher(ctx context.Context, payload []byte) ([]byte, error) {
 // Janitor is the maintenance handler. Depending on the payload, it recovers one run whose execution has died, finds and recovers all such
 // runs (a sweep), or performs a scheduled action.
 func (p *Plane) Janitor(ctx context.Context, payload []byte) ([]byte, error) {
-	switch aboutOf(payload).Action {
+	switch logFieldsOf(payload).Action {
 	case run.ActionSweep:
 		return p.sweep(ctx, payload)
 	case ActionDrift:

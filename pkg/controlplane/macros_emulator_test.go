@@ -21,7 +21,7 @@ import (
 const snippetKey = "snippet.json"
 
 // including returns a template that loads a queue's properties from an included snippet. The template is too large to send inline.
-func (tr *trial) including() string {
+func (tr *planeFixture) including() string {
 	return fmt.Sprintf(`{"Metadata":{"Long":%q},"Resources":{"Jobs":{"Type":"AWS::SQS::Queue","Properties":{
 		"Fn::Transform":{"Name":"AWS::Include","Parameters":{"Location":"s3://%s/%s"}}}}}}`, strings.Repeat("x", macro.MaxInline), tr.plane.env.StateBucket, snippetKey)
 }
@@ -51,7 +51,7 @@ func includes(client *cloudformation.Client, body string) emulators.Capability {
 }
 
 func TestAStackWithMacrosIsDeployedByTheFunctions(t *testing.T) {
-	tr := newTrial(t)
+	tr := newPlaneFixture(t)
 	ctx := t.Context()
 	write := func(timeout int) {
 		t.Helper()
@@ -74,7 +74,7 @@ func TestAStackWithMacrosIsDeployedByTheFunctions(t *testing.T) {
 		if changed.Result != runlog.ResultSucceeded || changed.Counts.Updated != 1 {
 			t.Fatalf("the change ended as %+v", changed)
 		}
-		rec, _, err := tr.plane.Engine.States.Load(ctx, "App", trialRegion)
+		rec, _, err := tr.plane.Engine.States.Load(ctx, "App", fixtureRegion)
 		if err != nil || fmt.Sprint(rec.Resources["Jobs"].Properties["VisibilityTimeout"]) != "50" {
 			t.Errorf("the record is %+v, %v", rec, err)
 		}

@@ -77,8 +77,8 @@ func (m *metrics) write(found []metric, about map[string]string) {
 	}
 }
 
-// measured derives metrics from a function's response. A retried invocation is counted twice, which the alarms and graphs tolerate.
-func measured(payload, response []byte, now time.Time) []metric {
+// metricsOf derives metrics from a function's response. A retried invocation is counted twice, which the alarms and graphs tolerate.
+func metricsOf(payload, response []byte, now time.Time) []metric {
 	var input struct {
 		Action string `json:"action"`
 		RunID  string `json:"runId"`

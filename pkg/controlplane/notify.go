@@ -31,19 +31,19 @@ var noticeTypes = map[runlog.EventType]string{
 	runlog.RunStarted: "Run Started", runlog.ApprovalRequested: "Approval Requested", runlog.RunFinished: "Run Finished",
 }
 
-// notifying is a run log that sends a notification to EventBridge when a run starts or ends. Until a run is closed, each retried invocation
+// notifyingRunLog is a run log that sends a notification to EventBridge when a run starts or ends. Until a run is closed, each retried invocation
 // appends the run's final event again. A crash can therefore duplicate the notification, but never lose it.
-type notifying struct {
+type notifyingRunLog struct {
 	*dynamo.Store
 	bus bus
 }
 
 // Append implements runlog.Store.
-func (n notifying) Append(ctx context.Context, events ...runlog.Event) error {
+func (n notifyingRunLog) Append(ctx context.Context, events ...runlog.Event) error {
 	if err := n.Store.Append(ctx, events...); err != nil {
 		return err
 	}
-	if sent, ok := ctx.Value(sendingKey{}).(*sending); ok {
+	if sent, ok := ctx.Value(notificationQueueKey{}).(*notificationQueue); ok {
 		events := slices.Clone(events)
 		sent.start(func() { n.bus.notify(context.WithoutCancel(ctx), events) })
 	} else {
@@ -54,30 +54,30 @@ func (n notifying) Append(ctx context.Context, events ...runlog.Event) error {
 
 // UpdateHeader implements runlog.Store. It waits for this invocation's pending notifications to be sent before it updates the header. Once
 // the header is updated, a retry no longer repeats the events, so a crash would lose any unsent notifications.
-func (n notifying) UpdateHeader(ctx context.Context, h runlog.Header) (runlog.Header, error) {
-	if sent, ok := ctx.Value(sendingKey{}).(*sending); ok {
+func (n notifyingRunLog) UpdateHeader(ctx context.Context, h runlog.Header) (runlog.Header, error) {
+	if sent, ok := ctx.Value(notificationQueueKey{}).(*notificationQueue); ok {
 		sent.wait()
 	}
 	return n.Store.UpdateHeader(ctx, h)
 }
 
-// sending delivers the EventBridge notifications of one invocation in the background, in order. It is safe for concurrent use.
-type sending struct {
+// notificationQueue delivers the EventBridge notifications of one invocation in the background, in order. It is safe for concurrent use.
+type notificationQueue struct {
 	mu sync.Mutex
 	// last is closed once all notifications queued so far have been sent. It is nil until the first notification is queued.
 	last chan struct{}
 }
 
-type sendingKey struct{}
+type notificationQueueKey struct{}
 
 // sendInBackground returns a context in which EventBridge notifications are sent asynchronously. The handler must call the returned wait
 // function before it finishes, because Lambda freezes the process after the invocation.
 func sendInBackground(ctx context.Context) (background context.Context, wait func()) {
-	s := &sending{}
-	return context.WithValue(ctx, sendingKey{}, s), s.wait
+	s := &notificationQueue{}
+	return context.WithValue(ctx, notificationQueueKey{}, s), s.wait
 }
 
-func (s *sending) start(send func()) {
+func (s *notificationQueue) start(send func()) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	before := s.last
@@ -92,7 +92,7 @@ func (s *sending) start(send func()) {
 	}()
 }
 
-func (s *sending) wait() {
+func (s *notificationQueue) wait() {
 	s.mu.Lock()
 	last := s.last
 	s.mu.Unlock()
@@ -113,7 +113,7 @@ type bus struct {
 func (p *Plane) notifyOfRuns(cfg aws.Config) {
 	if p.env.EventBus != "" {
 		p.events = new(p.bus(cfg))
-		p.Engine.Log = notifying{p.log, *p.events}
+		p.Engine.Log = notifyingRunLog{p.log, *p.events}
 	}
 }
 

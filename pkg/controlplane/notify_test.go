@@ -48,7 +48,7 @@ func TestAHeaderIsUpdatedOnlyAfterTheNoticesBeforeIt(t *testing.T) {
 		cloud := fakeaws.New()
 		cfg := (&service{}).config()
 		cfg.HTTPClient = &http.Client{Transport: cloud}
-		log := notifying{Store: &dynamo.Store{Client: dynamodb.NewFromConfig(cfg), Table: "t"}}
+		log := notifyingRunLog{Store: &dynamo.Store{Client: dynamodb.NewFromConfig(cfg), Table: "t"}}
 		log.bus.put = func(_ context.Context, in *eventbridge.PutEventsInput, _ ...func(*eventbridge.Options)) (*eventbridge.PutEventsOutput, error) {
 			<-responses
 			notices = append(notices, *in.Entries[0].DetailType)

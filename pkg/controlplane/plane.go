@@ -85,14 +85,14 @@ func newPlane(cfg aws.Config, env Environment, logger *slog.Logger, uploads func
 		Account:     env.Account(),
 		StateFormat: env.StateFormat,
 		Executions:  machine,
-		Holder:      holder(env),
+		Holder:      leaseHolderName(env),
 	})
 	return &Plane{Engine: engine, env: env, bucket: bucket, log: log, clock: clk, machine: machine}
 }
 
-// holder returns the name that identifies this Lambda execution environment in leases. The name is based on the log stream, which is
+// leaseHolderName returns the name that identifies this Lambda execution environment in leases. The name is based on the log stream, which is
 // unique to each environment.
-func holder(env Environment) string {
+func leaseHolderName(env Environment) string {
 	if env.LogStream != "" {
 		return env.FunctionName + "/" + env.LogStream
 	}

@@ -180,7 +180,7 @@ func attribute(in Input, ref template.Reference, reader string) diag.Diagnostics
 		return nil
 	}
 	d := diag.Diagnostic{
-		Severity: diag.Error, LogicalID: reader, Path: place(ref.Path),
+		Severity: diag.Error, LogicalID: reader, Path: propertyPathOf(ref.Path),
 		Summary: fmt.Sprintf("%s %s has no attribute %s", target.Type, ref.Target, ref.Attribute),
 	}
 	if near := t.SuggestAttribute(ref.Attribute); near != "" {

@@ -45,26 +45,26 @@ func Compute(in Input) (Result, diag.Diagnostics) {
 	return d.result, d.diags
 }
 
-// fate is how a resource changes, from the point of view of a resource that refers to it.
-type fate int
+// changeKind is how a resource changes, from the point of view of a resource that refers to it.
+type changeKind int
 
 const (
-	stays fate = iota
+	noChange changeKind = iota
 	created
 	replaced
-	renewed // an update changes the referenced attribute
-	updated // an update may change the referenced attribute
+	attributeChanged // an update changes the referenced attribute
+	updated          // an update may change the referenced attribute
 )
 
 type differ struct {
-	in       Input
-	scope    *intrinsic.Scope
-	resolver *intrinsic.Resolver
-	fates    map[string]fate
-	renewed  map[string]bool // references to attributes whose value changes with an update: "Machine.RevisionId"
-	expected map[string]bool // resources whose update may change their attributes; see mayChangeAttributes
-	changes  map[string]Change
-	secrets  map[string][]secretPlace // the property paths that derive from secrets, by logical ID
+	in                   Input
+	scope                *intrinsic.Scope
+	resolver             *intrinsic.Resolver
+	changeKinds          map[string]changeKind
+	changedAttributeRefs map[string]bool // references to attributes whose value changes with an update: "Machine.RevisionId"
+	expected             map[string]bool // resources whose update may change their attributes; see mayChangeAttributes
+	changes              map[string]Change
+	secrets              map[string][]secretPlace // the property paths that derive from secrets, by logical ID
 	// readersOf maps each resource to the resources that refer to it. It is built on first use.
 	readersOf map[string][]string
 	result    Result
@@ -88,7 +88,7 @@ func newDiffer(in Input) *differ {
 	}
 	return &differ{
 		in: in, scope: &scope, resolver: intrinsic.NewResolver(&scope),
-		fates: make(map[string]fate, len(live)), renewed: map[string]bool{}, expected: map[string]bool{},
+		changeKinds: make(map[string]changeKind, len(live)), changedAttributeRefs: map[string]bool{}, expected: map[string]bool{},
 		changes: map[string]Change{}, secrets: map[string][]secretPlace{},
 		result: Result{
 			Desired: make(map[string]map[string]any, len(live)), Secrets: map[string][]intrinsic.Mark{}, Dependencies: make(map[string][]string, len(live)), Scope: &scope,
@@ -117,7 +117,7 @@ func (d *differ) visit(r *template.Resource) {
 	if desired == nil {
 		desired = map[string]any{}
 	}
-	desired = d.conceal(id, WithStackTags(d.in.lookup(r.Type), desired, d.in.StackTags), marks)
+	desired = d.maskSecrets(id, WithStackTags(d.in.lookup(r.Type), desired, d.in.StackTags), marks)
 	d.result.Desired[id] = desired
 	change := Change{
 		LogicalID: id, Type: r.Type,
@@ -238,7 +238,7 @@ func (d *differ) compare(change *Change, r *template.Resource, was *state.Resour
 		return
 	}
 	c := d.comparer(r)
-	change.Action, change.Changes = c.decide(was.Properties, desired, func(refs []string) (string, fate) { return d.causeOf(r.LogicalID, refs) })
+	change.Action, change.Changes = c.decide(was.Properties, desired, func(refs []string) (string, changeKind) { return d.causeOf(r.LogicalID, refs) })
 	change.Speculative = len(change.Changes) > 0
 	for _, pc := range change.Changes {
 		change.Speculative = change.Speculative && pc.Cause != ""
@@ -282,20 +282,20 @@ func (d *differ) recreate(change *Change, was *state.Resource) {
 // decide compares old and desired properties, and chooses between no action, an update and a replacement. It calls the callback for each
 // unknown value. The callback returns the resource whose change makes the value unknown, and the kind of that change. The callback may be
 // nil if all values are known.
-func (c *comparer) decide(old, desired map[string]any, cause func(refs []string) (string, fate)) (Action, []PropertyChange) {
+func (c *comparer) decide(old, desired map[string]any, cause func(refs []string) (string, changeKind)) (Action, []PropertyChange) {
 	action := ActionNone
 	var changes []PropertyChange
 	for _, l := range c.properties(old, desired) {
 		pc := c.display(l)
 		pc.Replacement = c.verdict(l)
-		if stated, ok := special(c.t, l.path, old, desired); ok {
+		if stated, ok := specialCaseReplacement(c.t, l.path, old, desired); ok {
 			pc.Replacement = stated
 		}
 		if c.t != nil && c.t.Provisionable && !c.t.Updatable {
 			pc.Replacement = schema.ReplaceAlways
 		}
 		if len(pc.NewRefs) > 0 && cause != nil {
-			var how fate
+			var how changeKind
 			if pc.Cause, how = cause(pc.NewRefs); how == updated && pc.Replacement == schema.ReplaceAlways {
 				// The value may stay the same, so a replacement is not certain.
 				pc.Replacement = schema.ReplaceMaybe
@@ -332,23 +332,23 @@ func (c *comparer) display(l leaf) PropertyChange {
 
 // causeOf returns the resource whose change makes a value unknown. It returns "" if the value refers to a new resource, because the cause
 // is then an edit of the template itself. The first argument is the logical ID of the resource that uses the value.
-func (d *differ) causeOf(reader string, refs []string) (string, fate) {
+func (d *differ) causeOf(reader string, refs []string) (string, changeKind) {
 	var from [updated + 1]string
 	for _, ref := range refs {
 		target, _, _ := strings.Cut(ref, ".")
-		f, known := d.fates[target]
+		f, known := d.changeKinds[target]
 		switch {
 		case strings.Contains(ref, ":"):
 			// "export:Name" and "output:Stack|Region|Name" refer to another stack. A logical ID can't contain a colon.
 			target = ref
 			f = updated
-		case f == updated && d.renewed[ref]:
-			f = renewed
+		case f == updated && d.changedAttributeRefs[ref]:
+			f = attributeChanged
 		case !known:
 			f = created
 		}
-		if f == updated && d.outside(reader, ref) == schema.ReplaceAlways {
-			f = renewed
+		if f == updated && d.externalReplacement(reader, ref) == schema.ReplaceAlways {
+			f = attributeChanged
 		}
 		if from[f] == "" {
 			from[f] = target
@@ -359,15 +359,15 @@ func (d *differ) causeOf(reader string, refs []string) (string, fate) {
 		return "", created
 	case from[replaced] != "":
 		return from[replaced], replaced
-	case from[renewed] != "":
-		return from[renewed], renewed
+	case from[attributeChanged] != "":
+		return from[attributeChanged], attributeChanged
 	}
 	return from[updated], updated
 }
 
 // pending marks the resource's Ref value and attributes as unknown until the deploy.
-func (d *differ) pending(id string, f fate) {
-	d.fates[id] = f
+func (d *differ) pending(id string, f changeKind) {
+	d.changeKinds[id] = f
 	r := d.scope.Resources[id]
 	r.Pending = true
 	d.scope.Resources[id] = r
@@ -385,7 +385,7 @@ func (d *differ) propagate(change *Change, r *template.Resource) {
 			d.pending(id, updated)
 			return
 		}
-		d.fates[id] = updated
+		d.changeKinds[id] = updated
 		uncertain := changedAttributes(d.in.Dependencies, d.readers(id), id, d.in.lookup(r.Type), change.Changes)
 		if len(uncertain) == 0 {
 			return
@@ -398,7 +398,7 @@ func (d *differ) propagate(change *Change, r *template.Resource) {
 		for _, attribute := range uncertain {
 			ref := id + "." + attribute
 			now.Attributes[attribute] = intrinsic.Unknown{Refs: []string{ref}}
-			d.renewed[ref] = attributeChanges(d.in.lookup(r.Type), attribute, change.Changes)
+			d.changedAttributeRefs[ref] = attributeChanges(d.in.lookup(r.Type), attribute, change.Changes)
 		}
 		d.scope.Resources[id] = now
 	}

@@ -274,7 +274,7 @@ func TestOnlyTheDifferingLeavesAreShown(t *testing.T) {
 	}
 }
 
-func TestUnknownValuesSayWhatTheyWaitFor(t *testing.T) {
+func TestUnknownValuesNameTheirDependencies(t *testing.T) {
 	in := resources(t, `{"Q":{"Type":"AWS::SQS::Queue"},"F":{"Type":"AWS::Lambda::Function","Properties":{"Environment":{"Variables":{"URL":{"Ref":"Q"},"ARN":{"Fn::GetAtt":["Q","Arn"]},"X":"y"}}}}}`)
 	result, diags := Compute(in)
 	if len(diags) > 0 {

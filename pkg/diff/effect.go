@@ -23,8 +23,8 @@ func (d *differ) effect(reader string, refs []string) schema.Replacement {
 	effect := schema.ReplaceNever
 	for _, ref := range refs {
 		id, _, _ := strings.Cut(ref, ".")
-		switch outside := d.outside(reader, ref); {
-		case outside == schema.ReplaceAlways, d.fates[id] == created, d.fates[id] == replaced, d.renewed[ref]:
+		switch outside := d.externalReplacement(reader, ref); {
+		case outside == schema.ReplaceAlways, d.changeKinds[id] == created, d.changeKinds[id] == replaced, d.changedAttributeRefs[ref]:
 			return schema.ReplaceAlways
 		case outside == schema.ReplaceMaybe, d.expected[id]:
 			effect = schema.ReplaceMaybe
@@ -33,7 +33,7 @@ func (d *differ) effect(reader string, refs []string) schema.Replacement {
 	return effect
 }
 
-func (d *differ) outside(reader, ref string) schema.Replacement {
+func (d *differ) externalReplacement(reader, ref string) schema.Replacement {
 	if d.in.Outside == nil {
 		return schema.ReplaceNever
 	}
@@ -66,5 +66,5 @@ func (d *differ) predictNested(c Change) {
 	r.Pending = false
 	r.Attributes = attributes
 	d.scope.Resources[c.LogicalID] = r
-	d.fates[c.LogicalID] = updated
+	d.changeKinds[c.LogicalID] = updated
 }

@@ -69,14 +69,14 @@ func (d *differ) replacement(c *Change, was *state.Resource) {
 			Severity: diag.Error, LogicalID: c.LogicalID, Path: "Properties." + name,
 			Summary: fmt.Sprintf("%s has to be replaced but keeps its custom name", c.LogicalID),
 			Detail: fmt.Sprintf("%s can't be changed in place, and a new %s can't be created while the old one has the same %s",
-				strings.Join(forcing(c.Changes), ", "), c.Type, name),
+				strings.Join(replacementCauses(c.Changes), ", "), c.Type, name),
 			Next: next,
 		})
 	}
 }
 
-// forcing lists the changed properties that force a replacement.
-func forcing(changes []PropertyChange) []string {
+// replacementCauses lists the changed properties that force a replacement.
+func replacementCauses(changes []PropertyChange) []string {
 	var out []string
 	for _, c := range changes {
 		if c.Replacement == schema.ReplaceAlways {

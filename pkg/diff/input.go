@@ -131,15 +131,15 @@ func Graph(in Input) *graph.Graph {
 	for _, r := range live {
 		for _, ref := range in.Dependencies[r.LogicalID] {
 			if g.Has(ref.Target) {
-				g.AddEdge(ref.Target, r.LogicalID, r.LogicalID+"."+place(ref.Path))
+				g.AddEdge(ref.Target, r.LogicalID, r.LogicalID+"."+propertyPathOf(ref.Path))
 			}
 		}
 	}
 	return g
 }
 
-// place truncates a reference's path at the first intrinsic function: "Properties.Role.Fn::GetAtt" becomes "Properties.Role".
-func place(path string) string {
+// propertyPathOf truncates a reference's path at the first intrinsic function: "Properties.Role.Fn::GetAtt" becomes "Properties.Role".
+func propertyPathOf(path string) string {
 	segments := strings.Split(path, ".")
 	for i, s := range segments {
 		if s == "Ref" || strings.HasPrefix(s, "Fn::") {

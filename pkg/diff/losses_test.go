@@ -5,7 +5,7 @@ import (
 	"testing"
 )
 
-func TestAnUpdateThatGivesUpDataOrASafeguardIsDestructive(t *testing.T) {
+func TestAnUpdateThatLosesDataOrASafeguardIsDestructive(t *testing.T) {
 	index := func(names ...string) string {
 		return `"GlobalSecondaryIndexes":[{"IndexName":"` + strings.Join(names, `"},{"IndexName":"`) + `"}]`
 	}

@@ -47,7 +47,7 @@ func (n *networks) add(r *template.Resource, properties map[string]any) {
 	block, ok := ipblock.Parse(written)
 	switch {
 	case !ok:
-		n.refuse(r.LogicalID, ipblock.Rule, "Give it another CidrBlock.")
+		n.addError(r.LogicalID, ipblock.Rule, "Give it another CidrBlock.")
 	case network.DividesVPC:
 		n.nets[vpc] = append(n.nets[vpc], block)
 		n.ids[vpc] = append(n.ids[vpc], r.LogicalID)
@@ -60,7 +60,7 @@ func (n *networks) add(r *template.Resource, properties map[string]any) {
 // returns "" if the VPC is unknown.
 func (n *networks) vpcOf(r *template.Resource, properties map[string]any) string {
 	for _, ref := range n.in.Dependencies[r.LogicalID] {
-		if place(ref.Path) == "Properties.VpcId" {
+		if propertyPathOf(ref.Path) == "Properties.VpcId" {
 			return ref.Target
 		}
 	}
@@ -68,7 +68,7 @@ func (n *networks) vpcOf(r *template.Resource, properties map[string]any) string
 	return id
 }
 
-func (n *networks) refuse(id, rule, next string) {
+func (n *networks) addError(id, rule, next string) {
 	n.diags = append(n.diags, diag.Diagnostic{Severity: diag.Error, LogicalID: id, Path: "Properties.CidrBlock", Summary: rule, Next: next, ShowValue: true})
 }
 
@@ -83,14 +83,14 @@ func (n *networks) check() diag.Diagnostics {
 		if around := n.vpcs[vpc]; len(around) > 0 && !n.open[vpc] {
 			for i, block := range blocks {
 				if !ipblock.Within(block, around) {
-					n.refuse(ids[i], "must lie in the block of the VPC "+vpc, "Give the subnet a block of its VPC.")
+					n.addError(ids[i], "must lie in the block of the VPC "+vpc, "Give the subnet a block of its VPC.")
 				}
 			}
 		}
 		overlaps := ipblock.Overlaps(blocks)
 		for i := range blocks {
 			if other, found := overlaps[i]; found {
-				n.refuse(ids[i], "must not overlap the block of "+ids[other], "Give one of the subnets another block.")
+				n.addError(ids[i], "must not overlap the block of "+ids[other], "Give one of the subnets another block.")
 			}
 		}
 	}

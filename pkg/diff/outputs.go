@@ -179,7 +179,7 @@ func (o *outputs) export(out *template.Output) {
 	case name == out.Name:
 		o.set.Exports[name] = true
 		o.set.Sources[name] = out.Name
-	case o.taken(name):
+	case o.isActiveOutput(name):
 		o.warn(out.Name, "the export of "+out.Name+" is left out", fmt.Sprintf("%s is the name of another output", name))
 	case slices.Contains(o.unknown, out.Name):
 		o.set.Exports[name] = true
@@ -217,7 +217,7 @@ func (o *outputs) blockingSecret(marks []intrinsic.Mark) string {
 	return ""
 }
 
-func (o *outputs) taken(name string) bool {
+func (o *outputs) isActiveOutput(name string) bool {
 	other := o.in.Template.Outputs[name]
 	return other != nil && (other.Condition == "" || o.in.Conditions[other.Condition])
 }
@@ -339,7 +339,7 @@ func Carry(in Input, set OutputSet) (map[string]any, diag.Diagnostics) {
 		carriedPlain = carriedPlain || !hasDynamicReference(was)
 		published, exported := old[alias]
 		switch {
-		case export == nil || !exported || o.taken(alias):
+		case export == nil || !exported || o.isActiveOutput(alias):
 		case o.revealsSecret(alias):
 			diags = append(diags, diag.Diagnostic{
 				Severity: diag.Warning, Path: "Outputs." + name, Summary: "the export of " + name + " is left out",

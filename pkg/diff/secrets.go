@@ -41,9 +41,9 @@ func secretNames(scope *intrinsic.Scope) func(name string) bool {
 	return nil
 }
 
-// conceal records which positions in a resource's properties derive from secrets. It replaces each unchanged secret with its stored
+// maskSecrets records which positions in a resource's properties derive from secrets. It replaces each unchanged secret with its stored
 // form, "***", which can then be compared like any other value.
-func (d *differ) conceal(id string, desired map[string]any, marks []intrinsic.Mark) map[string]any {
+func (d *differ) maskSecrets(id string, desired map[string]any, marks []intrinsic.Mark) map[string]any {
 	for _, m := range marks {
 		if !m.Past {
 			d.result.Secrets[id] = append(d.result.Secrets[id], m)

@@ -9,9 +9,9 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/schema"
 )
 
-// special returns the replacement behavior for special-case properties. Whether these properties require replacement depends on their old
+// specialCaseReplacement returns the replacement behavior for special-case properties. Whether these properties require replacement depends on their old
 // and new values, and the schema can't express such rules. ok is false if the behavior from the schema applies.
-func special(t *schema.Type, path []string, old, desired map[string]any) (verdict schema.Replacement, ok bool) {
+func specialCaseReplacement(t *schema.Type, path []string, old, desired map[string]any) (verdict schema.Replacement, ok bool) {
 	if t == nil {
 		return "", false
 	}

@@ -113,7 +113,7 @@ func TestStackTagsAreComparedLikeAnyProperty(t *testing.T) {
 	}
 }
 
-func TestStackTagsThatAWSRefuses(t *testing.T) {
+func TestStackTagsThatAWSRejects(t *testing.T) {
 	many := map[string]string{}
 	for i := range 51 {
 		many[fmt.Sprint(i)] = ""

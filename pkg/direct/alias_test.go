@@ -14,7 +14,7 @@ import (
 // the run as interrupted and recover it.
 func TestEarlierReleasesFindAnExecutionForAnInlineRun(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		p := distant(t)
+		p := planeWithLatency(t)
 		defer func() {
 			if err := p.Close(); err != nil {
 				t.Error(err)

@@ -14,14 +14,14 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/runlog"
 )
 
-// distantTargets simulates one round trip of latency for each target that it checks. Like accounts.AssetStorage, it caches the targets
+// slowTargets simulates one round trip of latency for each target that it checks. Like accounts.AssetStorage, it caches the targets
 // that it has found.
-type distantTargets struct {
+type slowTargets struct {
 	checks atomic.Int32
 	found  sync.Map
 }
 
-func (d *distantTargets) CheckTarget(_ context.Context, t asset.Target) error {
+func (d *slowTargets) CheckTarget(_ context.Context, t asset.Target) error {
 	if _, ok := d.found.Load(t); !ok {
 		d.checks.Add(1)
 		time.Sleep(trip)
@@ -32,7 +32,7 @@ func (d *distantTargets) CheckTarget(_ context.Context, t asset.Target) error {
 
 func TestCheckingAssetDestinationsAddsNoRoundTripToAPlan(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		p, targets := distant(t), &distantTargets{}
+		p, targets := planeWithLatency(t), &slowTargets{}
 		p.Engine.AssetTargets = targets
 		stacks := []*assembly.Stack{{ID: "App", Name: "App", Template: []byte(`{"Resources":{"Queue":{"Type":"AWS::SQS::Queue"}}}`), Assets: []assembly.Asset{
 			{ID: "code", Destinations: []assembly.Destination{{Bucket: "one", Key: "code"}, {Bucket: "two", Key: "code"}}},

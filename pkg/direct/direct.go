@@ -89,9 +89,9 @@ type Plane struct {
 	// planeRegion is the region in which to look for the control plane.
 	planeRegion string
 	bucket      *statebucket.Store
-	presence    *presence
-	// behind is the state bucket, wrapped in a write-behind cache for the objects of this process's runs.
-	behind *behind.Store
+	heartbeat   *heartbeater
+	// writeBehind is the state bucket, wrapped in a write-behind cache for the objects of this process's runs.
+	writeBehind *behind.Store
 	// transient holds the run ID of the last plan that was kept only in memory. The "commit" field holds the function that stores a deploy's
 	// buffered writes. That field is set only during a deploy that is expected to change nothing.
 	transient atomic.Value
@@ -128,11 +128,11 @@ func Open(ctx context.Context, opts Options) (*Plane, error) {
 	}
 	clk := clock.Real{}
 	p := &Plane{cfg: cfg, plane: opts.ControlPlane, planeRegion: cmp.Or(opts.ControlPlaneRegion, cfg.Region), bucket: bucket}
-	p.presence = &presence{process: process, objects: p.bucket, clock: clk, logger: logger}
-	clients := &accounts.Accounts{Base: p.presence.guard(cfg), Own: account, Clock: clk, Direct: true}
+	p.heartbeat = &heartbeater{process: process, objects: p.bucket, clock: clk, logger: logger}
+	clients := &accounts.Accounts{Base: p.heartbeat.guard(cfg), Own: account, Clock: clk, Direct: true}
 	p.accounts = clients
 	engine := p.engine(account, opts.Bucket.Prefix, clk, logger)
-	engine.Providers = wrapped(clients.Providers(clk, responses{plane: p}), opts.WrapProvider)
+	engine.Providers = wrapProviders(clients.Providers(clk, responses{plane: p}), opts.WrapProvider)
 	engine.CustomCleaner = &custom.Provider{Responses: responses{plane: p}}
 	storage := accounts.NewAssetStorage(clients, !opts.CDKStorage)
 	engine.AssetTargets = storage
@@ -148,7 +148,7 @@ func Open(ctx context.Context, opts Options) (*Plane, error) {
 	}
 	clients.Connect(engine, templates{plane: p}, clk, "")
 	p.Plane = p.inProcess(engine)
-	p.Account, p.Region, p.Carrier, p.OwnStorage = account, cfg.Region, p.handingOver(opts.Carrier), !opts.CDKStorage
+	p.Account, p.Region, p.Carrier, p.OwnStorage = account, cfg.Region, p.withFlushBeforeDetach(opts.Carrier), !opts.CDKStorage
 	p.RolloutDir = filepath.Join(opts.Dir, "rollouts")
 	p.Accounts = clients.Config
 	p.CloudWatch = func(as run.Acting) alarms.Reader { return cloudwatch.Reader(clients.Config, as) }
@@ -162,12 +162,12 @@ func Open(ctx context.Context, opts Options) (*Plane, error) {
 // engine creates an engine that stores its data in the state bucket. The caller adds the providers and the other AWS clients.
 func (p *Plane) engine(account, prefix string, clk clock.Clock, logger *slog.Logger) *run.Engine {
 	memory := &carried.Memory{}
-	p.behind = behind.New(&versionedBucket{Store: p.bucket, cfg: p.cfg}, clk, Kind)
-	p.behind.Lost = memory.Lost
+	p.writeBehind = behind.New(&versionedBucket{Store: p.bucket, cfg: p.cfg}, clk, Kind)
+	p.writeBehind.Lost = memory.Lost
 	return wiring.New(wiring.Config{
-		Mode:    wiring.Direct{Runs: memory, Background: p.behind.Do},
-		Objects: p.behind,
-		Log:     &objects.Store{Objects: p.behind, Clock: clk},
+		Mode:    wiring.Direct{Runs: memory, Background: p.writeBehind.Do},
+		Objects: p.writeBehind,
+		Log:     &objects.Store{Objects: p.writeBehind, Clock: clk},
 		Sealer:  &secret.Chosen{Choose: p.sealer},
 		Clock:   clk,
 		Logger:  logger,
@@ -178,22 +178,22 @@ func (p *Plane) engine(account, prefix string, clk clock.Clock, logger *slog.Log
 
 // inProcess returns a plane that executes the engine's runs in this process.
 func (p *Plane) inProcess(engine *run.Engine) *inprocess.Plane {
-	records := &executions{objects: p.behind}
+	records := &executions{objects: p.writeBehind}
 	engine.Alias = func(ctx context.Context, name, runID string) error { return records.alias(ctx, p.Alias(name, runID)) }
 	return &inprocess.Plane{
-		Engine: engine, Holder: p.presence, Fresh: p.presence.Fresh, Announce: p.presence.Begin, Glances: true, Clock: engine.Clock, Logger: engine.Logger, Poll: followEvery,
-		Executions: registered{executions: records, presence: p.presence}, Transient: p.holdTransient,
+		Engine: engine, Holder: p.heartbeat, Fresh: p.heartbeat.Fresh, Announce: p.heartbeat.Begin, Glances: true, Clock: engine.Clock, Logger: engine.Logger, Poll: followEvery,
+		Executions: heartbeatExecutions{executions: records, heartbeat: p.heartbeat}, Transient: p.holdTransient,
 	}
 }
 
-// handingOver wraps the Carrier that starts the background process for a detached run. The wrapper first flushes the run's pending writes
+// withFlushBeforeDetach wraps the Carrier that starts the background process for a detached run. The wrapper first flushes the run's pending writes
 // to the state bucket.
-func (p *Plane) handingOver(carrier inprocess.Carrier) inprocess.Carrier {
+func (p *Plane) withFlushBeforeDetach(carrier inprocess.Carrier) inprocess.Carrier {
 	if carrier == nil {
 		return nil
 	}
 	return func(ctx context.Context, runID string) (<-chan struct{}, error) {
-		if err := p.behind.Leave(ctx, runID); err != nil {
+		if err := p.writeBehind.Leave(ctx, runID); err != nil {
 			return nil, fmt.Errorf("recording run %s: %w", runID, err)
 		}
 		return carrier(ctx, runID)
@@ -217,14 +217,14 @@ func (p *Plane) Capabilities() plane.Capabilities {
 	c.Ready = p.Ready
 	c.FollowEvery = followEvery
 	c.Remembers = true
-	c.Published = p.published
+	c.Published = p.configuredAssetStorage
 	c.WarmUp = p.warmUp
 	c.FunctionLogs = p.functionLogs
 	return c
 }
 
-// published returns the asset storage that is configured in the state bucket for the Plane's region, if any.
-func (p *Plane) published(ctx context.Context) ([]unused.Storage, error) {
+// configuredAssetStorage returns the asset storage that is configured in the state bucket for the Plane's region, if any.
+func (p *Plane) configuredAssetStorage(ctx context.Context) ([]unused.Storage, error) {
 	own, err := assetstore.Read(ctx, p.bucket, p.Region)
 	if err != nil || own == (assetstore.Storage{}) {
 		return nil, err
@@ -254,11 +254,11 @@ func (p *Plane) Wait(ctx context.Context, runID string) (runlog.Header, error) {
 		return h, err
 	}
 	if h.Command == runlog.CommandPlan {
-		p.behind.Apart(runID)
+		p.writeBehind.Apart(runID)
 		return h, nil
 	}
 	p.commitBatch(ctx)
-	if err := p.behind.Flush(ctx); err != nil {
+	if err := p.writeBehind.Flush(ctx); err != nil {
 		return h, fmt.Errorf("recording the end of run %s: %w", runID, err)
 	}
 	return h, nil
@@ -268,26 +268,26 @@ func (p *Plane) Wait(ctx context.Context, runID string) (runlog.Header, error) {
 func (p *Plane) Close() error {
 	ctx := context.Background()
 	stopped := p.Plane.Close()
-	p.behind.DropHeld()
-	return errors.Join(stopped, p.behind.FlushAll(ctx), p.presence.Close(ctx), p.behind.Wait(ctx))
+	p.writeBehind.DropHeld()
+	return errors.Join(stopped, p.writeBehind.FlushAll(ctx), p.heartbeat.Close(ctx), p.writeBehind.Wait(ctx))
 }
 
-// registered wraps an execution store. Before it creates an execution, it ensures that this process has sent its first heartbeat.
-type registered struct {
+// heartbeatExecutions wraps an execution store. Before it creates an execution, it ensures that this process has sent its first heartbeat.
+type heartbeatExecutions struct {
 	*executions
-	presence *presence
+	heartbeat *heartbeater
 }
 
 // Create implements asl.Store.
-func (r registered) Create(ctx context.Context, e asl.Execution, first []asl.Event) (asl.Execution, bool, error) {
-	if err := r.presence.Begin(ctx); err != nil {
+func (r heartbeatExecutions) Create(ctx context.Context, e asl.Execution, first []asl.Event) (asl.Execution, bool, error) {
+	if err := r.heartbeat.Begin(ctx); err != nil {
 		return asl.Execution{}, false, err
 	}
 	return r.executions.Create(ctx, e, first)
 }
 
-// wrapped decorates the providers of a registry.
-func wrapped(r *provider.Registry, wrap func(provider.Provider) provider.Provider) *provider.Registry {
+// wrapProviders decorates the providers of a registry.
+func wrapProviders(r *provider.Registry, wrap func(provider.Provider) provider.Provider) *provider.Registry {
 	if wrap == nil {
 		return r
 	}
@@ -307,7 +307,7 @@ var _ macro.Templates = templates{}
 
 // URL implements macro.Templates.
 func (t templates) URL(ctx context.Context, key string) (string, error) {
-	if err := t.plane.behind.Flush(ctx); err != nil {
+	if err := t.plane.writeBehind.Flush(ctx); err != nil {
 		return "", fmt.Errorf("writing %s: %w", key, err)
 	}
 	found, err := t.plane.bucket.Found(ctx)

@@ -5,7 +5,7 @@
 // Package inprocess executes the runs, controlplane.Accounts creates the clients, and package runlog/objects stores the run log. This
 // package adds the parts that are needed to work without a server:
 //
-//   - Liveness (presence.go): a process that executes runs writes a heartbeat to the bucket every few seconds. When the heartbeat stops,
+//   - Liveness (heartbeat.go): a process that executes runs writes a heartbeat to the bucket every few seconds. When the heartbeat stops,
 //     a process on any machine can recover those runs.
 //   - Executions (executions.go): the executions of the state machines are stored as objects too.
 //   - Write-behind (kinds.go): the process continues while its run log is being written to the bucket.

@@ -50,7 +50,7 @@ func TestTheCostOfAnEdit(t *testing.T) {
 	const mostRequests, mostTrips = 70, 11
 	synctest.Test(t, func(t *testing.T) {
 		var requests atomic.Int32
-		p, assets := distantCounting(t, &requests), &countedAssets{}
+		p, assets := countingPlaneWithLatency(t, &requests), &countedAssets{}
 		p.Engine.Assets = assets
 		deploy := func(version int) (plan string) {
 			for _, sub := range []run.Submission{{Command: runlog.CommandPlan, Of: runlog.CommandDeploy, Transient: true}, {Command: runlog.CommandDeploy}} {

@@ -23,8 +23,8 @@ import (
 type executions struct {
 	objects objectstore.Store
 	mu      sync.Mutex
-	// ours caches the last written version of each execution that this process created. An execution never changes after it has ended.
-	ours map[string]writtenExecution
+	// written caches the last written version of each execution that this process created. An execution never changes after it has ended.
+	written map[string]writtenExecution
 }
 
 // writtenExecution is an execution as this process last wrote it, with the ETag of that write.
@@ -72,7 +72,7 @@ func (s *executions) create(ctx context.Context, e asl.Execution) (asl.Execution
 	} else if err != nil {
 		return asl.Execution{}, false, err
 	}
-	s.keep(e, etag)
+	s.cacheWritten(e, etag)
 	return e, true, nil
 }
 
@@ -89,20 +89,20 @@ func (s *executions) alias(ctx context.Context, e asl.Execution) error {
 	return nil
 }
 
-func (s *executions) keep(e asl.Execution, etag string) {
+func (s *executions) cacheWritten(e asl.Execution, etag string) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
-	if s.ours == nil {
-		s.ours = map[string]writtenExecution{}
+	if s.written == nil {
+		s.written = map[string]writtenExecution{}
 	}
-	s.ours[e.ARN] = writtenExecution{e, etag}
+	s.written[e.ARN] = writtenExecution{e, etag}
 }
 
 // lastWritten returns an execution as this process last wrote it.
 func (s *executions) lastWritten(arn string) (writtenExecution, bool) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
-	l, ok := s.ours[arn]
+	l, ok := s.written[arn]
 	return l, ok
 }
 
@@ -181,7 +181,7 @@ func (s *executions) finish(ctx context.Context, arn string, o asl.Outcome) (asl
 		return asl.Execution{}, err
 	}
 	if ours {
-		s.keep(e, etag)
+		s.cacheWritten(e, etag)
 	}
 	// The outcome is already stored, so an error can be ignored. If the marker remains, the next List call sees that the execution has ended,
 	// and deletes the marker.

@@ -34,14 +34,14 @@ func TestExecutionsInTheBucketKeepTheContract(t *testing.T) {
 	asltest.RunStore(t, func(t *testing.T) asl.Store { return asltest.Remember(&executions{objects: bucket(t, nil)}) })
 }
 
-// forgetful is an object store that drops the response to every second successful conditional write. The client's retry then gets a
+// lostResponseStore is an object store that drops the response to every second successful conditional write. The client's retry then gets a
 // precondition error.
-type forgetful struct {
+type lostResponseStore struct {
 	objectstore.Store
 	n atomic.Int64
 }
 
-func (f *forgetful) Put(ctx context.Context, key string, body []byte, cond objectstore.Condition) (string, error) {
+func (f *lostResponseStore) Put(ctx context.Context, key string, body []byte, cond objectstore.Condition) (string, error) {
 	etag, err := f.Store.Put(ctx, key, body, cond)
 	if err == nil && cond != (objectstore.Condition{}) && f.n.Add(1)%2 == 0 {
 		return f.Store.Put(ctx, key, body, cond)
@@ -51,11 +51,11 @@ func (f *forgetful) Put(ctx context.Context, key string, body []byte, cond objec
 
 func TestLostResponsesKeepTheContract(t *testing.T) {
 	asltest.RunStore(t, func(t *testing.T) asl.Store {
-		return asltest.Remember(&executions{objects: &forgetful{Store: bucket(t, nil)}})
+		return asltest.Remember(&executions{objects: &lostResponseStore{Store: bucket(t, nil)}})
 	})
 }
 
-func TestAnotherProcessSeesWhatRunsAndEndsIt(t *testing.T) {
+func TestAnotherProcessCanSeeAndEndARunningExecution(t *testing.T) {
 	b := bucket(t, nil)
 	here, there := &executions{objects: b}, &executions{objects: b}
 	e := asl.Execution{

@@ -25,7 +25,7 @@ import (
 
 // chain is a flag that prints each request with the number of the round trip in which it began. The output shows which requests are
 // sequential.
-var chain = flag.Bool("chain", false, "print the calls of TestRoundTripsInARow")
+var chain = flag.Bool("chain", false, "print the calls of TestSequentialRoundTrips")
 
 // trip is the simulated latency of a request to the state bucket. Dividing the elapsed time by it gives the number of sequential round
 // trips.
@@ -53,14 +53,14 @@ func (noFacts) SSMParameter(context.Context, string, string, string) (string, er
 	return "", errors.New("nobody should ask for parameters")
 }
 
-// distant returns a Plane whose state bucket has a simulated latency for each request.
-func distant(t *testing.T) *Plane {
+// planeWithLatency returns a Plane whose state bucket has a simulated latency for each request.
+func planeWithLatency(t *testing.T) *Plane {
 	t.Helper()
-	return distantCounting(t, new(atomic.Int32))
+	return countingPlaneWithLatency(t, new(atomic.Int32))
 }
 
-// distantCounting is like the distant function, but also counts the requests to the state bucket.
-func distantCounting(t *testing.T, requests *atomic.Int32) *Plane {
+// countingPlaneWithLatency is like planeWithLatency, but also counts the requests to the state bucket.
+func countingPlaneWithLatency(t *testing.T, requests *atomic.Int32) *Plane {
 	t.Helper()
 	process, err := inprocess.OpenProcess(t.TempDir(), "@here")
 	if err != nil {
@@ -81,7 +81,7 @@ func distantCounting(t *testing.T, requests *atomic.Int32) *Plane {
 	p := &Plane{bucket: statebucket.NewStore(t.Context(), func(context.Context) (objectstore.Store, statebucket.Found, error) {
 		return far, statebucket.Found{Name: "far"}, nil
 	})}
-	p.presence = &presence{process: process, objects: p.bucket, clock: clk, logger: logger}
+	p.heartbeat = &heartbeater{process: process, objects: p.bucket, clock: clk, logger: logger}
 	engine := p.engine("", "", clk, logger)
 	engine.Providers = &provider.Registry{Direct: map[string]provider.Provider{"AWS::SQS::Queue": instant{}}}
 	engine.Facts = noFacts{}
@@ -93,11 +93,11 @@ func distantCounting(t *testing.T, requests *atomic.Int32) *Plane {
 	return p
 }
 
-// TestRoundTripsInARow checks an upper limit on the number of sequential requests for each command and its plan. Any additional sequential
+// TestSequentialRoundTrips checks an upper limit on the number of sequential requests for each command and its plan. Any additional sequential
 // request would slow down every deploy.
-func TestRoundTripsInARow(t *testing.T) {
+func TestSequentialRoundTrips(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		p := distant(t)
+		p := planeWithLatency(t)
 		stacks := []*assembly.Stack{{ID: "App", Name: "App", Template: []byte(`{"Resources":{
 			"Dead":{"Type":"AWS::SQS::Queue"},
 			"Queue":{"Type":"AWS::SQS::Queue","DependsOn":"Dead"}}}`)}}

@@ -16,7 +16,7 @@ func (p *Plane) Submit(ctx context.Context, asm *assembly.Assembly, stacks []*as
 	if !p.expectsNoChanges(ctx, sub) {
 		return p.Plane.Submit(ctx, asm, stacks, sub)
 	}
-	commit := p.behind.Batch()
+	commit := p.writeBehind.Batch()
 	p.commit.Store(&commit)
 	id, err := p.Plane.Submit(ctx, asm, stacks, sub)
 	if err != nil {
@@ -38,7 +38,7 @@ func (p *Plane) expectsNoChanges(ctx context.Context, sub run.Submission) bool {
 // holdTransient keeps the data of a plan run in memory, instead of writing it to the state bucket.
 func (p *Plane) holdTransient(runID string) {
 	p.transient.Store(runID)
-	p.behind.Hold(runID)
+	p.writeBehind.Hold(runID)
 }
 
 // commitBatch starts storing the buffered writes of a deploy that expected no changes. It does nothing if there is no such batch.

@@ -37,7 +37,7 @@ func planAndDeploy(t *testing.T, p *Plane, stacks []*assembly.Stack, prompt func
 // deployedTimes returns a plane that has deployed editedStack(0) several times.
 func deployedTimes(t *testing.T, times int) *Plane {
 	t.Helper()
-	p := distant(t)
+	p := planeWithLatency(t)
 	p.Engine.Assets = &countedAssets{}
 	for range times {
 		planAndDeploy(t, p, editedStack(0), func() {})

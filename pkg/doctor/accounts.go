@@ -31,7 +31,7 @@ type otherAccount struct {
 
 // otherAccountsOf returns the accounts that contain the admission policy's roles, in the policy's order. It omits the caller's own
 // account.
-func (x *examination) otherAccountsOf(policy admission.Policy, stacks []deployedStack) []*otherAccount {
+func (x *checkRun) otherAccountsOf(policy admission.Policy, stacks []deployedStack) []*otherAccount {
 	var all []*otherAccount
 	byID := map[string]*otherAccount{}
 	for _, rule := range policy.Rules {
@@ -66,7 +66,7 @@ func (x *examination) otherAccountsOf(policy admission.Policy, stacks []deployed
 }
 
 // otherAccounts checks each other account that has a role in the admission policy, as far as the caller's credentials allow.
-func (x *examination) otherAccounts(ctx context.Context, policy admission.Policy, stacks []deployedStack, planner []iampolicy.Document) {
+func (x *checkRun) otherAccounts(ctx context.Context, policy admission.Policy, stacks []deployedStack, planner []iampolicy.Document) {
 	for _, a := range x.otherAccountsOf(policy, stacks) {
 		name := "account " + a.id
 		var inside *aws.Config
@@ -77,12 +77,12 @@ func (x *examination) otherAccounts(ctx context.Context, policy admission.Policy
 			cfg, err := x.assume(ctx, role)
 			if err != nil {
 				x.addCheck(name, Unknown, role.ARN+" could not be checked, because "+whyNotAssumed(err)+". Whether it exists, trusts the control plane "+
-					"and has enough permissions is not known", checkFromInside(role.ARN))
+					"and has enough permissions is not known", otherAccountAdvice(role.ARN))
 				continue
 			}
 			inside = &cfg
 			x.addCheck(name, OK, role.ARN+" exists, and your credentials can assume it", "")
-			x.roleFromInside(ctx, name, cfg, role.ARN, a.regions[0], resourcesUnder(policy, stacks, role.ARN))
+			x.checkRoleInItsAccount(ctx, name, cfg, role.ARN, a.regions[0], resourcesUnder(policy, stacks, role.ARN))
 		}
 		for _, region := range a.regions {
 			x.otherStorage(ctx, name+": "+assetStorage, inside, a.id, region)
@@ -90,8 +90,8 @@ func (x *examination) otherAccounts(ctx context.Context, policy admission.Policy
 	}
 }
 
-// checkFromInside returns instructions for the checks that can't be run from the control plane's account.
-func checkFromInside(role string) string {
+// otherAccountAdvice returns instructions for the checks that can't be run from the control plane's account.
+func otherAccountAdvice(role string) string {
 	_, name, _ := strings.Cut(role, ":role/")
 	return "If slipway onboard created the role, run `slipway onboard --dry-run --role-name " + name + "` with credentials of account " + accountOf(role) + "."
 }
@@ -104,7 +104,7 @@ func whyNotAssumed(err error) string {
 }
 
 // assume returns a configuration with the role's credentials.
-func (x *examination) assume(ctx context.Context, role admission.Role) (aws.Config, error) {
+func (x *checkRun) assume(ctx context.Context, role admission.Role) (aws.Config, error) {
 	cfg := x.Config.Copy()
 	cfg.Credentials = aws.NewCredentialsCache(stscreds.NewAssumeRoleProvider(sts.NewFromConfig(x.Config), role.ARN, func(o *stscreds.AssumeRoleOptions) {
 		o.RoleSessionName = "slipway-doctor"
@@ -118,7 +118,7 @@ func (x *examination) assume(ctx context.Context, role admission.Role) (aws.Conf
 
 // planeMayAssume reports a problem if the control plane's own IAM permissions don't allow it to assume a role. The last parameter holds
 // the policies of the planner's role. If those policies are unknown, nothing is reported.
-func (x *examination) planeMayAssume(name, role string, planner []iampolicy.Document) bool {
+func (x *checkRun) planeMayAssume(name, role string, planner []iampolicy.Document) bool {
 	if len(planner) == 0 {
 		return true
 	}
@@ -132,7 +132,7 @@ func (x *examination) planeMayAssume(name, role string, planner []iampolicy.Docu
 }
 
 // plannerPolicies returns the inline policies of the planner's role as bootstrap deployed them, or nil if they are not known.
-func (x *examination) plannerPolicies(ctx context.Context, states *state.Store) []iampolicy.Document {
+func (x *checkRun) plannerPolicies(ctx context.Context, states *state.Store) []iampolicy.Document {
 	rec, _, err := states.Load(ctx, bootstrap.StackName(x.Plane), x.Config.Region)
 	if err != nil || rec.Resources["PlannerRole"] == nil {
 		return nil // x.drift reads the same state and reports any error
@@ -153,7 +153,7 @@ func (x *examination) plannerPolicies(ctx context.Context, states *state.Store) 
 
 // otherStorage checks the asset storage of another account in one region. The "inside" parameter holds credentials for that account, or is
 // nil.
-func (x *examination) otherStorage(ctx context.Context, name string, inside *aws.Config, account, region string) {
+func (x *checkRun) otherStorage(ctx context.Context, name string, inside *aws.Config, account, region string) {
 	targets := assetstore.CDKNames(x.Qualifier, account, region).Targets(account, region)
 	if inside != nil {
 		checker := accounts.NewAssetStorage(&accounts.Accounts{Base: *inside, Own: account}, false)

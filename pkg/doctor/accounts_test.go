@@ -69,10 +69,10 @@ func (f fakeAccounts) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 	}
 }
 
-func (f fakeAccounts) examination(t *testing.T) *examination {
+func (f fakeAccounts) newCheckRun(t *testing.T) *checkRun {
 	server := httptest.NewServer(f)
 	t.Cleanup(server.Close)
-	return &examination{account: planeAccount, Patient: Patient{Config: aws.Config{
+	return &checkRun{account: planeAccount, Patient: Patient{Config: aws.Config{
 		Region: "eu-west-1", BaseEndpoint: &server.URL, Credentials: credentials.NewStaticCredentialsProvider("AKIAEXAMPLE", "secret", ""),
 	}}}
 }
@@ -114,7 +114,7 @@ func TestTheAssetStorageOfTheOwnAccountIsChecked(t *testing.T) {
 					t.Fatal(err)
 				}
 			}
-			x := fakeAccounts{storage: c.storage}.examination(t)
+			x := fakeAccounts{storage: c.storage}.newCheckRun(t)
 			x.cdkStorageOnly = c.plane
 			x.ownStorage(t.Context(), objects)
 			wantChecks(t, x.checks, c.want...)
@@ -159,7 +159,7 @@ func TestOnboardedAccountsAreCheckedAsFarAsTheCredentialsAllow(t *testing.T) {
 				t.Fatal(err)
 			}
 			savePlanner(t, objects)
-			x := fakeAccounts{iam: roles, storage: c.storage}.examination(t)
+			x := fakeAccounts{iam: roles, storage: c.storage}.newCheckRun(t)
 			x.executionRoles(t.Context(), objects)
 			wantChecks(t, x.checks, c.want...)
 		})
@@ -207,7 +207,7 @@ func TestAStackCountsForTheRoleAndTheRegionsOfItsOwnAccount(t *testing.T) {
 	if a, b := resourcesUnder(policy, stacks, own), resourcesUnder(policy, stacks, other); len(a) != 1 || len(b) != 0 {
 		t.Errorf("the own role has %v, and the other account's has %v", a, b)
 	}
-	if got := (&examination{account: planeAccount}).otherAccountsOf(policy, stacks); len(got) != 1 || !slices.Equal(got[0].regions, []string{"eu-north-1"}) {
+	if got := (&checkRun{account: planeAccount}).otherAccountsOf(policy, stacks); len(got) != 1 || !slices.Equal(got[0].regions, []string{"eu-north-1"}) {
 		t.Errorf("the other accounts are %+v", got)
 	}
 }

@@ -24,7 +24,7 @@ const assetStorage = "asset storage"
 // ownStorage checks the asset storage of the caller's account and region. If the state bucket configures Slipway's own storage, that
 // storage is checked. The CDK's storage is checked if no storage is configured, or if the control plane does not use the configured
 // storage. The objects parameter is nil if there is no state bucket.
-func (x *examination) ownStorage(ctx context.Context, objects objectstore.Store) {
+func (x *checkRun) ownStorage(ctx context.Context, objects objectstore.Store) {
 	region := x.Config.Region
 	checker := accounts.NewAssetStorage(&accounts.Accounts{Base: x.Config, Own: x.account}, false)
 	var own assetstore.Storage
@@ -50,7 +50,7 @@ func (x *examination) ownStorage(ctx context.Context, objects objectstore.Store)
 // sharedStorage warns if the asset storage with the CDK's names belongs to a CDK bootstrap stack. `cdk gc` finds the bucket and the
 // repository through that stack, and deletes every asset that no CloudFormation stack uses. The bootstrap stack is detected by its SSM
 // version parameter, which `slipway onboard` does not create. cfg must have credentials for the account.
-func (x *examination) sharedStorage(ctx context.Context, name string, cfg aws.Config, account, region string) {
+func (x *checkRun) sharedStorage(ctx context.Context, name string, cfg aws.Config, account, region string) {
 	parameter := "/cdk-bootstrap/" + cmp.Or(x.Qualifier, assetstore.DefaultQualifier) + "/version"
 	_, err := ssm.NewFromConfig(cfg, func(o *ssm.Options) { o.Region = region }).GetParameter(ctx, &ssm.GetParameterInput{Name: &parameter})
 	if awscall.Code(err) == "ParameterNotFound" {
@@ -75,7 +75,7 @@ func (x *examination) sharedStorage(ctx context.Context, name string, cfg aws.Co
 
 // storage reports which asset buckets and repositories exist. Missing storage is only a warning, because stacks without assets don't need
 // it.
-func (x *examination) storage(ctx context.Context, name string, checker asset.TargetChecker, targets []asset.Target, redirected bool) {
+func (x *checkRun) storage(ctx context.Context, name string, checker asset.TargetChecker, targets []asset.Target, redirected bool) {
 	var exist, missing []string
 	next := ""
 	for _, t := range targets {
@@ -98,11 +98,11 @@ func (x *examination) storage(ctx context.Context, name string, checker asset.Ta
 }
 
 // publishing reports any permissions that a role is missing for publishing files and images to the CDK's storage.
-func (x *examination) publishing(name, role string, g iampolicy.Grants, region string) {
+func (x *checkRun) publishing(name, role string, g iampolicy.Grants, region string) {
 	account := accountOf(role)
 	var lacks []string
 	for _, call := range onboarding.PublishCalls(partition(role), account, region, assetstore.CDKNames(x.Qualifier, account, region)) {
-		// Errors are ignored here, because x.judge reports policies that can't be evaluated.
+		// Errors are ignored here, because x.checkGrants reports policies that can't be evaluated.
 		if reach, _, err := g.Reaches(call); err == nil && reach == iampolicy.Denied {
 			lacks = append(lacks, call.Action)
 		}

@@ -59,7 +59,7 @@ type Patient struct {
 	Providers func(account string) *provider.Registry
 }
 
-type examination struct {
+type checkRun struct {
 	Patient
 	checks  []Check
 	account string
@@ -71,13 +71,13 @@ type examination struct {
 	planeBucket string
 }
 
-func (x *examination) addCheck(name string, v Verdict, detail, next string) {
+func (x *checkRun) addCheck(name string, v Verdict, detail, next string) {
 	x.checks = append(x.checks, Check{Name: name, Verdict: v, Detail: detail, Next: next})
 }
 
 // Examine runs all checks in order. It skips those whose prerequisite, such as the state bucket, is missing.
 func Examine(ctx context.Context, p Patient) []Check {
-	x := &examination{Patient: p}
+	x := &checkRun{Patient: p}
 	if !x.credentials(ctx) {
 		return x.checks
 	}
@@ -105,7 +105,7 @@ func Examine(ctx context.Context, p Patient) []Check {
 	return x.checks
 }
 
-func (x *examination) credentials(ctx context.Context) bool {
+func (x *checkRun) credentials(ctx context.Context) bool {
 	if x.Config.Region == "" {
 		x.addCheck("region", Failed, "neither the command line nor the AWS configuration names one", "Give --region, or set AWS_REGION.")
 		return false
@@ -120,7 +120,7 @@ func (x *examination) credentials(ctx context.Context) bool {
 	return true
 }
 
-func (x *examination) stateBucket(ctx context.Context) (statebucket.Found, bool) {
+func (x *checkRun) stateBucket(ctx context.Context) (statebucket.Found, bool) {
 	const name = "state bucket"
 	found, err := statebucket.Resolve(ctx, x.Config, x.account, x.Config.Region, x.Bucket)
 	if err != nil {
@@ -163,7 +163,7 @@ func (x *examination) stateBucket(ctx context.Context) (statebucket.Found, bool)
 }
 
 // setting reports on one setting of the state bucket.
-func (x *examination) setting(name string, err error, ok bool, good, bad string) {
+func (x *checkRun) setting(name string, err error, ok bool, good, bad string) {
 	switch {
 	case err != nil:
 		x.addCheck(name, Unknown, "it can't be read: "+err.Error(), "")
@@ -174,7 +174,7 @@ func (x *examination) setting(name string, err error, ok bool, good, bad string)
 	}
 }
 
-func (x *examination) controlPlane(ctx context.Context) (descriptor.Descriptor, bool) {
+func (x *checkRun) controlPlane(ctx context.Context) (descriptor.Descriptor, bool) {
 	const name = "control plane"
 	d, err := descriptor.Read(ctx, ssm.NewFromConfig(x.Config), x.Plane)
 	switch {
@@ -195,7 +195,7 @@ func (x *examination) controlPlane(ctx context.Context) (descriptor.Descriptor, 
 }
 
 // drift reads every resource of the control plane's own stack, and compares each resource with its entry in the stack's state.
-func (x *examination) drift(ctx context.Context, objects objectstore.Store, d descriptor.Descriptor) {
+func (x *checkRun) drift(ctx context.Context, objects objectstore.Store, d descriptor.Descriptor) {
 	const name = "control plane: resources"
 	states := &state.Store{Objects: objects, Prefix: x.Bucket.Prefix}
 	rec, _, err := states.Load(ctx, bootstrap.StackName(x.Plane), d.Region)

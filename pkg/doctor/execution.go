@@ -31,7 +31,7 @@ const executionRole = "execution role"
 
 // executionRoles checks that each role in the admission policy has the permissions needed for the resources of its stacks. If a role is in
 // another account than the caller's, executionRoles also checks that account.
-func (x *examination) executionRoles(ctx context.Context, objects objectstore.Store) {
+func (x *checkRun) executionRoles(ctx context.Context, objects objectstore.Store) {
 	policy, err := admission.ReadPolicy(ctx, objects)
 	if err != nil {
 		x.addCheck(executionRole, Unknown, "the execution roles and onboarded accounts could not be checked: "+err.Error(), "")
@@ -63,7 +63,7 @@ func resourcesUnder(policy admission.Policy, stacks []deployedStack, role string
 
 // executionRole checks that a role in the caller's account has the permissions for the resources of its stacks. If none of those stacks is
 // deployed yet, it checks the resource types that the role is allowed to create.
-func (x *examination) executionRole(ctx context.Context, role string, deployed []grants.Resource) {
+func (x *checkRun) executionRole(ctx context.Context, role string, deployed []grants.Resource) {
 	found, err := attached.ReadRole(ctx, iam.NewFromConfig(x.Config), path.Base(role))
 	switch {
 	case errors.Is(err, attached.ErrNoRole):
@@ -74,20 +74,20 @@ func (x *examination) executionRole(ctx context.Context, role string, deployed [
 			"Ask for iam:GetRole, ListRolePolicies, GetRolePolicy, ListAttachedRolePolicies, GetPolicy and GetPolicyVersion.")
 		return
 	}
-	x.judge(role, found.Grants, grants.Session{Role: role, Account: x.account, Region: x.Config.Region}, deployed)
+	x.checkGrants(role, found.Grants, grants.Session{Role: role, Account: x.account, Region: x.Config.Region}, deployed)
 	x.policyWriter(role, found.Grants)
 	x.unboundedIAM(role, found.Grants)
 }
 
-// roleFromInside checks a role in another account. cfg has the credentials of that role, which might lack permission to read its own
+// checkRoleInItsAccount checks a role in another account. cfg has the credentials of that role, which might lack permission to read its own
 // policies.
-func (x *examination) roleFromInside(ctx context.Context, name string, cfg aws.Config, role, region string, deployed []grants.Resource) {
+func (x *checkRun) checkRoleInItsAccount(ctx context.Context, name string, cfg aws.Config, role, region string, deployed []grants.Resource) {
 	found, err := attached.ReadRole(ctx, iam.NewFromConfig(cfg), path.Base(role))
 	if err = errors.Join(err, found.Unread); err != nil {
-		x.addCheck(name, Unknown, "the policies of "+role+" could not be checked: "+err.Error(), checkFromInside(role))
+		x.addCheck(name, Unknown, "the policies of "+role+" could not be checked: "+err.Error(), otherAccountAdvice(role))
 		return
 	}
-	x.judge(role, found.Grants, grants.Session{Role: role, Account: accountOf(role), Region: region}, deployed)
+	x.checkGrants(role, found.Grants, grants.Session{Role: role, Account: accountOf(role), Region: region}, deployed)
 	x.publishing(name, role, found.Grants, region)
 }
 
@@ -105,7 +105,7 @@ type Proposal struct {
 // ProposedRole reports the permissions that a role would be missing, before the role is created or changed. cfg must have credentials for
 // the role's account.
 func ProposedRole(ctx context.Context, cfg aws.Config, p Proposal) []Check {
-	x := &examination{Patient: Patient{Config: cfg, Qualifier: p.Qualifier}, account: accountOf(p.ARN)}
+	x := &checkRun{Patient: Patient{Config: cfg, Qualifier: p.Qualifier}, account: accountOf(p.ARN)}
 	g := iampolicy.Grants{Policies: append(x.managed(ctx, p.Policies...), p.Inline)}
 	if p.Boundary != "" {
 		if read := x.managed(ctx, p.Boundary); len(read) > 0 {
@@ -113,14 +113,14 @@ func ProposedRole(ctx context.Context, cfg aws.Config, p Proposal) []Check {
 		}
 	}
 	if len(x.checks) == 0 {
-		x.judge(p.ARN, g, grants.Session{Role: p.ARN, Account: x.account, Region: p.Region}, nil)
+		x.checkGrants(p.ARN, g, grants.Session{Role: p.ARN, Account: x.account, Region: p.Region}, nil)
 		x.publishing(executionRole, p.ARN, g, p.Region)
 	}
 	return x.checks
 }
 
 // managed reads managed policies, and reports each one that it can't read.
-func (x *examination) managed(ctx context.Context, policies ...string) []iampolicy.Document {
+func (x *checkRun) managed(ctx context.Context, policies ...string) []iampolicy.Document {
 	client := iam.NewFromConfig(x.Config)
 	var documents []iampolicy.Document
 	for _, p := range policies {
@@ -134,8 +134,8 @@ func (x *examination) managed(ctx context.Context, policies ...string) []iampoli
 	return documents
 }
 
-// judge reports the permissions that are missing from the policies of an existing or proposed role.
-func (x *examination) judge(who string, g iampolicy.Grants, session grants.Session, deployed []grants.Resource) {
+// checkGrants reports the permissions that are missing from the policies of an existing or proposed role.
+func (x *checkRun) checkGrants(who string, g iampolicy.Grants, session grants.Session, deployed []grants.Resource) {
 	g = withoutKeyGuard(g)
 	findings, err := grants.Of(g, session, deployed)
 	if len(deployed) == 0 {
@@ -146,9 +146,9 @@ func (x *examination) judge(who string, g iampolicy.Grants, session grants.Sessi
 		return
 	}
 	before := len(x.checks)
-	x.lacks(session.Role, Warning, who+" may not ", findings.Lacks, "Allow it in a policy of the role, and in its permissions boundary if it has one: a deploy that needs it fails.")
-	x.lacks(session.Role, Unknown, "conditions decide whether "+who+" may ", findings.Depends, "Check them manually.")
-	x.lacks(session.Role, Unknown, "of the permissions that AWS lists, "+who+" may not ", findings.Listed, "Some of these are needed only for certain properties. Allow those that your stacks use.")
+	x.addMissingActions(session.Role, Warning, who+" may not ", findings.Lacks, "Allow it in a policy of the role, and in its permissions boundary if it has one: a deploy that needs it fails.")
+	x.addMissingActions(session.Role, Unknown, "conditions decide whether "+who+" may ", findings.Depends, "Check them manually.")
+	x.addMissingActions(session.Role, Unknown, "of the permissions that AWS lists, "+who+" may not ", findings.Listed, "Some of these are needed only for certain properties. Allow those that your stacks use.")
 	if len(x.checks) == before {
 		x.addCheck(executionRole, OK, who+" may do what its stacks need", "")
 	}
@@ -157,7 +157,7 @@ func (x *examination) judge(who string, g iampolicy.Grants, session grants.Sessi
 // ExecutionPolicies reports the permissions that an execution role would lack if bootstrap created it with the given policies. If policies
 // is empty, it checks the existing role, if there is one.
 func ExecutionPolicies(ctx context.Context, cfg aws.Config, account, role string, policies []string) []Check {
-	x := &examination{Patient: Patient{Config: cfg}, account: account}
+	x := &checkRun{Patient: Patient{Config: cfg}, account: account}
 	client := iam.NewFromConfig(cfg)
 	arn := "arn:" + direct.Partition(cfg.Region) + ":iam::" + account + ":role/" + role
 	if len(policies) == 0 {
@@ -168,13 +168,13 @@ func ExecutionPolicies(ctx context.Context, cfg aws.Config, account, role string
 	}
 	g := iampolicy.Grants{Policies: x.managed(ctx, policies...)}
 	if len(x.checks) == 0 {
-		x.judge("a role with "+strings.Join(policies, ", "), g, grants.Session{Role: arn, Account: account, Region: cfg.Region}, nil)
+		x.checkGrants("a role with "+strings.Join(policies, ", "), g, grants.Session{Role: arn, Account: account, Region: cfg.Region}, nil)
 	}
 	return x.checks
 }
 
-// lacks adds a check result that lists the IAM actions that a role is missing. It does nothing if the list is empty.
-func (x *examination) lacks(role string, v Verdict, about string, lacks []grants.Lack, next string) {
+// addMissingActions adds a check result that lists the IAM actions that a role is missing. It does nothing if the list is empty.
+func (x *checkRun) addMissingActions(role string, v Verdict, about string, lacks []grants.Lack, next string) {
 	if len(lacks) > 0 {
 		x.addCheck(executionRole, v, about+grants.Told(lacks), next)
 		x.checks[len(x.checks)-1].Role = &Role{ARN: role, Lacks: lacks}

@@ -47,7 +47,7 @@ func TestMissingPermissionsOfExecutionRolesAreReported(t *testing.T) {
 	if _, err := objects.Put(t.Context(), admission.PolicyKey, text, objectstore.Condition{}); err != nil {
 		t.Fatal(err)
 	}
-	x := &examination{Patient: Patient{Config: cfg}, account: account}
+	x := &checkRun{Patient: Patient{Config: cfg}, account: account}
 	x.executionRoles(t.Context(), objects)
 	want := []struct {
 		role    string
@@ -95,7 +95,7 @@ func save(t *testing.T, states *state.Store, stack string) {
 	}
 }
 
-func TestPoliciesForANewRoleAreJudgedBeforeThereIsOne(t *testing.T) {
+func TestPoliciesForANewRoleAreCheckedBeforeItExists(t *testing.T) {
 	const account, narrow, wide, hidden = "111122223333", "arn:aws:iam::111122223333:policy/narrow", "arn:aws:iam::aws:policy/AdministratorAccess", "arn:aws:iam::111122223333:policy/hidden"
 	cfg := attachedtest.IAM{
 		Roles: map[string]attachedtest.Role{"slipway-execution-old": {Attached: []string{narrow}}},

@@ -18,7 +18,7 @@ import (
 
 // permissions uses IAM's policy simulator to check that the caller may deploy through the control plane. Without a control plane, it checks
 // the state bucket permissions that --direct needs. If the simulation fails, it tries to list the bucket instead.
-func (x *examination) permissions(ctx context.Context, bucket statebucket.Found, found bool, plane descriptor.Descriptor, has bool) {
+func (x *checkRun) permissions(ctx context.Context, bucket statebucket.Found, found bool, plane descriptor.Descriptor, has bool) {
 	const name = "permissions"
 	var needed []iampolicy.Statement
 	switch {
@@ -69,7 +69,7 @@ func (x *examination) permissions(ctx context.Context, bucket statebucket.Found,
 }
 
 // permissionsAdvice tells the user where to find the required permissions.
-func (x *examination) permissionsAdvice(has bool) string {
+func (x *checkRun) permissionsAdvice(has bool) string {
 	if has {
 		return "`slipway doctor --print-caller-policy` prints what is needed."
 	}

@@ -20,7 +20,7 @@ import (
 const admissionPolicy = "admission policy"
 
 // policy checks the admission policy in the control plane's state bucket.
-func (x *examination) policy(ctx context.Context, objects objectstore.Store, d descriptor.Descriptor) {
+func (x *checkRun) policy(ctx context.Context, objects objectstore.Store, d descriptor.Descriptor) {
 	stored, err := objects.Get(ctx, admission.PolicyKey)
 	var found diag.Diagnostics
 	switch {
@@ -47,7 +47,7 @@ func (x *examination) policy(ctx context.Context, objects objectstore.Store, d d
 }
 
 // policyWriter warns of an execution role whose own policies let it replace the admission policy. It does not consider the bucket's policy.
-func (x *examination) policyWriter(role string, g iampolicy.Grants) {
+func (x *checkRun) policyWriter(role string, g iampolicy.Grants) {
 	if x.planeBucket == "" {
 		return
 	}
@@ -67,7 +67,7 @@ func (x *examination) policyWriter(role string, g iampolicy.Grants) {
 
 // unboundedIAM warns if an execution role in the control plane's account can grant permissions to an identity that has no permissions
 // boundary. A stack could use such an identity to bypass the role's Deny statements.
-func (x *examination) unboundedIAM(role string, g iampolicy.Grants) {
+func (x *checkRun) unboundedIAM(role string, g iampolicy.Grants) {
 	if x.planeBucket == "" {
 		return
 	}

@@ -19,7 +19,7 @@ import (
 )
 
 // only is a test helper that asserts that exactly one check was reported, with the given verdict and text.
-func (x *examination) only(t *testing.T, verdict Verdict, says string) {
+func (x *checkRun) only(t *testing.T, verdict Verdict, says string) {
 	t.Helper()
 	if len(x.checks) != 1 || x.checks[0].Verdict != verdict || !strings.Contains(x.checks[0].Detail+x.checks[0].Next, says) {
 		t.Errorf("got %+v, want %s with %q", x.checks, verdict, says)
@@ -38,7 +38,7 @@ func TestTheAdmissionPolicyIsChecked(t *testing.T) {
 		{`{"version": 1, "plans": [{"name": "keep", "cel": "1 +"}]}`, Failed, "keep"},
 		{`{"version": 1, "rules": [{"principals": ["*"], "stacks": ["*"]}, {"principals": ["*"], "stacks": ["prod"], "approval": {"by": ["AIDA"]}}]}`, Warning, "shadows"},
 	} {
-		x, objects := &examination{}, &memory.Objects{}
+		x, objects := &checkRun{}, &memory.Objects{}
 		if c.body != "" {
 			if _, err := objects.Put(t.Context(), admission.PolicyKey, []byte(c.body), objectstore.Condition{}); err != nil {
 				t.Fatal(err)
@@ -59,7 +59,7 @@ func TestAnExecutionRoleThatCanWriteThePolicyIsReported(t *testing.T) {
 		"open": {Inline: map[string]string{"all": all}}, "guarded": {Inline: map[string]string{"all": all, "guard": string(guard)}},
 	}}.Config(t)
 	for role, want := range map[string][]Verdict{"open": {OK, Warning, Warning}, "guarded": {OK, Warning}} {
-		x := &examination{Patient: Patient{Config: cfg}, account: planeAccount, planeBucket: bucket}
+		x := &checkRun{Patient: Patient{Config: cfg}, account: planeAccount, planeBucket: bucket}
 		x.executionRole(t.Context(), "arn:aws:iam::"+planeAccount+":role/"+role, nil)
 		if !slices.EqualFunc(x.checks, want, func(c Check, v Verdict) bool { return c.Verdict == v }) {
 			t.Errorf("%s: got the checks %+v, want the verdicts %v", role, x.checks, want)
@@ -67,9 +67,9 @@ func TestAnExecutionRoleThatCanWriteThePolicyIsReported(t *testing.T) {
 	}
 }
 
-func TestOnlyANewerCommandLineIsToldToBootstrap(t *testing.T) {
+func TestBootstrapIsSuggestedOnlyForANewerCLI(t *testing.T) {
 	for release, says := range map[string]string{"0.4.0": "`slipway bootstrap`", "0.2.0": "Upgrade the command line", "mine": "can't tell"} {
-		x := &examination{Patient: Patient{Release: release}}
+		x := &checkRun{Patient: Patient{Release: release}}
 		x.release(descriptor.Descriptor{Release: "0.3.0"})
 		x.only(t, Warning, says)
 	}
@@ -90,7 +90,7 @@ func TestTheLimitIsComparedWithTheAccountsConcurrency(t *testing.T) {
 			}
 			fmt.Fprintf(w, `{"AccountLimit": {"UnreservedConcurrentExecutions": %d}}`, c.now)
 		}))
-		x := &examination{Patient: Patient{Config: attachedtest.IAM{}.Config(t)}}
+		x := &checkRun{Patient: Patient{Config: attachedtest.IAM{}.Config(t)}}
 		x.Config.BaseEndpoint = &server.URL
 		x.concurrency(t.Context(), descriptor.Descriptor{AccountConcurrency: c.then, ConcurrencyLimit: c.limit})
 		x.only(t, c.verdict, c.says)
@@ -112,7 +112,7 @@ func TestIAMRightsWithoutABoundaryAreReported(t *testing.T) {
 		"a boundary that demands itself":   {open, &bounded, 0},
 		"a policy that demands a boundary": {bounded, nil, 0},
 	} {
-		x := &examination{planeBucket: "state"}
+		x := &checkRun{planeBucket: "state"}
 		x.unboundedIAM("role", iampolicy.Grants{Policies: []iampolicy.Document{c.policy}, Boundary: c.boundary})
 		if len(x.checks) != c.want {
 			t.Errorf("%s: got %+v, want %d warnings", name, x.checks, c.want)

@@ -10,7 +10,7 @@ import (
 )
 
 // release compares the control plane's release with this program's.
-func (x *examination) release(d descriptor.Descriptor) {
+func (x *checkRun) release(d descriptor.Descriptor) {
 	const name = "release"
 	detail := "the control plane is " + d.Release + ", the command line " + x.Release
 	switch {
@@ -26,7 +26,7 @@ func (x *examination) release(d descriptor.Descriptor) {
 }
 
 // concurrency compares the control plane's concurrency limit with the account's current Lambda concurrency.
-func (x *examination) concurrency(ctx context.Context, d descriptor.Descriptor) {
+func (x *checkRun) concurrency(ctx context.Context, d descriptor.Descriptor) {
 	const name = "concurrency"
 	if d.AccountConcurrency == 0 {
 		return // this release of the control plane has no concurrency limit

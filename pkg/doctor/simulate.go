@@ -25,7 +25,7 @@ type simulated struct {
 // simulate runs the IAM policy simulator on each statement's actions and resources. It sends one request per resource. A combined request
 // would also test each action against the resources of other statements, and report those pairs as denied.
 // https://docs.aws.amazon.com/IAM/latest/APIReference/API_SimulatePrincipalPolicy.html
-func (x *examination) simulate(ctx context.Context, source string, needed []iampolicy.Statement) (simulated, error) {
+func (x *checkRun) simulate(ctx context.Context, source string, needed []iampolicy.Statement) (simulated, error) {
 	client := iam.NewFromConfig(x.Config)
 	var out simulated
 	for _, s := range needed {
@@ -57,7 +57,7 @@ func (x *examination) simulate(ctx context.Context, source string, needed []iamp
 }
 
 // contextFor returns a request context that satisfies a statement's conditions. Keys that are used with a set operator become lists.
-func (x *examination) contextFor(s iampolicy.Statement) []types.ContextEntry {
+func (x *checkRun) contextFor(s iampolicy.Statement) []types.ContextEntry {
 	entries := []types.ContextEntry{
 		{ContextKeyName: aws.String("aws:userid"), ContextKeyType: types.ContextKeyTypeEnumString, ContextKeyValues: []string{x.userID}},
 		{ContextKeyName: aws.String("aws:SecureTransport"), ContextKeyType: types.ContextKeyTypeEnumBoolean, ContextKeyValues: []string{"true"}},
@@ -81,6 +81,6 @@ func (x *examination) contextFor(s iampolicy.Statement) []types.ContextEntry {
 
 // example turns a pattern from a required permission into a concrete value for the simulator. It fills in wildcards and ${aws:userid}. The
 // pattern itself would not match a caller's policy that is narrower than the pattern, or that spells out the caller's ID.
-func (x *examination) example(pattern string) string {
+func (x *checkRun) example(pattern string) string {
 	return strings.ReplaceAll(strings.ReplaceAll(pattern, "${aws:userid}", x.userID), "*", "doctor")
 }

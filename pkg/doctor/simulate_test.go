@@ -133,7 +133,7 @@ func TestTheCallersDeployPermissionsAreSimulated(t *testing.T) {
 			iam := &simulator{T: t, policies: map[string][]iampolicy.Document{user: c.policies}, missing: c.missing}
 			server := httptest.NewServer(iam)
 			defer server.Close()
-			x := &examination{
+			x := &checkRun{
 				Patient: Patient{Plane: "slipway", Config: aws.Config{
 					Region: "eu-west-1", BaseEndpoint: &server.URL, Credentials: credentials.NewStaticCredentialsProvider("AKIAEXAMPLE", "secret", ""),
 				}},
@@ -163,7 +163,7 @@ func TestTheCallersDeployPermissionsAreSimulated(t *testing.T) {
 func TestARoleThatTheSimulatorCannotFindGetsTheFallbackCheck(t *testing.T) {
 	server := httptest.NewServer(&simulator{T: t})
 	defer server.Close()
-	x := &examination{
+	x := &checkRun{
 		Patient: Patient{Plane: "slipway", Config: aws.Config{
 			Region: "eu-west-1", BaseEndpoint: &server.URL, Credentials: credentials.NewStaticCredentialsProvider("AKIAEXAMPLE", "secret", ""),
 		}},

@@ -35,43 +35,43 @@ const (
 )
 
 var (
-	made    = []Event{Made}
-	granted = []Event{Made, Granted}
-	deleted = []Event{Deleted}
+	onCreate = []Event{Made}
+	onGrant  = []Event{Made, Granted}
+	onDelete = []Event{Deleted}
 )
 
 var rules = []Rule{
 	// Roles that a service can't assume yet, or whose permissions have not propagated.
 	{
-		Types: []string{lambda}, Calls: []string{"lambda POST /2015-03-31/functions"}, At: []string{"Role"}, Of: role, After: made, Lag: access,
+		Types: []string{lambda}, Calls: []string{"lambda POST /2015-03-31/functions"}, At: []string{"Role"}, Of: role, After: onCreate, Lag: access,
 		Code: "InvalidParameterValueException", Status: 400, Message: "The role defined for the function cannot be assumed by Lambda.",
 		Source: "lambda__sqs/dead_letter_queue_the_execution_role_cannot_send_to_is_rejected waits for it; " + iamPage,
 	},
 	{
 		Types: []string{"AWS::Lambda::EventSourceMapping"}, Calls: []string{"lambda POST /2015-03-31/event-source-mappings*"},
-		At: []string{"FunctionName"}, Of: role, After: granted, Behind: true, Lag: access,
+		At: []string{"FunctionName"}, Of: role, After: onGrant, Behind: true, Lag: access,
 		Code: "InvalidParameterValueException", Status: 400, Message: "The function execution role does not have permissions to call ReceiveMessage on SQS",
 		Source: "the mapping for a role without read permission, lambda with sqs",
 	},
 	{
 		Types: []string{"AWS::Lambda::EventInvokeConfig"}, Calls: []string{"lambda PUT /2019-09-25/functions/*/event-invoke-config*"},
-		At: []string{"FunctionName"}, Of: role, After: granted, Behind: true, Lag: access,
+		At: []string{"FunctionName"}, Of: role, After: onGrant, Behind: true, Lag: access,
 		Code: "InvalidParameterValueException", Status: 400, Message: "The function execution role does not have permissions to call SendMessage on {Destination}",
 		Source: "lambda__sqs/function_destination_without_invoke_permission_is_rejected",
 	},
 	{
-		Types: []string{machine}, Calls: []string{"states CreateStateMachine"}, At: []string{"RoleArn"}, Of: role, After: made, Lag: access,
+		Types: []string{machine}, Calls: []string{"states CreateStateMachine"}, At: []string{"RoleArn"}, Of: role, After: onCreate, Lag: access,
 		Code: "AccessDeniedException", Status: 400,
 		Message: "Neither the global service principal states.amazonaws.com, nor the regional one is authorized to assume the provided role.",
 		Source:  "stepfunctions/alias_and_version_mutations_rejected_while_state_machine_deleting waits for it",
 	},
 	{
-		Types: []string{"AWS::Scheduler::Schedule"}, Calls: []string{"scheduler POST /schedules/*"}, At: []string{"Target/RoleArn"}, Of: role, After: made, Lag: access,
+		Types: []string{"AWS::Scheduler::Schedule"}, Calls: []string{"scheduler POST /schedules/*"}, At: []string{"Target/RoleArn"}, Of: role, After: onCreate, Lag: access,
 		Code: "ValidationException", Status: 400, Message: "The execution role you provide must allow AWS EventBridge Scheduler to assume the role.",
 		Source: "scheduler/create_schedule_unassumable_role_forbidden",
 	},
 	{
-		Types: []string{"AWS::EC2::Instance"}, Calls: []string{"ec2 RunInstances"}, At: []string{"IamInstanceProfile", "IamInstanceProfile.Name"}, Of: profile, After: made, Lag: access,
+		Types: []string{"AWS::EC2::Instance"}, Calls: []string{"ec2 RunInstances"}, At: []string{"IamInstanceProfile", "IamInstanceProfile.Name"}, Of: profile, After: onCreate, Lag: access,
 		Code: "InvalidParameterValue", Status: 400, Message: "Value ({}) for parameter iamInstanceProfile.name is invalid. Invalid IAM Instance Profile name",
 		Source: iamPage,
 	},
@@ -79,37 +79,37 @@ var rules = []Rule{
 	// Policies that refer to a principal that is not yet visible to the service.
 	{
 		Types: []string{"AWS::SQS::QueuePolicy"}, Calls: []string{"sqs SetQueueAttributes"}, At: []string{"PolicyDocument/Statement/Principal"},
-		Of: role, After: made, Lag: access, Code: "InvalidAttributeValue", Status: 400, Message: "Invalid value for the parameter Policy.",
+		Of: role, After: onCreate, Lag: access, Code: "InvalidAttributeValue", Status: 400, Message: "Invalid value for the parameter Policy.",
 		Source: "github.com/go-to-k/cdkd, retryable errors",
 	},
 	{
 		Types: []string{"AWS::SNS::TopicPolicy"}, Calls: []string{"sns SetTopicAttributes"}, At: []string{"PolicyDocument/Statement/Principal"},
-		Of: role, After: made, Lag: access, Code: "InvalidParameter", Status: 400, Message: "Invalid parameter: Policy Error: PrincipalNotFound",
+		Of: role, After: onCreate, Lag: access, Code: "InvalidParameter", Status: 400, Message: "Invalid parameter: Policy Error: PrincipalNotFound",
 		Source: "github.com/go-to-k/cdkd, retryable errors",
 	},
 	{
 		Types: []string{"AWS::S3::BucketPolicy"}, Calls: []string{"s3 PUT /*?policy*"}, At: []string{"PolicyDocument/Statement/Principal"},
-		Of: role, After: made, Lag: access, Code: "MalformedPolicy", Status: 400, Message: "Invalid principal in policy",
+		Of: role, After: onCreate, Lag: access, Code: "MalformedPolicy", Status: 400, Message: "Invalid principal in policy",
 		Source: iamPage,
 	},
 	{
 		Types: []string{"AWS::SecretsManager::ResourcePolicy"}, Calls: []string{"secretsmanager PutResourcePolicy"}, At: []string{"ResourcePolicy/Statement/Principal"},
-		Of: role, After: made, Lag: access, Code: "MalformedPolicyDocumentException", Status: 400, Message: "This resource policy contains an unsupported principal.",
+		Of: role, After: onCreate, Lag: access, Code: "MalformedPolicyDocumentException", Status: 400, Message: "This resource policy contains an unsupported principal.",
 		Source: "https://docs.aws.amazon.com/secretsmanager/latest/userguide/auth-and-access_resource-policies.html",
 	},
 	{
 		Types: []string{key}, Calls: []string{"kms CreateKey", "kms PutKeyPolicy"}, At: []string{"KeyPolicy/Statement/Principal"},
-		Of: role, After: made, Lag: access, Code: "MalformedPolicyDocumentException", Status: 400,
+		Of: role, After: onCreate, Lag: access, Code: "MalformedPolicyDocumentException", Status: 400,
 		Message: "Policy contains a statement with one or more invalid principals.", Source: kmsPage,
 	},
 	{
 		Types: []string{role}, Calls: []string{"iam CreateRole", "iam UpdateAssumeRolePolicy"}, At: []string{"AssumeRolePolicyDocument/Statement/Principal"},
-		Of: role, After: made, Lag: access, Code: "MalformedPolicyDocument", Status: 400, Message: `Invalid principal in policy: "AWS":"{}"`,
+		Of: role, After: onCreate, Lag: access, Code: "MalformedPolicyDocument", Status: 400, Message: `Invalid principal in policy: "AWS":"{}"`,
 		Source: iamPage,
 	},
 	{
 		Types: []string{"AWS::Lambda::Permission"}, Calls: []string{"lambda POST /2015-03-31/functions/*/policy*"}, At: []string{"Principal"},
-		Of: role, After: made, Lag: access, Code: "InvalidParameterValueException", Status: 400,
+		Of: role, After: onCreate, Lag: access, Code: "InvalidParameterValueException", Status: 400,
 		Message: "The provided principal was invalid. Please check the principal and try again.", Source: iamPage,
 	},
 
@@ -132,12 +132,12 @@ var rules = []Rule{
 
 	// Keys.
 	{
-		Types: []string{"AWS::Logs::LogGroup"}, Calls: []string{"logs CreateLogGroup", "logs AssociateKmsKey"}, At: []string{"KmsKeyId"}, Of: key, After: granted, Lag: keys,
+		Types: []string{"AWS::Logs::LogGroup"}, Calls: []string{"logs CreateLogGroup", "logs AssociateKmsKey"}, At: []string{"KmsKeyId"}, Of: key, After: onGrant, Lag: keys,
 		Code: "AccessDeniedException", Status: 400, Message: "The specified KMS key does not exist or is not allowed to be used with Arn '{LogGroupName}'",
 		Source: "logs/associate_kms_key_without_service_permission_rejected; " + kmsPage,
 	},
 	{
-		Types: []string{"AWS::KMS::Alias"}, Calls: []string{"kms CreateAlias"}, At: []string{"TargetKeyId"}, Of: key, After: made, Lag: keys,
+		Types: []string{"AWS::KMS::Alias"}, Calls: []string{"kms CreateAlias"}, At: []string{"TargetKeyId"}, Of: key, After: onCreate, Lag: keys,
 		Code: "AccessDeniedException", Status: 400,
 		Message: "User is not authorized to perform: kms:CreateAlias on this resource because the resource does not exist in this Region, no resource-based policies allow access, or a resource-based policy explicitly denies access",
 		Source:  "kms/default_key_policy_grants_root_account_access",
@@ -146,12 +146,12 @@ var rules = []Rule{
 	// IAM itself.
 	{
 		Types: []string{"AWS::IAM::Policy", "AWS::IAM::ManagedPolicy", "AWS::IAM::RolePolicy", profile}, Calls: []string{"iam PutRolePolicy", "iam AttachRolePolicy", "iam AddRoleToInstanceProfile", "iam GetRole*", "iam List*RolePolicies"},
-		At: []string{"Roles", "RoleName"}, Of: role, After: made, Lag: rare,
+		At: []string{"Roles", "RoleName"}, Of: role, After: onCreate, Lag: rare,
 		Code: "NoSuchEntity", Status: 404, Message: "The role with name {} cannot be found.", Source: iamPage,
 	},
 	{
 		Types: []string{"AWS::IAM::Policy", "AWS::IAM::ManagedPolicy", "AWS::IAM::UserPolicy", "AWS::IAM::AccessKey"}, Calls: []string{"iam PutUserPolicy", "iam AttachUserPolicy", "iam CreateAccessKey"},
-		At: []string{"Users", "UserName"}, Of: user, After: made, Lag: rare,
+		At: []string{"Users", "UserName"}, Of: user, After: onCreate, Lag: rare,
 		Code: "NoSuchEntity", Status: 404, Message: "The user with name {} cannot be found.", Source: iamPage,
 	},
 
@@ -164,25 +164,25 @@ var rules = []Rule{
 
 	// Names of deleted resources that can't be reused yet.
 	{
-		Types: []string{queue}, Calls: []string{"sqs CreateQueue"}, At: []string{"QueueName"}, Of: queue, After: deleted,
+		Types: []string{queue}, Calls: []string{"sqs CreateQueue"}, At: []string{"QueueName"}, Of: queue, After: onDelete,
 		Lag:  Lag{Share: 1, Least: time.Minute, Most: time.Minute},
 		Code: "AWS.SimpleQueueService.QueueDeletedRecently", Status: 400, Message: "You must wait 60 seconds after deleting a queue before you can create another with the same name.",
 		Source: "https://docs.aws.amazon.com/AWSSimpleQueueService/latest/APIReference/API_CreateQueue.html#API_CreateQueue_Errors",
 	},
 	{
-		Types: []string{secret}, Calls: []string{"secretsmanager CreateSecret"}, At: []string{"Name"}, Of: secret, After: deleted,
+		Types: []string{secret}, Calls: []string{"secretsmanager CreateSecret"}, At: []string{"Name"}, Of: secret, After: onDelete,
 		Lag:  Lag{Share: 0.8, Most: 30 * time.Second, Longest: 3 * time.Minute},
 		Code: "InvalidRequestException", Status: 400, Message: "You can't create this secret because a secret with this name is already scheduled for deletion.",
 		Source: "secretsmanager/deep_secrets_and_params_force_deleted_secret_old_arn_and_version_ids_rejected_after_name_reuse",
 	},
 	{
-		Types: []string{machine}, Calls: []string{"states CreateStateMachine"}, At: []string{"StateMachineName", "name"}, Of: machine, After: deleted,
+		Types: []string{machine}, Calls: []string{"states CreateStateMachine"}, At: []string{"StateMachineName", "name"}, Of: machine, After: onDelete,
 		Lag:  Lag{Share: 0.8, Most: 20 * time.Second, Longest: time.Minute},
 		Code: "StateMachineDeleting", Status: 400, Message: "State Machine is being deleted: '{}'",
 		Source: "stepfunctions/alias_and_version_mutations_rejected_while_state_machine_deleting",
 	},
 	{
-		Types: []string{bucket}, At: []string{"BucketName"}, Of: bucket, After: deleted, Lag: Lag{Share: 0.3, Most: time.Minute, Longest: 3 * time.Minute},
+		Types: []string{bucket}, At: []string{"BucketName"}, Of: bucket, After: onDelete, Lag: Lag{Share: 0.3, Most: time.Minute, Longest: 3 * time.Minute},
 		Code: "OperationAborted", Status: 409, Message: "A conflicting conditional operation is currently in progress against this resource. Please try again.",
 		Source: "https://docs.aws.amazon.com/AmazonS3/latest/API/ErrorResponses.html",
 	},
@@ -192,7 +192,7 @@ var rules = []Rule{
 func network(of, code, message string) Rule {
 	return Rule{
 		Types: []string{"AWS::EC2::*"}, Calls: []string{"ec2 Create*", "ec2 Attach*", "ec2 Associate*", "ec2 Modify*", "ec2 Authorize*", "ec2 Describe*"},
-		At: []string{"*"}, Of: of, After: made, Lag: rare, Code: code, Status: 400, Message: message, Source: ec2Page,
+		At: []string{"*"}, Of: of, After: onCreate, Lag: rare, Code: code, Status: 400, Message: message, Source: ec2Page,
 	}
 }
 

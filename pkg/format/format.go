@@ -31,17 +31,17 @@ func (d Document) Encode(v any) ([]byte, error) {
 	if len(body) == 0 || body[0] != '{' {
 		return nil, fmt.Errorf("it becomes %s and not an object", shape(body))
 	}
-	if bytes.HasPrefix(body, d.opening()) {
+	if bytes.HasPrefix(body, d.versionPrefix()) {
 		return body, nil
 	}
-	out := strconv.AppendInt(d.opening(), int64(d.Newest), 10)
+	out := strconv.AppendInt(d.versionPrefix(), int64(d.Newest), 10)
 	if len(body) > len("{}") {
 		out = append(out, ',')
 	}
 	return append(out, body[1:]...), nil
 }
 
-func (d Document) opening() []byte { return []byte(`{"` + d.Member + `":`) }
+func (d Document) versionPrefix() []byte { return []byte(`{"` + d.Member + `":`) }
 
 // Decode decodes a document. The "file" argument is the name under which the document is stored. Numbers in untyped fields become
 // json.Number. Any error is a *NewerError or a *DamagedError. After an error, the destination may be partly filled.
@@ -62,7 +62,7 @@ func (d Document) Decode(file string, body []byte, into any) error {
 }
 
 func (d Document) version(file string, body []byte) (int, error) {
-	raw, ok := d.front(body)
+	raw, ok := d.leadingVersion(body)
 	if !ok {
 		if found := shape(body); found != "an object" {
 			return 0, &DamagedError{File: file, Reason: "it is " + found + " and not an object"}
@@ -86,9 +86,9 @@ func (d Document) version(file string, body []byte) (int, error) {
 	return max(n, 1), nil
 }
 
-// front looks for the version in the document's first key, where Encode puts it. It does not read the rest of the document.
-func (d Document) front(body []byte) ([]byte, bool) {
-	rest, ok := bytes.CutPrefix(body, d.opening())
+// leadingVersion looks for the version in the document's first key, where Encode puts it. It does not read the rest of the document.
+func (d Document) leadingVersion(body []byte) ([]byte, bool) {
+	rest, ok := bytes.CutPrefix(body, d.versionPrefix())
 	end := bytes.IndexAny(rest, ",}")
 	if !ok || end < 1 || end > len("2147483647") {
 		return nil, false

@@ -80,8 +80,8 @@ const cloudControl = "resources that Cloud Control provisions"
 
 // Of returns the permissions that deployed resources need and the policies do not allow.
 func Of(g iampolicy.Grants, s Session, resources []Resource) (Findings, error) {
-	x := examination{grants: g, session: s, seen: map[string]bool{}}
-	around := surroundingsOf(resources)
+	x := policyCheck{grants: g, session: s, seen: map[string]bool{}}
+	around := relatedResourcesOf(resources)
 	for _, r := range resources {
 		needs, direct := permissions.Direct(r.Type, r.Properties)
 		switch {
@@ -113,7 +113,7 @@ func Of(g iampolicy.Grants, s Session, resources []Resource) (Findings, error) {
 // Foreseen returns the permissions that policies lack, before anything is deployed under those policies. It checks the actions that every
 // stack needs. If the policies allow creating a resource type, it also checks that type's related actions, such as tagging.
 func Foreseen(g iampolicy.Grants, s Session) (Findings, error) {
-	x := examination{grants: g, session: s, seen: map[string]bool{}}
+	x := policyCheck{grants: g, session: s, seen: map[string]bool{}}
 	for _, n := range always {
 		x.checkAction(Resource{}, n.action, n.purpose, "", &x.found.Lacks)
 	}
@@ -132,7 +132,7 @@ func Foreseen(g iampolicy.Grants, s Session) (Findings, error) {
 	return x.result()
 }
 
-type examination struct {
+type policyCheck struct {
 	grants  iampolicy.Grants
 	session Session
 	seen    map[string]bool // the pairs of action and purpose that are already recorded
@@ -141,7 +141,7 @@ type examination struct {
 }
 
 // allows reports whether an action is allowed on at least one resource.
-func (x *examination) allows(action, purpose string) bool {
+func (x *policyCheck) allows(action, purpose string) bool {
 	reach, _, err := x.grants.Reaches(iampolicy.Call{Action: action, Context: x.session.context(action, purpose)})
 	x.err = cmp.Or(x.err, err)
 	return reach == iampolicy.Allowed
@@ -149,7 +149,7 @@ func (x *examination) allows(action, purpose string) bool {
 
 // checkAction evaluates an action, and records it if it is not allowed. The "purpose" argument says why the action is needed, as in
 // Lack.For. Each action is recorded once per purpose.
-func (x *examination) checkAction(of Resource, action, purpose, arn string, lacks *[]Lack) {
+func (x *policyCheck) checkAction(of Resource, action, purpose, arn string, lacks *[]Lack) {
 	if x.seen[purpose+" "+action] || x.err != nil {
 		return
 	}
@@ -177,7 +177,7 @@ func (x *examination) checkAction(of Resource, action, purpose, arn string, lack
 	x.seen[purpose+" "+action] = true
 }
 
-func (x *examination) result() (Findings, error) {
+func (x *policyCheck) result() (Findings, error) {
 	if x.err != nil {
 		return Findings{}, x.err
 	}

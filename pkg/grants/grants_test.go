@@ -22,8 +22,8 @@ func policies(t *testing.T, texts ...string) (out []iampolicy.Document) {
 	return out
 }
 
-// formatLacks formats each missing permission as a string.
-func formatLacks(lacks []Lack) []string {
+// formatMissing formats each missing permission as a string.
+func formatMissing(lacks []Lack) []string {
 	var out []string
 	for _, l := range lacks {
 		text := l.For + " " + l.Action
@@ -80,8 +80,8 @@ func TestPoliciesAreCheckedAgainstDeployedResources(t *testing.T) {
 				g.Boundary = &policies(t, c.boundary)[0]
 			}
 			got, err := Of(g, session, []Resource{c.resource, c.resource})
-			if err != nil || !slices.Equal(formatLacks(got.Lacks), c.lacks) || !slices.Equal(formatLacks(got.Depends), c.depends) || len(got.Listed) > 0 {
-				t.Errorf("lacks %q, depends %q, listed %q, %v", formatLacks(got.Lacks), formatLacks(got.Depends), formatLacks(got.Listed), err)
+			if err != nil || !slices.Equal(formatMissing(got.Lacks), c.lacks) || !slices.Equal(formatMissing(got.Depends), c.depends) || len(got.Listed) > 0 {
+				t.Errorf("lacks %q, depends %q, listed %q, %v", formatMissing(got.Lacks), formatMissing(got.Depends), formatMissing(got.Listed), err)
 			}
 		})
 	}
@@ -94,7 +94,7 @@ func TestCloudControlHandlerPermissionsAreReportedSeparately(t *testing.T) {
 		t.Errorf("got %+v, %v; want no findings", got, err)
 	}
 	got, err = Of(iampolicy.Grants{}, session, []Resource{{Type: "AWS::SQS::Queue", Route: provider.RouteCloudControl}})
-	if err != nil || !slices.Contains(formatLacks(got.Listed), "AWS::SQS::Queue sqs:CreateQueue") || !slices.Contains(formatLacks(got.Lacks), cloudControl+" cloudformation:CreateResource") {
+	if err != nil || !slices.Contains(formatMissing(got.Listed), "AWS::SQS::Queue sqs:CreateQueue") || !slices.Contains(formatMissing(got.Lacks), cloudControl+" cloudformation:CreateResource") {
 		t.Errorf("got %+v, %v; want sqs:CreateQueue in Listed and cloudformation:CreateResource in Lacks", got, err)
 	}
 }
@@ -118,13 +118,13 @@ func TestAPolicyIsCheckedForTheTypesThatItAllowsToCreate(t *testing.T) {
 		}},
 	} {
 		got, err := Foreseen(iampolicy.Grants{Policies: policies(t, c.policy)}, Session{Account: "111122223333", Region: "eu-west-1"})
-		if err != nil || !slices.Equal(formatLacks(got.Lacks), c.lacks) || len(got.Depends) > 0 {
-			t.Errorf("%s: lacks %s, depends %q, %v", c.name, fmt.Sprintf("%q", formatLacks(got.Lacks)), formatLacks(got.Depends), err)
+		if err != nil || !slices.Equal(formatMissing(got.Lacks), c.lacks) || len(got.Depends) > 0 {
+			t.Errorf("%s: lacks %s, depends %q, %v", c.name, fmt.Sprintf("%q", formatMissing(got.Lacks)), formatMissing(got.Depends), err)
 		}
 	}
 }
 
-func TestAPolicyThatIsNotUnderstoodIsNotJudged(t *testing.T) {
+func TestAnUnsupportedPolicyIsNotEvaluated(t *testing.T) {
 	g := iampolicy.Grants{Policies: policies(t, `{"Effect":"Deny","Action":"*","Resource":"*","Condition":{"StringSounds":{"aws:RequestedRegion":"like"}}}`)}
 	if got, err := Of(g, session, []Resource{queue}); err == nil {
 		t.Errorf("it is judged: %+v", got)

@@ -8,7 +8,7 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/iampolicy"
 )
 
-func TestWhatAResourceNeedsBecauseOfOthers(t *testing.T) {
+func TestPermissionsRequiredByRelatedResources(t *testing.T) {
 	g := iampolicy.Grants{Policies: policies(t, `{"Effect":"Allow","NotAction":["codedeploy:CreateDeployment","codedeploy:Register*","ec2:*NetworkInterface*"],"Resource":"*"}`)}
 	own := []Resource{{Stack: "web", Type: "AWS::Lambda::Alias"}, {Stack: "net", Type: "AWS::EC2::Subnet"}, {Stack: "net", Type: "AWS::EC2::SecurityGroup"}}
 	const group, function = "AWS::CodeDeploy::DeploymentGroup", "AWS::Lambda::Function"
@@ -26,7 +26,7 @@ func TestWhatAResourceNeedsBecauseOfOthers(t *testing.T) {
 			"AWS::EC2::Subnet ec2:DeleteNetworkInterface, AWS::EC2::Subnet ec2:DescribeNetworkInterfaces"},
 	} {
 		found, err := Of(g, session, append(own, c.other))
-		if lacks := strings.Join(slices.Sorted(slices.Values(formatLacks(found.Lacks))), ", "); err != nil || lacks != c.lacks {
+		if lacks := strings.Join(slices.Sorted(slices.Values(formatMissing(found.Lacks))), ", "); err != nil || lacks != c.lacks {
 			t.Errorf("beside %+v: %q, %v", c.other, lacks, err)
 		}
 	}

@@ -26,7 +26,7 @@ func TestNotActionAndNotResource(t *testing.T) {
 	}
 }
 
-func TestConditionsHoldAsIAMSays(t *testing.T) {
+func TestConditionsEvaluateAsInIAM(t *testing.T) {
 	for _, c := range []struct {
 		operator, pattern string
 		value             string // "" where the request does not have the key

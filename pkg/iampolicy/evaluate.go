@@ -47,7 +47,7 @@ func Evaluate(call Call, documents ...Document) (Decision, error) {
 
 // Applies reports whether the statement matches a call.
 func (s *Statement) Applies(call Call) (bool, error) {
-	if !s.names(call.Action) {
+	if !s.coversAction(call.Action) {
 		return false, nil
 	}
 	on := func(pattern string) bool {
@@ -68,8 +68,8 @@ func (s *Statement) Applies(call Call) (bool, error) {
 	return true, nil
 }
 
-// names reports whether the statement covers an action.
-func (s *Statement) names(action string) bool {
+// coversAction reports whether the statement covers an action.
+func (s *Statement) coversAction(action string) bool {
 	is := func(pattern string) bool { return Matches(strings.ToLower(pattern), strings.ToLower(action)) }
 	if len(s.NotAction) > 0 {
 		return !slices.ContainsFunc(s.NotAction, is)

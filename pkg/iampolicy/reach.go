@@ -61,7 +61,7 @@ func reaches(call Call, documents []Document) (Reach, []string, error) {
 	for _, d := range documents {
 		for i := range d.Statement {
 			s := &d.Statement[i]
-			applies, keys, err := s.touches(call)
+			applies, keys, err := s.appliesPartially(call)
 			switch {
 			case err != nil:
 				return Denied, nil, err
@@ -87,19 +87,19 @@ func reaches(call Call, documents []Document) (Reach, []string, error) {
 	return Depends, collections.SortUnique(slices.Concat(allowing, denying)), nil
 }
 
-// touches is like Applies, but for a partly known call. It returns Allowed if the statement matches, and Denied if it does not. If the
+// appliesPartially is like Applies, but for a partly known call. It returns Allowed if the statement matches, and Denied if it does not. If the
 // match depends on unknown condition keys, it returns Depends and those keys.
-func (s *Statement) touches(call Call) (applies Reach, keys []string, err error) {
-	if !s.names(call.Action) {
+func (s *Statement) appliesPartially(call Call) (applies Reach, keys []string, err error) {
+	if !s.coversAction(call.Action) {
 		return Denied, nil, nil
 	}
-	on, keys := s.on(call)
+	on, keys := s.matchesCallResource(call)
 	if !on {
 		return Denied, nil, nil
 	}
 	for operator, conditions := range s.Condition {
 		for key, values := range conditions {
-			if !knows(call.Context, key) {
+			if !hasContextKey(call.Context, key) {
 				keys = append(keys, key)
 				continue
 			}
@@ -114,9 +114,9 @@ func (s *Statement) touches(call Call) (applies Reach, keys []string, err error)
 	return Allowed, nil, nil
 }
 
-// on reports whether the statement matches the call's resource. If the call has no resource, any Allow matches, and a Deny matches only if
+// matchesCallResource reports whether the statement matches the call's resource. If the call has no resource, any Allow matches, and a Deny matches only if
 // it covers all resources.
-func (s *Statement) on(call Call) (bool, []string) {
+func (s *Statement) matchesCallResource(call Call) (bool, []string) {
 	if call.Resource == "" {
 		return s.Effect != "Deny" || len(s.NotResource) == 0 && slices.ContainsFunc(s.Resource, coversEverything), nil
 	}
@@ -149,8 +149,8 @@ func (s *Statement) on(call Call) (bool, []string) {
 // "arn:aws:dynamodb:*:111122223333:table/*".
 var everything = lazy.Regexp(`^(\*+|arn:[^:]*:[^:]*:\*?:(\*|\d{12})?:([a-z-]+[:/])?\*)$`)
 
-// knows reports whether context has an entry for key, even an empty one.
-func knows(context map[string][]string, key string) bool {
+// hasContextKey reports whether context has an entry for key, even an empty one.
+func hasContextKey(context map[string][]string, key string) bool {
 	for k := range context {
 		if strings.EqualFold(k, key) {
 			return true

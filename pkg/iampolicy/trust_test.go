@@ -2,7 +2,7 @@ package iampolicy
 
 import "testing"
 
-func TestWhomATrustPolicyTrusts(t *testing.T) {
+func TestTrustPolicyPrincipals(t *testing.T) {
 	const me, root = "arn:aws:iam::1:role/me", "arn:aws:iam::1:root"
 	for name, c := range map[string]struct {
 		statements string

@@ -45,8 +45,8 @@ type Builder struct {
 	capacity chan struct{}
 
 	mu sync.Mutex
-	// known is the set of registries that the builder has been logged in to.
-	known map[string]bool
+	// loggedIn is the set of registries that the builder has been logged in to.
+	loggedIn map[string]bool
 }
 
 // NoBuilder is the error for a builder that is not available.
@@ -91,7 +91,7 @@ func (b *Builder) image(ctx context.Context, a assembly.Asset) (*Image, error) {
 	tag := localTag(a.ID)
 	switch {
 	case len(a.Executable) > 0:
-		tag, err = b.executed(ctx, a)
+		tag, err = b.runAssetCommand(ctx, a)
 	default:
 		err = b.build(ctx, a, tag, archive.Name())
 	}
@@ -99,7 +99,7 @@ func (b *Builder) image(ctx context.Context, a assembly.Asset) (*Image, error) {
 		return nil, err
 	}
 	if len(a.Executable) > 0 || !hasNoImageStore(b.command()) {
-		if err := b.run(ctx, b.silence(), "save", "--output", archive.Name(), tag); err != nil {
+		if err := b.run(ctx, b.idleTimeout(), "save", "--output", archive.Name(), tag); err != nil {
 			return nil, fmt.Errorf("taking it from the builder: %w", err)
 		}
 	}
@@ -130,7 +130,7 @@ func (b *Builder) build(ctx context.Context, a assembly.Asset, tag, archive stri
 			return err
 		}
 	}
-	err = b.builder(ctx, b.silence(), process{
+	err = b.builder(ctx, b.idleTimeout(), process{
 		line: buildArguments(tag, settings, more...), dir: a.Path, hide: settings.Args,
 		// BuildKit's attestations turn an image into an image index, which Lambda rejects.
 		env: []string{"BUILDX_NO_DEFAULT_ATTESTATIONS=1"},
@@ -163,10 +163,10 @@ func checkDirectory(dir, file string) error {
 	return fmt.Errorf("there is no %s", path)
 }
 
-// executed runs an asset's command, and returns the image name that it prints.
-func (b *Builder) executed(ctx context.Context, a assembly.Asset) (tag string, err error) {
+// runAssetCommand runs an asset's command, and returns the image name that it prints.
+func (b *Builder) runAssetCommand(ctx context.Context, a assembly.Asset) (tag string, err error) {
 	var stdout bytes.Buffer
-	if err := b.start(ctx, b.silence(), process{line: a.Executable, dir: filepath.Dir(a.Manifest), stdout: &stdout}); err != nil {
+	if err := b.start(ctx, b.idleTimeout(), process{line: a.Executable, dir: filepath.Dir(a.Manifest), stdout: &stdout}); err != nil {
 		return "", fmt.Errorf("its command: %w", err)
 	}
 	tag = strings.TrimSpace(stdout.String())
@@ -176,21 +176,21 @@ func (b *Builder) executed(ctx context.Context, a assembly.Asset) (tag string, e
 	return tag, nil
 }
 
-func (b *Builder) command() string        { return cmp.Or(b.Command, "docker") }
-func (b *Builder) silence() time.Duration { return cmp.Or(b.Silence, child.SilentFor) }
+func (b *Builder) command() string            { return cmp.Or(b.Command, "docker") }
+func (b *Builder) idleTimeout() time.Duration { return cmp.Or(b.Silence, child.SilentFor) }
 
 // logIn logs the builder in to the destination registry, because a build's base image is often stored there too. It logs in to each
 // registry only once. A failed login is ignored: a build that needs the registry fails with its own error.
 func (b *Builder) logIn(ctx context.Context, server, user, password string) {
 	b.mu.Lock()
 	defer b.mu.Unlock()
-	if b.known[server] || hasNoImageStore(b.command()) {
+	if b.loggedIn[server] || hasNoImageStore(b.command()) {
 		return
 	}
-	if b.known == nil {
-		b.known = map[string]bool{}
+	if b.loggedIn == nil {
+		b.loggedIn = map[string]bool{}
 	}
-	b.known[server] = true
+	b.loggedIn[server] = true
 	_ = b.start(ctx, cmp.Or(b.Answer, queryTimeout), process{
 		line: []string{b.command(), "login", "--username", user, "--password-stdin", server}, stdin: strings.NewReader(password),
 	})

@@ -26,8 +26,8 @@ import (
 
 // When these variables are set, the test binary acts as docker. It logs its calls, and the second variable selects its behaviour.
 const (
-	standInLog = "SLIPWAY_TEST_BUILDER_LOG"
-	standInDo  = "SLIPWAY_TEST_BUILDER_DO"
+	fakeBuilderLogEnv    = "SLIPWAY_TEST_BUILDER_LOG"
+	fakeBuilderActionEnv = "SLIPWAY_TEST_BUILDER_DO"
 )
 
 // call records one invocation of the fake builder.
@@ -38,13 +38,13 @@ type call struct {
 }
 
 func TestMain(m *testing.M) {
-	if log := os.Getenv(standInLog); log != "" {
-		os.Exit(standIn(log, os.Getenv(standInDo)))
+	if log := os.Getenv(fakeBuilderLogEnv); log != "" {
+		os.Exit(runFakeBuilder(log, os.Getenv(fakeBuilderActionEnv)))
 	}
 	os.Exit(m.Run())
 }
 
-func standIn(log, do string) int {
+func runFakeBuilder(log, do string) int {
 	dir, _ := os.Getwd()
 	line, _ := json.Marshal(call{Args: os.Args[1:], Dir: dir, Attestations: os.Getenv("BUILDX_NO_DEFAULT_ATTESTATIONS")})
 	f, err := os.OpenFile(log, os.O_APPEND|os.O_CREATE|os.O_WRONLY, 0o600)
@@ -85,8 +85,8 @@ func standIn(log, do string) int {
 func builder(t *testing.T, do string) (b *Builder, calls func() []call) {
 	t.Helper()
 	log := filepath.Join(t.TempDir(), "log")
-	t.Setenv(standInLog, log)
-	t.Setenv(standInDo, do)
+	t.Setenv(fakeBuilderLogEnv, log)
+	t.Setenv(fakeBuilderActionEnv, do)
 	return &Builder{Command: os.Args[0], TempDir: t.TempDir()}, func() []call { return readCalls(t, log) }
 }
 
@@ -176,7 +176,7 @@ func TestBuildxWritesTheArchiveItself(t *testing.T) {
 	}
 }
 
-func TestABuildThatFailsSaysWhatItPrintedLast(t *testing.T) {
+func TestAFailedBuildReportsItsLastOutput(t *testing.T) {
 	b, _ := builder(t, "fail")
 	a := builds(t, "everything")
 	a.DisplayName = "Web/Image"

@@ -108,8 +108,8 @@ func TestInvalidImageArchivesAreRejected(t *testing.T) {
 	}
 }
 
-// served starts a registry whose responses a test can override.
-func served(t *testing.T, instead func(w http.ResponseWriter, r *http.Request) bool) (Remote, string) {
+// startRegistry starts a registry whose responses a test can override.
+func startRegistry(t *testing.T, instead func(w http.ResponseWriter, r *http.Request) bool) (Remote, string) {
 	t.Helper()
 	real := registry.New(registry.Logger(log.New(io.Discard, "", 0)))
 	server := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
@@ -150,7 +150,7 @@ func TestARegistryErrorSaysWhatToDo(t *testing.T) {
 		{http.StatusNotFound, "NAME_UNKNOWN", "cdk bootstrap"},
 		{http.StatusInsufficientStorage, "UNKNOWN", "Deploy again"},
 	} {
-		r, _ := served(t, answer(c.status, c.code))
+		r, _ := startRegistry(t, answer(c.status, c.code))
 		err := r.Push(t.Context(), place, fromArchive(t, saved(t, sample())))
 		var diags diag.Diagnostics
 		if !errors.As(err, &diags) || !strings.Contains(diags[0].Next, strings.TrimPrefix(c.want, "ecr:")) || !strings.Contains(diags[0].Summary, "images:1") {
@@ -169,7 +169,7 @@ func TestALayerWithAWrongDigestIsNotPublished(t *testing.T) {
 	if err := os.WriteFile(i.Layers[1].File, content, 0o600); err != nil {
 		t.Fatal(err)
 	}
-	remote, _ := served(t, nil)
+	remote, _ := startRegistry(t, nil)
 	for _, r := range []Registry{remote, Folder{Dir: t.TempDir()}} {
 		err := r.Push(t.Context(), place, i)
 		var wrong *WrongDigest
@@ -220,20 +220,20 @@ func TestALayoutHoldsImagesByTheirAssets(t *testing.T) {
 	}
 }
 
-// counted counts the image builds.
-type counted struct {
+// buildCounter counts the image builds.
+type buildCounter struct {
 	*testing.T
-	file string
-	made int
+	file   string
+	builds int
 }
 
-func (c *counted) Image(ctx context.Context, _ assembly.Asset) (*Image, error) {
-	c.made++
+func (c *buildCounter) Image(ctx context.Context, _ assembly.Asset) (*Image, error) {
+	c.builds++
 	return FromArchive(ctx, c.file, c.TempDir())
 }
 
 func TestAnImageIsBuiltOnceAndOnlyIfADestinationLacksIt(t *testing.T) {
-	source := &counted{T: t, file: saved(t, sample())}
+	source := &buildCounter{T: t, file: saved(t, sample())}
 	p := &Publisher{Registry: Folder{Dir: t.TempDir()}, Source: source}
 	a := assembly.Asset{ID: "server", Kind: assembly.AssetImage, Destinations: []assembly.Destination{
 		{ID: "here", Repository: "images-${AWS::Region}", Tag: "1"}, {ID: "there", Repository: "images", Tag: "1", Region: "us-east-1"},
@@ -241,8 +241,8 @@ func TestAnImageIsBuiltOnceAndOnlyIfADestinationLacksIt(t *testing.T) {
 	env := asset.Env{Account: "111122223333", Region: "eu-west-1"}
 	for _, want := range []asset.Status{asset.Published, asset.Present} {
 		out, err := p.PublishImage(t.Context(), a, env)
-		if err != nil || out.Status != want || source.made != 1 || out.Destinations[0].Repository != "images-eu-west-1" {
-			t.Errorf("%+v, made %d times: %v", out, source.made, err)
+		if err != nil || out.Status != want || source.builds != 1 || out.Destinations[0].Repository != "images-eu-west-1" {
+			t.Errorf("%+v, made %d times: %v", out, source.builds, err)
 		}
 	}
 }

@@ -17,18 +17,18 @@ import (
 func (p *Plane) Cancel(ctx context.Context, runID, by string) error {
 	switch err := p.Engine.Cancel(ctx, runID, by); {
 	case errors.Is(err, run.ErrEnded):
-		return cmp.Or(p.settleDead(ctx), err)
+		return cmp.Or(p.recoverDeadRuns(ctx), err)
 	case err != nil:
 		return err
 	}
-	if err := p.settleDead(ctx); err != nil {
+	if err := p.recoverDeadRuns(ctx); err != nil {
 		return err
 	}
-	return p.stranded(ctx, runID)
+	return p.checkRecoverable(ctx, runID)
 }
 
-// stranded returns an error if a run is open, no process is executing it, and this process can't recover it.
-func (p *Plane) stranded(ctx context.Context, runID string) error {
+// checkRecoverable returns an error if a run is open, no process is executing it, and this process can't recover it.
+func (p *Plane) checkRecoverable(ctx context.Context, runID string) error {
 	cannot := p.recoverable(ctx, runID)
 	if cannot == nil {
 		return nil
@@ -40,8 +40,8 @@ func (p *Plane) stranded(ctx context.Context, runID string) error {
 	return cannot
 }
 
-// attend waits for the end of a run that another process executes. If that process dies, attend recovers the run.
-func (p *Plane) attend(ctx context.Context, runID string) error {
+// waitOrRecover waits for the end of a run that another process executes. If that process dies, attend recovers the run.
+func (p *Plane) waitOrRecover(ctx context.Context, runID string) error {
 	for n := 0; ; n++ {
 		h, err := p.Engine.Log.Header(ctx, runID)
 		if err != nil {
@@ -54,10 +54,10 @@ func (p *Plane) attend(ctx context.Context, runID string) error {
 			// Recover all runs whose process has died, not just this run. The process of the parent deployment may have died before it started this
 			// run.
 			if running, err := p.Running(ctx, h.Execution); err == nil && !running {
-				if err := p.settleDead(ctx); err != nil {
+				if err := p.recoverDeadRuns(ctx); err != nil {
 					return err
 				}
-				if err := p.stranded(ctx, runID); err != nil {
+				if err := p.checkRecoverable(ctx, runID); err != nil {
 					return err
 				}
 			}
@@ -69,8 +69,8 @@ func (p *Plane) attend(ctx context.Context, runID string) error {
 	}
 }
 
-// ours reports whether this process runs an execution.
-func (p *Plane) ours(ctx context.Context, name string) bool {
+// ownsExecution reports whether this process runs an execution.
+func (p *Plane) ownsExecution(ctx context.Context, name string) bool {
 	if p.executor.Carries(runExecutions + name) {
 		return true
 	}

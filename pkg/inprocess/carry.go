@@ -30,14 +30,14 @@ func (p *Plane) Carry(ctx context.Context, runID string) error {
 
 func (p *Plane) start(ctx context.Context, h runlog.Header) error {
 	if _, err := p.executor.Start(ctx, runMachine, h.Execution, []byte(`{"runId":"`+h.RunID+`"}`)); err != nil {
-		return fmt.Errorf("starting run %s: %w", h.RunID, p.reason(err))
+		return fmt.Errorf("starting run %s: %w", h.RunID, p.abandonCause(err))
 	}
 	return nil
 }
 
-// handOver starts a background process for a run, and returns once the background process is executing the run. If the current process
+// startDetached starts a background process for a run, and returns once the background process is executing the run. If the current process
 // dies before then, recovery closes the run as not started. A background process that starts after that finds the run already closed.
-func (p *Plane) handOver(ctx context.Context, h runlog.Header) error {
+func (p *Plane) startDetached(ctx context.Context, h runlog.Header) error {
 	if p.Carrier == nil {
 		return diag.Errorf("the run can't be detached", "no background process is available")
 	}
@@ -61,7 +61,7 @@ func (p *Plane) handOver(ctx context.Context, h runlog.Header) error {
 		case <-ended:
 			return errors.Join(
 				diag.Errorf("the run was not started", "the background process for run "+h.RunID+" has ended; see its log"),
-				p.settle(ctx, h.RunID))
+				p.recoverRun(ctx, h.RunID))
 		default:
 		}
 		if err := (clock.Real{}).Sleep(ctx, p.poll()); err != nil {

@@ -16,12 +16,12 @@ import (
 )
 
 // SettleDead recovers the runs whose process has died, so that their results can be inspected. Submit does this automatically.
-func (p *Plane) SettleDead(ctx context.Context) error { return p.settleDead(ctx) }
+func (p *Plane) SettleDead(ctx context.Context) error { return p.recoverDeadRuns(ctx) }
 
-// settleDead recovers the runs whose process has died. In a control plane, Step Functions reports failed executions, and a periodic sweep
+// recoverDeadRuns recovers the runs whose process has died. In a control plane, Step Functions reports failed executions, and a periodic sweep
 // finds the remaining dead runs. Without a control plane, the next command has to do both jobs. A dead execution is marked as ended only
 // after its run is recovered, so that another process can finish the recovery if this process dies too.
-func (p *Plane) settleDead(ctx context.Context) error {
+func (p *Plane) recoverDeadRuns(ctx context.Context) error {
 	began := p.Clock.Now()
 	var dead []runlog.Header
 	var looking errgroup.Group
@@ -50,7 +50,7 @@ func (p *Plane) settleDead(ctx context.Context) error {
 			if p.postponed(ctx, of.RunID) {
 				continue
 			}
-			if err := p.settle(ctx, of.RunID); err != nil {
+			if err := p.recoverRun(ctx, of.RunID); err != nil {
 				return err
 			}
 		}
@@ -66,12 +66,12 @@ func (p *Plane) settleDead(ctx context.Context) error {
 		if p.postponed(ctx, h.RunID) {
 			continue
 		}
-		if err := p.settle(ctx, h.RunID); err != nil {
+		if err := p.recoverRun(ctx, h.RunID); err != nil {
 			return err
 		}
 	}
 	if searchErr == nil {
-		p.looked.Store(began.UnixNano())
+		p.lastSearch.Store(began.UnixNano())
 	}
 	return searchErr
 }
@@ -113,23 +113,23 @@ func (p *Plane) recoverable(ctx context.Context, runID string) error {
 	return nil
 }
 
-// lookedAt returns the last time at which every run was known to be either alive or recovered.
-func (p *Plane) lookedAt() time.Time { return time.Unix(0, p.looked.Load()) }
+// lastSearchTime returns the last time at which every run was known to be either alive or recovered.
+func (p *Plane) lastSearchTime() time.Time { return time.Unix(0, p.lastSearch.Load()) }
 
 // errStaleSearch means that some runs were recovered after the search for dead runs, so the search must be repeated.
 var errStaleSearch = errors.New("runs were recovered meanwhile")
 
-// settle runs the recovery state machine for a run, and waits for its end.
-func (p *Plane) settle(ctx context.Context, runID string) error {
+// recoverRun runs the recovery state machine for a run, and waits for its end.
+func (p *Plane) recoverRun(ctx context.Context, runID string) error {
 	if notice := p.notice.Load(); notice != nil {
 		(*notice)("Recovering run " + runID + ", whose process has ended. This waits for the operations that it has started.")
 	}
-	x, err := p.executor.Start(ctx, settleMachine, "", []byte(`{"runId":"`+runID+`"}`))
+	x, err := p.executor.Start(ctx, recoveryMachine, "", []byte(`{"runId":"`+runID+`"}`))
 	if err != nil {
-		return fmt.Errorf("recovering run %s: %w", runID, p.reason(err))
+		return fmt.Errorf("recovering run %s: %w", runID, p.abandonCause(err))
 	}
 	if x, err = p.executor.Wait(ctx, x.ARN); err != nil {
-		return fmt.Errorf("recovering run %s: %w", runID, p.reason(err))
+		return fmt.Errorf("recovering run %s: %w", runID, p.abandonCause(err))
 	}
 	if x.Status != asl.StatusSucceeded {
 		return fmt.Errorf("recovering run %s: %s: %s", runID, x.Error, x.Cause)

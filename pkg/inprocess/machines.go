@@ -22,7 +22,7 @@ const (
 	rolloutFunction     = "slipway-rollout"
 	rolloutMachine      = "arn:aws:states:us-east-1:000000000000:stateMachine:slipway-rollout"
 	runMachine          = "arn:aws:states:us-east-1:000000000000:stateMachine:slipway-run"
-	settleMachine       = "arn:aws:states:us-east-1:000000000000:stateMachine:slipway-settle"
+	recoveryMachine     = "arn:aws:states:us-east-1:000000000000:stateMachine:slipway-settle"
 	runExecutions       = "arn:aws:states:us-east-1:000000000000:execution:slipway-run:"
 )
 
@@ -30,7 +30,7 @@ const (
 var machines = sync.OnceValues(func() (map[string]*asl.Machine, error) {
 	return shipped.Machines(shipped.Names{
 		Planner: plannerFunction, Provisioner: provisionerFunction, Publisher: publisherFunction, Janitor: janitorFunction,
-		Run: runMachine, Settle: settleMachine, RolloutFunction: rolloutFunction, Rollout: rolloutMachine,
+		Run: runMachine, Settle: recoveryMachine, RolloutFunction: rolloutFunction, Rollout: rolloutMachine,
 	})
 })
 
@@ -60,7 +60,7 @@ func (f functions) Invoke(ctx context.Context, name string, payload []byte) ([]b
 	if f.plane.Fresh != nil && !f.plane.Fresh() {
 		// Abandon the runs. After a long suspension, another process may have taken them over. This process must then send no more
 		// requests, so retries would never succeed.
-		f.plane.leave(suspension(name))
+		f.plane.abandonRuns(suspension(name))
 		return nil, errSuspended
 	}
 	var out []byte
@@ -84,7 +84,7 @@ func (f functions) Invoke(ctx context.Context, name string, payload []byte) ([]b
 		return nil, asl.ErrFunctionNotFound
 	}
 	if err != nil && f.plane.Unwritable != nil && f.plane.Unwritable(err) {
-		f.plane.leave(err)
+		f.plane.abandonRuns(err)
 	}
 	if failed, ok := errors.AsType[*run.HandlerError](err); ok {
 		name := failed.Name

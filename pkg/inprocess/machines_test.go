@@ -16,7 +16,7 @@ func TestAProcessWhoseHeartbeatHasLapsedStopsItsRuns(t *testing.T) {
 		if _, err := (functions{p}).Invoke(t.Context(), function, []byte("{}")); err == nil {
 			t.Errorf("%s succeeded, want an error", function)
 		}
-		if err := p.reason(nil); err == nil || !strings.Contains(err.Error(), "suspended or offline") {
+		if err := p.abandonCause(nil); err == nil || !strings.Contains(err.Error(), "suspended or offline") {
 			t.Errorf("after %s, waiting ends with %v, want the lapsed heartbeat as the reason", function, err)
 		}
 	}

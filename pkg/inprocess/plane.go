@@ -37,9 +37,9 @@ type Holder interface {
 	Alive(ctx context.Context, name string) bool
 }
 
-// lookAgain is how long the result of a search for dead runs stays valid. A deploy that starts within this time after its plan does not
+// searchInterval is how long the result of a search for dead runs stays valid. A deploy that starts within this time after its plan does not
 // search again.
-const lookAgain = 10 * time.Second
+const searchInterval = 10 * time.Second
 
 // snapshotStacks is the maximum number of stacks for which a plan run briefly caches the state files that it reads, for the deploy that
 // follows. With more stacks, the cached files would expire before the stacks' runs could use them.
@@ -93,11 +93,11 @@ type Plane struct {
 	// After such an error, this process therefore abandons its runs as if the process had exited, and Wait returns the error.
 	Unwritable func(error) bool
 
-	executor *asl.Executor
-	notice   atomic.Pointer[func(string)] // tells the user about a delay
-	left     atomic.Pointer[error]        // why this process has abandoned its runs
-	failures atomic.Int32                 // consecutive failures of the rollout function
-	looked   atomic.Int64                 // the result of lookedAt, in Unix nanoseconds
+	executor   *asl.Executor
+	notice     atomic.Pointer[func(string)] // tells the user about a delay
+	abandonErr atomic.Pointer[error]        // why this process has abandoned its runs
+	failures   atomic.Int32                 // consecutive failures of the rollout function
+	lastSearch atomic.Int64                 // the result of lastSearchTime, in Unix nanoseconds
 }
 
 var _ plane.Plane = (*Plane)(nil)
@@ -193,10 +193,10 @@ func (p *Plane) Submit(ctx context.Context, asm *assembly.Assembly, stacks []*as
 		}
 	}
 	before.Go(func() error {
-		if sub.PlanRun != "" && p.Clock.Now().Sub(p.lookedAt()) < lookAgain {
+		if sub.PlanRun != "" && p.Clock.Now().Sub(p.lastSearchTime()) < searchInterval {
 			return nil // the preceding plan run has just searched for dead runs
 		}
-		if err := p.settleDead(ctx); err != nil {
+		if err := p.recoverDeadRuns(ctx); err != nil {
 			// This error is not fatal. If a dead run holds a stack's lock, recovery of the dead run is retried when the new run needs that
 			// lock.
 			p.logger().WarnContext(ctx, "the runs of an ended process could not be recovered", "error", err)
@@ -219,7 +219,7 @@ func (p *Plane) Submit(ctx context.Context, asm *assembly.Assembly, stacks []*as
 		return "", err
 	}
 	if sub.Detach {
-		return h.RunID, p.handOver(ctx, h)
+		return h.RunID, p.startDetached(ctx, h)
 	}
 	return h.RunID, p.start(ctx, h)
 }
@@ -230,13 +230,13 @@ func (p *Plane) Wait(ctx context.Context, runID string) (runlog.Header, error) {
 	if err != nil {
 		return h, fmt.Errorf("reading the header of run %s: %w", runID, err)
 	}
-	if h.Status != runlog.StatusClosed && !p.ours(ctx, h.Execution) {
-		if err := p.attend(ctx, runID); err != nil {
+	if h.Status != runlog.StatusClosed && !p.ownsExecution(ctx, h.Execution) {
+		if err := p.waitOrRecover(ctx, runID); err != nil {
 			return h, err
 		}
 	} else if h.Status != runlog.StatusClosed {
 		if _, err := p.executor.Wait(ctx, runExecutions+h.Execution); err != nil {
-			return h, fmt.Errorf("waiting for run %s: %w", runID, p.reason(err))
+			return h, fmt.Errorf("waiting for run %s: %w", runID, p.abandonCause(err))
 		}
 	}
 	for {
@@ -245,7 +245,7 @@ func (p *Plane) Wait(ctx context.Context, runID string) (runlog.Header, error) {
 		}
 		// The execution has ended, but its run is still open. The recovery state machine closes the run, unless this process has abandoned the
 		// run.
-		if err := p.reason(nil); err != nil {
+		if err := p.abandonCause(nil); err != nil {
 			return h, fmt.Errorf("waiting for run %s: %w", runID, err)
 		}
 		if err := (clock.Real{}).Sleep(ctx, p.poll()); err != nil {
@@ -254,16 +254,16 @@ func (p *Plane) Wait(ctx context.Context, runID string) (runlog.Header, error) {
 	}
 }
 
-// leave abandons this process's runs because of an error.
-func (p *Plane) leave(err error) {
-	if p.left.CompareAndSwap(nil, &err) {
+// abandonRuns abandons this process's runs because of an error.
+func (p *Plane) abandonRuns(err error) {
+	if p.abandonErr.CompareAndSwap(nil, &err) {
 		go p.executor.Close() //nolint:errcheck // use a goroutine to avoid a deadlock, because Close waits for the caller of this method
 	}
 }
 
-// reason returns the error that made this process abandon its runs. If there is no such error, it returns err.
-func (p *Plane) reason(err error) error {
-	if left := p.left.Load(); left != nil {
+// abandonCause returns the error that made this process abandon its runs. If there is no such error, it returns err.
+func (p *Plane) abandonCause(err error) error {
+	if left := p.abandonErr.Load(); left != nil {
 		return *left
 	}
 	return err

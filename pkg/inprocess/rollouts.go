@@ -49,7 +49,7 @@ func (r rollouts) handle(ctx context.Context, payload []byte) ([]byte, error) {
 	if err == nil {
 		p.failures.Store(0)
 	} else if p.failures.Add(1) == maxFailures {
-		p.leave(pausedBy(err))
+		p.abandonRuns(pausedBy(err))
 	}
 	return out, err
 }
@@ -113,9 +113,9 @@ func (r rollouts) Attend(ctx context.Context, id string) (bool, error) {
 				return err
 			}
 		}
-		return r.plane.settleDead(ctx)
+		return r.plane.recoverDeadRuns(ctx)
 	})
-	return busy, r.plane.reason(err)
+	return busy, r.plane.abandonCause(err)
 }
 
 // resumable returns an error if this machine lacks something that a rollout needs. The rollout then stays paused instead of failing. Any machine

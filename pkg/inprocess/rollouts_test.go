@@ -18,12 +18,12 @@ func TestAProcessThatCannotContinuePausesItsRollout(t *testing.T) {
 			t.Fatal(err)
 		}
 		for turn := range turns {
-			if err := p.reason(nil); err != nil {
+			if err := p.abandonCause(nil); err != nil {
 				t.Fatalf("it has left after %d turns: %v", turn, err)
 			}
 			_, _ = functions{p}.Invoke(t.Context(), rolloutFunction, []byte("{}"))
 		}
-		if err := p.reason(nil); err == nil || !strings.Contains(err.Error(), why) {
+		if err := p.abandonCause(nil); err == nil || !strings.Contains(err.Error(), why) {
 			t.Errorf("got error %v, want one with %q", err, why)
 		}
 	}
@@ -48,7 +48,7 @@ func TestFreshDefaultsToTheMethodOfTheHolder(t *testing.T) {
 				t.Fatal(err)
 			}
 			_, err := functions{p}.Invoke(t.Context(), rolloutFunction, []byte("{}"))
-			if left := p.reason(nil) != nil; left != c.leaves {
+			if left := p.abandonCause(nil) != nil; left != c.leaves {
 				t.Errorf("left the rollout: %t, want %t (error: %v)", left, c.leaves, err)
 			}
 		})

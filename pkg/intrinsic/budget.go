@@ -11,7 +11,7 @@ import (
 //
 // evaluation.value counts every expression that it visits, and evaluation.function measures and counts every result. A newly added
 // intrinsic function is therefore subject to the limits automatically. The exception is a function whose result can be much larger than
-// its arguments: it must call evaluation.admit before allocating the result.
+// its arguments: it must call evaluation.withinLimit before allocating the result.
 
 const (
 	// longPath is the length above which an expression's path counts as long. Up to this length, the fixed charge budget.PerValue covers the
@@ -50,8 +50,8 @@ func (e *evaluation) spend(n int, path string) bool {
 	return !e.stopped
 }
 
-// admit reports whether the evaluation may go on with a value of this size.
-func (e *evaluation) admit(size budget.Size, path string) bool {
+// withinLimit reports whether the evaluation may go on with a value of this size.
+func (e *evaluation) withinLimit(size budget.Size, path string) bool {
 	if !e.stopped && !size.Fits() {
 		e.stop(budget.TooLarge(property(path)))
 	}

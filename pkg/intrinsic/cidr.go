@@ -23,11 +23,11 @@ func (e *evaluation) cidr(arg any, path string) any {
 	if b, stop := blocked(count, bits); stop {
 		return b
 	}
-	n, ok := whole(count)
+	n, ok := parseInteger(count)
 	if !ok || n < 1 || n > 256 {
 		return e.fail(item(path, 1), "the count is not a whole number from 1 to 256", foundNumber(n, ok))
 	}
-	hostBits, ok := whole(bits)
+	hostBits, ok := parseInteger(bits)
 	if !ok || hostBits < 1 || hostBits > 128 {
 		return e.fail(item(path, 2), "the number of host bits is out of range", "it is a whole number from 1 to 32, or 128 for IPv6")
 	}

@@ -41,8 +41,8 @@ func corpusFiles(t *testing.T) []string {
 	return files
 }
 
-// refusals maps the templates that must be rejected to a part of the expected error.
-func refusals() map[string]string {
+// expectedErrors maps the templates that must be rejected to a part of the expected error.
+func expectedErrors() map[string]string {
 	const (
 		null   = "Fn::GetAZs: null is not allowed here"                    // CloudFormation: "'null' values are not allowed in templates"
 		module = "the resource's Type is not a type name: found an object" // the template uses a Rain module, and has not been packaged with Rain
@@ -65,9 +65,9 @@ func refusals() map[string]string {
 	}
 }
 
-func TestEveryTemplateOfTheCorpusResolvesOrIsRefusedForATrueReason(t *testing.T) {
+func TestEveryCorpusTemplateResolvesOrFailsAsExpected(t *testing.T) {
 	files := corpusFiles(t)
-	want := refusals()
+	want := expectedErrors()
 	var resolved, refused, resources, values int
 	var table []string
 	for _, file := range files {

@@ -40,12 +40,12 @@ type evaluation struct {
 	// document is true inside Fn::ToJsonString. There, the result depends on the order of keys and on whether a Number parameter is a JSON
 	// number or a string. Elsewhere, the property's schema determines the JSON type.
 	document bool
-	// statedDepth is the recursion depth of the method evaluation.stated, which predicts attributes from template properties. The field
-	// "known" caches that method's results.
-	statedDepth int
-	known       map[string]any
-	// statedBefore caches the results of evaluation.stated across all evaluations of one resolver.
-	statedBefore *sync.Map
+	// predictionDepth is the recursion depth of the method evaluation.predictAttribute, which predicts attributes from template properties. The field
+	// "predictions" caches that method's results.
+	predictionDepth int
+	predictions     map[string]any
+	// sharedPredictions caches the results of evaluation.predictAttribute across all evaluations of one resolver.
+	sharedPredictions *sync.Map
 	// marking, if set, marks the values that derive from secrets.
 	marking *marking
 	// needs, if set, collects missing external values, such as imports, which would otherwise be reported as errors.
@@ -59,7 +59,7 @@ type evaluation struct {
 }
 
 func (r *Resolver) evaluation(p place) *evaluation {
-	e := &evaluation{scope: r.scope, place: p, work: r.work, statedBefore: r.stated}
+	e := &evaluation{scope: r.scope, place: p, work: r.work, sharedPredictions: r.predictions}
 	e.condition = func(name, path string) any {
 		v, ok := r.scope.Conditions[name]
 		if !ok {
@@ -104,9 +104,9 @@ func (e *evaluation) failf(path, summary, format string, args ...any) any {
 	return e.fail(path, summary, fmt.Sprintf(format, args...))
 }
 
-// whole resolves a value that the caller will keep, such as the properties of a resource. It charges the length of the value's text to the
+// resolveAndCharge resolves a value that the caller will keep, such as the properties of a resource. It charges the length of the value's text to the
 // work budget.
-func (e *evaluation) whole(v any, path string) any {
+func (e *evaluation) resolveAndCharge(v any, path string) any {
 	out := e.value(v, path)
 	e.spend(e.size.Bytes, path)
 	return out
@@ -128,7 +128,7 @@ func (e *evaluation) value(v any, path string) any {
 	}
 	e.size = budget.Measure(v)
 	// Charge only an eighth of the size to the work budget, because measuring a string is much faster than building one.
-	if !e.admit(e.size, path) || !e.spend(e.size.Bytes/8, path) {
+	if !e.withinLimit(e.size, path) || !e.spend(e.size.Bytes/8, path) {
 		return failed{}
 	}
 	return v
@@ -145,7 +145,7 @@ func (e *evaluation) list(items []any, path string) any {
 			continue
 		}
 		size.Add(e.size)
-		if !e.admit(size, path) {
+		if !e.withinLimit(size, path) {
 			return failed{}
 		}
 		out = append(out, x)
@@ -167,7 +167,7 @@ func (e *evaluation) object(m map[string]any, path string) any {
 		}
 		size.Bytes += len(k)
 		size.Add(e.size)
-		if !e.admit(size, path) {
+		if !e.withinLimit(size, path) {
 			return failed{}
 		}
 		out[k] = x
@@ -206,7 +206,7 @@ func (e *evaluation) function(name string, arg any, path string) any {
 	} else {
 		e.size = budget.Measure(out)
 	}
-	if !e.admit(e.size, path) || !e.spend(e.size.Total(), path) {
+	if !e.withinLimit(e.size, path) || !e.spend(e.size.Total(), path) {
 		return failed{}
 	}
 	return out

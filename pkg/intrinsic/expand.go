@@ -270,7 +270,7 @@ func (x *expansion) evaluate(v any, path string) (any, bool) {
 			return out
 		}
 	}
-	out := e.whole(v, path)
+	out := e.resolveAndCharge(v, path)
 	x.exceeded = e.stopped
 	if err := e.diags.Err(); err != nil {
 		x.diags = append(x.diags, e.diags...)

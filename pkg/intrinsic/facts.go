@@ -208,8 +208,8 @@ func (e *evaluation) getStackOutput(arg any, path string) any {
 	return e.fail(path, "the stack "+o.Stack+" in "+o.Region+" has no output "+o.Output, "")
 }
 
-// whole parses an integer that may be written as a string.
-func whole(v any) (int64, bool) {
+// parseInteger parses an integer that may be written as a string.
+func parseInteger(v any) (int64, bool) {
 	s, ok := scalar.Format(v)
 	if !ok {
 		return 0, false

@@ -150,7 +150,7 @@ func (e *evaluation) marked(expression any, name string, arg any, path string) a
 	if m.read {
 		// Check the size of Mark.Origin against the limits. It can contain the whole Mappings section, and it is serialized to compute its digest.
 		// This check also reports any limit that was exceeded while Origin was being resolved.
-		if size := budget.Measure(m.mark(expression).Origin); !e.admit(size, path) || !e.spend(size.Total(), path) {
+		if size := budget.Measure(m.mark(expression).Origin); !e.withinLimit(size, path) || !e.spend(size.Total(), path) {
 			return failed{}
 		}
 	}

@@ -37,10 +37,10 @@ func Needed(scope *Scope) (Needs, diag.Diagnostics) {
 		r := t.Resources[id]
 		c.logicalID = id
 		e.diags = nil
-		e.whole(r.Properties, "Properties")
-		e.whole(r.Metadata, "Metadata")
-		e.whole(r.UpdatePolicy, "UpdatePolicy")
-		e.whole(r.CreationPolicy, "CreationPolicy")
+		e.resolveAndCharge(r.Properties, "Properties")
+		e.resolveAndCharge(r.Metadata, "Metadata")
+		e.resolveAndCharge(r.UpdatePolicy, "UpdatePolicy")
+		e.resolveAndCharge(r.CreationPolicy, "CreationPolicy")
 		if e.stopped {
 			return Needs{}, diag.From(InResource(e.diags, id))
 		}
@@ -50,8 +50,8 @@ func Needed(scope *Scope) (Needs, diag.Diagnostics) {
 		o := t.Outputs[name]
 		if o.Condition == "" || scope.Conditions[o.Condition] {
 			e.diags = nil
-			e.whole(o.Value, "Outputs."+name+".Value")
-			e.whole(o.ExportName, "Outputs."+name+".Export.Name")
+			e.resolveAndCharge(o.Value, "Outputs."+name+".Value")
+			e.resolveAndCharge(o.ExportName, "Outputs."+name+".Export.Name")
 		}
 		if e.stopped {
 			return Needs{}, e.diags

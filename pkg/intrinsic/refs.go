@@ -122,7 +122,7 @@ func (e *evaluation) attribute(name, attr, path string) any {
 	}
 	r, problem := e.resource(name, path, name+"."+attr)
 	if _, waits := problem.(Unknown); waits && e.scope.Stated {
-		return e.stated(name, attr, problem)
+		return e.predictAttribute(name, attr, problem)
 	}
 	if problem != nil {
 		return problem
@@ -143,44 +143,44 @@ func (e *evaluation) attribute(name, attr, path string) any {
 	return v
 }
 
-// maxStated limits how many references the method evaluation.stated follows in a row, from one resource's property to the next.
-const maxStated = 8
+// maxPredictionDepth limits how many references the method evaluation.predictAttribute follows in a row, from one resource's property to the next.
+const maxPredictionDepth = 8
 
-// stated predicts an attribute of a resource that does not exist yet. It uses the resource's property of the same name in the template. If
+// predictAttribute predicts an attribute of a resource that does not exist yet. It uses the resource's property of the same name in the template. If
 // no prediction is possible, it returns fallback.
-func (e *evaluation) stated(name, attr string, fallback any) any {
+func (e *evaluation) predictAttribute(name, attr string, fallback any) any {
 	declared := e.scope.Template.Resources[name]
-	if declared == nil || declared.Properties[attr] == nil || e.statedDepth == maxStated {
+	if declared == nil || declared.Properties[attr] == nil || e.predictionDepth == maxPredictionDepth {
 		return fallback
 	}
 	if template.IsCustomResource(declared.Type) {
 		return fallback // a custom resource's attributes come from its handler, not from its properties
 	}
 	key := name + "." + attr
-	if v, found := e.known[key]; found {
+	if v, found := e.predictions[key]; found {
 		return v
 	}
-	if v, found := e.statedBefore.Load(key); found && !e.document {
+	if v, found := e.sharedPredictions.Load(key); found && !e.document {
 		return v
 	}
-	if e.known == nil {
-		e.known = map[string]any{}
+	if e.predictions == nil {
+		e.predictions = map[string]any{}
 	}
-	e.known[key] = fallback // ends the recursion if the references form a cycle
+	e.predictions[key] = fallback // ends the recursion if the references form a cycle
 	inner := *e
 	inner.diags = nil // discard errors here; they are reported when the referenced resource itself is resolved
-	inner.statedDepth = e.statedDepth + 1
+	inner.predictionDepth = e.predictionDepth + 1
 	if v := inner.value(declared.Properties[attr], ""); v != (NoValue{}) {
 		if _, stop := blocked(v); !stop {
-			e.known[key] = v
+			e.predictions[key] = v
 			if !e.document {
-				// Cache the value for resources that are resolved later. A cached value does not count toward maxStated, so a chain of
+				// Cache the value for resources that are resolved later. A cached value does not count toward maxPredictionDepth, so a chain of
 				// references can have any length if its resources are resolved in order.
-				e.statedBefore.Store(key, v)
+				e.sharedPredictions.Store(key, v)
 			}
 		}
 	}
-	return e.known[key]
+	return e.predictions[key]
 }
 
 func (e *evaluation) attributesOf(r Resource) []string {
@@ -213,7 +213,7 @@ func (e *evaluation) sub(arg any, path string) any {
 		v := e.value(vars[k], child(item(path, 1), k))
 		values[k] = sized{v, e.size}
 		all.Add(e.size)
-		if !e.admit(all, path) {
+		if !e.withinLimit(all, path) {
 			return failed{}
 		}
 	}
@@ -232,7 +232,7 @@ func (e *evaluation) sub(arg any, path string) any {
 			filled.size = budget.Measure(filled.value)
 		}
 		length += filled.size.Bytes
-		if !e.admit(budget.Text(length), path) || !e.spend(budget.PerValue*filled.size.Values, path) {
+		if !e.withinLimit(budget.Text(length), path) || !e.spend(budget.PerValue*filled.size.Values, path) {
 			return failed{}
 		}
 		v := filled.value

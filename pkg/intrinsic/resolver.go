@@ -86,13 +86,13 @@ type Scope struct {
 type Resolver struct {
 	scope *Scope
 	work  *budget.Work
-	// stated caches the attributes that were predicted because of Scope.Stated, by "LogicalID.Attribute".
-	stated *sync.Map
+	// predictions caches the attributes that were predicted because of Scope.Stated, by "LogicalID.Attribute".
+	predictions *sync.Map
 }
 
 // NewResolver returns a resolver for the scope, which it does not change.
 func NewResolver(scope *Scope) *Resolver {
-	return &Resolver{scope: scope, work: new(budget.Work), stated: new(sync.Map)}
+	return &Resolver{scope: scope, work: new(budget.Work), predictions: new(sync.Map)}
 }
 
 // Resolve evaluates every intrinsic function in a value. A part that depends on something that does not exist yet becomes Unknown, and
@@ -117,7 +117,7 @@ func (r *Resolver) ResolveMarked(v any, path string) (any, []Mark, error) {
 func (r *Resolver) resolve(v any, path string, m *marking) (any, error) {
 	e := r.evaluation(inProperties)
 	e.marking = m
-	out := e.whole(v, path)
+	out := e.resolveAndCharge(v, path)
 	if err := e.diags.Err(); err != nil {
 		return nil, err
 	}

@@ -50,7 +50,7 @@ func (e *evaluation) join(arg any, path string) any {
 			return e.fail(item(item(path, 1), i), "an item to join is not a string", "found "+kindOf(v))
 		}
 	}
-	if !e.admit(budget.Text(length), path) {
+	if !e.withinLimit(budget.Text(length), path) {
 		return failed{}
 	}
 	return strings.Join(texts, sep)
@@ -77,7 +77,7 @@ func (e *evaluation) split(arg any, path string) any {
 		return e.fail(item(path, 1), "Fn::Split splits a string", "found "+kindOf(source))
 	}
 	cuts := strings.Count(s, sep)
-	if !e.admit(budget.Size{Bytes: len(s) - cuts*len(sep), Values: cuts + 2}, path) {
+	if !e.withinLimit(budget.Size{Bytes: len(s) - cuts*len(sep), Values: cuts + 2}, path) {
 		return failed{}
 	}
 	parts := strings.Split(s, sep)
@@ -134,7 +134,7 @@ func (e *evaluation) base64(arg any, path string) any {
 	if !ok {
 		return e.fail(path, "Fn::Base64 encodes a string", "found "+kindOf(v))
 	}
-	if !e.admit(budget.Text(length), path) {
+	if !e.withinLimit(budget.Text(length), path) {
 		return failed{}
 	}
 	return base64.StdEncoding.EncodeToString([]byte(s))
@@ -170,7 +170,7 @@ func (e *evaluation) toJSONString(arg any, path string) any {
 	default:
 		return e.fail(path, "Fn::ToJsonString takes an object or a list", "found "+kindOf(v))
 	}
-	if !e.admit(budget.Text(length), path) {
+	if !e.withinLimit(budget.Text(length), path) {
 		return failed{}
 	}
 	text, err := template.EncodeValue(v)

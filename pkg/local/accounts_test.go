@@ -25,18 +25,18 @@ const (
 	usRegion, euRegion                  = "us-east-1", "eu-west-1"
 )
 
-// placed is a test stack together with its account and region. Its template may use the nested template "inner".
-type placed struct {
+// stackInEnv is a test stack together with its account and region. Its template may use the nested template "inner".
+type stackInEnv struct {
 	name, account, region string
 	template              object
 }
 
-func placedApp(t *testing.T, stacks ...placed) *assembly.Assembly {
+func placedApp(t *testing.T, stacks ...stackInEnv) *assembly.Assembly {
 	t.Helper()
 	dir := t.TempDir()
 	artifacts := object{}
 	write(t, filepath.Join(dir, "inner.template.json"), object{
-		"Parameters": object{"Value": object{"Type": "String"}}, "Resources": object{"Copy": holding(ref("Value"))},
+		"Parameters": object{"Value": object{"Type": "String"}}, "Resources": object{"Copy": ssmParameterWith(ref("Value"))},
 	})
 	for i, s := range stacks {
 		id := fmt.Sprintf("s%02d", i)
@@ -51,11 +51,11 @@ func placedApp(t *testing.T, stacks ...placed) *assembly.Assembly {
 }
 
 func exporting(value string) object {
-	return object{"Resources": object{"P": holding(value)}, "Outputs": object{"Host": object{"Value": value, "Export": object{"Name": "DbHost"}}}}
+	return object{"Resources": object{"P": ssmParameterWith(value)}, "Outputs": object{"Host": object{"Value": value, "Export": object{"Name": "DbHost"}}}}
 }
 
-func holdingAndNested(value any) object {
-	return object{"Resources": object{"P": holding(value), "Inner": nestedIn("inner", object{"Value": value})}}
+func parameterAndNestedStack(value any) object {
+	return object{"Resources": object{"P": ssmParameterWith(value), "Inner": nestedIn("inner", object{"Value": value})}}
 }
 
 func importOf(name string) object { return object{"Fn::ImportValue": name} }
@@ -72,7 +72,7 @@ func newAccounts(t *testing.T) accounts {
 }
 
 // do runs a command and checks that its result is the expected one. It returns the run's header and all diagnostics.
-func (a accounts) do(sub run.Submission, want runlog.Result, stacks ...placed) (runlog.Header, string) {
+func (a accounts) do(sub run.Submission, want runlog.Result, stacks ...stackInEnv) (runlog.Header, string) {
 	a.Helper()
 	h := submit(a.T, a.plane, placedApp(a.T, stacks...), sub)
 	reported := describeRun(a.T, a.plane, h)
@@ -82,14 +82,14 @@ func (a accounts) do(sub run.Submission, want runlog.Result, stacks ...placed) (
 	return h, reported
 }
 
-func (a accounts) succeed(command runlog.Command, stacks ...placed) runlog.Counts {
+func (a accounts) succeed(command runlog.Command, stacks ...stackInEnv) runlog.Counts {
 	a.Helper()
 	h, _ := a.do(run.Submission{Command: command}, runlog.ResultSucceeded, stacks...)
 	return h.Counts
 }
 
 // failWith runs a command that must fail with an error that contains want.
-func (a accounts) failWith(want string, command runlog.Command, stacks ...placed) {
+func (a accounts) failWith(want string, command runlog.Command, stacks ...stackInEnv) {
 	a.Helper()
 	if _, got := a.do(run.Submission{Command: command}, runlog.ResultFailed, stacks...); !strings.Contains(got, want) {
 		a.Errorf("%s ended as %s\nwant the error %q", command, got, want)
@@ -97,7 +97,7 @@ func (a accounts) failWith(want string, command runlog.Command, stacks ...placed
 }
 
 // deployAsRelease deploys stacks as release 0.2.0 did: their state keys have no account prefix, whichever account the stacks are in.
-func (a accounts) deployAsRelease(stacks ...placed) {
+func (a accounts) deployAsRelease(stacks ...stackInEnv) {
 	a.Helper()
 	a.plane.States().Account = ""
 	a.succeed(runlog.CommandDeploy, stacks...)
@@ -135,14 +135,14 @@ func (a accounts) wantState(want ...string) {
 	}
 }
 
-func TestStacksOfTheSameNamesLiveApartInThreeAccountsAndTwoRegions(t *testing.T) {
+func TestSameNamedStacksAreIsolatedAcrossAccountsAndRegions(t *testing.T) {
 	a := newAccounts(t)
 	all := []string{ownAccount, devAccount, prodAccount}
 	regions := []string{usRegion, euRegion}
-	app := func(version string, accounts ...string) (stacks []placed) {
+	app := func(version string, accounts ...string) (stacks []stackInEnv) {
 		for _, account := range accounts {
 			for _, region := range regions {
-				stacks = append(stacks, placed{"db", account, region, exporting(account + region + version)}, placed{"web", account, region, holdingAndNested(importOf("DbHost"))})
+				stacks = append(stacks, stackInEnv{"db", account, region, exporting(account + region + version)}, stackInEnv{"web", account, region, parameterAndNestedStack(importOf("DbHost"))})
 			}
 		}
 		return stacks
@@ -165,7 +165,7 @@ func TestStacksOfTheSameNamesLiveApartInThreeAccountsAndTwoRegions(t *testing.T)
 	want("v2", all...)
 
 	failing := app("v2", all...)
-	failing[4].template["Resources"].(object)["P"] = holding("broken")
+	failing[4].template["Resources"].(object)["P"] = ssmParameterWith("broken")
 	failing[4].template["Resources"].(object)["First"] = with(resource("AWS::SSM::Parameter", object{"Type": "String", "Value": "taken"}), "DependsOn", "P")
 	failing[4].template["Resources"].(object)["Second"] = resource("AWS::SSM::Parameter", object{"Name": ref("First"), "Type": "String", "Value": "x"})
 	a.do(run.Submission{Command: runlog.CommandDeploy, Options: run.Options{NoRollback: true}}, runlog.ResultFailed, failing...)
@@ -184,7 +184,7 @@ func TestStacksOfTheSameNamesLiveApartInThreeAccountsAndTwoRegions(t *testing.T)
 
 func TestTwoStacksWithOneIdentityAreRefused(t *testing.T) {
 	a := newAccounts(t)
-	app := placedApp(t, placed{"db", ownAccount, usRegion, exporting("a")}, placed{"db", "unknown-account", "unknown-region", exporting("b")})
+	app := placedApp(t, stackInEnv{"db", ownAccount, usRegion, exporting("a")}, stackInEnv{"db", "unknown-account", "unknown-region", exporting("b")})
 	_, err := a.plane.Submit(t.Context(), app, app.Stacks, run.Submission{Command: runlog.CommandDeploy})
 	if want := "two stacks are both db in account " + ownAccount; err == nil || !strings.Contains(err.Error(), want) {
 		t.Errorf("the error is %v, want %q", err, want)
@@ -193,8 +193,8 @@ func TestTwoStacksWithOneIdentityAreRefused(t *testing.T) {
 
 func TestANewReferenceDoesNotLeaveItsScope(t *testing.T) {
 	a := newAccounts(t)
-	a.deployAsRelease(placed{"old", devAccount, euRegion, exporting("old")})
-	a.succeed(runlog.CommandDeploy, placed{"db", ownAccount, usRegion, exporting("own")}, placed{"db", prodAccount, usRegion, exporting("prod")})
+	a.deployAsRelease(stackInEnv{"old", devAccount, euRegion, exporting("old")})
+	a.succeed(runlog.CommandDeploy, stackInEnv{"db", ownAccount, usRegion, exporting("own")}, stackInEnv{"db", prodAccount, usRegion, exporting("prod")})
 	output := func(stack, region, role string) object {
 		arguments := object{"StackName": stack, "OutputName": "Host", "Region": region}
 		if role != "" {
@@ -218,7 +218,7 @@ func TestANewReferenceDoesNotLeaveItsScope(t *testing.T) {
 		{prodAccount, usRegion, output("db", usRegion, ownAccount), "own", ""},
 		{ownAccount, usRegion, output("old", euRegion, devAccount), "old", ""},
 	} {
-		reader := placed{fmt.Sprint("reader", i), c.account, c.region, object{"Resources": object{"P": holding(c.reference)}}}
+		reader := stackInEnv{fmt.Sprint("reader", i), c.account, c.region, object{"Resources": object{"P": ssmParameterWith(c.reference)}}}
 		if c.wantError != "" {
 			a.failWith(c.wantError, runlog.CommandDeploy, reader)
 			continue
@@ -230,16 +230,16 @@ func TestANewReferenceDoesNotLeaveItsScope(t *testing.T) {
 	}
 	// Within one account and region, an export name is unique, and an export can't be removed while it is imported. Both rules apply
 	// regardless of where that account's state is stored.
-	a.failWith("already exported by stack old", runlog.CommandDeploy, placed{"new", devAccount, euRegion, exporting("x")})
-	a.failWith("still imports DbHost from old", runlog.CommandDestroy, placed{"old", devAccount, euRegion, exporting("old")})
-	a.succeed(runlog.CommandDeploy, placed{"new", ownAccount, euRegion, exporting("x")})
+	a.failWith("already exported by stack old", runlog.CommandDeploy, stackInEnv{"new", devAccount, euRegion, exporting("x")})
+	a.failWith("still imports DbHost from old", runlog.CommandDestroy, stackInEnv{"old", devAccount, euRegion, exporting("old")})
+	a.succeed(runlog.CommandDeploy, stackInEnv{"new", ownAccount, euRegion, exporting("x")})
 }
 
-func (a accounts) files(s placed) stackstate.Files {
+func (a accounts) files(s stackInEnv) stackstate.Files {
 	return must(stackstate.New(a.plane.States(), a.plane.Log()).Find(a.Context(), runlog.StackRef{Account: s.account, Region: s.region, Name: s.name}))(a.T)
 }
 
-func (a accounts) state(s placed) *state.Record {
+func (a accounts) state(s stackInEnv) *state.Record {
 	a.Helper()
 	return must(a.files(s).Look(a.Context()))(a.T)
 }
@@ -263,15 +263,15 @@ func TestADeployedReferenceOutOfScopeKeepsItsValue(t *testing.T) {
 	} {
 		t.Run(name, func(t *testing.T) {
 			a := newAccounts(t)
-			db := placed{"db", prodAccount, usRegion, exporting(value)}
-			web := placed{"web", prodAccount, usRegion, object{"Resources": object{"P": holding(c.use(c.reference))}}}
+			db := stackInEnv{"db", prodAccount, usRegion, exporting(value)}
+			web := stackInEnv{"web", prodAccount, usRegion, object{"Resources": object{"P": ssmParameterWith(c.use(c.reference))}}}
 			a.succeed(runlog.CommandDeploy, db)
 			a.succeed(runlog.CommandDeploy, web)
 			// Make the referenced stack exist in dev but not in prod, as if release 0.2.0 had resolved the reference to the stack in dev.
 			if err := a.plane.Engine.Objects.Delete(t.Context(), a.files(db).StateKey(), objectstore.Condition{}); err != nil {
 				t.Fatal(err)
 			}
-			a.succeed(runlog.CommandDeploy, placed{"db", devAccount, usRegion, exporting("dev")})
+			a.succeed(runlog.CommandDeploy, stackInEnv{"db", devAccount, usRegion, exporting("dev")})
 
 			h, reported := a.do(run.Submission{Command: runlog.CommandDeploy}, runlog.ResultSucceeded, web)
 			if h.Counts != (runlog.Counts{Unchanged: 1}) || !strings.Contains(reported, "keeps the value") {
@@ -290,7 +290,9 @@ func TestADeployedReferenceOutOfScopeKeepsItsValue(t *testing.T) {
 
 func TestAStackOfAnEarlierReleaseStaysUntilTheOwnAccountNeedsItsKey(t *testing.T) {
 	a := newAccounts(t)
-	in := func(account, value string) placed { return placed{"web", account, usRegion, holdingAndNested(value)} }
+	in := func(account, value string) stackInEnv {
+		return stackInEnv{"web", account, usRegion, parameterAndNestedStack(value)}
+	}
 	a.deployAsRelease(in(devAccount, "dev"))
 	if counts := a.succeed(runlog.CommandDeploy, in(devAccount, "dev")); counts != (runlog.Counts{Unchanged: 2}) {
 		t.Errorf("the deploy after the upgrade has the counts %+v", counts)
@@ -330,11 +332,11 @@ func TestTheOrphansOfANestedStackFollowTheirAccount(t *testing.T) {
 	deploy := func(account string, fails bool) runlog.Header {
 		resources := object{"Inner": nestedIn("inner", object{"Value": account})}
 		if fails {
-			resources["First"] = with(holding("taken"), "DependsOn", "Inner")
+			resources["First"] = with(ssmParameterWith("taken"), "DependsOn", "Inner")
 			resources["Second"] = resource("AWS::SSM::Parameter", object{"Name": ref("First"), "Type": "String", "Value": "x"})
 		}
-		app := placedApp(t, placed{"web", account, usRegion, object{"Resources": resources}})
-		kept := holding(ref("Value"))
+		app := placedApp(t, stackInEnv{"web", account, usRegion, object{"Resources": resources}})
+		kept := ssmParameterWith(ref("Value"))
 		kept["DeletionPolicy"] = "Retain"
 		write(t, filepath.Join(app.Dir, "inner.template.json"), object{"Parameters": object{"Value": object{"Type": "String"}}, "Resources": object{"Copy": kept}})
 		return submit(t, a.plane, readAssembly(t, app.Dir), run.Submission{Command: runlog.CommandDeploy})
@@ -356,7 +358,9 @@ func TestBothStacksOfAKeyAreDeployedTogether(t *testing.T) {
 	for name, dependent := range map[string]int{"independent": -1, "own after dev": 0, "dev after own": 1} {
 		t.Run(name, func(t *testing.T) {
 			a := newAccounts(t)
-			in := func(account, value string) placed { return placed{"web", account, usRegion, holdingAndNested(value)} }
+			in := func(account, value string) stackInEnv {
+				return stackInEnv{"web", account, usRegion, parameterAndNestedStack(value)}
+			}
 			a.deployAsRelease(in(devAccount, "dev"))
 			app := placedApp(t, in(ownAccount, "own"), in(devAccount, "dev2"))
 			if dependent >= 0 {
@@ -374,24 +378,24 @@ func TestBothStacksOfAKeyAreDeployedTogether(t *testing.T) {
 
 func TestADeferredCleanupFindsAStackThatItsDeploymentHasMoved(t *testing.T) {
 	a := newAccounts(t)
-	dev := func(name string) []placed {
-		db := object{"Resources": object{name: holding(name)}, "Outputs": object{name: object{"Value": name, "Export": object{"Name": name}}}}
-		return []placed{{"db", devAccount, usRegion, db}, {"web", devAccount, usRegion, holdingAndNested(importOf(name))}}
+	dev := func(name string) []stackInEnv {
+		db := object{"Resources": object{name: ssmParameterWith(name)}, "Outputs": object{name: object{"Value": name, "Export": object{"Name": name}}}}
+		return []stackInEnv{{"db", devAccount, usRegion, db}, {"web", devAccount, usRegion, parameterAndNestedStack(importOf(name))}}
 	}
 	a.deployAsRelease(dev("Old")...)
-	a.succeed(runlog.CommandDeploy, append(dev("New"), placed{"db", ownAccount, usRegion, exporting("own")})...)
+	a.succeed(runlog.CommandDeploy, append(dev("New"), stackInEnv{"db", ownAccount, usRegion, exporting("own")})...)
 	a.wantValues(devAccount, usRegion, "New", "New", "New")
 	a.wantValues(ownAccount, usRegion, "own")
 }
 
 func TestATaskThatCreatesStateMovesTheOccupant(t *testing.T) {
 	a := newAccounts(t)
-	dev := placed{"db", devAccount, usRegion, exporting("dev")}
+	dev := stackInEnv{"db", devAccount, usRegion, exporting("dev")}
 	a.deployAsRelease(dev)
 	input := must(json.Marshal(tasks.PushInput{Stack: "db", Record: []byte(`{"version":8,"stackName":"db","region":"us-east-1","resources":{},"outputs":{}}`)}))(t)
-	a.do(run.Submission{Command: tasks.StatePush, Options: run.Options{Task: &request.Task{Input: input}}}, runlog.ResultSucceeded, placed{"db", ownAccount, usRegion, exporting("own")})
+	a.do(run.Submission{Command: tasks.StatePush, Options: run.Options{Task: &request.Task{Input: input}}}, runlog.ResultSucceeded, stackInEnv{"db", ownAccount, usRegion, exporting("own")})
 	a.wantState("_accounts/"+devAccount+"/db/us-east-1", "db/us-east-1")
-	a.succeed(runlog.CommandDeploy, dev, placed{"web", devAccount, usRegion, holdingAndNested(importOf("DbHost"))})
+	a.succeed(runlog.CommandDeploy, dev, stackInEnv{"web", devAccount, usRegion, parameterAndNestedStack(importOf("DbHost"))})
 	a.wantValues(devAccount, usRegion, "dev", "dev", "dev")
 }
 
@@ -399,7 +403,7 @@ func TestStateWithoutAnAccountIsAssignedByTheUser(t *testing.T) {
 	for _, owner := range []string{ownAccount, devAccount} {
 		t.Run(owner, func(t *testing.T) {
 			a := newAccounts(t)
-			in := func(account string) placed { return placed{"db", account, usRegion, exporting(account)} }
+			in := func(account string) stackInEnv { return stackInEnv{"db", account, usRegion, exporting(account)} }
 			a.deployAsRelease(in(owner))
 			// Remove all evidence of the stack's account, as in a state from cdkd: there is no sidecar file, and the SSM parameter has no ARN.
 			states := a.plane.States()

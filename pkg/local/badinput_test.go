@@ -21,10 +21,10 @@ import (
 
 // badTemplate describes one mistake in an otherwise valid template.
 type badTemplate struct {
-	spoil func(template, resources object)
+	mutate func(template, resources object)
 	// Exactly one diagnostic is expected. These fields give its location, and texts that its summary, detail and advice must contain.
 	logicalID, path string
-	says            []string
+	wantTexts       []string
 }
 
 var badTemplates = map[string]badTemplate{
@@ -130,26 +130,26 @@ func TestABadTemplateIsRefusedBeforeAnythingIsTouched(t *testing.T) {
 			f := &faults{}
 			p := openPlane(t, Options{Dir: t.TempDir(), WrapProvider: f.decorator()})
 			template := plainTemplate()
-			bad.spoil(template, template["Resources"].(object))
+			bad.mutate(template, template["Resources"].(object))
 			asm := writeApp(t, map[string]object{"Bad": template}, nil)
 
 			refuses := func(when string) {
 				t.Helper()
-				before := worldOf(t, p, "Bad")
+				before := snapshotOf(t, p, "Bad")
 				files := stackFiles(t, p, "Bad")
 				f.set(nil)
 				h := submit(t, p, asm, run.Submission{Command: runlog.CommandDeploy})
-				checkRefusal(t, h, bad.logicalID, bad.path, bad.says)
+				checkRejected(t, h, bad.logicalID, bad.path, bad.wantTexts)
 				if len(f.calls) > 0 {
 					t.Errorf("%s: providers were called: %v", when, f.calls)
 				}
-				if d := cmp.Diff(before, worldOf(t, p, "Bad")); d != "" {
+				if d := cmp.Diff(before, snapshotOf(t, p, "Bad")); d != "" {
 					t.Errorf("%s: something has changed:\n%s", when, d)
 				}
 				if d := cmp.Diff(files, stackFiles(t, p, "Bad")); d != "" {
 					t.Errorf("%s: the files of the stack have changed:\n%s", when, d)
 				}
-				settled(t, p, when)
+				checkConsistent(t, p, when)
 			}
 			refuses("first deploy")
 			if h := submit(t, p, good, run.Submission{Command: runlog.CommandDeploy}); h.Result != runlog.ResultSucceeded {
@@ -161,8 +161,8 @@ func TestABadTemplateIsRefusedBeforeAnythingIsTouched(t *testing.T) {
 	}
 }
 
-// checkRefusal checks that a run was rejected with one diagnostic, which gives the location, the problem and the next step.
-func checkRefusal(t *testing.T, h runlog.Header, logicalID, path string, says []string) {
+// checkRejected checks that a run was rejected with one diagnostic, which gives the location, the problem and the next step.
+func checkRejected(t *testing.T, h runlog.Header, logicalID, path string, says []string) {
 	t.Helper()
 	if h.Result != runlog.ResultFailed || h.Status != runlog.StatusClosed {
 		t.Errorf("the run is %s %s", h.Status, h.Result)
@@ -224,7 +224,7 @@ func TestWithoutValidationTheServiceChecksValues(t *testing.T) {
 	if left := liveKeys(t, p); len(left) > 0 {
 		t.Errorf("left: %v", left)
 	}
-	settled(t, p, "after the rollback")
+	checkConsistent(t, p, "after the rollback")
 }
 
 func TestABadAssemblyIsRefusedWhenItIsRead(t *testing.T) {
@@ -295,7 +295,7 @@ func TestAnInvalidTemplateIsRefused(t *testing.T) {
 			if left := stackFiles(t, p, "Bad"); len(left) > 0 || len(liveKeys(t, p)) > 0 {
 				t.Errorf("something was stored: %v", left)
 			}
-			settled(t, p, "after the refusal")
+			checkConsistent(t, p, "after the refusal")
 		})
 	}
 }
@@ -426,7 +426,7 @@ func TestADamagedStateIsRefused(t *testing.T) {
 		})
 	}
 	unchanged(t, p, asm, "the record as it was")
-	settled(t, p, "in the end")
+	checkConsistent(t, p, "in the end")
 }
 
 func put(t *testing.T, p *Plane, key string, body []byte) {

@@ -47,7 +47,7 @@ var changes = map[string][]kinds{
 	"two-stacks": {{5, 0, 0, 0}, {0, 1, 0, 0}, {0, 1, 0, 0}},
 }
 
-func TestGeneratedAssembliesChangeAsTheirVersionsSay(t *testing.T) {
+func TestGeneratedAssembliesChangeAsExpectedBetweenVersions(t *testing.T) {
 	specs := must(gen.Assemblies(t.TempDir()))(t)
 	for _, spec := range specs {
 		if spec.Versions < 2 {
@@ -125,20 +125,20 @@ func checkDeployed(t *testing.T, p *Plane, asm *assembly.Assembly, where string)
 			t.Errorf("%s: the live resources differ from the template:\n%s", where, strings.Join(c.problems, "\n"))
 		}
 	}
-	settled(t, p, where)
+	checkConsistent(t, p, where)
 }
 
-// settled checks that the live resources match the state, and that no run or lock remains open.
-func settled(t *testing.T, p *Plane, where string) {
+// checkConsistent checks that the live resources match the state, and that no run or lock remains open.
+func checkConsistent(t *testing.T, p *Plane, where string) {
 	t.Helper()
 	if d := liveDiffers(t, p); d != "" {
 		t.Errorf("%s: the live resources differ from the state: %s", where, d)
 	}
-	ended(t, p, where)
+	checkRunsClosed(t, p, where)
 }
 
-// ended checks that every run is closed with one final event, and that no lock remains.
-func ended(t *testing.T, p *Plane, where string) {
+// checkRunsClosed checks that every run is closed with one final event, and that no lock remains.
+func checkRunsClosed(t *testing.T, p *Plane, where string) {
 	t.Helper()
 	ctx := context.Background()
 	runs := must(p.Log().ListRuns(ctx, runlog.Filter{}))(t)
@@ -191,7 +191,7 @@ func destroyAll(t *testing.T, p *Plane, asm *assembly.Assembly) {
 	if err != nil || len(refs) != 0 {
 		t.Errorf("destroy has left the records of %v (%v)", refs, err)
 	}
-	settled(t, p, "destroy")
+	checkConsistent(t, p, "destroy")
 }
 
 // liveKeys lists the sandbox's resources, sorted.

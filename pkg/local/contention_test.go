@@ -240,10 +240,10 @@ func TestAnotherToolsLockBlocksEvenIfExpired(t *testing.T) {
 			key := p.States().LockKey("Shared", p.region)
 			for _, command := range []runlog.Command{runlog.CommandDeploy, runlog.CommandDestroy} {
 				etag := must(p.engine.Objects.Put(ctx, key, []byte(lock.body), objectstore.Condition{}))(t)
-				before := worldOf(t, p, "Shared")
+				before := snapshotOf(t, p, "Shared")
 				h := submit(t, p, asm, run.Submission{Command: command})
 				refusedByLock(t, h, append(lock.says, "force-unlock")...)
-				if after := worldOf(t, p, "Shared"); len(after.Live) != len(before.Live) || (after.Record == nil) != (before.Record == nil) {
+				if after := snapshotOf(t, p, "Shared"); len(after.Live) != len(before.Live) || (after.Record == nil) != (before.Record == nil) {
 					t.Errorf("a refused %s has changed something", command)
 				}
 				if obj, err := p.engine.Objects.Get(ctx, key); err != nil || obj.ETag != etag {

@@ -186,8 +186,8 @@ type crashPhase struct {
 	base    string // the --local directory with the starting state
 	asm     *assembly.Assembly
 	command runlog.Command
-	// again is the assembly to deploy after the crash.
-	again *assembly.Assembly
+	// redeploy is the assembly to deploy after the crash.
+	redeploy *assembly.Assembly
 	// steps lists the steps of an uninterrupted run. The field "done" counts that run's sandbox operations.
 	steps []string
 	done  map[string]int
@@ -230,9 +230,9 @@ var crashOptions = run.Options{ForceStatefulRecreation: true}
 func crashPhases(t *testing.T) []*crashPhase {
 	v1, v2 := crashApp(t, 1), crashApp(t, 2)
 	phases := []*crashPhase{
-		{name: "first deploy", asm: v1, command: runlog.CommandDeploy, again: v1},
-		{name: "change", asm: v2, command: runlog.CommandDeploy, again: v2},
-		{name: "destroy", asm: v2, command: runlog.CommandDestroy, again: v2},
+		{name: "first deploy", asm: v1, command: runlog.CommandDeploy, redeploy: v1},
+		{name: "change", asm: v2, command: runlog.CommandDeploy, redeploy: v2},
+		{name: "destroy", asm: v2, command: runlog.CommandDestroy, redeploy: v2},
 	}
 	dir := t.TempDir()
 	for _, ph := range phases {
@@ -302,7 +302,7 @@ func killAndRepeat(t *testing.T, ph *crashPhase, step string) {
 	if got := minus(sandboxWork(t, dir), before); !maps.Equal(got, ph.done) {
 		t.Errorf("both runs together have done something else than one without a crash:\n got %v\nwant %v", got, ph.done)
 	}
-	settled(t, p, "after the second run")
+	checkConsistent(t, p, "after the second run")
 	if dead.RunID != "" {
 		// A deployment of one stack runs that stack inline, and takes its result from the stack's run. The stack's run may have completed
 		// all its work before the crash.

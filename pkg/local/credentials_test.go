@@ -86,7 +86,7 @@ func TestAStageMovesToAnotherAPIAndStaysWithCloudControlOnceItIsThere(t *testing
 		if h := deployWith(t, p, app, opts); h.Result != runlog.ResultSucceeded {
 			t.Fatalf("got %s, want SUCCEEDED: %v", h.Result, describeRun(t, p, h))
 		}
-		have := records(t, p, "Apis")
+		have := stateResources(t, p, "Apis")
 		if live(t, p, "Apis", "Stage")["RestApiId"] != have[api].PhysicalID || have["Stage"].ProvisionedBy != string(want) || len(liveKeys(t, p)) != 3 {
 			t.Errorf("%s, %s: %+v among %v", api, note, have["Stage"], liveKeys(t, p))
 		}

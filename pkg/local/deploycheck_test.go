@@ -17,12 +17,12 @@ import (
 // Fn::GetAtt of a resource, the live value must be that resource's identifier or attribute in the sandbox. No intrinsic function may
 // remain in any live value.
 type deployCheck struct {
-	stack    string
-	template map[string]any
-	record   *state.Record
-	live     map[string]sandbox.Resource // by logical id
-	checked  int                         // the number of template values that were compared
-	problems []string
+	stack      string
+	template   map[string]any
+	stackState *state.Record
+	live       map[string]sandbox.Resource // by logical id
+	checked    int                         // the number of template values that were compared
+	problems   []string
 }
 
 func checkStack(t *testing.T, p *Plane, s *assembly.Stack) *deployCheck {
@@ -39,7 +39,7 @@ func checkStack(t *testing.T, p *Plane, s *assembly.Stack) *deployCheck {
 	if err != nil {
 		t.Fatalf("loading the record of %s: %v", s.Name, err)
 	}
-	c := &deployCheck{stack: s.Name, record: rec, live: map[string]sandbox.Resource{}}
+	c := &deployCheck{stack: s.Name, stackState: rec, live: map[string]sandbox.Resource{}}
 	dec := json.NewDecoder(strings.NewReader(string(s.Template)))
 	dec.UseNumber()
 	if err := dec.Decode(&c.template); err != nil {
@@ -61,7 +61,7 @@ func checkStack(t *testing.T, p *Plane, s *assembly.Stack) *deployCheck {
 		c.live[id] = found[0]
 		for _, other := range found[1:] {
 			// Among resources with the same name, such as the stages of different APIs, choose the one that best matches the state.
-			if agreement(other.Properties, r.Properties) > agreement(c.live[id].Properties, r.Properties) {
+			if countEqualProperties(other.Properties, r.Properties) > countEqualProperties(c.live[id].Properties, r.Properties) {
 				c.live[id] = other
 			}
 		}
@@ -90,8 +90,8 @@ func checkStack(t *testing.T, p *Plane, s *assembly.Stack) *deployCheck {
 	return c
 }
 
-// agreement counts the string properties that are equal in the state and in the live resource.
-func agreement(live, recorded map[string]any) int {
+// countEqualProperties counts the string properties that are equal in the state and in the live resource.
+func countEqualProperties(live, recorded map[string]any) int {
 	n := 0
 	for name, v := range recorded {
 		if s, ok := v.(string); ok && live[name] == s {
@@ -139,7 +139,7 @@ func (c *deployCheck) reference(m map[string]any) (target, attribute string, ok 
 		return "", "", false
 	}
 	if name, is := m["Ref"].(string); is {
-		_, resource := c.record.Resources[name]
+		_, resource := c.stackState.Resources[name]
 		return name, "", resource
 	}
 	switch arg := m["Fn::GetAtt"].(type) {
@@ -171,7 +171,7 @@ func (c *deployCheck) checkReference(path, target, attribute string, got any) {
 			return
 		}
 		// The sandbox does not have a custom resource's attributes. Only the handler and the state do.
-		if want, ok := lookup(c.record.Resources[target].Attributes, attribute); !ok || !sameScalar(want, got) {
+		if want, ok := lookup(c.stackState.Resources[target].Attributes, attribute); !ok || !sameScalar(want, got) {
 			c.problem(path, "is not attribute %s of %s, which the sandbox does not show", attribute, target)
 		}
 		return

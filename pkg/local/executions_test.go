@@ -9,8 +9,8 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/localdb"
 )
 
-// remember keeps the histories of executions for a test. Call it before the first execution.
-func remember(t *testing.T, p *Plane) {
+// keepHistories keeps the histories of executions for a test. Call it before the first execution.
+func keepHistories(t *testing.T, p *Plane) {
 	t.Helper()
 	p.Executions = asltest.Remember(p.Executions)
 	if err := p.Start(); err != nil {

@@ -80,16 +80,16 @@ func (f *faults) called(step string) int {
 	return f.calls[step]
 }
 
-// world is everything that a command may change: the stack's state and the live resources.
-type world struct {
+// stackSnapshot is everything that a command may change: the stack's state and the live resources.
+type stackSnapshot struct {
 	Record object
 	Live   map[string]object
 }
 
-func worldOf(t *testing.T, p *Plane, stack string) world {
+func snapshotOf(t *testing.T, p *Plane, stack string) stackSnapshot {
 	t.Helper()
 	ctx := context.Background()
-	w := world{Live: map[string]object{}}
+	w := stackSnapshot{Live: map[string]object{}}
 	rec, _, err := p.States().Load(ctx, stack, p.region)
 	switch {
 	case state.IsNotFound(err):
@@ -154,7 +154,7 @@ func TestAFailedChangeIsRolledBackToWhatWasBefore(t *testing.T) {
 			if h := deployWith(t, p, v1, run.Options{}); h.Result != runlog.ResultSucceeded {
 				t.Fatalf("got %s, want SUCCEEDED: %v", h.Result, describeRun(t, p, h))
 			}
-			before := worldOf(t, p, "Crash")
+			before := snapshotOf(t, p, "Crash")
 			f.once(step, provider.KindInvalid)
 			h := deployWith(t, p, v2, run.Options{})
 			if h.Result != runlog.ResultFailed || h.Failure == nil {
@@ -163,10 +163,10 @@ func TestAFailedChangeIsRolledBackToWhatWasBefore(t *testing.T) {
 			if want := strings.Fields(step)[1]; h.Failure.LogicalID != want {
 				t.Errorf("the failure names %q, want %q", h.Failure.LogicalID, want)
 			}
-			if d := cmp.Diff(before, worldOf(t, p, "Crash")); d != "" {
+			if d := cmp.Diff(before, snapshotOf(t, p, "Crash")); d != "" {
 				t.Errorf("the rollback has not restored what was before (-before +after):\n%s\n%s", d, describeRun(t, p, h))
 			}
-			settled(t, p, "after the rollback")
+			checkConsistent(t, p, "after the rollback")
 			unchanged(t, p, v1, "the old version after the rollback")
 			f.set(nil)
 			if h := deployWith(t, p, v2, run.Options{}); h.Result != runlog.ResultSucceeded {
@@ -188,13 +188,13 @@ func TestAFirstDeployThatFailsLeavesNothing(t *testing.T) {
 			if h := deployWith(t, p, asm, run.Options{}); h.Result != runlog.ResultFailed {
 				t.Fatalf("the deploy is %s", h.Result)
 			}
-			if w := worldOf(t, p, "Crash"); w.Record != nil || len(w.Live) > 0 {
+			if w := snapshotOf(t, p, "Crash"); w.Record != nil || len(w.Live) > 0 {
 				t.Errorf("left: the record %v, resources %v", w.Record != nil, slices.Sorted(maps.Keys(w.Live)))
 			}
 			if left := leftOver(t, p, "Crash"); len(left) > 0 {
 				t.Errorf("files are left: %v", left)
 			}
-			settled(t, p, "after the rollback")
+			checkConsistent(t, p, "after the rollback")
 			f.set(nil)
 			if h := deployWith(t, p, asm, run.Options{}); h.Result != runlog.ResultSucceeded {
 				t.Fatalf("without the fault: %s", describeRun(t, p, h))
@@ -214,11 +214,11 @@ func TestWithoutRollbackTheNextDeployResumes(t *testing.T) {
 	if h.Result != runlog.ResultFailed || h.Counts.Created == 0 || h.Counts.Failed != 1 || h.Counts.Skipped == 0 {
 		t.Fatalf("the deploy is %s with %+v", h.Result, h.Counts)
 	}
-	w := worldOf(t, p, "Crash")
+	w := snapshotOf(t, p, "Crash")
 	if w.Record == nil || len(w.Live) != h.Counts.Created {
 		t.Fatalf("%d resources live, %d were created, there is a record: %v", len(w.Live), h.Counts.Created, w.Record != nil)
 	}
-	settled(t, p, "after the failure")
+	checkConsistent(t, p, "after the failure")
 	journal, _, err := p.States().LoadJournal(context.Background(), "Crash", p.region)
 	if err != nil {
 		t.Fatal(err)
@@ -310,7 +310,7 @@ func TestPersistentFaultsFail(t *testing.T) {
 			if left := liveKeys(t, p); len(left) > 0 {
 				t.Errorf("left: %v", left)
 			}
-			settled(t, p, "after the failure")
+			checkConsistent(t, p, "after the failure")
 		})
 	}
 }
@@ -336,7 +336,7 @@ func TestADeletionThatFailsLeavesTheRestToTheNextDestroy(t *testing.T) {
 			if got := slices.Sorted(maps.Keys(rec.Resources)); !slices.Equal(got, []string{"Role"}) {
 				t.Errorf("the record holds %v, want the role alone", got)
 			}
-			settled(t, p, "after the destroy")
+			checkConsistent(t, p, "after the destroy")
 			f.set(nil)
 			destroyAll(t, p, asm)
 			if left := leftOver(t, p, "Crash"); len(left) > 0 {
@@ -426,20 +426,20 @@ func TestARollbackRecreatesAResourceThatWasDeletedFirst(t *testing.T) {
 	if h := deployWith(t, p, v1, run.Options{}); h.Result != runlog.ResultSucceeded {
 		t.Fatalf("got %s, want SUCCEEDED: %v", h.Result, describeRun(t, p, h))
 	}
-	before := worldOf(t, p, "Crash")
+	before := snapshotOf(t, p, "Crash")
 	f.on("create New", provider.KindInvalid)
 	h := deployWith(t, p, v2, run.Options{})
 	if h.Result != runlog.ResultFailed {
 		t.Fatalf("the deploy is %s", h.Result)
 	}
-	properties := func(w world) any { return w.Record["resources"].(object)["Routes"].(object)["properties"] }
-	if d := cmp.Diff(properties(before), properties(worldOf(t, p, "Crash"))); d != "" {
+	properties := func(w stackSnapshot) any { return w.Record["resources"].(object)["Routes"].(object)["properties"] }
+	if d := cmp.Diff(properties(before), properties(snapshotOf(t, p, "Crash"))); d != "" {
 		t.Errorf("Routes (-before +after):\n%s\n%s", d, describeRun(t, p, h))
 	}
 	if said := warningsAbout(t, p, h, "Routes"); len(said) > 0 {
 		t.Errorf("warnings %v", said)
 	}
-	settled(t, p, "after the rollback")
+	checkConsistent(t, p, "after the rollback")
 	f.set(nil)
 	for _, asm := range []*assembly.Assembly{v1, v2} {
 		if h := deployWith(t, p, asm, run.Options{}); h.Result != runlog.ResultSucceeded {

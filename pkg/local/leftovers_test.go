@@ -52,11 +52,11 @@ func keyedTable(key, updateReplacePolicy string) object {
 	return table
 }
 
-func failsAfter(id string) object { return with(holding("x"), "DependsOn", id) }
+func failsAfter(id string) object { return with(ssmParameterWith("x"), "DependsOn", id) }
 
 // app returns an app whose stack S has a table, a parameter that refers to the table, and the given extra resources.
 func (w tables) app(table object, more object) *assembly.Assembly {
-	resources := object{"Table": table, "Name": holding(ref("Table"))}
+	resources := object{"Table": table, "Name": ssmParameterWith(ref("Table"))}
 	for id, r := range more {
 		resources[id] = r
 	}
@@ -93,7 +93,9 @@ func (w tables) removals(shown runlog.Header) (removals []string) {
 	return removals
 }
 
-func (w tables) current() string { return recordOf(w.T, w.plane, "S").Resources["Table"].PhysicalID }
+func (w tables) current() string {
+	return loadStackState(w.T, w.plane, "S").Resources["Table"].PhysicalID
+}
 
 func (w tables) wantLive(want ...string) {
 	w.Helper()
@@ -184,7 +186,7 @@ func TestTheOriginalIsReusedWhenTheTemplateReturnsToIt(t *testing.T) {
 	}
 	w.wantRemovals(w.deploy(first, run.Options{}, runlog.ResultSucceeded), "delete "+replacement)
 	w.wantLive(original)
-	if got := recordOf(t, w.plane, "S").Resources["Name"].Properties["Value"]; got != original {
+	if got := loadStackState(t, w.plane, "S").Resources["Name"].Properties["Value"]; got != original {
 		t.Errorf("the parameter refers to %v, want %s", got, original)
 	}
 	w.wantRemovals(w.deploy(first, run.Options{}, runlog.ResultSucceeded))
@@ -210,7 +212,7 @@ func TestARollbackRetainsTheReplacement(t *testing.T) {
 			if byCommand {
 				w.do(failing, run.Submission{Command: runlog.CommandRollback}, runlog.ResultSucceeded)
 			}
-			orphans := recordOf(t, w.plane, "S").Orphans
+			orphans := loadStackState(t, w.plane, "S").Orphans
 			if w.current() != original || len(orphans) != 1 {
 				t.Fatalf("the table is %s, want %s, and the orphans are %v", w.current(), original, orphans)
 			}
@@ -220,7 +222,7 @@ func TestARollbackRetainsTheReplacement(t *testing.T) {
 			// The next attempt reuses the retained replacement instead of creating a third table.
 			w.wantRemovals(w.deploy(w.app(keyedTable("b", "Retain"), nil), run.Options{}, runlog.ResultSucceeded), "retain "+original)
 			w.wantLive(original, replacement)
-			if rec := recordOf(t, w.plane, "S"); w.current() != replacement || len(rec.Orphans) != 0 {
+			if rec := loadStackState(t, w.plane, "S"); w.current() != replacement || len(rec.Orphans) != 0 {
 				t.Errorf("the table is %s, want %s, and the orphans are %v", w.current(), replacement, rec.Orphans)
 			}
 		})
@@ -255,7 +257,7 @@ func TestAPendingDeletionCanBeKept(t *testing.T) {
 // is in a nested stack of S.
 func (w tables) exportedTable(key, export string, nested bool, importer object) *assembly.Assembly {
 	producer := object{"Resources": object{"Table": keyedTable(key, "")}, "Outputs": object{"Arn": object{"Value": att("Table", "Arn"), "Export": object{"Name": export}}}}
-	resources := object{"P": holding(importOf(export))}
+	resources := object{"P": ssmParameterWith(importOf(export))}
 	for id, r := range importer {
 		resources[id] = r
 	}
@@ -269,7 +271,7 @@ func (w tables) exportedTable(key, export string, nested bool, importer object) 
 }
 
 func (w tables) imported() string {
-	arn := fmt.Sprint(recordOf(w.T, w.plane, "Web").Resources["P"].Properties["Value"])
+	arn := fmt.Sprint(loadStackState(w.T, w.plane, "Web").Resources["P"].Properties["Value"])
 	return arn[strings.LastIndexByte(arn, '/')+1:]
 }
 
@@ -304,7 +306,7 @@ func TestAnExportIsRenamedInOneDeploy(t *testing.T) {
 	for producer, nested := range map[string]bool{"S": false, "S~Inner": true} {
 		t.Run(producer, func(t *testing.T) {
 			w := newTables(t)
-			exports := func() []string { return recordOf(t, w.plane, producer).ExportNames }
+			exports := func() []string { return loadStackState(t, w.plane, producer).ExportNames }
 			w.deploy(w.exportedTable("a", "before", nested, nil), run.Options{}, runlog.ResultSucceeded)
 			w.deploy(w.exportedTable("a", "after", nested, object{"Fails": failsAfter("P")}), run.Options{}, runlog.ResultFailed)
 			if got := exports(); !slices.Equal(got, []string{"after", "before"}) {
@@ -323,15 +325,15 @@ func TestAnExportMovesToAnotherStackInOneDeploy(t *testing.T) {
 	for name, order := range map[string]map[string][]string{"old owner first": {"B": {"A"}, "Web": {"B"}}, "new owner first": {"A": {"B"}, "Web": {"A", "B"}}} {
 		t.Run(name, func(t *testing.T) {
 			w := newTables(t)
-			plain := object{"Resources": object{"P": holding("x")}}
-			web := object{"Resources": object{"P": holding(importOf("DbHost"))}}
+			plain := object{"Resources": object{"P": ssmParameterWith("x")}}
+			web := object{"Resources": object{"P": ssmParameterWith(importOf("DbHost"))}}
 			w.deploy(writeApp(t, map[string]object{"A": exporting("a"), "B": plain, "Web": web}, map[string][]string{"Web": {"A"}}), run.Options{}, runlog.ResultSucceeded)
 			both := writeApp(t, map[string]object{"A": exporting("a"), "B": exporting("b"), "Web": web}, order)
 			if _, reported := w.do(both, run.Submission{Command: runlog.CommandDeploy}, runlog.ResultFailed); !strings.Contains(reported, "already exported by stack A") {
 				t.Errorf("two owners were refused with %s", reported)
 			}
 			w.deploy(writeApp(t, map[string]object{"A": plain, "B": exporting("b"), "Web": web}, order), run.Options{}, runlog.ResultSucceeded)
-			if rec := recordOf(t, w.plane, "Web"); w.imported() != "b" || rec.Imports[0].SourceStack != "B" || len(recordOf(t, w.plane, "A").ExportNames) != 0 {
+			if rec := loadStackState(t, w.plane, "Web"); w.imported() != "b" || rec.Imports[0].SourceStack != "B" || len(loadStackState(t, w.plane, "A").ExportNames) != 0 {
 				t.Errorf("the importer has %s from %v", w.imported(), rec.Imports)
 			}
 		})

@@ -82,9 +82,9 @@ func brief(list []plan.StackView) string {
 	return b.String()
 }
 
-// recorded saves the state of stacks that contain SNS topics. The map is stack → logical ID → DisplayName. An entry whose value is an
+// saveTopicStates saves the state of stacks that contain SNS topics. The map is stack → logical ID → DisplayName. An entry whose value is an
 // object is saved as a nested stack resource instead.
-func recorded(t *testing.T, p *Plane, stacks map[string]map[string]any) {
+func saveTopicStates(t *testing.T, p *Plane, stacks map[string]map[string]any) {
 	t.Helper()
 	for _, stack := range slices.Sorted(maps.Keys(stacks)) {
 		rec := &state.Record{Version: state.SchemaVersion, StackName: stack, Region: p.region, Resources: map[string]*state.Resource{}, Outputs: map[string]any{}}
@@ -245,7 +245,7 @@ func TestARecursiveDiffLooksIntoNestedStacks(t *testing.T) {
 	} {
 		t.Run(c.name, func(t *testing.T) {
 			p := openPlane(t, Options{Dir: t.TempDir()})
-			recorded(t, p, c.records)
+			saveTopicStates(t, p, c.records)
 			h, list := recursiveDiff(t, p, nestedApp(t, c.templates), nil)
 			if got := brief(list); got != c.want {
 				t.Errorf("got\n%swant\n%s%s", got, c.want, describeRun(t, p, h))

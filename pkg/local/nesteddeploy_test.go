@@ -36,7 +36,7 @@ func familyApp(t *testing.T, version int) *assembly.Assembly {
 			"Resources": object{
 				"Own":    topicNamed(v),
 				"Kid":    nested("Child", object{"Name": att("Own", "TopicName"), "List": []any{"a", v}}),
-				"Reader": holding(object{"Fn::GetAtt": []any{"Kid", "Outputs.Deep"}}),
+				"Reader": ssmParameterWith(object{"Fn::GetAtt": []any{"Kid", "Outputs.Deep"}}),
 				only:     topicNamed("parent " + v),
 			},
 			"Outputs": object{"Deep": output(object{"Fn::GetAtt": "Kid.Outputs.Deep"})},
@@ -46,9 +46,9 @@ func familyApp(t *testing.T, version int) *assembly.Assembly {
 			"Resources": object{
 				"T":      topicNamed(object{"Fn::Join": []any{"+", ref("List")}}),
 				"Grand":  nested("Grandchild", object{"Of": att("T", "TopicName")}),
-				"InKid":  holding(att("Grand", "Outputs.Name")),
+				"InKid":  ssmParameterWith(att("Grand", "Outputs.Name")),
 				only:     topicNamed("child " + v),
-				"Linked": holding(ref("Name")),
+				"Linked": ssmParameterWith(ref("Name")),
 			},
 			"Outputs": object{"Deep": output(object{"Fn::Sub": "${Grand.Outputs.Name}/" + v})},
 		},
@@ -60,23 +60,23 @@ func familyApp(t *testing.T, version int) *assembly.Assembly {
 	})
 }
 
-// holding returns an SSM parameter with the given value.
-func holding(value any) object {
+// ssmParameterWith returns an SSM parameter with the given value.
+func ssmParameterWith(value any) object {
 	return resource("AWS::SSM::Parameter", object{"Type": "String", "Value": value})
 }
 
-// familyWorld returns a snapshot of everything in familyApp that a command may change.
-func familyWorld(t *testing.T, p *Plane) map[string]any {
+// familySnapshot returns a snapshot of everything in familyApp that a command may change.
+func familySnapshot(t *testing.T, p *Plane) map[string]any {
 	t.Helper()
 	all := map[string]any{"journals": must(p.States().ListJournals(context.Background()))(t)}
 	for _, stack := range familyStacks {
-		w := worldOf(t, p, stack)
+		w := snapshotOf(t, p, stack)
 		all[stack], all["live"] = w.Record, w.Live
 	}
 	return all
 }
 
-func recordOf(t *testing.T, p *Plane, stack string) *state.Record {
+func loadStackState(t *testing.T, p *Plane, stack string) *state.Record {
 	t.Helper()
 	rec, _, err := p.States().Load(context.Background(), stack, p.region)
 	if err != nil {
@@ -93,12 +93,12 @@ func TestNestedStacksAreDeployedChangedAndDestroyed(t *testing.T) {
 		if h.Result != runlog.ResultSucceeded || len(h.Diagnostics) > 0 {
 			t.Fatalf("version %d: %s", version, describeRun(t, p, h))
 		}
-		settled(t, p, fmt.Sprint("version ", version))
+		checkConsistent(t, p, fmt.Sprint("version ", version))
 		unchanged(t, p, app, fmt.Sprint("version ", version))
 		v := fmt.Sprint("v", version)
-		grand := recordOf(t, p, "Parent~Kid~Grand")
+		grand := loadStackState(t, p, "Parent~Kid~Grand")
 		deep := fmt.Sprint(grand.Outputs["Name"], "/", v)
-		parent, kid := recordOf(t, p, "Parent"), recordOf(t, p, "Parent~Kid")
+		parent, kid := loadStackState(t, p, "Parent"), loadStackState(t, p, "Parent~Kid")
 		if got := parent.Outputs["Deep"]; got != deep || parent.Resources["Reader"].Properties["Value"] != deep {
 			t.Errorf("version %d: the parent reads %v, want %s", version, got, deep)
 		}
@@ -140,13 +140,13 @@ func TestAFailureAtAnyDepthRollsBackAllStacks(t *testing.T) {
 					}
 					version = 2
 				}
-				before := familyWorld(t, p)
+				before := familySnapshot(t, p)
 				f.once(step, provider.KindInvalid)
 				h := deployWith(t, p, familyApp(t, version), run.Options{})
 				if h.Result != runlog.ResultFailed || f.called(step) == 0 {
 					t.Fatalf("%d calls of %s: %s", f.called(step), step, describeRun(t, p, h))
 				}
-				after := familyWorld(t, p)
+				after := familySnapshot(t, p)
 				delete(before, "journals")
 				delete(after, "journals")
 				if d := cmp.Diff(before, after); d != "" {
@@ -156,7 +156,7 @@ func TestAFailureAtAnyDepthRollsBackAllStacks(t *testing.T) {
 				if h := deployWith(t, p, familyApp(t, version), run.Options{}); h.Result != runlog.ResultSucceeded {
 					t.Errorf("the next deploy: %s", describeRun(t, p, h))
 				}
-				if left := familyWorld(t, p)["journals"].([]state.Ref); len(left) > 0 {
+				if left := familySnapshot(t, p)["journals"].([]state.Ref); len(left) > 0 {
 					t.Errorf("journals are left: %v", left)
 				}
 				destroyAll(t, p, familyApp(t, version))
@@ -180,14 +180,14 @@ func TestFailedNestedStacksCanBeRolledBackOrResumedLater(t *testing.T) {
 						t.Fatalf("got %s, want SUCCEEDED: %v", h.Result, describeRun(t, p, h))
 					}
 				}
-				before := familyWorld(t, p)
+				before := familySnapshot(t, p)
 				fails := func() {
 					t.Helper()
 					f.once(step, provider.KindInvalid)
 					if h := deployWith(t, p, familyApp(t, 2), run.Options{NoRollback: true}); h.Result != runlog.ResultFailed || f.called(step) == 0 {
 						t.Fatalf("%d calls of %s: %s", f.called(step), step, describeRun(t, p, h))
 					}
-					settled(t, p, "after the failure")
+					checkConsistent(t, p, "after the failure")
 				}
 				fails()
 				app := familyApp(t, 2)
@@ -195,18 +195,18 @@ func TestFailedNestedStacksCanBeRolledBackOrResumedLater(t *testing.T) {
 				if h.Result != runlog.ResultSucceeded {
 					t.Errorf("the rollback: %s", describeRun(t, p, h))
 				}
-				if d := cmp.Diff(before, familyWorld(t, p)); d != "" {
+				if d := cmp.Diff(before, familySnapshot(t, p)); d != "" {
 					t.Errorf("the rollback has not brought back what was (-before +after):\n%s", d)
 				}
 				fails()
 				if h := deployWith(t, p, app, run.Options{}); h.Result != runlog.ResultSucceeded {
 					t.Errorf("the next deploy: %s", describeRun(t, p, h))
 				}
-				settled(t, p, "after the next deploy")
-				if left := familyWorld(t, p)["journals"].([]state.Ref); len(left) > 0 {
+				checkConsistent(t, p, "after the next deploy")
+				if left := familySnapshot(t, p)["journals"].([]state.Ref); len(left) > 0 {
 					t.Errorf("journals are left: %v", left)
 				}
-				name := recordOf(t, p, "Parent~Kid~Grand").Resources["G"].Properties["DisplayName"]
+				name := loadStackState(t, p, "Parent~Kid~Grand").Resources["G"].Properties["DisplayName"]
 				if text := fmt.Sprint(name); !strings.HasSuffix(text, "v2") {
 					t.Errorf("the grandchild is still %s", text)
 				}
@@ -223,7 +223,7 @@ func TestASecretReachesANestedStackAndNothingElse(t *testing.T) {
 		return nestedApp(t, map[string]object{
 			"Parent": {
 				"Parameters": object{"Secret": object{"Type": "String", "NoEcho": true}},
-				"Resources":  object{"Kid": kid, "Late": with(holding(note), "DependsOn", "Kid")},
+				"Resources":  object{"Kid": kid, "Late": with(ssmParameterWith(note), "DependsOn", "Kid")},
 			},
 			// The nested template does not declare its parameter P as NoEcho.
 			"Child": {
@@ -313,7 +313,7 @@ func TestUnsafeMovesBetweenAParentAndItsNestedStackAreRefused(t *testing.T) {
 					if h.Result != runlog.ResultSucceeded {
 						t.Errorf("got %s, want SUCCEEDED: %v", h.Result, describeRun(t, p, h))
 					}
-					settled(t, p, "after the move")
+					checkConsistent(t, p, "after the move")
 					return
 				}
 				if text := describeRun(t, p, h); h.Result != runlog.ResultFailed || !strings.Contains(text, c.says) || !strings.Contains(text, "Moves") {
@@ -395,7 +395,7 @@ func TestOutputsThatANestedStackCanNotGiveAreRefused(t *testing.T) {
 		p := openPlane(t, Options{Dir: t.TempDir()})
 		app := nestedApp(t, map[string]object{
 			"Parent": {"Resources": object{
-				"Own": topicNamed("x"), "Kid": nestedIn("Child", object{"P": "passed"}), "Reader": holding(object{"Fn::GetAtt": []any{"Kid", "Outputs." + output}}),
+				"Own": topicNamed("x"), "Kid": nestedIn("Child", object{"P": "passed"}), "Reader": ssmParameterWith(object{"Fn::GetAtt": []any{"Kid", "Outputs." + output}}),
 			}},
 			"Child": {
 				"Parameters": object{"P": object{"Type": "String", "NoEcho": true}}, "Resources": object{"T": topicNamed("x")},

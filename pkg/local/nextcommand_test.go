@@ -61,7 +61,7 @@ func TestAnyCommandAfterAKillLeavesAConsistentState(t *testing.T) {
 		}
 		n++
 		t.Run(fmt.Sprintf("%d %s of %s at step %d", n, command.name, ph.name, step), func(t *testing.T) {
-			v.follow(t, command)
+			v.runAndCheck(t, command)
 			if out, err := v.command("0").CombinedOutput(); err != nil {
 				t.Fatalf("the deploy after it: %v\n%s", err, out)
 			}
@@ -88,7 +88,7 @@ func TestCancelRecoversADeployThatDiedBeforeItsStacksBegan(t *testing.T) {
 			if err := p.Close(); err != nil {
 				t.Fatal(err)
 			}
-			v.follow(t, nextCommand{"cancel", []string{"cancel", ph.asm.Stacks[0].Name}, []int{1}})
+			v.runAndCheck(t, nextCommand{"cancel", []string{"cancel", ph.asm.Stacks[0].Name}, []int{1}})
 		})
 	}
 }
@@ -124,8 +124,8 @@ func TestCancelRecoversADeadRunThatHasNothingLeftToCancel(t *testing.T) {
 	}
 }
 
-// waits reports whether a difference between state and sandbox is an old, replaced resource that the next deploy will delete.
-func waits(t *testing.T, p *Plane, line string) bool {
+// isPendingDeletion reports whether a difference between state and sandbox is an old, replaced resource that the next deploy will delete.
+func isPendingDeletion(t *testing.T, p *Plane, line string) bool {
 	t.Helper()
 	refs, err := p.States().List(t.Context())
 	if err != nil {
@@ -148,8 +148,8 @@ func waits(t *testing.T, p *Plane, line string) bool {
 	return false
 }
 
-// follow runs a command and checks that state and sandbox agree, no lock remains and no run is open.
-func (v victim) follow(t *testing.T, c nextCommand) {
+// runAndCheck runs a command and checks that state and sandbox agree, no lock remains and no run is open.
+func (v victim) runAndCheck(t *testing.T, c nextCommand) {
 	t.Helper()
 	cmd := exec.Command(v.binary, append(c.args, "--local", "--local-dir", v.dir, "--region", "us-east-1")...)
 	cmd.Env = append(os.Environ(), "HOME="+filepath.Dir(v.binary))
@@ -159,9 +159,9 @@ func (v victim) follow(t *testing.T, c nextCommand) {
 		t.Errorf("%s ends with %d:\n%s", c.name, cmd.ProcessState.ExitCode(), out)
 	}
 	p := openPlane(t, Options{Dir: v.dir})
-	ended(t, p, c.name)
+	checkRunsClosed(t, p, c.name)
 	for line := range strings.Lines(liveDiffers(t, p)) {
-		if line = strings.TrimSpace(line); !waits(t, p, line) {
+		if line = strings.TrimSpace(line); !isPendingDeletion(t, p, line) {
 			t.Errorf("%s: got the difference %q, want only pending deletions", c.name, line)
 		}
 	}

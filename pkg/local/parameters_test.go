@@ -87,7 +87,7 @@ func TestARunIsBoundToTheParametersOfItsPlan(t *testing.T) {
 }
 
 func TestAFailedDeployKeepsTheParametersOfTheLastGoodOne(t *testing.T) {
-	p := openPlane(t, Options{Dir: t.TempDir(), WrapProvider: through(refuseBad)})
+	p := openPlane(t, Options{Dir: t.TempDir(), WrapProvider: through(failCreateOfBad)})
 	good := parameterApp(t, object{"Type": "String"}, nil)
 	bad := parameterApp(t, object{"Type": "String"}, object{"Resources": object{
 		"Topic": resource("AWS::SNS::Topic", object{"DisplayName": object{"Fn::Sub": "is ${P}"}}),
@@ -163,7 +163,7 @@ func TestAValueDerivedFromASecretIsImportedButNotStored(t *testing.T) {
 	if h.Result != runlog.ResultSucceeded {
 		t.Fatalf("got %s, want SUCCEEDED: %v", h.Result, text)
 	}
-	if r := recordOf(t, p, "Consumer").Resources["Topic"]; r.Properties["DisplayName"] != "***" || r.ObservedProperties["DisplayName"] != "***" {
+	if r := loadStackState(t, p, "Consumer").Resources["Topic"]; r.Properties["DisplayName"] != "***" || r.ObservedProperties["DisplayName"] != "***" {
 		t.Errorf("recorded is %+v", r)
 	}
 }
@@ -234,8 +234,8 @@ func given(asm *assembly.Assembly, values map[string]string) map[string]map[stri
 	return map[string]map[string]string{asm.Stacks[0].ID: values}
 }
 
-// refuseBad fails the creation of the resource Bad.
-func refuseBad(step string, req provider.Request, call func() (provider.Progress, error)) (provider.Progress, error) {
+// failCreateOfBad fails the creation of the resource Bad.
+func failCreateOfBad(step string, req provider.Request, call func() (provider.Progress, error)) (provider.Progress, error) {
 	if step == "create" && req.LogicalID == "Bad" {
 		return provider.Progress{}, &provider.Error{Kind: provider.KindInvalid, Code: "Bad", Message: "it is bad"}
 	}

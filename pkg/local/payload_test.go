@@ -34,7 +34,7 @@ func TestThreeThousandResourcesKeepPayloadsAndHistoriesSmall(t *testing.T) {
 		t.Fatal(err)
 	}
 	defer func() { _ = p.Close() }()
-	remember(t, p)
+	keepHistories(t, p)
 	asm := independent(t, n)
 	id, err := p.Submit(ctx, asm, asm.Stacks, run.Submission{Command: runlog.CommandDeploy, Caller: "test@host"})
 	if err != nil {

@@ -94,7 +94,7 @@ func TestAnUnreadableRunIsNotResumed(t *testing.T) {
 			u := newUpgraded(t)
 			stack, _ := u.inFlight(t)
 			key := changeObject(t, u.Objects, stack, c.object, c.change)
-			before := u.world(t)
+			before := u.snapshot(t)
 			x := u.execute(t, stack)
 			if x.Status != asl.StatusFailed {
 				t.Fatalf("its execution is %s", x.Status)
@@ -104,7 +104,7 @@ func TestAnUnreadableRunIsNotResumed(t *testing.T) {
 				!strings.Contains(err.Error(), key) || !strings.Contains(err.Error(), run.ErrorUnreadable) {
 				t.Errorf("settling it: %v, want %q of %s", err, c.want, key)
 			}
-			if now := u.world(t); now != before {
+			if now := u.snapshot(t); now != before {
 				t.Errorf("resources or the record have changed:\n%s\n%s", before, now)
 			}
 		})
@@ -153,8 +153,8 @@ func changeObject(t *testing.T, store objectstore.Store, h runlog.Header, part s
 	return changed
 }
 
-// world returns a snapshot of everything that a run could change: the resources and the stack's state.
-func (u *upgraded) world(t *testing.T) string {
+// snapshot returns a snapshot of everything that a run could change: the resources and the stack's state.
+func (u *upgraded) snapshot(t *testing.T) string {
 	t.Helper()
 	resources := must(u.sandbox.List(t.Context(), sandbox.Filter{}))(t)
 	record := must(u.Objects.Get(t.Context(), u.States.StateKey("cut", "us-east-1")))(t)

@@ -31,7 +31,7 @@ func routedApp(t *testing.T, text string) map[string]object {
 	}}}
 }
 
-func records(t *testing.T, p *Plane, stack string) map[string]*state.Resource {
+func stateResources(t *testing.T, p *Plane, stack string) map[string]*state.Resource {
 	t.Helper()
 	rec, _, err := p.States().Load(context.Background(), stack, p.region)
 	if err != nil {
@@ -52,7 +52,7 @@ func TestProviderRoutesMatchAWSAndPersist(t *testing.T) {
 	}
 	via := func(want map[string]provider.Route) {
 		t.Helper()
-		have := records(t, p, "Routes")
+		have := stateResources(t, p, "Routes")
 		for id, route := range want {
 			if have[id] == nil || have[id].ProvisionedBy != string(route) {
 				t.Errorf("%s is recorded as %+v, want %s", id, have[id], route)
@@ -65,7 +65,7 @@ func TestProviderRoutesMatchAWSAndPersist(t *testing.T) {
 	}
 	deploy("one", run.Options{})
 	via(routes)
-	have := records(t, p, "Routes")
+	have := stateResources(t, p, "Routes")
 	stack, _, err := p.States().Load(t.Context(), "Routes", p.region)
 	if err != nil {
 		t.Fatal(err)

@@ -103,7 +103,7 @@ func TestNoPropertyValueIsInHistoriesEventsHeadersLogsOrErrors(t *testing.T) {
 		Dir: dir, WrapProvider: f.decorator(),
 		Logger: slog.New(slog.NewJSONHandler(&logs, &slog.HandlerOptions{Level: slog.LevelDebug})),
 	})
-	remember(t, p)
+	keepHistories(t, p)
 	// Fail the write of one event, so that something is logged.
 	p.engine.Log = &lossyLog{Store: p.engine.Log}
 	v1 := writeApp(t, map[string]object{"Marked": markedTemplate(1)}, nil)

@@ -104,7 +104,7 @@ func (a *slotAccount) has(typeName string, texts ...string) {
 	}
 }
 
-func (a *slotAccount) settled(app *assembly.Assembly) {
+func (a *slotAccount) checkNoChanges(app *assembly.Assembly) {
 	a.t.Helper()
 	views, reported := a.deploy(app, runlog.ResultSucceeded)
 	for name, v := range views {
@@ -173,7 +173,7 @@ func TestARenamedPolicyStaysInForce(t *testing.T) {
 			a.deploy(app("Three", "second"), runlog.ResultSucceeded)
 			a.wrote("update Three")
 			a.has(k.typeName, "second")
-			a.settled(app("Three", "second"))
+			a.checkNoChanges(app("Three", "second"))
 			a.destroy("Base")
 			a.has(k.typeName)
 		})
@@ -192,7 +192,7 @@ func TestARollbackRestoresThePolicyThatWasTakenOver(t *testing.T) {
 	a.has(k.typeName, "first")
 	a.deploy(before, runlog.ResultSucceeded)
 	a.wrote()
-	a.settled(before)
+	a.checkNoChanges(before)
 }
 
 func TestAPolicyMovesBetweenStacksInEitherOrder(t *testing.T) {
@@ -210,12 +210,12 @@ func TestAPolicyMovesBetweenStacksInEitherOrder(t *testing.T) {
 			}
 			a.wrote("update New")
 			a.has(k.typeName, "second")
-			a.settled(inUser)
+			a.checkNoChanges(inUser)
 
 			a.deploy(inBase, runlog.ResultSucceeded)
 			a.wrote("update Old")
 			a.has(k.typeName, "first")
-			a.settled(inBase)
+			a.checkNoChanges(inBase)
 		})
 	}
 }
@@ -303,7 +303,7 @@ func TestTwoDeployedOwnersGetAWarningAndRemovingOneKeepsThePolicy(t *testing.T) 
 	if err != nil {
 		t.Fatal(err)
 	}
-	second := *records(t, a.Plane, "Base")["A"]
+	second := *stateResources(t, a.Plane, "Base")["A"]
 	second.Dependencies = nil
 	user.Resources["B"] = &second
 	must(a.States().Save(context.Background(), user, etag))(t)
@@ -333,7 +333,7 @@ func TestASecurityGroupRuleIsRevokedByItsLastOwner(t *testing.T) {
 	all := a.app(map[string]object{"Base": {"Target": plainGroup}, "One": {"A": rule, "Twin": rule}, "Two": {"B": rule}})
 	a.deploy(all, runlog.ResultSucceeded)
 	a.wrote("create A", "create Target")
-	a.settled(all)
+	a.checkNoChanges(all)
 
 	views, _ := a.deploy(a.app(map[string]object{"Three": {"C": ingressOn(importedTarget, "6", 443)}}), runlog.ResultSucceeded)
 	if c := changeOf(views["Three"], "C"); !c.RecordOnly || c.SharedWith != "A of stack One" {
@@ -373,7 +373,7 @@ func TestARollbackLeavesARuleThatAnotherStackHasComeToShare(t *testing.T) {
 		t.Fatalf("got %s, want FAILED: %v", h.Result, describeRun(t, a.Plane, h))
 	}
 	a.deploy(a.app(map[string]object{"Two": {"B": rule}}), runlog.ResultSucceeded)
-	if h := rollBack(t, a.Plane, "One", run.Options{}); h.Result != runlog.ResultSucceeded || records(t, a.Plane, "One")["A"] != nil {
+	if h := rollBack(t, a.Plane, "One", run.Options{}); h.Result != runlog.ResultSucceeded || stateResources(t, a.Plane, "One")["A"] != nil {
 		t.Fatalf("got %v, want a successful rollback that removes A", describeRun(t, a.Plane, h))
 	}
 	a.has(ingressType, "Port:443")

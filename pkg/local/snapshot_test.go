@@ -31,7 +31,7 @@ func TestADestroyLeavesTheFinalSnapshotsThatPoliciesAskFor(t *testing.T) {
 		case len(list) != 1 || list[0].Type != "AWS::RDS::DBInstance" || !strings.Contains(list[0].Name, "-final-") || list[0].Properties["Engine"] != "postgres":
 			t.Errorf("snapshots %+v", list)
 		}
-		if w := worldOf(t, p, "Data"); len(w.Live) > 0 || w.Record != nil {
+		if w := snapshotOf(t, p, "Data"); len(w.Live) > 0 || w.Record != nil {
 			t.Errorf("left: %v", w.Live)
 		}
 	}

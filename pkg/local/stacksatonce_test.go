@@ -8,7 +8,7 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/runlog"
 )
 
-func TestNoMoreStacksAreBegunAtOnceThanAllowed(t *testing.T) {
+func TestStackConcurrencyIsLimited(t *testing.T) {
 	templates := map[string]object{}
 	for n := range 7 {
 		templates[fmt.Sprintf("S%d", n)] = object{"Resources": object{"P": resource("AWS::SSM::Parameter", object{"Type": "String", "Value": "v"})}}

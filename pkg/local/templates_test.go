@@ -224,7 +224,7 @@ func (trip *templateTrip) prepare(body []byte) {
 	}
 	trip.asm = assemblyOf(trip.t, "Template", body, parameters)
 	if len(resources) > 0 {
-		trip.give(map[string]any{"Resources": resources})
+		trip.deployPrerequisites(map[string]any{"Resources": resources})
 	}
 }
 
@@ -264,10 +264,10 @@ func (trip *templateTrip) export(names []string) {
 	for i, name := range names {
 		outputs[fmt.Sprintf("Export%d", i)] = map[string]any{"Value": byType(name, "String")[0], "Export": map[string]any{"Name": name}}
 	}
-	trip.give(map[string]any{"Resources": map[string]any{"Handle": map[string]any{"Type": "AWS::CloudFormation::WaitConditionHandle"}}, "Outputs": outputs})
+	trip.deployPrerequisites(map[string]any{"Resources": map[string]any{"Handle": map[string]any{"Type": "AWS::CloudFormation::WaitConditionHandle"}}, "Outputs": outputs})
 }
 
-func (trip *templateTrip) give(tmpl map[string]any) {
+func (trip *templateTrip) deployPrerequisites(tmpl map[string]any) {
 	body, err := json.Marshal(tmpl)
 	if err != nil {
 		trip.t.Fatal(err)

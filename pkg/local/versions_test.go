@@ -7,9 +7,9 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/runlog"
 )
 
-// TestReadersFollowTheVersionsOfWhatIsUpdated deploys a versioned resource three times, with different content each time. It checks a
+// TestDependentsFollowTheVersionsOfUpdatedResources deploys a versioned resource three times, with different content each time. It checks a
 // parameter that refers to the resource's version.
-func TestReadersFollowTheVersionsOfWhatIsUpdated(t *testing.T) {
+func TestDependentsFollowTheVersionsOfUpdatedResources(t *testing.T) {
 	read := func(value any) object {
 		return resource("AWS::SSM::Parameter", object{"Type": "String", "Value": value})
 	}

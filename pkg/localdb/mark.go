@@ -61,7 +61,7 @@ func (m Mark) check(ctx context.Context, path string) error {
 	}
 	if head.number(applicationAt) == m.Application && size >= head.size() {
 		version := int(head.number(userVersionAt))
-		return m.known(path, version)
+		return m.checkVersion(path, version)
 	}
 	short := size < head.size()
 	if err = m.checkWithSQLite(ctx, path, short); short && isDamaged(err) {
@@ -106,10 +106,10 @@ func (m Mark) checkWithSQLite(ctx context.Context, path string, short bool) erro
 	case whole != "ok":
 		return &format.DamagedError{File: path, Version: version, Reason: strings.TrimSpace(whole)}
 	}
-	return m.known(path, version)
+	return m.checkVersion(path, version)
 }
 
-func (m Mark) known(path string, version int) error {
+func (m Mark) checkVersion(path string, version int) error {
 	if version > m.Newest {
 		return &format.NewerError{File: path, Version: version, Reads: m.Newest}
 	}
@@ -126,7 +126,7 @@ func (m Mark) Version(ctx context.Context, path string, c Conn) (version int, ma
 	); err != nil {
 		return 0, false, fmt.Errorf("reading the version of the file: %w", err)
 	}
-	return version, version == m.Newest && application == m.Application, m.known(path, version)
+	return version, version == m.Newest && application == m.Application, m.checkVersion(path, version)
 }
 
 // Set writes this kind's application ID and newest version to a file.

@@ -13,8 +13,8 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/localdb"
 )
 
-// made creates a database from SQL statements, closes it, and returns its path.
-func made(t *testing.T, statements ...string) string {
+// createDatabase creates a database from SQL statements, closes it, and returns its path.
+func createDatabase(t *testing.T, statements ...string) string {
 	t.Helper()
 	path := filepath.Join(t.TempDir(), "slipway.db")
 	db, err := sql.Open("sqlite", path)
@@ -57,12 +57,12 @@ func TestFilesThatAreNotOursStayAsTheyAre(t *testing.T) {
 		name, path, want string
 	}{
 		{"a text", text, "it is not an SQLite database"},
-		{"a database of another program", made(t, "CREATE TABLE songs (title)"), "it is the database of another program"},
-		{"one that has a table of the same name", made(t, "CREATE TABLE events (title)"), "it is the database of another program"},
-		{"one with another application id", made(t, "PRAGMA application_id = 7"), "it is the database of another program"},
-		{"one in WAL mode", made(t, "PRAGMA journal_mode = WAL", "CREATE TABLE songs (title)"), "it is the database of another program"},
+		{"a database of another program", createDatabase(t, "CREATE TABLE songs (title)"), "it is the database of another program"},
+		{"one that has a table of the same name", createDatabase(t, "CREATE TABLE events (title)"), "it is the database of another program"},
+		{"one with another application id", createDatabase(t, "PRAGMA application_id = 7"), "it is the database of another program"},
+		{"one in WAL mode", createDatabase(t, "PRAGMA journal_mode = WAL", "CREATE TABLE songs (title)"), "it is the database of another program"},
 		{"a truncated one of ours", cut, "it ends after "},
-		{"one of a newer release", made(t, "PRAGMA user_version = 99"), "has the newer format version 99"},
+		{"one of a newer release", createDatabase(t, "PRAGMA user_version = 99"), "has the newer format version 99"},
 	} {
 		t.Run(c.name, func(t *testing.T) {
 			before, err := os.ReadFile(c.path)

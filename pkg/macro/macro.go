@@ -51,14 +51,14 @@ func Refuse(stack string, uses []template.MacroUse) diag.Diagnostics {
 			Severity: diag.Error, Stack: stack, Path: u.Path,
 			Summary: "the template of stack " + stack + " needs the macro " + name,
 			Detail:  "macros are run by AWS CloudFormation, and there is no AWS endpoint here",
-			Next:    instead(u.Name),
+			Next:    alternativeAdvice(u.Name),
 		})
 	}
 	return ds
 }
 
-// instead returns advice on what to do when a macro can't be run.
-func instead(name string) string {
+// alternativeAdvice returns advice on what to do when a macro can't be run.
+func alternativeAdvice(name string) string {
 	switch {
 	case name == "AWS::Include":
 		return "Put the text of the snippet into the template, or deploy to an AWS account."

@@ -402,7 +402,7 @@ func TestAKeptValueCountsWhereTheDeclarationAllowsIt(t *testing.T) {
 	}
 }
 
-func TestTheRefusalNamesMacroStackAndWhatToDo(t *testing.T) {
+func TestTheErrorNamesTheMacroTheStackAndTheNextStep(t *testing.T) {
 	uses, err := template.FindMacros([]byte(`{"Transform": ["AWS::Serverless-2016-10-31", "Mine"], "Resources": {"R": {"Type": "T", "Properties": {"Fn::Transform": [{"Name": "AWS::Include"}, {"Name": "Mine"}]}}}}`))
 	if err != nil {
 		t.Fatal(err)

@@ -188,7 +188,7 @@ func cleanup(in Input) []Operation {
 			c.add(removal(id, change.Type, change.DeletionPolicy, change.Retain, in.Record))
 		}
 	}
-	c.record(in.Record, false)
+	c.orderByState(in.Record, false)
 	ids := make([]string, len(in.Leftovers))
 	for i, l := range in.Leftovers {
 		op := Operation{
@@ -213,7 +213,7 @@ func cleanup(in Input) []Operation {
 	if len(ids) > 0 {
 		// Apply the state's dependencies to the leftovers too, because another resource may still refer to a leftover instead of its
 		// replacement.
-		c.record(in.Record, true)
+		c.orderByState(in.Record, true)
 	}
 	for _, e := range in.DeleteEdges {
 		c.before(e.First, e.Then, true)
@@ -287,8 +287,8 @@ func (c *removals) add(op Operation) {
 
 func (c *removals) has(id string) bool { return c.ids[id] }
 
-// record orders the operations by the dependencies in the state.
-func (c *removals) record(record *state.Record, soft bool) {
+// orderByState orders the operations by the dependencies in the state.
+func (c *removals) orderByState(record *state.Record, soft bool) {
 	if record == nil {
 		return
 	}

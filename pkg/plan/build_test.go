@@ -48,7 +48,7 @@ func deps(text string) map[string][]string {
 	return out
 }
 
-func record(text string) *state.Record {
+func stateWithDeps(text string) *state.Record {
 	rec := &state.Record{Resources: map[string]*state.Resource{}}
 	for id, on := range deps(text) {
 		rec.Resources[id] = &state.Resource{PhysicalID: "p-" + id, ResourceType: "AWS::SQS::Queue", Dependencies: on}
@@ -80,34 +80,34 @@ func TestBuild(t *testing.T) {
 	}{
 		{"creates follow the graph", []diff.Change{create("B"), create("A")}, "A: B:A", nil, "",
 			"create B forward <A\ncreate A forward"},
-		{"what does not change is not waited for", []diff.Change{update("B")}, "A: B:A", record("A: B:A"), "",
+		{"what does not change is not waited for", []diff.Change{update("B")}, "A: B:A", stateWithDeps("A: B:A"), "",
 			"update B forward"},
-		{"but what it waits for is", []diff.Change{update("C"), update("A")}, "A: B:A C:B", record("A: B:A C:B"), "",
+		{"but what it waits for is", []diff.Change{update("C"), update("A")}, "A: B:A C:B", stateWithDeps("A: B:A C:B"), "",
 			"update C forward <A\nupdate A forward"},
-		{"a record-only change", []diff.Change{{LogicalID: "A", Action: diff.ActionNone, RecordOnly: true}}, "A:", record("A:"), "",
+		{"a record-only change", []diff.Change{{LogicalID: "A", Action: diff.ActionNone, RecordOnly: true}}, "A:", stateWithDeps("A:"), "",
 			"record A forward"},
-		{"no change at all", []diff.Change{{LogicalID: "A", Action: diff.ActionNone}}, "A:", record("A:"), "", ""},
-		{"a speculative update", []diff.Change{{LogicalID: "A", Action: diff.ActionUpdate, Speculative: true}}, "A:", record("A:"), "",
+		{"no change at all", []diff.Change{{LogicalID: "A", Action: diff.ActionNone}}, "A:", stateWithDeps("A:"), "", ""},
+		{"a speculative update", []diff.Change{{LogicalID: "A", Action: diff.ActionUpdate, Speculative: true}}, "A:", stateWithDeps("A:"), "",
 			"update A forward [maybe]"},
-		{"a replacement leaves its old half to the cleanup", []diff.Change{replace("A"), update("B")}, "A: B:A", record("A: B:A"), "",
+		{"a replacement leaves its old half to the cleanup", []diff.Change{replace("A"), update("B")}, "A: B:A", stateWithDeps("A: B:A"), "",
 			"replace A forward\nupdate B forward <A\ndelete A.old cleanup"},
-		{"old halves go against the graph", []diff.Change{replace("A"), replace("B")}, "A: B:A", record("A: B:A"), "",
+		{"old halves go against the graph", []diff.Change{replace("A"), replace("B")}, "A: B:A", stateWithDeps("A: B:A"), "",
 			"replace A forward\nreplace B forward <A\ndelete A.old cleanup <B.old\ndelete B.old cleanup"},
-		{"a retained old half stays", []diff.Change{{LogicalID: "A", Action: diff.ActionReplace, Retain: true}}, "A:", record("A:"), "",
+		{"a retained old half stays", []diff.Change{{LogicalID: "A", Action: diff.ActionReplace, Retain: true}}, "A:", stateWithDeps("A:"), "",
 			"replace A forward [retain]"},
-		{"halves that can't coexist", []diff.Change{{LogicalID: "A", Action: diff.ActionReplace, DeleteFirst: true}}, "A:", record("A:"), "",
+		{"halves that can't coexist", []diff.Change{{LogicalID: "A", Action: diff.ActionReplace, DeleteFirst: true}}, "A:", stateWithDeps("A:"), "",
 			"replace A forward [first]"},
-		{"deletions go against the recorded graph", []diff.Change{remove("A"), remove("B"), remove("C")}, "", record("A: B:A C:B"), "",
+		{"deletions go against the recorded graph", []diff.Change{remove("A"), remove("B"), remove("C")}, "", stateWithDeps("A: B:A C:B"), "",
 			"delete A cleanup <B\ndelete B cleanup <C\ndelete C cleanup"},
-		{"and as the delete edges say", []diff.Change{remove("A"), remove("B")}, "", record("A: B:"), "A>B",
+		{"and as the delete edges say", []diff.Change{remove("A"), remove("B")}, "", stateWithDeps("A: B:"), "A>B",
 			"delete A cleanup\ndelete B cleanup <A"},
-		{"a contradicting delete edge gives way", []diff.Change{remove("A"), remove("B")}, "", record("A: B:A"), "A>B",
+		{"a contradicting delete edge gives way", []diff.Change{remove("A"), remove("B")}, "", stateWithDeps("A: B:A"), "A>B",
 			"delete A cleanup <B\ndelete B cleanup"},
-		{"recorded dependencies that contradict each other are broken", []diff.Change{remove("A"), remove("B")}, "", record("A:B B:A"), "",
+		{"recorded dependencies that contradict each other are broken", []diff.Change{remove("A"), remove("B")}, "", stateWithDeps("A:B B:A"), "",
 			"delete A cleanup\ndelete B cleanup <A"},
-		{"a removed resource goes after the old half that used it", []diff.Change{replace("B"), remove("A")}, "B:", record("A: B:A"), "",
+		{"a removed resource goes after the old half that used it", []diff.Change{replace("B"), remove("A")}, "B:", stateWithDeps("A: B:A"), "",
 			"replace B forward\ndelete B.old cleanup\ndelete A cleanup <B.old"},
-		{"a retained removal is forgotten", []diff.Change{{LogicalID: "A", Action: diff.ActionDelete, Retain: true}}, "", record("A:"), "",
+		{"a retained removal is forgotten", []diff.Change{{LogicalID: "A", Action: diff.ActionDelete, Retain: true}}, "", stateWithDeps("A:"), "",
 			"forget A cleanup [retain]"},
 	} {
 		t.Run(tt.name, func(t *testing.T) {
@@ -124,7 +124,7 @@ func TestBuild(t *testing.T) {
 
 func TestBuildCarriesPoliciesTypesAndIds(t *testing.T) {
 	p := Build(Input{
-		Record: record("A: B:"),
+		Record: stateWithDeps("A: B:"),
 		Changes: []diff.Change{
 			{LogicalID: "A", Type: "AWS::SNS::Topic", OldType: "AWS::SQS::Queue", Action: diff.ActionReplace, DeletionPolicy: "Retain", UpdateReplacePolicy: "Snapshot"},
 			{LogicalID: "B", Type: "AWS::SQS::Queue", Action: diff.ActionDelete, DeletionPolicy: "Snapshot"},
@@ -152,7 +152,7 @@ func TestBuildCarriesPoliciesTypesAndIds(t *testing.T) {
 }
 
 func TestBuildDestroy(t *testing.T) {
-	rec := record("A: B:A C:A,B M:")
+	rec := stateWithDeps("A: B:A C:A,B M:")
 	rec.Resources["B"].DeletionPolicy = "Retain"
 	rec.Resources["M"].ResourceType = "AWS::CDK::Metadata"
 	p := BuildDestroy(rec, edges("M>A"), Leftover{LogicalID: "A", PhysicalID: "older"})

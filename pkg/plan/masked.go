@@ -20,7 +20,7 @@ func MaskedPath(properties map[string]any) string {
 	return first
 }
 
-func withheld(path string) string {
+func redactedReason(path string) string {
 	return "the value that Properties." + path + " had is a secret and is not kept"
 }
 

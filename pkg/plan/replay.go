@@ -128,7 +128,7 @@ func BuildReplay(in ReplayInput) Replay {
 			r.completed(i, op)
 		}
 	}
-	r.out.Plan.Operations = arrange(r.undos, r.order())
+	r.out.Plan.Operations = arrange(r.reverts, r.order())
 	return r.out
 }
 
@@ -160,8 +160,8 @@ type replay struct {
 	in  ReplayInput
 	out Replay
 	// now is the state as it will be after the operations planned so far.
-	now   map[string]*state.Resource
-	undos []*undoing
+	now     map[string]*state.Resource
+	reverts []*revertGroup
 	// revertCount counts the reverts planned for each logical ID.
 	revertCount map[string]int
 }
@@ -189,7 +189,7 @@ func (r *replay) order() *graph.Graph {
 		}
 	}
 	undone := map[string]bool{}
-	for _, u := range r.undos {
+	for _, u := range r.reverts {
 		undone[u.node] = true
 	}
 	return g.Contract(func(id string) bool { return undone[id] })
@@ -224,7 +224,7 @@ func (r *replay) completed(segment int, op state.CompletedOperation) {
 		if orphan {
 			policy = "Retain"
 		}
-		r.undo(segment, Undone{LogicalID: id, Type: current.ResourceType, Action: ActionCreate, PhysicalID: current.PhysicalID}, policy, oldExists, "")
+		r.planRevert(segment, Undone{LogicalID: id, Type: current.ResourceType, Action: ActionCreate, PhysicalID: current.PhysicalID}, policy, oldExists, "")
 		delete(r.now, id)
 	case orphan:
 		skip(EntryLeft, "--orphan")
@@ -278,13 +278,13 @@ func (r *replay) update(segment int, op state.CompletedOperation, current *state
 	}
 	needsValues := undone.Action == ActionUpdate || undone.Action == ActionReplace && old != oldExists
 	if path := Unrestorable(was); needsValues && path != "" && r.in.Force {
-		skip(EntryLost, withheld(path))
+		skip(EntryLost, redactedReason(path))
 		return
 	}
 	if reason != "" {
 		r.out.Plan.Irreversible = append(r.out.Plan.Irreversible, emptied(id, id))
 	}
-	r.undo(segment, undone, current.DeletionPolicy, old, reason)
+	r.planRevert(segment, undone, current.DeletionPolicy, old, reason)
 	r.now[id] = was
 	if old == oldGone || old == oldConflicts {
 		// The recreated resource's physical ID is not known yet. Keep its old state entry, because older segments of the journal still
@@ -317,9 +317,9 @@ func (r *replay) failed(segment int, op state.FailedOperation) {
 	case r.replaces(op):
 		skip(EntryReverted, "it was to be replaced, and the old resource is unchanged")
 	case Unrestorable(was) != "" && r.in.Force:
-		skip(EntryLost, withheld(Unrestorable(was)))
+		skip(EntryLost, redactedReason(Unrestorable(was)))
 	default:
-		r.undo(segment, Undone{
+		r.planRevert(segment, Undone{
 			LogicalID: id, Type: current.ResourceType, Action: ActionUpdate, Before: was, PhysicalID: current.PhysicalID,
 			Failed: true, Attempted: op.AttemptedProperties,
 		}, current.DeletionPolicy, oldExists, "")
@@ -331,7 +331,7 @@ func (r *replay) failed(segment int, op state.FailedOperation) {
 func (r *replay) failedCreation(segment int, op state.FailedOperation, current *state.Resource) {
 	id := op.LogicalID
 	if current != nil && op.PhysicalID != "" && current.PhysicalID == op.PhysicalID {
-		r.undo(segment, Undone{
+		r.planRevert(segment, Undone{
 			LogicalID: id, Type: current.ResourceType, Action: ActionCreate, PhysicalID: current.PhysicalID, Failed: true,
 		}, current.DeletionPolicy, oldExists, "")
 		delete(r.now, id)
@@ -348,7 +348,7 @@ func (r *replay) failedCreation(segment int, op state.FailedOperation, current *
 			ID: r.id(id) + OldSuffix, Kind: KindResource, Action: ActionDelete, Phase: PhaseRollback, LogicalID: id, Type: l.Type,
 			Policy: l.Policy, PhysicalID: l.PhysicalID,
 		}
-		r.undos = append(r.undos, &undoing{node: id, segment: segment, ops: []Operation{removal}})
+		r.reverts = append(r.reverts, &revertGroup{node: id, segment: segment, ops: []Operation{removal}})
 		r.entry(segment, id, op.ResourceType, true, EntryUndone, "")
 		r.out.Entries[len(r.out.Entries)-1].Operations = []string{removal.ID}
 		return
@@ -365,8 +365,8 @@ func (r *replay) id(logicalID string) string {
 	return logicalID + UndoSuffix
 }
 
-// undo plans the operations that revert an entry.
-func (r *replay) undo(segment int, undone Undone, policy string, old oldStatus, reason string) {
+// planRevert plans the operations that revert an entry.
+func (r *replay) planRevert(segment int, undone Undone, policy string, old oldStatus, reason string) {
 	id := r.id(undone.LogicalID)
 	of := strings.TrimSuffix(id, UndoSuffix)
 	ops := revertOperations(Operation{ID: of, Action: undone.Action, LogicalID: undone.LogicalID, Type: undone.Type, Policy: policy}, id, old,
@@ -376,7 +376,7 @@ func (r *replay) undo(segment int, undone Undone, policy string, old oldStatus, 
 		ops[1].Type = r.now[undone.LogicalID].ResourceType
 	}
 	r.out.Undone[of] = undone
-	r.undos = append(r.undos, &undoing{node: undone.LogicalID, segment: segment, ops: ops, spared: undone.Failed && undone.Action == ActionUpdate})
+	r.reverts = append(r.reverts, &revertGroup{node: undone.LogicalID, segment: segment, ops: ops, allowsDependencyDeletes: undone.Failed && undone.Action == ActionUpdate})
 	r.entry(segment, undone.LogicalID, undone.Type, undone.Failed, EntryUndone, reason)
 	entry := &r.out.Entries[len(r.out.Entries)-1]
 	for _, op := range ops {

@@ -156,7 +156,7 @@ func TestRedactedValuesAreFound(t *testing.T) {
 }
 
 // For random journals and states, the plan is valid, terminates, and reverts each entry at most once.
-func TestEveryReplayCanBeCarriedOut(t *testing.T) {
+func TestEveryReplayCanBeExecuted(t *testing.T) {
 	rapid.Check(t, func(t *rapid.T) {
 		n := rapid.IntRange(1, 8).Draw(t, "resources")
 		rec := recordWith(map[string]*state.Resource{})

@@ -57,7 +57,7 @@ func BuildRollback(p Plan, done map[string]Outcome) Plan {
 		}
 	}
 	order := p.graph().Contract(func(id string) bool { return changed[id] })
-	var undos []*undoing
+	var undos []*revertGroup
 	for _, op := range slices.Backward(p.Operations) {
 		if !changed[op.ID] {
 			continue
@@ -75,8 +75,8 @@ func BuildRollback(p Plan, done map[string]Outcome) Plan {
 		if old != oldExists && o.Stateful {
 			undo.Irreversible = append(undo.Irreversible, emptied(op.ID, op.LogicalID))
 		}
-		undos = append(undos, &undoing{
-			node: op.ID, ops: revertOperations(op, op.ID+UndoSuffix, old, o.UpdateReplacePolicy), spared: !o.Succeeded && !o.Gone,
+		undos = append(undos, &revertGroup{
+			node: op.ID, ops: revertOperations(op, op.ID+UndoSuffix, old, o.UpdateReplacePolicy), allowsDependencyDeletes: !o.Succeeded && !o.Gone,
 		})
 	}
 	undo.Operations = arrange(undos, order)
@@ -133,18 +133,18 @@ func revertOperations(op Operation, id string, old oldStatus, replacePolicy stri
 	case old == oldConflicts:
 		back.DeleteFirst = true
 	case old == oldGone:
-		removal := removing(back, replacePolicy)
+		removal := asReplacementRemoval(back, replacePolicy)
 		removal.ID = id + OldSuffix
 		removal.Undoes = ""
 		return []Operation{back, removal}
 	default:
-		back = removing(back, replacePolicy)
+		back = asReplacementRemoval(back, replacePolicy)
 	}
 	return []Operation{back}
 }
 
-// removing converts op into an operation that removes the replacement resource during a rollback.
-func removing(op Operation, replacePolicy string) Operation {
+// asReplacementRemoval converts op into an operation that removes the replacement resource during a rollback.
+func asReplacementRemoval(op Operation, replacePolicy string) Operation {
 	op.Action = ActionDelete
 	op.Policy = replacePolicy
 	if replacePolicy == "Retain" {
@@ -154,37 +154,37 @@ func removing(op Operation, replacePolicy string) Operation {
 	return op
 }
 
-// undoing is the rollback of one operation.
-type undoing struct {
+// revertGroup is the rollback of one operation.
+type revertGroup struct {
 	// node is the reverted operation's node in the dependency graph.
 	node string
 	// segment orders the rollbacks of several runs. A later run has a higher number and is reverted first.
 	segment int
 	// ops has one or two operations. If there are two, the first recreates the old resource and the second removes the replacement.
 	ops []Operation
-	// spared is true if the resource's dependencies may be deleted even if this rollback fails. It is set if the operation being reverted
+	// allowsDependencyDeletes is true if the resource's dependencies may be deleted even if this rollback fails. It is set if the operation being reverted
 	// is an update that failed.
-	spared bool
+	allowsDependencyDeletes bool
 }
 
-func (u *undoing) first() *Operation { return &u.ops[0] }
-func (u *undoing) last() *Operation  { return &u.ops[len(u.ops)-1] }
+func (u *revertGroup) first() *Operation { return &u.ops[0] }
+func (u *revertGroup) last() *Operation  { return &u.ops[len(u.ops)-1] }
 
 // recreates reports whether the rollback recreates a resource, which its dependents may need.
-func (u *undoing) recreates() bool {
+func (u *revertGroup) recreates() bool {
 	return u.ops[0].Action == ActionCreate || u.ops[0].Action == ActionReplace
 }
 
 // arrange sorts the rollback operations in reverse dependency order. A deletion runs only if the rollbacks of the resource's dependents
 // succeed. Other operations only wait for those rollbacks to end, so that one failure does not block everything else. A resource is
 // recreated before its dependents are reverted. The graph must have no cycle.
-func arrange(undos []*undoing, order *graph.Graph) []Operation {
-	byNode := map[string][]*undoing{}
+func arrange(undos []*revertGroup, order *graph.Graph) []Operation {
+	byNode := map[string][]*revertGroup{}
 	for _, u := range undos {
 		byNode[u.node] = append(byNode[u.node], u)
 	}
 	for _, list := range byNode {
-		slices.SortStableFunc(list, func(a, b *undoing) int { return b.segment - a.segment })
+		slices.SortStableFunc(list, func(a, b *revertGroup) int { return b.segment - a.segment })
 	}
 	for _, u := range undos {
 		for i, other := range byNode[u.node] {
@@ -195,7 +195,7 @@ func arrange(undos []*undoing, order *graph.Graph) []Operation {
 		for _, d := range dependents(order, u, byNode) {
 			last := u.last()
 			deletes := last.Action == ActionDelete || resourcetype.IsStack(last.Type) // The rollback of a nested stack may delete resources.
-			if deletes && !d.spared {
+			if deletes && !d.allowsDependencyDeletes {
 				last.DependsOn = appendNew(last.DependsOn, d.last().ID)
 			} else if !u.recreates() || len(u.ops) == 2 {
 				last.After = appendNew(last.After, d.last().ID)
@@ -232,8 +232,8 @@ func arrange(undos []*undoing, order *graph.Graph) []Operation {
 // dependents returns the rollbacks that run before u because their resources depend on u's resource. For each dependent resource, it
 // considers the rollbacks that revert the same run as u or a later run, and picks the one that executes last. If a resource has no such
 // rollback, the search continues with that resource's dependents.
-func dependents(order *graph.Graph, u *undoing, byNode map[string][]*undoing) []*undoing {
-	var out []*undoing
+func dependents(order *graph.Graph, u *revertGroup, byNode map[string][]*revertGroup) []*revertGroup {
+	var out []*revertGroup
 	seen := map[string]bool{u.node: true}
 	var visit func(node string)
 	visit = func(node string) {
@@ -242,7 +242,7 @@ func dependents(order *graph.Graph, u *undoing, byNode map[string][]*undoing) []
 				continue
 			}
 			seen[id] = true
-			var last *undoing
+			var last *revertGroup
 			for _, d := range byNode[id] {
 				if d.segment >= u.segment {
 					last = d

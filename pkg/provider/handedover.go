@@ -5,10 +5,10 @@ import (
 	"errors"
 )
 
-// handedOver uses Cloud Control to change a resource that an SDK provider created, when the two use different IDs for the resource. The
+// cloudControlFallback uses Cloud Control to change a resource that an SDK provider created, when the two use different IDs for the resource. The
 // state still records the SDK provider, with its physical ID and attributes. The drift baseline and all references to the resource
 // therefore stay valid.
-type handedOver struct {
+type cloudControlFallback struct {
 	// Provider is the SDK provider, which still handles Create and Read.
 	Provider
 	cloudControl Provider
@@ -20,7 +20,7 @@ const CloudControlHandle = "cloudcontrol"
 
 // translate converts the request for Cloud Control. It reads the resource first, to verify the identifier. Otherwise a delete with a wrong
 // identifier would find nothing and count as a success.
-func (h handedOver) translate(ctx context.Context, req Request) (Request, error) {
+func (h cloudControlFallback) translate(ctx context.Context, req Request) (Request, error) {
 	if req.PhysicalID = h.identifier(req); req.PhysicalID == "" {
 		return req, &Error{Kind: KindUnsupported, Code: "NoIdentifier", NoEffect: true, Message: "the state does not have the identifier that Cloud Control needs for " + req.Type}
 	}
@@ -30,7 +30,7 @@ func (h handedOver) translate(ctx context.Context, req Request) (Request, error)
 }
 
 // Update implements Provider.
-func (h handedOver) Update(ctx context.Context, req Request) (Progress, error) {
+func (h cloudControlFallback) Update(ctx context.Context, req Request) (Progress, error) {
 	theirs, err := h.translate(ctx, req)
 	if err != nil {
 		return Progress{}, beforeRequest(req, err)
@@ -40,7 +40,7 @@ func (h handedOver) Update(ctx context.Context, req Request) (Progress, error) {
 }
 
 // Delete implements Provider. If Cloud Control does not find the resource, Delete falls back to the SDK provider.
-func (h handedOver) Delete(ctx context.Context, req Request) (Progress, error) {
+func (h cloudControlFallback) Delete(ctx context.Context, req Request) (Progress, error) {
 	theirs, err := h.translate(ctx, req)
 	switch {
 	case IsNotFound(err), IsUnsupported(err):
@@ -53,7 +53,7 @@ func (h handedOver) Delete(ctx context.Context, req Request) (Progress, error) {
 }
 
 // Poll implements Provider.
-func (h handedOver) Poll(ctx context.Context, req Request, handle Handle) (Progress, error) {
+func (h cloudControlFallback) Poll(ctx context.Context, req Request, handle Handle) (Progress, error) {
 	if handle.Provider != CloudControlHandle {
 		return h.Provider.Poll(ctx, req, handle)
 	}
@@ -64,7 +64,7 @@ func (h handedOver) Poll(ctx context.Context, req Request, handle Handle) (Progr
 }
 
 // result converts Cloud Control's progress to the SDK provider's form. After an update, it reads the resource with the SDK provider.
-func (h handedOver) result(ctx context.Context, req Request, progress Progress, err error) (Progress, error) {
+func (h cloudControlFallback) result(ctx context.Context, req Request, progress Progress, err error) (Progress, error) {
 	if err != nil {
 		return Progress{}, err
 	}

@@ -69,12 +69,12 @@ func (r refinement) matches(kind Kind, code, message string) bool {
 	return slices.ContainsFunc(r.phrases, func(p string) bool { return strings.Contains(message, p) })
 }
 
-// vague lists the kinds that handlers use for errors without a specific code.
-var vague = []Kind{KindFailed, KindInvalid, KindUnavailable, KindTimeout}
+// unspecificKinds lists the kinds that handlers use for errors without a specific code.
+var unspecificKinds = []Kind{KindFailed, KindInvalid, KindUnavailable, KindTimeout}
 
 var refinements = []refinement{
 	{
-		to: KindRecentlyDeleted, from: slices.Concat(vague, []Kind{KindAlreadyExists, KindConflict, KindDependencyViolation}),
+		to: KindRecentlyDeleted, from: slices.Concat(unspecificKinds, []Kind{KindAlreadyExists, KindConflict, KindDependencyViolation}),
 		codes: []string{
 			"QueueDeletedRecently", "AWS.SimpleQueueService.QueueDeletedRecently",
 			// https://docs.aws.amazon.com/AmazonS3/latest/API/ErrorResponses.html
@@ -90,19 +90,19 @@ var refinements = []refinement{
 		// Secrets Manager deletes a secret in the background, and frees the name within minutes. It returns the same error for a secret in its
 		// recovery window, whose name stays taken for days. Only the SDK provider can distinguish the two cases.
 		// https://docs.aws.amazon.com/secretsmanager/latest/apireference/API_DeleteSecret.html
-		to: KindRecentlyDeleted, from: slices.Concat(vague, []Kind{KindAlreadyExists, KindConflict}),
+		to: KindRecentlyDeleted, from: slices.Concat(unspecificKinds, []Kind{KindAlreadyExists, KindConflict}),
 		phrases: []string{"a secret with this name is already scheduled for deletion"},
 		advice:  "its name is free in a few minutes if it was deleted for good; else restore it, or delete it without recovery, then repeat the command",
 	},
 	{
-		to: KindDependencyViolation, from: vague,
+		to: KindDependencyViolation, from: unspecificKinds,
 		phrases: []string{
 			"The bucket you tried to delete is not empty",  // S3, through Cloud Control
 			"EventBus can't be deleted since it has rules", // EventBridge, also briefly after the last rule is deleted
 		},
 	},
 	{
-		to: KindProtected, from: slices.Concat(vague, []Kind{KindConflict, KindDependencyViolation, KindAccessDenied}),
+		to: KindProtected, from: slices.Concat(unspecificKinds, []Kind{KindConflict, KindDependencyViolation, KindAccessDenied}),
 		phrases: []string{
 			"is currently protected against deletion",                    // DynamoDB
 			"Cannot delete protected DB Instance, please disable",        // RDS
@@ -116,12 +116,12 @@ var refinements = []refinement{
 	},
 	{
 		// The handlers of some types report their service's throttling as a general failure.
-		to: KindThrottled, from: vague,
+		to: KindThrottled, from: unspecificKinds,
 		phrases: []string{"Rate exceeded (Service:", "Too Many Requests (Service:"},
 	},
 	{
 		// https://docs.aws.amazon.com/IAM/latest/UserGuide/troubleshoot.html#troubleshoot_general_eventual-consistency
-		to: KindPropagation, from: slices.Concat(vague, []Kind{KindAccessDenied, KindNotFound}),
+		to: KindPropagation, from: slices.Concat(unspecificKinds, []Kind{KindAccessDenied, KindNotFound}),
 		phrases: []string{
 			"is not authorized to perform: sts:AssumeRole",
 			"cannot be assumed by", // Lambda and others: "The role defined for the function cannot be assumed by Lambda."

@@ -63,7 +63,7 @@ func (r *Registry) For(typeName string, recorded Route, properties []string) (Pr
 	case leaves && (recorded == "" || SharesID(typeName)):
 		return r.CloudControl, RouteCloudControl, nil
 	case leaves && r.Identifier != nil && r.Direct[typeName] != nil:
-		return handedOver{Provider: r.Direct[typeName], cloudControl: r.CloudControl, identifier: r.Identifier}, RouteSDK, nil
+		return cloudControlFallback{Provider: r.Direct[typeName], cloudControl: r.CloudControl, identifier: r.Identifier}, RouteSDK, nil
 	case len(unhandled) > 0:
 		return nil, "", unsettable(typeName, unhandled)
 	case r.Direct[typeName] != nil:

@@ -34,7 +34,7 @@ func withTwoTeams(t *testing.T, test func(*world)) {
 				{"principals": ["AROAPROD:*"], "stacks": ["*"], "accounts": ["222222222222"]},
 				{"principals": ["AROADEV:*"], "stacks": ["db", "web"], "accounts": ["111111111111"], "commands": ["deploy", "destroy", "state-pull", "migrate"]}]}`)
 			w.plane.States().Account = own
-			w.by(prodTeam, run.Submission{Command: runlog.CommandDeploy}, "db", valueTemplate(`"`+prodValue+`"`, true), runlog.ResultSucceeded)
+			w.submitAs(prodTeam, run.Submission{Command: runlog.CommandDeploy}, "db", valueTemplate(`"`+prodValue+`"`, true), runlog.ResultSucceeded)
 			w.plane.States().Account = sandbox.DefaultAccount
 			test(w)
 		})
@@ -49,8 +49,8 @@ func valueTemplate(value string, exported bool) string {
 	return `{"Resources": {"P": {"Type": "AWS::SSM::Parameter", "Properties": {"Type": "String", "Value": ` + value + `}}}` + outputs + `}`
 }
 
-// by submits a run for one stack on behalf of a team. It returns all of the run's data that the team is allowed to read.
-func (w *world) by(who team, sub run.Submission, stack, template string, want runlog.Result) string {
+// submitAs submits a run for one stack on behalf of a team. It returns all of the run's data that the team is allowed to read.
+func (w *world) submitAs(who team, sub run.Submission, stack, template string, want runlog.Result) string {
 	w.Helper()
 	asm := w.synthesized(map[string]string{"template.json": template, "manifest.json": fmt.Sprintf(`{"version": "48.0.0", "artifacts": {%q: {
 		"type": "aws:cloudformation:stack", "environment": "aws://%s/us-east-1", "properties": {"templateFile": "template.json"}}}}`, stack, who.account)})
@@ -90,14 +90,14 @@ func TestACallerOfOneAccountNeitherSeesNorChangesAnother(t *testing.T) {
 	withTwoTeams(t, func(w *world) {
 		planned := run.Submission{Command: runlog.CommandPlan, Of: runlog.CommandDeploy}
 		own := valueTemplate(`"dev"`, true)
-		before := w.records()
-		w.by(devTeam, planned, "db", own, runlog.ResultSucceeded)
-		w.by(devTeam, run.Submission{Command: runlog.CommandDestroy}, "db", own, runlog.ResultSucceeded)
-		w.by(devTeam, taskOf(tasks.StatePull, `{"stack": "db"}`), "db", own, runlog.ResultFailed)
+		before := w.stateKeys()
+		w.submitAs(devTeam, planned, "db", own, runlog.ResultSucceeded)
+		w.submitAs(devTeam, run.Submission{Command: runlog.CommandDestroy}, "db", own, runlog.ResultSucceeded)
+		w.submitAs(devTeam, taskOf(tasks.StatePull, `{"stack": "db"}`), "db", own, runlog.ResultFailed)
 		for _, reference := range []string{`{"Fn::ImportValue": "DbHost"}`, `{"Fn::GetStackOutput": {"StackName": "db", "OutputName": "Host"}}`} {
-			w.by(devTeam, planned, "web", valueTemplate(reference, false), runlog.ResultFailed)
+			w.submitAs(devTeam, planned, "web", valueTemplate(reference, false), runlog.ResultFailed)
 		}
-		if after := w.records(); !slices.Equal(after, before) {
+		if after := w.stateKeys(); !slices.Equal(after, before) {
 			w.Errorf("the state was at %v, and is at %v", before, after)
 		}
 		w.wantValue(prodTeam, "db", prodValue)
@@ -108,9 +108,9 @@ func TestEachAccountImportsItsOwnExport(t *testing.T) {
 	withTwoTeams(t, func(w *world) {
 		deployed := run.Submission{Command: runlog.CommandDeploy}
 		importer := valueTemplate(`{"Fn::ImportValue": "DbHost"}`, false)
-		w.by(devTeam, deployed, "db", valueTemplate(`"dev"`, true), runlog.ResultSucceeded)
+		w.submitAs(devTeam, deployed, "db", valueTemplate(`"dev"`, true), runlog.ResultSucceeded)
 		for who, want := range map[team]string{devTeam: "dev", prodTeam: prodValue} {
-			w.by(who, deployed, "web", importer, runlog.ResultSucceeded)
+			w.submitAs(who, deployed, "web", importer, runlog.ResultSucceeded)
 			w.wantValue(who, "web", want)
 		}
 	})
@@ -124,7 +124,7 @@ func TestAMigrationNeedsARuleForTheCloudFormationStack(t *testing.T) {
 		} {
 			// Even a migration that the admission policy allows fails, because the sandbox has no CloudFormation. Only the error message shows whether
 			// the policy rejected it.
-			seen := w.by(devTeam, taskOf(tasks.Migrate, input), "web", valueTemplate(`"dev"`, false), runlog.ResultFailed)
+			seen := w.submitAs(devTeam, taskOf(tasks.Migrate, input), "web", valueTemplate(`"dev"`, false), runlog.ResultFailed)
 			if strings.Contains(seen, "is also for the CloudFormation stack payments") != refused {
 				w.Errorf("the migration with %s ended with %s", input, seen)
 			}

@@ -19,10 +19,10 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/upload/uploadtest"
 )
 
-// nobody is a Starter whose executions never run.
-type nobody struct{}
+// idleStarter is a Starter whose executions never run.
+type idleStarter struct{}
 
-func (nobody) StartExecution(context.Context, string, []byte) error { return nil }
+func (idleStarter) StartExecution(context.Context, string, []byte) error { return nil }
 
 func TestSubmitTimesOutIfTheRunNeverStarts(t *testing.T) {
 	w := newWorld(t)
@@ -30,7 +30,7 @@ func TestSubmitTimesOutIfTheRunNeverStarts(t *testing.T) {
 	clk := clock.NewFake(time.Date(2026, 11, 29, 21, 0, 0, 0, time.UTC))
 	clk.AutoAdvance = true
 	p.Clock = clk
-	p.Start = nobody{}
+	p.Start = idleStarter{}
 	p.Console = func(name string) string { return "https://console/" + name }
 	asm := w.synthesized(webApp())
 	id, err := p.Submit(w.ctx, asm, asm.Stacks, run.Submission{Command: runlog.CommandDeploy})

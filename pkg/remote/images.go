@@ -20,14 +20,14 @@ import (
 )
 
 const (
-	// noteVersion is the format version of the stored `note` struct.
-	noteVersion = 1
+	// uploadedImageVersion is the format version of the stored uploadedImage.
+	uploadedImageVersion = 1
 	// parallelUploads is the number of layers that are uploaded concurrently.
 	parallelUploads = 8
 )
 
-// note maps an image asset to its uploaded image. It is stored under the caller's prefix in the uploads bucket.
-type note struct {
+// uploadedImage maps an image asset to its uploaded image. It is stored under the caller's prefix in the uploads bucket.
+type uploadedImage struct {
 	Version int `json:"version"`
 	// Manifest is the digest of the image's manifest.
 	Manifest string `json:"manifest"`
@@ -89,7 +89,7 @@ type imageUpload struct {
 
 // image builds and uploads an asset's image if necessary, and returns its digest.
 func (b *imageUpload) image(ctx context.Context, a assembly.Asset) (string, error) {
-	if digest, err := b.noted(ctx, a.ID); err != nil || digest != "" {
+	if digest, err := b.uploadedDigest(ctx, a.ID); err != nil || digest != "" {
 		return digest, err
 	}
 	if b.plane.Images == nil {
@@ -107,7 +107,7 @@ func (b *imageUpload) image(ctx context.Context, a assembly.Asset) (string, erro
 	if err := group.Wait(); err != nil {
 		return "", fmt.Errorf("uploading image %s: %w", a.ID, err)
 	}
-	n := note{Version: noteVersion, Manifest: image.Digest(i.Manifest)}
+	n := uploadedImage{Version: uploadedImageVersion, Manifest: image.Digest(i.Manifest)}
 	for _, document := range [][]byte{i.Config, i.Manifest} {
 		if _, err := b.plane.Uploads.File(ctx, b.key(image.Digest(document)), bytes.NewReader(document), int64(len(document)), image.Digest(document), nil); err != nil {
 			return "", err
@@ -122,12 +122,12 @@ func (b *imageUpload) image(ctx context.Context, a assembly.Asset) (string, erro
 
 func (b *imageUpload) key(digest string) string { return admission.LayerKey(b.plane.Who, digest) }
 
-// noted returns the digest of an image that an earlier deploy uploaded, or "" if any part of it is missing.
-func (b *imageUpload) noted(ctx context.Context, id string) (string, error) {
+// uploadedDigest returns the digest of an image that an earlier deploy uploaded, or "" if any part of it is missing.
+func (b *imageUpload) uploadedDigest(ctx context.Context, id string) (string, error) {
 	p := b.plane
 	body, err := p.read(ctx, admission.ImageKey(p.Who, id))
-	var n note
-	if err != nil || json.Unmarshal(body, &n) != nil || n.Version != noteVersion || n.Manifest == "" {
+	var n uploadedImage
+	if err != nil || json.Unmarshal(body, &n) != nil || n.Version != uploadedImageVersion || n.Manifest == "" {
 		return "", err
 	}
 	var failed error

@@ -32,28 +32,28 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/upload/uploadtest"
 )
 
-// aRegistry is an in-process image registry that counts the pushes that it receives.
-type aRegistry struct {
+// fakeRegistry is an in-process image registry that counts the pushes that it receives.
+type fakeRegistry struct {
 	image.Remote
 	host string
 
 	mu sync.Mutex
 	// layers and tags count how many times each digest and each tag was written.
 	layers, tags map[string]int
-	// most is how many more layers the registry accepts before it starts to drop every connection. A negative value means no limit.
-	most int
+	// layersLeft is how many more layers the registry accepts before it starts to drop every connection. A negative value means no limit.
+	layersLeft int
 }
 
-func newRegistry(t *testing.T) *aRegistry {
+func newRegistry(t *testing.T) *fakeRegistry {
 	t.Helper()
-	r := &aRegistry{layers: map[string]int{}, tags: map[string]int{}, most: -1}
+	r := &fakeRegistry{layers: map[string]int{}, tags: map[string]int{}, layersLeft: -1}
 	real := registry.New(registry.Logger(log.New(io.Discard, "", 0)))
 	server := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, q *http.Request) {
 		digest := q.URL.Query().Get("digest")
 		r.mu.Lock()
-		broken := q.Method == http.MethodPatch && r.most == 0
-		if q.Method == http.MethodPatch && r.most > 0 {
-			r.most--
+		broken := q.Method == http.MethodPatch && r.layersLeft == 0
+		if q.Method == http.MethodPatch && r.layersLeft > 0 {
+			r.layersLeft--
 		}
 		r.mu.Unlock()
 		if broken {
@@ -84,7 +84,7 @@ func newRegistry(t *testing.T) *aRegistry {
 }
 
 // has checks that the registry has received an image, and that each part was pushed exactly once.
-func (r *aRegistry) has(t *testing.T, repository, tag string, want v1.Image) {
+func (r *fakeRegistry) has(t *testing.T, repository, tag string, want v1.Image) {
 	t.Helper()
 	ref, err := name.NewTag(r.host + "/" + repository + ":" + tag)
 	if err != nil {
@@ -151,7 +151,7 @@ func archived(t *testing.T, seed int64) (v1.Image, string) {
 	return i, b.String()
 }
 
-func newImageWorld(t *testing.T) (*world, *aRegistry) {
+func newImageWorld(t *testing.T) (*world, *fakeRegistry) {
 	t.Helper()
 	w := newWorld(t)
 	r := newRegistry(t)
@@ -185,7 +185,7 @@ func TestAnImageThatIsInterruptedAtEveryLayerArrivesOnce(t *testing.T) {
 	w.bucket.Fail = nil
 	// Interrupt the push to the registry.
 	for n := range 4 { // three layers, and the configuration
-		r.most = min(n, 1)
+		r.layersLeft = min(n, 1)
 		id, err := deploy()
 		if err != nil {
 			t.Fatal(err)
@@ -193,11 +193,11 @@ func TestAnImageThatIsInterruptedAtEveryLayerArrivesOnce(t *testing.T) {
 		if h := w.header(id); h.Failure == nil || h.Failure.LogicalID != "Web/Server" {
 			t.Errorf("the run ended as %s: %+v", h.Result, h.Failure)
 		}
-		if len(r.tags) > 0 || len(w.records()) > 0 {
+		if len(r.tags) > 0 || len(w.stateKeys()) > 0 {
 			t.Fatalf("the image is tagged, or the stack begun, before all layers are there: %v", r.tags)
 		}
 	}
-	r.most = -1
+	r.layersLeft = -1
 	before := len(w.bucket.Calls())
 	id, err := deploy()
 	if err != nil {
@@ -237,7 +237,7 @@ func (w *world) sentNothing(since int) {
 
 func (w *world) account() string { a, _, _ := w.plane.Identity(w.ctx); return a }
 
-func TestAPipelinesUploadHoldsImages(t *testing.T) {
+func TestAPipelinesUploadContainsImages(t *testing.T) {
 	want, archive := archived(t, 2)
 	bare := imageApp("")
 	delete(bare, "asset.server.tar")
@@ -291,7 +291,7 @@ func TestAPipelinesUploadHoldsImages(t *testing.T) {
 				r.has(t, "images-"+w.account(), "server", want)
 				return
 			}
-			if text := fmt.Sprint(h.Failure, h.Diagnostics); h.Result != runlog.ResultFailed || !strings.Contains(text, c.want) || len(r.tags) > 0 || len(w.records()) > 0 {
+			if text := fmt.Sprint(h.Failure, h.Diagnostics); h.Result != runlog.ResultFailed || !strings.Contains(text, c.want) || len(r.tags) > 0 || len(w.stateKeys()) > 0 {
 				t.Errorf("got %s %s; want a failure that says %q and leaves no image or state", h.Result, text, c.want)
 			}
 		})
@@ -313,8 +313,8 @@ func TestImagesArePublishedOnTheirOwnAndLeftOut(t *testing.T) {
 		if err != nil {
 			t.Fatal(err)
 		}
-		if h := w.header(id); h.Result != runlog.ResultSucceeded || len(w.records()) != c.records {
-			t.Fatalf("%+v: %+v, records %v", c.options, h.Failure, w.records())
+		if h := w.header(id); h.Result != runlog.ResultSucceeded || len(w.stateKeys()) != c.records {
+			t.Fatalf("%+v: %+v, records %v", c.options, h.Failure, w.stateKeys())
 		}
 		r.has(t, "images-"+w.account(), "server", want)
 		if c.options.SkipAssets {

@@ -21,11 +21,11 @@ import (
 func inboxExecution(w *world, name, file string, body []byte) run.UploadExecution {
 	w.Helper()
 	key := "inbox/" + name + "/" + file
-	return announced(w, run.UploadRef{Key: key, Version: w.bucket.Store(key, body)})
+	return storeInboxNotice(w, run.UploadRef{Key: key, Version: w.bucket.Store(key, body)})
 }
 
-// announced stores the notice that the inbox trigger writes for an upload, and returns the upload's execution.
-func announced(w *world, ref run.UploadRef) run.UploadExecution {
+// storeInboxNotice stores the notice that the inbox trigger writes for an upload, and returns the upload's execution.
+func storeInboxNotice(w *world, ref run.UploadRef) run.UploadExecution {
 	w.Helper()
 	x := run.UploadExecution{RunID: run.NewRunID(time.Now()), Command: runlog.CommandDeploy, Upload: ref}
 	if err := inboxnotice.Write(w.ctx, w.plane.Engine.Objects, inboxnotice.Notice{Execution: x}); err != nil {
@@ -151,11 +151,11 @@ func TestBadArchivesInAnInboxFailWithAReason(t *testing.T) {
 			w.failed(x.RunID, tt.want)
 		})
 	}
-	if left := w.records(); len(left) != 0 {
+	if left := w.stateKeys(); len(left) != 0 {
 		t.Errorf("records were written: %v", left)
 	}
 	// An object directly under inbox/ belongs to no inbox.
-	x := announced(w, run.UploadRef{Key: "inbox/app.zip"})
+	x := storeInboxNotice(w, run.UploadRef{Key: "inbox/app.zip"})
 	w.startUpload(x)
 	w.failed(x.RunID, "has no known owner")
 }

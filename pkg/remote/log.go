@@ -21,7 +21,7 @@ type callerLog struct {
 
 // Header implements runlog.Store. Like Events and ListRuns, it waits while DynamoDB is throttled.
 func (f callerLog) Header(ctx context.Context, runID string) (h runlog.Header, err error) {
-	err = f.plane.unthrottled(ctx, func() (err error) {
+	err = f.plane.retryThrottled(ctx, func() (err error) {
 		h, err = f.Store.Header(ctx, runID)
 		return err
 	})
@@ -30,7 +30,7 @@ func (f callerLog) Header(ctx context.Context, runID string) (h runlog.Header, e
 
 // Events implements runlog.Store.
 func (f callerLog) Events(ctx context.Context, runID, after string) (events []runlog.Event, err error) {
-	err = f.plane.unthrottled(ctx, func() (err error) {
+	err = f.plane.retryThrottled(ctx, func() (err error) {
 		events, err = f.Store.Events(ctx, runID, after)
 		return err
 	})
@@ -39,7 +39,7 @@ func (f callerLog) Events(ctx context.Context, runID, after string) (events []ru
 
 // ListRuns implements runlog.Store.
 func (f callerLog) ListRuns(ctx context.Context, filter runlog.Filter) (list []runlog.Header, err error) {
-	err = f.plane.unthrottled(ctx, func() (err error) {
+	err = f.plane.retryThrottled(ctx, func() (err error) {
 		list, err = f.Store.ListRuns(ctx, filter)
 		return err
 	})

@@ -61,7 +61,7 @@ func Connect(cfg aws.Config, d descriptor.Descriptor, who string) *Plane {
 	bucket := s3.NewClient(cfg, d.Region)
 	p := &Plane{
 		Account: d.Account, Region: region, Who: who, Protocol: d.Protocol, Clock: clk, Reports: bucket,
-		Uploads: &upload.Client{API: bucket, Bucket: d.UploadsBucket, Owner: d.Account, Notes: notes()},
+		Uploads: &upload.Client{API: bucket, Bucket: d.UploadsBucket, Owner: d.Account, Notes: incompleteUploadsDir()},
 		Runs:    &dynamo.Store{Client: dynamodb.NewFromConfig(cfg), Table: d.Table, Objects: unreachable{}, Clock: clk},
 		Start:   &machine{client: sfn.NewFromConfig(cfg), arn: d.StateMachine},
 		Console: func(execution string) string { return consoleLink(d, execution) },
@@ -76,8 +76,8 @@ func Connect(cfg aws.Config, d descriptor.Descriptor, who string) *Plane {
 	return p
 }
 
-// notes returns the directory that records incomplete uploads, or "" if the user has no cache directory.
-func notes() string {
+// incompleteUploadsDir returns the directory that records incomplete uploads, or "" if the user has no cache directory.
+func incompleteUploadsDir() string {
 	dir, err := os.UserCacheDir()
 	if err != nil {
 		return ""

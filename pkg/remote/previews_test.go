@@ -86,7 +86,7 @@ func TestAPrunedStackNeedsARuleForItsDestroy(t *testing.T) {
 	w.inGroup(ann, "deploy", shop, "api", "allows destroy")
 	w.policy(policyOf(deploys, `{"principals": ["*"], "stacks": ["cron"], "commands": ["destroy"]}`))
 	h := w.inGroup(ann, "deploy", shop, "api", "")
-	if got := w.records(); len(got) != 1 || len(h.Audit.Stacks) != 2 || !slices.Contains(h.Audit.Options, "prune") {
+	if got := w.stateKeys(); len(got) != 1 || len(h.Audit.Stacks) != 2 || !slices.Contains(h.Audit.Options, "prune") {
 		t.Errorf("the states are %q and the audit record is %+v, want one state and a record of the prune", got, h.Audit)
 	}
 }
@@ -116,7 +116,7 @@ func TestAnExpiredPreviewIsAnnouncedAndItsDestroyIsRetried(t *testing.T) {
 			return nil
 		})
 		started, failures := previews.Expire(w.ctx)
-		if got := fmt.Sprintf("%d announced, %d started, %d failed, %d left", announced, len(started), len(failures), len(w.records())); err != nil || got != want {
+		if got := fmt.Sprintf("%d announced, %d started, %d failed, %d left", announced, len(started), len(failures), len(w.stateKeys())); err != nil || got != want {
 			t.Fatalf("the sweep has %s (%v, %v), want %s", got, failures, err, want)
 		}
 		return started

@@ -26,7 +26,7 @@ var _ plane.Queries = queries{}
 
 // Review implements plane.Queries.
 func (q queries) Review(ctx context.Context, runID, caller string, d approval.Decision) (approval.Request, error) {
-	return ask[approval.Request](ctx, q.plane, tasks.Approve, func(s *admission.Submission) {
+	return submitQuery[approval.Request](ctx, q.plane, tasks.Approve, func(s *admission.Submission) {
 		s.Run = runID
 		s.Caller = caller
 		s.Decision = &d
@@ -35,21 +35,21 @@ func (q queries) Review(ctx context.Context, runID, caller string, d approval.De
 
 // Stacks implements plane.Queries.
 func (q queries) Stacks(ctx context.Context) ([]stacklist.Entry, error) {
-	return ask[[]stacklist.Entry](ctx, q.plane, tasks.StateList, func(*admission.Submission) {})
+	return submitQuery[[]stacklist.Entry](ctx, q.plane, tasks.StateList, func(*admission.Submission) {})
 }
 
 // View implements plane.Queries.
 func (q queries) View(ctx context.Context, query stackview.Query) (stackview.Response, error) {
-	return ask[stackview.Response](ctx, q.plane, tasks.StackView, func(s *admission.Submission) { s.View = &query })
+	return submitQuery[stackview.Response](ctx, q.plane, tasks.StackView, func(s *admission.Submission) { s.View = &query })
 }
 
 // Audit implements plane.Queries.
 func (q queries) Audit(ctx context.Context, f audit.Filter) ([]runlog.Header, error) {
-	return ask[[]runlog.Header](ctx, q.plane, tasks.Audit, func(s *admission.Submission) { s.Search = &f })
+	return submitQuery[[]runlog.Header](ctx, q.plane, tasks.Audit, func(s *admission.Submission) { s.Search = &f })
 }
 
-// ask submits a query, waits for its run, and decodes the response.
-func ask[R any](ctx context.Context, p *Plane, command runlog.Command, fill func(*admission.Submission)) (response R, err error) {
+// submitQuery submits a query, waits for its run, and decodes the response.
+func submitQuery[R any](ctx context.Context, p *Plane, command runlog.Command, fill func(*admission.Submission)) (response R, err error) {
 	s := admission.NewSubmission(run.NewRunID(p.Clock.Now()), command)
 	s.Protocol = min(p.Protocol, descriptor.Protocol)
 	fill(&s)

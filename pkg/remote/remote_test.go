@@ -153,12 +153,12 @@ func TestADestroyNeedsNoArchive(t *testing.T) {
 			t.Fatalf("the %s ended as %s: %v", command, h.Result, h.Diagnostics)
 		}
 	}
-	if left := w.records(); len(left) != 0 {
+	if left := w.stateKeys(); len(left) != 0 {
 		t.Errorf("records are left: %v", left)
 	}
 }
 
-func TestARollbackIsAskedForByName(t *testing.T) {
+func TestARollbackIsRequestedByStackName(t *testing.T) {
 	w := newWorld(t)
 	p := w.as(ann)
 	files := webApp()
@@ -213,7 +213,7 @@ func TestThePolicyRefusesWithAReason(t *testing.T) {
 			t.Errorf("the refusal tells of others: %v", h.Diagnostics)
 		}
 	}
-	if left := w.records(); len(left) != 0 {
+	if left := w.stateKeys(); len(left) != 0 {
 		t.Errorf("records were written: %v", left)
 	}
 	w.policy(`{"version": 1, "rule": []}`)
@@ -255,7 +255,7 @@ func TestAnUploadOfSomebodyElseIsNotARun(t *testing.T) {
 	other := run.NewRunID(time.Now())
 	start(other, runlog.CommandDeploy, admission.SubmissionKey(ann, theirs))
 	w.failed(other, "not a submission of this run")
-	if len(w.records()) == 0 {
+	if len(w.stateKeys()) == 0 {
 		t.Error("the stack is gone")
 	}
 }
@@ -497,7 +497,7 @@ func TestUnselectedStacksAreNotDeployed(t *testing.T) {
 	if h := w.header(id); h.Result != runlog.ResultSucceeded {
 		t.Fatalf("got %s, want SUCCEEDED: %v", h.Result, h.Diagnostics)
 	}
-	for _, key := range w.records() {
+	for _, key := range w.stateKeys() {
 		if strings.Contains(key, "web-app") {
 			t.Errorf("there is %s", key)
 		}

@@ -43,18 +43,18 @@ const (
 // staging is a test control plane with one rollout. The rollout advances only when the test checks its status.
 type staging struct {
 	*world
-	desk    hosted.Admitter
-	order   *spec.Order
-	carrier string
-	// deaths are errors to inject into the next runs. Each error ends one run's execution before its first step.
-	deaths []string
+	admitter      hosted.Admitter
+	order         *spec.Order
+	executionName string
+	// crashes are errors to inject into the next runs. Each error ends one run's execution before its first step.
+	crashes []string
 }
 
 func newStaging(t *testing.T, steps ...string) *staging {
 	s := &staging{world: newWorld(t), order: &spec.Order{ID: spec.NewID(time.Now()), CreatedAt: time.Now(), Organization: "1", ApprovalTimeout: 3600}}
 	s.policy(rules)
 	uploads := s.plane.Engine.Admission.(*admission.Desk)
-	s.desk = hosted.Admitter{Admission: uploads, Engine: &durable.Engine{Runs: s.plane.Engine, Site: hosted.Site{Admission: uploads}, Executions: s, Program: isolated.Here}}
+	s.admitter = hosted.Admitter{Admission: uploads, Engine: &durable.Engine{Runs: s.plane.Engine, Site: hosted.Site{Admission: uploads}, Executions: s, Program: isolated.Here}}
 	const services = `{"services":{"web":{}}}`
 	s.must(format.Unmarshal([]byte(`{
 		"flow":{"environments":{"staging":`+services+`,"production":`+services+`},"steps":[`+strings.Join(steps, ",")+`]},
@@ -76,19 +76,22 @@ func (s *staging) refused(err error, why string) {
 	}
 }
 
-func (s *staging) Start(_ context.Context, name string, _ []byte) error { s.carrier = name; return nil }
-func (*staging) Ending(context.Context, string) (string, error)         { return "", nil }
-func (*staging) Wake(context.Context, string) error                     { return nil }
+func (s *staging) Start(_ context.Context, name string, _ []byte) error {
+	s.executionName = name
+	return nil
+}
+func (*staging) Ending(context.Context, string) (string, error) { return "", nil }
+func (*staging) Wake(context.Context, string) error             { return nil }
 
 // StartExecution passes the message to the admission handler twice, to simulate a retried invocation.
 func (s *staging) StartExecution(ctx context.Context, _ string, input []byte) error {
 	payload := append([]byte(`{"action":"admit",`), input[1:]...)
-	_, first := durable.Handle(ctx, payload, s.desk.Do)
-	_, second := durable.Handle(ctx, payload, s.desk.Do)
+	_, first := durable.Handle(ctx, payload, s.admitter.Do)
+	_, second := durable.Handle(ctx, payload, s.admitter.Do)
 	return errors.Join(first, second)
 }
 
-func (s *staging) of(who string) plane.Rollouts {
+func (s *staging) rolloutsAs(who string) plane.Rollouts {
 	p := s.as(who)
 	p.StartRollout = s
 	return p.Capabilities().Rollouts
@@ -106,21 +109,21 @@ func (s *staging) begin(who string) error {
 	if s.order.Stacks == nil {
 		s.order.Stacks = spec.StacksOf(asm)
 	}
-	return s.of(who).Begin(s.ctx, s.order, spec.Secrets{Parameters: map[string]map[string]map[string]string{"production": {"web": {"Secret": password}}}}, asm)
+	return s.rolloutsAs(who).Begin(s.ctx, s.order, spec.Secrets{Parameters: map[string]map[string]map[string]string{"production": {"web": {"Secret": password}}}}, asm)
 }
 
 func (s *staging) approve(who string) error {
-	return s.of(who).Decide(s.ctx, s.order.ID, spec.Decision{Reply: "reply-1", Result: spec.Approve, Name: "somebody", ID: "forged"})
+	return s.rolloutsAs(who).Decide(s.ctx, s.order.ID, spec.Decision{Reply: "reply-1", Result: spec.Approve, Name: "somebody", ID: "forged"})
 }
 
 func (s *staging) execute(execution, runID string) {
 	s.Helper()
-	if len(s.deaths) == 0 {
+	if len(s.crashes) == 0 {
 		s.must(s.world.StartExecution(s.ctx, execution, []byte(`{"runId":"`+runID+`"}`)))
 		return
 	}
-	died := run.SettleOrder{RunID: runID, Dead: execution, Error: &run.Refusal{Error: s.deaths[0], Cause: "it has died"}}
-	s.deaths = s.deaths[1:]
+	died := run.SettleOrder{RunID: runID, Dead: execution, Error: &run.Refusal{Error: s.crashes[0], Cause: "it has died"}}
+	s.crashes = s.crashes[1:]
 	_, err := s.plane.Engine.HandleJanitor(s.ctx, toJSON(s, run.SettleInput{Action: run.ActionSettle, RunID: runID, Asked: &died}))
 	s.must(err)
 }
@@ -135,7 +138,7 @@ func (s *staging) advanceTo(want string, stacks int) []eventlog.Event {
 			launch
 			Runs []launch
 		}
-		out, err := durable.Handle(s.ctx, toJSON(s, durable.Input{Action: "advance", Rollout: s.order.ID, Execution: s.carrier}), s.desk.Do)
+		out, err := durable.Handle(s.ctx, toJSON(s, durable.Input{Action: "advance", Rollout: s.order.ID, Execution: s.executionName}), s.admitter.Do)
 		s.must(errors.Join(err, format.Unmarshal(out, &next)))
 		if kind = next.Kind; kind == "RUN" {
 			next.Runs = []launch{next.launch}
@@ -148,8 +151,8 @@ func (s *staging) advanceTo(want string, stacks int) []eventlog.Event {
 	s.must(err)
 	var now eventlog.Summary
 	now.Add(events...)
-	if !strings.Contains(string(toJSON(s, now)), want) || len(s.records()) != stacks {
-		s.Fatalf("it stands at %s with %v, want %s", toJSON(s, now), s.records(), want)
+	if !strings.Contains(string(toJSON(s, now)), want) || len(s.stateKeys()) != stacks {
+		s.Fatalf("it stands at %s with %v, want %s", toJSON(s, now), s.stateKeys(), want)
 	}
 	return events
 }
@@ -162,7 +165,7 @@ func TestThePolicyNamesTheApproversOfARollout(t *testing.T) {
 	s.advanceTo("WAITING", 1)
 	s.refused(s.approve(ann), "allows approve")
 	s.refused(s.approve(mallory), "is for stack web-app")
-	s.refused(s.of(mallory).Cancel(s.ctx, s.order.ID, "m"), "is for stack web-app")
+	s.refused(s.rolloutsAs(mallory).Cancel(s.ctx, s.order.ID, "m"), "is for stack web-app")
 	s.must(s.approve(boss))
 	reported := string(toJSON(t, s.advanceTo("SUCCEEDED", 2)))
 	infos, err := s.plane.Engine.Objects.List(s.ctx, "")
@@ -194,7 +197,7 @@ func TestCallersMayCancelTheirOwnRollouts(t *testing.T) {
 	s := newStaging(t, approval)
 	s.must(s.begin(mallory))
 	s.advanceTo("WAITING", 0)
-	s.must(s.of(mallory).Cancel(s.ctx, s.order.ID, "m"))
+	s.must(s.rolloutsAs(mallory).Cancel(s.ctx, s.order.ID, "m"))
 	s.advanceTo("m as "+mallory+" has cancelled", 0)
 }
 
@@ -222,11 +225,11 @@ func TestARunIsRepeatedOnlyAfterACrashAndNotForever(t *testing.T) {
 	} {
 		t.Run(name, func(t *testing.T) {
 			s := newStaging(t, toStaging)
-			s.deaths = test.deaths
+			s.crashes = test.deaths
 			s.must(s.begin(ann))
 			s.advanceTo(test.want, test.stacks)
-			if len(s.deaths) > 0 {
-				t.Errorf("the rollout has ended before the errors %v", s.deaths)
+			if len(s.crashes) > 0 {
+				t.Errorf("the rollout has ended before the errors %v", s.crashes)
 			}
 		})
 	}
@@ -238,11 +241,11 @@ func TestTheSweepLeavesTheRolloutsOfOtherModesAlone(t *testing.T) {
 	// Neither rollout has a running execution. Engine.Sweep must start an execution only for the second rollout. It must ignore the first,
 	// whose events are in another run log, as they are with --direct.
 	for _, id := range []string{"261227095953269693", s.order.ID} {
-		s.carrier = ""
+		s.executionName = ""
 		_, err := s.plane.Engine.Objects.Put(s.ctx, durable.Prefix+"open/"+id, []byte(`{"version":1}`), objectstore.Condition{})
-		s.must(errors.Join(err, s.desk.Engine.Sweep(s.ctx)))
-		if started := s.carrier != ""; started != (id == s.order.ID) {
-			t.Errorf("for rollout %s the sweep has started %q", id, s.carrier)
+		s.must(errors.Join(err, s.admitter.Engine.Sweep(s.ctx)))
+		if started := s.executionName != ""; started != (id == s.order.ID) {
+			t.Errorf("for rollout %s the sweep has started %q", id, s.executionName)
 		}
 	}
 }
@@ -280,7 +283,7 @@ func TestARolloutsDeployWaitsForTheApprovalThatARuleDemands(t *testing.T) {
 	s.must(s.begin(ann))
 	var next struct{ Kind, Execution, RunID string }
 	for next.Kind != "RUN" {
-		out, err := durable.Handle(s.ctx, toJSON(s, durable.Input{Action: "advance", Rollout: s.order.ID, Execution: s.carrier}), s.desk.Do)
+		out, err := durable.Handle(s.ctx, toJSON(s, durable.Input{Action: "advance", Rollout: s.order.ID, Execution: s.executionName}), s.admitter.Do)
 		s.must(errors.Join(err, format.Unmarshal(out, &next)))
 	}
 	step, err := s.plane.Engine.Open(s.ctx, run.PlannerInput{RunID: next.RunID, Execution: next.Execution})

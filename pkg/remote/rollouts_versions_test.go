@@ -19,9 +19,9 @@ func withRule(rule string) string {
 	return strings.Replace(rules, `"rules":[`, `"rules":[{"principals":["`+bob+`"],`+rule+`},`, 1)
 }
 
-// another switches the test to a new rollout, whose request is a copy of the previous request with a new ID. The new rollout therefore has
+// nextRollout switches the test to a new rollout, whose request is a copy of the previous request with a new ID. The new rollout therefore has
 // the same flow, unless the previous rollout was a retry or a revert.
-func (s *staging) another(change func(*spec.Order)) {
+func (s *staging) nextRollout(change func(*spec.Order)) {
 	next := *s.order
 	next.ID = spec.NewID(time.Now())
 	next.CreatedAt = time.Now()
@@ -31,13 +31,13 @@ func (s *staging) another(change func(*spec.Order)) {
 	change(s.order)
 }
 
-// again starts a retry or a revert. Neither has its own assembly or parameters.
-func (s *staging) again(who string, retry *spec.Retry, revert *spec.Revert) error {
-	s.another(func(o *spec.Order) {
+// retryOrRevert starts a retry or a revert. Neither has its own assembly or parameters.
+func (s *staging) retryOrRevert(who string, retry *spec.Retry, revert *spec.Revert) error {
+	s.nextRollout(func(o *spec.Order) {
 		o.Retry = retry
 		o.Revert = revert
 	})
-	return s.of(who).Begin(s.ctx, s.order, spec.Secrets{}, nil)
+	return s.rolloutsAs(who).Begin(s.ctx, s.order, spec.Secrets{}, nil)
 }
 
 // rejected sets up a rollout by ann that deployed to staging and was then rejected. Only the production environment has a secret.
@@ -45,7 +45,7 @@ func rejected(t *testing.T) *staging {
 	s := newStaging(t, toStaging, approval, toProduction)
 	s.must(s.begin(ann))
 	s.advanceTo("WAITING", 1)
-	s.must(s.of(boss).Decide(s.ctx, s.order.ID, spec.Decision{Reply: "reply-1", Result: spec.Reject}))
+	s.must(s.rolloutsAs(boss).Decide(s.ctx, s.order.ID, spec.Decision{Reply: "reply-1", Result: spec.Reject}))
 	s.advanceTo("FAILED", 1)
 	return s
 }
@@ -97,7 +97,7 @@ func TestAnApprovalNeedsNoRuleForPlans(t *testing.T) {
 		if len(request.Plans) != 1 || request.Plans[0].Summary != want {
 			t.Fatalf("the plans are %+v, want %s", request.Plans, want)
 		}
-		s.must(s.of(ann).Decide(s.ctx, s.order.ID, spec.Decision{Reply: request.Reply, Result: spec.Approve}))
+		s.must(s.rolloutsAs(ann).Decide(s.ctx, s.order.ID, spec.Decision{Reply: request.Reply, Result: spec.Approve}))
 	}
 	s.advanceTo("SUCCEEDED", 0)
 }
@@ -130,7 +130,7 @@ func (s *staging) send(who string) {
 
 func TestAnOrderCannotClaimAnotherRolloutsVersionOrUpload(t *testing.T) {
 	s := rejected(t)
-	first, err := s.desk.Engine.Order(s.ctx, s.order.ID)
+	first, err := s.admitter.Engine.Order(s.ctx, s.order.ID)
 	s.must(err)
 	s.policy(withRule(`"stacks":["web-*"],"accounts":["333333333333"]`))
 	claim := func(o *spec.Order) {
@@ -142,22 +142,22 @@ func TestAnOrderCannotClaimAnotherRolloutsVersionOrUpload(t *testing.T) {
 	s.order.Flow, s.order.Environments = nil, nil
 
 	// Bob has not uploaded this assembly.
-	s.another(claim)
+	s.nextRollout(claim)
 	s.send(bob)
-	_, err = s.desk.Engine.Order(s.ctx, s.order.ID)
+	_, err = s.admitter.Engine.Order(s.ctx, s.order.ID)
 	s.refused(err, "there is no rollout")
 
 	// When Bob uploads his own assembly, the rollout uses his parameters. The control plane uses the start time to decide which rollout is
 	// newer, and ignores the Rank field that Bob has forged.
-	s.another(claim)
-	s.must(s.of(bob).Begin(s.ctx, s.order, spec.Secrets{}, s.synthesized(webApp())))
+	s.nextRollout(claim)
+	s.must(s.rolloutsAs(bob).Begin(s.ctx, s.order, spec.Secrets{}, s.synthesized(webApp())))
 	s.advanceTo("SUCCEEDED", 2)
-	if stored, err := s.desk.Engine.Order(s.ctx, s.order.ID); err != nil || stored.Version() != stored.ID || stored.Rank() == "9999" {
+	if stored, err := s.admitter.Engine.Order(s.ctx, s.order.ID); err != nil || stored.Version() != stored.ID || stored.Rank() == "9999" {
 		t.Errorf("the control plane has stored %s: %v", toJSON(t, stored), err)
 	}
 
 	// A retry inherits the flow and the environments of the failed rollout. Bob's rule does not allow those environments.
-	s.another(claim)
+	s.nextRollout(claim)
 	s.order.Retry = &spec.Retry{Of: first.ID, AllowStale: true}
 	s.send(bob)
 	s.advanceTo("allows deploy in account", 2)
@@ -167,11 +167,11 @@ func TestAnOrderCannotClaimAnotherRolloutsVersionOrUpload(t *testing.T) {
 func TestARetryNeedsItsOwnCallersPermission(t *testing.T) {
 	s := rejected(t)
 	retry := &spec.Retry{Of: s.order.ID}
-	s.must(s.again(mallory, retry, nil))
+	s.must(s.retryOrRevert(mallory, retry, nil))
 	s.advanceTo("is for stack web-app", 1)
 
 	s.policy(withRule(`"stacks":["web-*"],"accounts":["*"]`))
-	s.must(s.again(bob, retry, nil))
+	s.must(s.retryOrRevert(bob, retry, nil))
 	s.advanceTo("WAITING", 1)
 	s.refused(s.approve(bob), "allows approve")
 	s.must(s.approve(boss))
@@ -188,31 +188,31 @@ func TestARevertNeedsItsOwnCallersPermission(t *testing.T) {
 	s := newStaging(t, toProduction)
 	s.must(s.begin(ann))
 	s.advanceTo("SUCCEEDED", 1)
-	s.another(func(*spec.Order) {})
-	s.must(s.of(ann).Begin(s.ctx, s.order, spec.Secrets{Parameters: map[string]map[string]map[string]string{"production": {"web": {"Secret": "second"}}}}, s.synthesized(webApp())))
+	s.nextRollout(func(*spec.Order) {})
+	s.must(s.rolloutsAs(ann).Begin(s.ctx, s.order, spec.Secrets{Parameters: map[string]map[string]map[string]string{"production": {"web": {"Secret": "second"}}}}, s.synthesized(webApp())))
 	s.advanceTo("SUCCEEDED", 1)
 	s.wantSecretIn()
 
 	revert := &spec.Revert{Environments: []string{"production"}}
 	s.policy(withRule(`"stacks":["web-*"],"accounts":["111111111111"]`))
 	for who, why := range map[string]string{mallory: "is for stack web-app", boss: "allows deploy", bob: "in account 222222222222"} {
-		s.refused(s.again(who, nil, revert), why)
+		s.refused(s.retryOrRevert(who, nil, revert), why)
 	}
 
 	// The admission policy is checked again when the revert deploys, so a permission that is withdrawn in the meantime stops the revert.
 	allowed := withRule(`"stacks":["web-*"],"accounts":["*"]`)
 	s.policy(allowed)
-	s.must(s.again(bob, nil, &spec.Revert{Environments: revert.Environments, Review: true}))
+	s.must(s.retryOrRevert(bob, nil, &spec.Revert{Environments: revert.Environments, Review: true}))
 	s.advanceTo("WAITING", 1)
 	decision := spec.Decision{Reply: "revert", Result: spec.Approve}
-	s.refused(s.of(mallory).Decide(s.ctx, s.order.ID, decision), "is for stack web-app")
+	s.refused(s.rolloutsAs(mallory).Decide(s.ctx, s.order.ID, decision), "is for stack web-app")
 	s.policy(rules)
-	s.must(s.of(boss).Decide(s.ctx, s.order.ID, decision))
+	s.must(s.rolloutsAs(boss).Decide(s.ctx, s.order.ID, decision))
 	s.advanceTo("policy is for "+bob, 1)
 	s.wantSecretIn()
 
 	s.policy(allowed)
-	s.must(s.again(bob, nil, revert))
+	s.must(s.retryOrRevert(bob, nil, revert))
 	s.advanceTo("SUCCEEDED", 1)
 	s.wantSecretIn("222222222222")
 }

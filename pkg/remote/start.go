@@ -10,10 +10,10 @@ import (
 )
 
 const (
-	// beginWithin is the longest time that a control plane normally takes to admit an upload.
-	beginWithin = 3 * time.Minute
-	// throttledFor is how long the command line waits for a control plane that is throttled.
-	throttledFor = 3 * time.Hour
+	// admissionTimeout is the longest time that a control plane normally takes to admit an upload.
+	admissionTimeout = 3 * time.Minute
+	// maxThrottledWait is how long the command line waits for a control plane that is throttled.
+	maxThrottledWait = 3 * time.Hour
 	// maxPause is the longest pause between two requests to a throttled service.
 	maxPause = 30 * time.Second
 	// minPoll is the shortest interval between polls of a run's header. The interval grows over time, so the end of a short run is noticed
@@ -32,7 +32,7 @@ func (p *Plane) pause(ctx context.Context, polled time.Time, interval time.Durat
 func (p *Plane) start(ctx context.Context, machine Starter, name string, input []byte, late error, done func(context.Context) (bool, error)) error {
 	// Ignore cancellation here. Once the request is sent, the run may exist, and an interrupted caller needs the run's ID to cancel it.
 	steady := context.WithoutCancel(ctx)
-	if err := p.unthrottled(ctx, func() error { return machine.StartExecution(steady, name, input) }); err != nil {
+	if err := p.retryThrottled(ctx, func() error { return machine.StartExecution(steady, name, input) }); err != nil {
 		return err
 	}
 	began := p.Clock.Now()
@@ -43,13 +43,13 @@ func (p *Plane) start(ctx context.Context, machine Starter, name string, input [
 			return err
 		}
 		waited := p.Clock.Now().Sub(began)
-		if waited < beginWithin {
+		if waited < admissionTimeout {
 			if err := p.pause(steady, polled, waited/20); err != nil {
 				return err
 			}
 			continue
 		}
-		if runs, err := running(steady, machine, name, input); waited > throttledFor || !runs && !awscall.Temporary(err) {
+		if runs, err := running(steady, machine, name, input); waited > maxThrottledWait || !runs && !awscall.Temporary(err) {
 			if ok, _ := done(steady); ok {
 				return nil // the execution admitted the upload and ended since the last check
 			}
@@ -65,12 +65,12 @@ func (p *Plane) start(ctx context.Context, machine Starter, name string, input [
 	}
 }
 
-// unthrottled retries a call while AWS throttles it or responds with server errors.
-func (p *Plane) unthrottled(ctx context.Context, call func() error) error {
+// retryThrottled retries a call while AWS throttles it or responds with server errors.
+func (p *Plane) retryThrottled(ctx context.Context, call func() error) error {
 	began := p.Clock.Now()
 	for pause := time.Second; ; pause = min(2*pause, maxPause) {
 		err := call()
-		if !awscall.Temporary(err) || p.Clock.Now().Sub(began) > throttledFor {
+		if !awscall.Temporary(err) || p.Clock.Now().Sub(began) > maxThrottledWait {
 			return err
 		}
 		if pause == time.Second {

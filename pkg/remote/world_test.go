@@ -129,8 +129,8 @@ func (w *world) events(runID string) []runlog.Event {
 	return events
 }
 
-// records returns the keys of the stacks' state files.
-func (w *world) records() []string {
+// stateKeys returns the keys of the stacks' state files.
+func (w *world) stateKeys() []string {
 	w.Helper()
 	infos, err := w.plane.Engine.Objects.List(w.ctx, "cdkd/")
 	if err != nil {

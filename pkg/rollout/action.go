@@ -13,7 +13,7 @@ import (
 type future struct {
 	captured
 	name  string
-	await func(*running) (starlark.Value, error)
+	await func(*threadState) (starlark.Value, error)
 }
 
 var _ starlark.Value = (*future)(nil)
@@ -69,7 +69,7 @@ func hostAction(name string, kind Kind, tuple bool, arguments ...string) *action
 			}
 			input[strings.TrimSuffix(argument, "?")] = value
 		}
-		return &future{name: string(kind), await: func(r *running) (starlark.Value, error) {
+		return &future{name: string(kind), await: func(r *threadState) (starlark.Value, error) {
 			answer, err := r.do(kind, input)
 			if err != nil {
 				return nil, err
@@ -113,7 +113,7 @@ func gather(thread *starlark.Thread, b *starlark.Builtin, args starlark.Tuple, k
 	if !ok {
 		return nil, fmt.Errorf("gather takes what an action returns, not a %s", v.Type())
 	}
-	r, err := runningOf(thread)
+	r, err := threadStateOf(thread)
 	if err != nil {
 		return nil, err
 	}
@@ -146,7 +146,7 @@ func derivedAction(_ *starlark.Thread, b *starlark.Builtin, args starlark.Tuple,
 		return &future{
 			captured: captured{append(slices.Concat(kwargs...), transform, original, args)},
 			name:     transform.Name(),
-			await:    func(r *running) (starlark.Value, error) { return starlark.Call(r.thread, transform, args, kwargs) },
+			await:    func(r *threadState) (starlark.Value, error) { return starlark.Call(r.thread, transform, args, kwargs) },
 		}, nil
 	})
 	return &action{derived, captured{starlark.Tuple{original, transform}}}, nil

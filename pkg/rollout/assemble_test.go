@@ -72,7 +72,7 @@ func TestOneProgramDoesTheSame(t *testing.T) {
 		t.Fatal(err)
 	}
 	globals.Freeze()
-	thread.SetLocal(runningKey, &running{thread: thread, ctx: t.Context(), host: w})
+	thread.SetLocal(threadStateKey, &threadState{thread: thread, ctx: t.Context(), host: w})
 	kwargs, err := keywords(w.with(flow(stage("staging", rolls))))
 	if err != nil {
 		t.Fatal(err)

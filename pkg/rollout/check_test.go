@@ -45,7 +45,7 @@ func TestT17AStepIsAnObject(t *testing.T) {
 
 func TestT18AStepHasAType(t *testing.T) { document(t, `{"steps":[{}]}`, "steps[0] has no type", at(0)) }
 
-func TestT19ATypeIsAText(t *testing.T) {
+func TestT19ATypeIsAString(t *testing.T) {
 	document(t, `{"steps":[{"type":1}]}`, "the type of steps[0] is a int", at(0))
 }
 
@@ -57,7 +57,7 @@ func TestT21SecondsAreAWholeNumber(t *testing.T) {
 	document(t, `{"steps":[{"type":"com.gitlab.cd.steps.wait","seconds":"5"}]}`, "the seconds of steps[0] are a string", typed("wait", 0))
 }
 
-func TestT22TheReasonOfAnApprovalIsAText(t *testing.T) {
+func TestT22TheReasonOfAnApprovalIsAString(t *testing.T) {
 	document(t, `{"steps":[{"type":"com.gitlab.cd.steps.approval","reason":1}]}`, "the reason of steps[0] is a int", typed("approval", 0))
 }
 

@@ -63,8 +63,8 @@ func (c Channel) Freeze()               {}
 func (c Channel) Truth() starlark.Bool  { return true }
 func (c Channel) Hash() (uint32, error) { return starlark.String(c).Hash() }
 
-// running is the state of a thread that runs a rollout.
-type running struct {
+// threadState is the state of a thread that runs a rollout.
+type threadState struct {
 	ctx      context.Context //nolint:containedctx // storing a context is safe, because the struct lives for only one Starlark call
 	host     Host
 	thread   *starlark.Thread
@@ -75,16 +75,16 @@ type running struct {
 	polls int
 }
 
-const runningKey = "rollout"
+const threadStateKey = "rollout"
 
-func runningOf(thread *starlark.Thread) (*running, error) {
-	if r, ok := thread.Local(runningKey).(*running); ok {
+func threadStateOf(thread *starlark.Thread) (*threadState, error) {
+	if r, ok := thread.Local(threadStateKey).(*threadState); ok {
 		return r, nil
 	}
 	return nil, errors.New("nothing can be called while the program is loaded")
 }
 
-func (r *running) do(kind Kind, input map[string]any) (any, error) {
+func (r *threadState) do(kind Kind, input map[string]any) (any, error) {
 	c := Call{Seq: r.calls, Kind: kind, Input: input, At: position(r.thread.CallStack())}
 	c.Idempotent = kind == KindObject || kind == KindFunction && r.polls > 0
 	r.calls++
@@ -97,7 +97,7 @@ func sleep(thread *starlark.Thread, b *starlark.Builtin, args starlark.Tuple, kw
 	if err := starlark.UnpackPositionalArgs(b.Name(), args, kwargs, 1, &d); err != nil {
 		return nil, err
 	}
-	r, err := runningOf(thread)
+	r, err := threadStateOf(thread)
 	if err != nil {
 		return nil, err
 	}
@@ -111,7 +111,7 @@ func channel(thread *starlark.Thread, b *starlark.Builtin, args starlark.Tuple, 
 	if err := starlark.UnpackPositionalArgs(b.Name(), args, kwargs, 0); err != nil {
 		return nil, err
 	}
-	r, err := runningOf(thread)
+	r, err := threadStateOf(thread)
 	if err != nil {
 		return nil, err
 	}

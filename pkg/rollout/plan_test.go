@@ -137,26 +137,26 @@ return {"com.x.a": run, "com.x.b": run}, None`))
 	}
 }
 
-// unbuilt checks how a rollout fails when the driver's handler builder returns the given Starlark expression.
-func unbuilt(t *testing.T, expression, reason, message string) {
+// checkBuilderFailure checks how a rollout fails when the driver's handler builder returns the given Starlark expression.
+func checkBuilderFailure(t *testing.T, expression, reason, message string) {
 	t.Helper()
 	newWorld(t, building("return "+expression)).refused(flow(c, b), reason, message, object{"position": []any{1}, "step_type": "com.x.b", "environment": "stg"})
 }
 
 func TestT48ABuilderMayFail(t *testing.T) {
-	unbuilt(t, `{}, failure("com.x.reason.odd", "it is odd")`, "com.x.reason.odd", "it is odd")
+	checkBuilderFailure(t, `{}, failure("com.x.reason.odd", "it is odd")`, "com.x.reason.odd", "it is odd")
 }
 
 func TestT49HandlersAreAnObject(t *testing.T) {
-	unbuilt(t, `_none, None`, "handler_builder_invalid", "are a function")
+	checkBuilderFailure(t, `_none, None`, "handler_builder_invalid", "are a function")
 }
 
 func TestT50ABuilderMakesHandlersOfItsOwnTypes(t *testing.T) {
-	unbuilt(t, `{"com.x.c": _none, "com.x.b": _none}, None`, "handler_builder_invalid", "com.x.c")
+	checkBuilderFailure(t, `{"com.x.c": _none, "com.x.b": _none}, None`, "handler_builder_invalid", "com.x.c")
 }
 
 func TestT51ABuilderMakesAHandlerOfEachType(t *testing.T) {
-	unbuilt(t, `{"com.x.a": _none}, None`, "handler_builder_invalid", "no handler for com.x.b")
+	checkBuilderFailure(t, `{"com.x.a": _none}, None`, "handler_builder_invalid", "no handler for com.x.b")
 }
 
 func TestT52ABuilderWithoutStepsIsNotCalled(t *testing.T) {
@@ -172,8 +172,8 @@ func TestT53HandlersAreBuiltAfterAllIsValidated(t *testing.T) {
 }
 
 func TestT54WhatABuilderReturnsIsChecked(t *testing.T) {
-	unbuilt(t, `None`, "handler_builder_invalid", "a pair of handlers")
-	unbuilt(t, `{"com.x.a": _none, "com.x.b": _none}`, "handler_builder_invalid", "returned a dict")
-	unbuilt(t, `{"com.x.b": None}, None`, "handler_builder_invalid", "com.x.b is a NoneType")
-	unbuilt(t, `{}, "odd"`, "handler_builder_invalid", "failure is a string")
+	checkBuilderFailure(t, `None`, "handler_builder_invalid", "a pair of handlers")
+	checkBuilderFailure(t, `{"com.x.a": _none, "com.x.b": _none}`, "handler_builder_invalid", "returned a dict")
+	checkBuilderFailure(t, `{"com.x.b": None}, None`, "handler_builder_invalid", "com.x.b is a NoneType")
+	checkBuilderFailure(t, `{}, "odd"`, "handler_builder_invalid", "failure is a string")
 }

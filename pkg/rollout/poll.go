@@ -73,7 +73,7 @@ func poll(thread *starlark.Thread, b *starlark.Builtin, args starlark.Tuple, kwa
 
 // run returns the first result that passes the check, or the timeout value. It always makes at least one attempt, and starts no further
 // attempts after the timeout.
-func (p *poller) run(r *running) (starlark.Value, error) {
+func (p *poller) run(r *threadState) (starlark.Value, error) {
 	r.polls++
 	defer func() { r.polls-- }()
 	start, err := r.timedSleep(0)
@@ -106,7 +106,7 @@ func (p *poller) run(r *running) (starlark.Value, error) {
 }
 
 // timedSleep sleeps and returns the time at which the sleep ended. It returns the zero time if the host does not report one.
-func (r *running) timedSleep(d time.Duration) (time.Time, error) {
+func (r *threadState) timedSleep(d time.Duration) (time.Time, error) {
 	answer, err := r.do(KindSleep, map[string]any{"seconds": d.Seconds(), "clock": true})
 	text, reported := answer.(string)
 	if err != nil || !reported {

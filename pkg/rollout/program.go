@@ -93,7 +93,7 @@ func (p *Program) load(thread *starlark.Thread) (starlark.StringDict, error) {
 			return nil, fmt.Errorf("driver %s: %w", d.Name, ErrNoDeploy)
 		}
 		if _, err := starlark.Call(thread, deploy, nil, nil); err != nil {
-			return nil, fmt.Errorf("driver %s: %w", d.Name, described(err))
+			return nil, fmt.Errorf("driver %s: %w", d.Name, withPosition(err))
 		}
 		globals.Freeze()
 	}
@@ -110,7 +110,7 @@ func (p *Program) execute(thread *starlark.Thread, d Driver, predeclared starlar
 		p.compiled[d] = program
 	}
 	globals, err := p.compiled[d].Init(thread, predeclared)
-	return globals, described(err)
+	return globals, withPosition(err)
 }
 
 // compiledEmbedded caches the compiled engines and the built-in driver, keyed by Driver. A rollout reloads its program each time that it
@@ -146,8 +146,8 @@ func (e *ProgramError) Error() string {
 // Unwrap returns the cause.
 func (e *ProgramError) Unwrap() error { return e.Err }
 
-// described adds the source position to a Starlark error.
-func described(err error) error {
+// withPosition adds the source position to a Starlark error.
+func withPosition(err error) error {
 	var eval *starlark.EvalError
 	if !errors.As(err, &eval) {
 		return err

@@ -105,7 +105,7 @@ func TestT85AProgramThatDoesNotEndIsStopped(t *testing.T) {
 	}
 }
 
-func TestARolloutCanBeLeft(t *testing.T) {
+func TestARolloutStopsWhenItsContextIsCancelled(t *testing.T) {
 	w := newWorld(t, handler("for i in range(1000000000):\n\tpass"))
 	ctx, cancel := context.WithCancelCause(t.Context())
 	gone := errors.New("somebody has left")

@@ -23,7 +23,7 @@ func TestARetrySkipsEarlierStagesAndRepeatsTheirLastApproval(t *testing.T) {
 	}
 }
 
-func TestPoliciesJudgeAStepOutsideAStage(t *testing.T) {
+func TestPoliciesApplyToAStepOutsideAStage(t *testing.T) {
 	w := newWorld(t, rolling)
 	w.arguments = object{"feature_flags": object{"governance": true}}
 	w.verdicts = []any{object{"verdict": "allow"}, object{"verdict": "deny"}}
@@ -31,7 +31,7 @@ func TestPoliciesJudgeAStepOutsideAStage(t *testing.T) {
 	w.failed("policy_denied", "environment_advanced", object{"position": []int{1}, "step_type": "com.x.roll", "environment": "stg"})
 }
 
-func TestServicesThatGoTogetherAllStartAndAllEnd(t *testing.T) {
+func TestParallelServicesAllStartAndAllEnd(t *testing.T) {
 	w := newWorld(t, handler(`report([("stg", "web"), ("prod", "web")], lambda: [failure("com.x.no", "it failed"), None], together = True)`))
 	w.ends(flow(rolls), "step_started", "service_started", "service_started", "service_failed", "service_succeeded", "step_failed")
 	if got := w.events[4].data["environment"]; got != "prod" {

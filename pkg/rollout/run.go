@@ -34,9 +34,9 @@ func (p *Program) Run(ctx context.Context, host Host, arguments map[string]any, 
 		if err != nil {
 			return err
 		}
-		thread.SetLocal(runningKey, &running{ctx: ctx, host: host, thread: thread})
+		thread.SetLocal(threadStateKey, &threadState{ctx: ctx, host: host, thread: thread})
 		_, err = starlark.Call(thread, engine["main"], starlark.Tuple{starlark.None}, kwargs)
-		return described(err)
+		return withPosition(err)
 	})
 }
 

@@ -113,11 +113,11 @@ func TestT64WithoutTokenOrIdNothingIsReported(t *testing.T) {
 	}
 }
 
-func refusing(status int) []any { return []any{status, object{}, "no", nil} }
+func errorResponse(status int) []any { return []any{status, object{}, "no", nil} }
 
 func TestT65AReportThatIsLostEndsTheRollout(t *testing.T) {
 	w := newWorld(t)
-	w.responses["step_started"] = refusing(500)
+	w.responses["step_started"] = errorResponse(500)
 	if err := w.run(waits); err == nil || !strings.Contains(err.Error(), "step_started was not reported: status 500: no") {
 		t.Errorf("it ends with %v", err)
 	}
@@ -125,7 +125,7 @@ func TestT65AReportThatIsLostEndsTheRollout(t *testing.T) {
 
 func TestT66AReportOfAFailureMayBeLost(t *testing.T) {
 	w := newWorld(t, handler(odd))
-	w.responses["step_failed"] = refusing(500)
+	w.responses["step_failed"] = errorResponse(500)
 	w.ends(flow(stage("staging", rolls)), "stage_started", "step_started", "step_failed", "stage_failed")
 	if !w.printed("step_failed was not reported: status 500: no") {
 		t.Errorf("it says %v", w.log)

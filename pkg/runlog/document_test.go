@@ -10,7 +10,7 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/runlog"
 )
 
-func TestEntriesSayTheirVersion(t *testing.T) {
+func TestEntriesIncludeTheirVersion(t *testing.T) {
 	for _, entry := range []any{runlog.Header{RunID: "r"}, runlog.Op{OpID: "A"}, runlog.Event{Version: runlog.EventVersion, ID: "1"}} {
 		if body, err := runlog.Encode(entry); err != nil || !strings.HasPrefix(string(body), `{"v":1,`) {
 			t.Errorf("%T becomes %s, %v", entry, body, err)

@@ -46,7 +46,7 @@ func (s *Sandbox) cloudControl(ctx context.Context, caller Caller, operation str
 		m.op = opUpdate
 		m.patch = in.PatchDocument
 		if in.PatchDocument == "" || len(in.PatchDocument) > maxModel {
-			return nil, refuse(codeValidation, "a patch document of at most %d bytes is required", maxModel)
+			return nil, apiError(codeValidation, "a patch document of at most %d bytes is required", maxModel)
 		}
 		return s.progress(ctx, m)
 	case "DeleteResource":
@@ -58,7 +58,7 @@ func (s *Sandbox) cloudControl(ctx context.Context, caller Caller, operation str
 			return nil, err
 		}
 		if message := handlers[in.TypeName].readError; message != "" {
-			return nil, refuse(codeGeneralService, "%s", message)
+			return nil, apiError(codeGeneralService, "%s", message)
 		}
 		r, model, err := s.read(ctx, routeCloudControl, caller, in.TypeName, in.Identifier, nil)
 		if err != nil {
@@ -76,12 +76,12 @@ func (s *Sandbox) cloudControl(ctx context.Context, caller Caller, operation str
 		e, err := s.cancel(ctx, caller, in.RequestToken)
 		return map[string]any{"ProgressEvent": e}, err
 	}
-	return nil, refuse(codeUnknownOperation, "Cloud Control has no operation %s", operation)
+	return nil, apiError(codeUnknownOperation, "Cloud Control has no operation %s", operation)
 }
 
 func (s *Sandbox) progress(ctx context.Context, m mutation) (any, error) {
 	if m.op != opCreate && (m.identifier == "" || len(m.identifier) > 1024) {
-		return nil, refuse(codeValidation, "an identifier of at most 1024 characters is required")
+		return nil, apiError(codeValidation, "an identifier of at most 1024 characters is required")
 	}
 	e, err := s.submit(ctx, m)
 	return map[string]any{"ProgressEvent": e}, err
@@ -89,11 +89,11 @@ func (s *Sandbox) progress(ctx context.Context, m mutation) (any, error) {
 
 func parseModel(what, text string) (map[string]any, error) {
 	if text == "" || len(text) > maxModel {
-		return nil, refuse(codeValidation, "a %s of at most %d bytes is required", what, maxModel)
+		return nil, apiError(codeValidation, "a %s of at most %d bytes is required", what, maxModel)
 	}
 	m, err := decodeObject(text)
 	if err != nil {
-		return nil, refuse(codeInvalidRequest, "the %s is not a JSON object", what)
+		return nil, apiError(codeInvalidRequest, "the %s is not a JSON object", what)
 	}
 	return m, nil
 }
@@ -110,7 +110,7 @@ func (s *Sandbox) listResources(ctx context.Context, caller Caller, in cloudCont
 		return nil, err
 	}
 	if !t.Listable {
-		return nil, refuse(codeUnsupported, "Resource type %s does not support LIST action", in.TypeName)
+		return nil, apiError(codeUnsupported, "Resource type %s does not support LIST action", in.TypeName)
 	}
 	var want map[string]any
 	if in.ResourceModel != "" {
@@ -130,7 +130,7 @@ func (s *Sandbox) listResources(ctx context.Context, caller Caller, in cloudCont
 	descriptions := []any{}
 	matched := 0
 	for _, r := range all {
-		if r.unseen || !has(r.model, want) {
+		if r.notYetVisible || !has(r.model, want) {
 			continue
 		}
 		matched++
@@ -180,7 +180,7 @@ func page(in cloudControlInput) (offset, limit int, err error) {
 	limit = 20
 	if in.MaxResults != nil {
 		if limit = *in.MaxResults; limit < 1 || limit > 100 {
-			return 0, 0, refuse(codeValidation, "MaxResults must be between 1 and 100")
+			return 0, 0, apiError(codeValidation, "MaxResults must be between 1 and 100")
 		}
 	}
 	if in.NextToken == "" {
@@ -191,7 +191,7 @@ func page(in cloudControlInput) (offset, limit int, err error) {
 		offset, err = strconv.Atoi(string(raw))
 	}
 	if err != nil || offset < 0 {
-		return 0, 0, refuse(codeInvalidRequest, "the NextToken is not one that this service gave")
+		return 0, 0, apiError(codeInvalidRequest, "the NextToken is not one that this service gave")
 	}
 	return offset, limit, nil
 }

@@ -38,7 +38,7 @@ func TestRealTemplatesDeployTwiceAndLeaveNothing(t *testing.T) {
 		}
 		// Deploy the stacks without imports first. This corpus needs no further ordering.
 		sort.SliceStable(files, func(i, j int) bool { return min(importing(files[i]), 1) < min(importing(files[j]), 1) })
-		b := newBench(t, Options{})
+		b := newHarness(t, Options{})
 		for round := range 2 {
 			exports := map[string]any{}
 			var stacks []*stack

@@ -47,13 +47,13 @@ type CustomResourceResponse struct {
 // references are tracked. The `began` result is the time of the first invocation with this request ID.
 func (s *Sandbox) invokeCustom(ctx context.Context, caller Caller, e CustomResourceEvent) (response CustomResourceResponse, began time.Time, err error) {
 	if e.ResourceType != customType && (!strings.HasPrefix(e.ResourceType, customPrefix) || e.ResourceType == customPrefix) {
-		return response, began, refuse(codeValidation, "%s is not a custom resource", e.ResourceType)
+		return response, began, apiError(codeValidation, "%s is not a custom resource", e.ResourceType)
 	}
 	if e.RequestID == "" || e.LogicalResourceID == "" || e.ServiceToken == "" {
-		return response, began, refuse(codeValidation, "RequestId, LogicalResourceId and ServiceToken are required")
+		return response, began, apiError(codeValidation, "RequestId, LogicalResourceId and ServiceToken are required")
 	}
 	if (e.RequestType == "Create") != (e.PhysicalResourceID == "") {
-		return response, began, refuse(codeValidation, "PhysicalResourceId belongs to Update and Delete, not to Create")
+		return response, began, apiError(codeValidation, "PhysicalResourceId belongs to Update and Delete, not to Create")
 	}
 	sum := sha256.Sum256([]byte(encode([]any{e.RequestType, e.ResourceType, e.LogicalResourceID, e.PhysicalResourceID, e.ServiceToken, e.ResourceProperties})))
 	digest := hex.EncodeToString(sum[:])
@@ -72,7 +72,7 @@ func (s *Sandbox) invokeCustom(ctx context.Context, caller Caller, e CustomResou
 		}
 		if found {
 			if before != digest {
-				return refuse(codeTokenConflict, "the RequestId has already been used in another invocation")
+				return apiError(codeTokenConflict, "the RequestId has already been used in another invocation")
 			}
 			began = time.UnixMilli(started)
 			return json.Unmarshal([]byte(text), &response)
@@ -86,7 +86,7 @@ func (s *Sandbox) invokeCustom(ctx context.Context, caller Caller, e CustomResou
 		case "Delete":
 			response, err = c.delete()
 		default:
-			err = refuse(codeValidation, "RequestType must be Create, Update or Delete")
+			err = apiError(codeValidation, "RequestType must be Create, Update or Delete")
 		}
 		if err != nil {
 			return err
@@ -111,7 +111,7 @@ func (c *customCall) row(physical string) *resourceRow {
 	}
 	model["ServiceToken"] = c.event.ServiceToken
 	return &resourceRow{account: c.caller.Account, region: c.caller.Region, typeName: c.event.ResourceType, identifier: physical,
-		route: routeCustom, model: model, born: millis(c.s.now())}
+		route: routeCustom, model: model, createdAt: millis(c.s.now())}
 }
 
 // handlerGone reports whether the service token refers to a function that was deleted in this sandbox.
@@ -127,7 +127,7 @@ func (c *customCall) failed(physical, format string, args ...any) CustomResource
 
 func (c *customCall) create() (CustomResourceResponse, error) {
 	physical := ""
-	c.s.draw(func(m *generator) {
+	c.s.withGenerator(func(m *generator) {
 		physical = strings.ToLower(word(c.event.ResourceType)) + "-" + m.random(lowerDigits, 16)
 	})
 	gone, err := c.handlerGone()
@@ -146,7 +146,7 @@ func (c *customCall) create() (CustomResourceResponse, error) {
 func (c *customCall) store(row *resourceRow) error {
 	var err error
 	row.id, err = c.tx.insert(`INSERT INTO resources (account, region, type, identifier, route, model, born) VALUES (?, ?, ?, ?, ?, ?, ?)`,
-		row.account, row.region, row.typeName, row.identifier, row.route, encode(row.model), row.born)
+		row.account, row.region, row.typeName, row.identifier, row.route, encode(row.model), row.createdAt)
 	if err != nil {
 		return err
 	}

@@ -96,7 +96,7 @@ func openDatabase(ctx context.Context, dir string) (*database, error) {
 		return nil, fmt.Errorf("opening the sandbox database: %w", err)
 	}
 	write.SetMaxOpenConns(1)
-	conn, err := prepared(ctx, write)
+	conn, err := connectAndPrepare(ctx, write)
 	if err != nil {
 		_ = write.Close()
 		return nil, fmt.Errorf("preparing the sandbox database in %s: %w", dir, err)

@@ -12,8 +12,8 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/schema"
 )
 
-// make creates a resource through the API that serves its type and returns its identifier.
-func (b *bench) make(typeName, model string) string {
+// createAny creates a resource through the API that serves its type and returns its identifier.
+func (b *harness) createAny(typeName, model string) string {
 	b.t.Helper()
 	if t, _ := schema.Lookup(typeName); t.Provisionable {
 		id, _ := b.mustCreate(typeName, model)
@@ -27,7 +27,7 @@ func (b *bench) make(typeName, model string) string {
 	if err != nil {
 		b.t.Fatalf("creating %s: %v", typeName, err)
 	}
-	return b.settled(e).Identifier
+	return b.currentStatus(e).Identifier
 }
 
 func TestAProtectedResourceIsNotDeleted(t *testing.T) {
@@ -41,8 +41,8 @@ func TestAProtectedResourceIsNotDeleted(t *testing.T) {
 	}
 	for _, c := range cases {
 		t.Run(c.typeName, func(t *testing.T) {
-			b := newBench(t, Options{})
-			id := b.make(c.typeName, c.protected)
+			b := newHarness(t, Options{})
+			id := b.createAny(c.typeName, c.protected)
 			if got := b.deleteResource(c.typeName, id); got != failureInvalidRequest {
 				t.Fatalf("deleting it: %q, want %s", got, failureInvalidRequest)
 			}
@@ -57,7 +57,7 @@ func TestAProtectedResourceIsNotDeleted(t *testing.T) {
 }
 
 // deleteResource deletes a resource. It returns the operation's error code, or "" on success.
-func (b *bench) deleteResource(typeName, id string) string {
+func (b *harness) deleteResource(typeName, id string) string {
 	b.t.Helper()
 	if t, _ := schema.Lookup(typeName); t.Provisionable {
 		return string(b.delete(typeName, id).ErrorCode)
@@ -66,10 +66,10 @@ func (b *bench) deleteResource(typeName, id string) string {
 	if err != nil {
 		b.t.Fatalf("deleting %s: %v", typeName, err)
 	}
-	return b.settled(e).ErrorCode
+	return b.currentStatus(e).ErrorCode
 }
 
-func (b *bench) settled(e ProgressEvent) ProgressEvent {
+func (b *harness) currentStatus(e ProgressEvent) ProgressEvent {
 	b.t.Helper()
 	e, err := b.direct().Status(bg, e.RequestToken)
 	if err != nil {
@@ -78,7 +78,7 @@ func (b *bench) settled(e ProgressEvent) ProgressEvent {
 	return e
 }
 
-func (b *bench) lives(typeName, id string) bool {
+func (b *harness) exists(typeName, id string) bool {
 	b.t.Helper()
 	found, err := b.s.List(bg, Filter{Type: typeName, Identifier: id})
 	if err != nil {
@@ -96,12 +96,12 @@ const (
 // {Name.Path} is replaced by the value at that path in the earlier resource.
 type testResource struct{ name, typeName, model string }
 
-func (b *bench) build(resources []testResource) map[string]string {
+func (b *harness) build(resources []testResource) map[string]string {
 	b.t.Helper()
 	ids := map[string]string{}
 	var known []string
 	for _, th := range resources {
-		id := b.make(th.typeName, strings.NewReplacer(known...).Replace(th.model))
+		id := b.createAny(th.typeName, strings.NewReplacer(known...).Replace(th.model))
 		ids[th.name] = id
 		known = append(known, "{"+th.name+"}", id)
 		found, err := b.s.List(bg, Filter{Type: th.typeName, Identifier: id})
@@ -217,14 +217,14 @@ func TestAServiceDeletesWhatItsResourceOwns(t *testing.T) {
 	}
 	for _, c := range cases {
 		t.Run(c.name, func(t *testing.T) {
-			b := newBench(t, Options{})
+			b := newHarness(t, Options{})
 			ids := b.build(c.resources)
 			if code := b.deleteResource(c.resources[0].typeName, ids[c.resources[0].name]); code != "" {
 				t.Fatalf("the deletion failed with %s", code)
 			}
 			for _, th := range c.resources {
 				stays := slices.Contains(strings.Fields(c.stay), th.name)
-				if b.lives(th.typeName, ids[th.name]) != stays {
+				if b.exists(th.typeName, ids[th.name]) != stays {
 					t.Errorf("%s: stays = %v, want %v", th.name, !stays, stays)
 				}
 				if !stays {
@@ -235,7 +235,7 @@ func TestAServiceDeletesWhatItsResourceOwns(t *testing.T) {
 			}
 			// Deleted resources block nothing, so the remaining ones can be deleted.
 			for i := len(c.resources) - 1; i >= 0; i-- {
-				if th := c.resources[i]; b.lives(th.typeName, ids[th.name]) {
+				if th := c.resources[i]; b.exists(th.typeName, ids[th.name]) {
 					if code := b.deleteResource(th.typeName, ids[th.name]); code != "" {
 						t.Errorf("deleting %s at the end answers %q", th.name, code)
 					}
@@ -283,7 +283,7 @@ func TestAServiceRefusesToDeleteWhatIsAttached(t *testing.T) {
 	}
 	for _, c := range cases {
 		t.Run(c.name, func(t *testing.T) {
-			b := newBench(t, Options{})
+			b := newHarness(t, Options{})
 			ids := b.build(c.resources)
 			first := c.resources[0]
 			last := c.resources[len(c.resources)-1]
@@ -291,7 +291,7 @@ func TestAServiceRefusesToDeleteWhatIsAttached(t *testing.T) {
 				t.Errorf("the deletion answers %q", code)
 			}
 			for _, th := range c.resources {
-				if !b.lives(th.typeName, ids[th.name]) {
+				if !b.exists(th.typeName, ids[th.name]) {
 					t.Errorf("%s is gone", th.name)
 				}
 			}
@@ -306,7 +306,7 @@ func TestAServiceRefusesToDeleteWhatIsAttached(t *testing.T) {
 }
 
 func TestOwnedResourcesDisappearWhenTheDeletionFinishes(t *testing.T) {
-	b := newBench(t, Options{Speed: 1})
+	b := newHarness(t, Options{Speed: 1})
 	wait := func(typeName, model string) string {
 		t.Helper()
 		e, err := b.start(typeName, model, "")
@@ -331,14 +331,14 @@ func TestOwnedResourcesDisappearWhenTheDeletionFinishes(t *testing.T) {
 		return out.ProgressEvent
 	}
 	e := remove()
-	if !b.lives("AWS::Logs::LogStream", stream) {
+	if !b.exists("AWS::Logs::LogStream", stream) {
 		t.Error("the stream is gone before its group is")
 	}
 	if _, err := b.cc.CancelResourceRequest(bg, &cloudcontrol.CancelResourceRequestInput{RequestToken: e.RequestToken}); err != nil {
 		t.Fatal(err)
 	}
 	b.clock.Advance(10 * time.Minute)
-	if !b.lives("AWS::Logs::LogGroup", group) || !b.lives("AWS::Logs::LogStream", stream) {
+	if !b.exists("AWS::Logs::LogGroup", group) || !b.exists("AWS::Logs::LogStream", stream) {
 		t.Error("a cancelled deletion has taken something away")
 	}
 	// A log group can't be deleted while one of its log streams is being deleted.
@@ -361,7 +361,7 @@ func TestOwnedResourcesDisappearWhenTheDeletionFinishes(t *testing.T) {
 	if e = b.wait(e.RequestToken); e.OperationStatus != cctypes.OperationStatusSuccess {
 		t.Errorf("deleting the group: %+v", e)
 	}
-	if b.lives("AWS::Logs::LogGroup", group) || b.lives("AWS::Logs::LogStream", stream) {
+	if b.exists("AWS::Logs::LogGroup", group) || b.exists("AWS::Logs::LogStream", stream) {
 		t.Error("something of the group is left")
 	}
 }

@@ -68,11 +68,11 @@ func (s *Sandbox) direct(ctx context.Context, caller Caller, operation string, b
 		return s.status(caller, routeDirect, in.RequestToken)
 	case "InvokeCustomResource":
 		if in.Event == nil {
-			return nil, refuse(codeValidation, "an event is required")
+			return nil, apiError(codeValidation, "an event is required")
 		}
 		return s.invokeHandler(ctx, caller, *in.Event, in.Unattended)
 	}
-	return nil, refuse(codeUnknownOperation, "the direct API has no operation %s", operation)
+	return nil, apiError(codeUnknownOperation, "the direct API has no operation %s", operation)
 }
 
 // get returns a resource as its service's API would.

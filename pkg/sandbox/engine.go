@@ -23,7 +23,7 @@ type Refusal struct {
 // Error implements error.
 func (r *Refusal) Error() string { return r.Code + ": " + r.Message }
 
-func refuse(code, format string, args ...any) error {
+func apiError(code, format string, args ...any) error {
 	return &Refusal{Code: code, Message: fmt.Sprintf(format, args...)}
 }
 
@@ -76,8 +76,8 @@ const (
 
 // The limits that the sandbox applies to requests, polling delays and name generation.
 const (
-	tokenLife              = 36 * time.Hour     // how long a client token is remembered
-	requestLife            = 7 * 24 * time.Hour // how long a request's status is available
+	tokenTTL               = 36 * time.Hour     // how long a client token is remembered
+	requestTTL             = 7 * 24 * time.Hour // how long a request's status is available
 	maxModel               = 262144             // the maximum size of a desired state or patch document, in bytes
 	shortestPollHint       = 250 * time.Millisecond
 	longestPollHint        = 5 * time.Second
@@ -126,20 +126,20 @@ var (
 // lookup returns a type's schema, and checks that the given API (Cloud Control or the direct API) supports the type.
 func (s *Sandbox) lookup(r route, typeName string) (*schema.Type, error) {
 	if strings.HasPrefix(typeName, customPrefix) || typeName == customType {
-		return nil, refuse(codeUnsupported, "%s has its own handler: invoke that", typeName)
+		return nil, apiError(codeUnsupported, "%s has its own handler: invoke that", typeName)
 	}
 	if !typePattern.MatchString(typeName) {
-		return nil, refuse(codeValidation, "the type name does not match %s", typePattern)
+		return nil, apiError(codeValidation, "the type name does not match %s", typePattern)
 	}
 	t, ok := s.types(typeName)
 	if !ok {
-		return nil, refuse(codeTypeNotFound, "The type '%s' cannot be found.", typeName)
+		return nil, apiError(codeTypeNotFound, "The type '%s' cannot be found.", typeName)
 	}
 	if typeName == nestedStackType {
-		return nil, refuse(codeUnsupported, "the sandbox does not deploy nested stacks: %s is not simulated", typeName)
+		return nil, apiError(codeUnsupported, "the sandbox does not deploy nested stacks: %s is not simulated", typeName)
 	}
 	if r == routeCloudControl && !t.Provisionable {
-		return nil, refuse(codeUnsupported, "Resource type %s does not support CREATE, READ, UPDATE or DELETE action", typeName)
+		return nil, apiError(codeUnsupported, "Resource type %s does not support CREATE, READ, UPDATE or DELETE action", typeName)
 	}
 	return t, nil
 }
@@ -152,7 +152,7 @@ func (s *Sandbox) submit(ctx context.Context, m mutation) (ProgressEvent, error)
 		return ProgressEvent{}, err
 	}
 	if m.clientToken != "" && !tokenPattern.MatchString(m.clientToken) {
-		return ProgressEvent{}, refuse(codeValidation, "the client token does not match %s", tokenPattern)
+		return ProgressEvent{}, apiError(codeValidation, "the client token does not match %s", tokenPattern)
 	}
 	if m.op == opCreate {
 		m.desired = withoutNulls(m.desired).(map[string]any)
@@ -227,7 +227,7 @@ func checkModel(t *schema.Type, properties map[string]any) error {
 			parts[i] = fmt.Sprintf("%s: %s", at, p.Message)
 		}
 	}
-	return refuse(codeValidation, "Model validation failed (%s)", strings.Join(parts, "\n"))
+	return apiError(codeValidation, "Model validation failed (%s)", strings.Join(parts, "\n"))
 }
 
 // operation is one mutation inside the transaction that carries it out.
@@ -260,7 +260,7 @@ func (o *operation) record(identifier, status string, f failure, model map[strin
 		text = encode(public(o.t, model))
 	}
 	token := ""
-	o.s.draw(func(m *generator) { token, _ = m.builtin("uuid") })
+	o.s.withGenerator(func(m *generator) { token, _ = m.builtin("uuid") })
 	o.request = requestRow{
 		token: token, caller: o.caller, route: o.route, clientToken: o.clientToken, digest: o.digest, operation: o.op,
 		typeName: o.typeName, identifier: identifier, status: status, failure: f, model: text, resource: resource,

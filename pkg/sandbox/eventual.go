@@ -65,11 +65,11 @@ func (o *operation) consistencyFailure(model, previous map[string]any) (f failur
 		return f, false, nil
 	}
 	for _, r := range eventual.For(o.typeName) {
-		before, err := o.mentioned(r, previous)
+		before, err := o.referencedNames(r, previous)
 		if err != nil {
 			return f, false, err
 		}
-		names, err := o.mentioned(r, model)
+		names, err := o.referencedNames(r, model)
 		if err != nil {
 			return f, false, err
 		}
@@ -94,9 +94,9 @@ func (o *operation) consistencyFailure(model, previous map[string]any) (f failur
 	return f, false, nil
 }
 
-// mentioned returns the names of the resources that a model refers to, limited to the references that the eventual consistency rule
+// referencedNames returns the names of the resources that a model refers to, limited to the references that the eventual consistency rule
 // covers.
-func (o *operation) mentioned(r eventual.Rule, model map[string]any) ([]string, error) {
+func (o *operation) referencedNames(r eventual.Rule, model map[string]any) ([]string, error) {
 	var names []string
 	for _, path := range r.At {
 		if path == "*" {
@@ -130,13 +130,13 @@ func (s *Sandbox) lagging(lag time.Duration, at int64, now time.Time) bool {
 	return lag > 0 && now.Before(time.UnixMilli(at).Add(time.Duration(float64(lag)/s.waits)))
 }
 
-// unseen reports whether a resource is still too new to appear in reads and lists.
-func (s *Sandbox) unseen(r resourceRow, now time.Time) bool {
+// notYetVisible reports whether a resource is still too new to appear in reads and lists.
+func (s *Sandbox) notYetVisible(r resourceRow, now time.Time) bool {
 	if !s.eventual {
 		return false
 	}
 	lag := eventual.SeenAfter(r.typeName).Draw(s.seed, "reads", eventual.News{Type: r.typeName, Name: r.identifier, Event: eventual.Made})
-	return s.lagging(lag, r.born, now)
+	return s.lagging(lag, r.createdAt, now)
 }
 
 // ruleFailure returns a rule's error as a Cloud Control handler reports it, with a handler error code and the service's message.

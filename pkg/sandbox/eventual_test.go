@@ -11,10 +11,10 @@ import (
 )
 
 const (
-	trust  = `"AssumeRolePolicyDocument":{"Version":"2012-10-17","Statement":[{"Effect":"Allow","Principal":{"Service":"lambda.amazonaws.com"},"Action":"sts:AssumeRole"}]}`
-	roleR  = `"arn:aws:iam::123456789012:role/team/r"`
-	lets   = `{"Version":"2012-10-17","Statement":[{"Effect":"Allow","Principal":{"AWS":[` + roleR + `]},"Action":"*","Resource":"*"}]}`
-	anyone = `{"Version":"2012-10-17","Statement":[{"Effect":"Allow","Principal":"*","Action":"*","Resource":"*"}]}`
+	trust             = `"AssumeRolePolicyDocument":{"Version":"2012-10-17","Statement":[{"Effect":"Allow","Principal":{"Service":"lambda.amazonaws.com"},"Action":"sts:AssumeRole"}]}`
+	roleR             = `"arn:aws:iam::123456789012:role/team/r"`
+	allowRolePolicy   = `{"Version":"2012-10-17","Statement":[{"Effect":"Allow","Principal":{"AWS":[` + roleR + `]},"Action":"*","Resource":"*"}]}`
+	allowAnyonePolicy = `{"Version":"2012-10-17","Statement":[{"Effect":"Allow","Principal":"*","Action":"*","Resource":"*"}]}`
 )
 
 // setupStep creates a resource, and optionally deletes it again.
@@ -23,7 +23,7 @@ type setupStep struct {
 	deleted         bool
 }
 
-func (b *bench) do(d setupStep) {
+func (b *harness) do(d setupStep) {
 	b.t.Helper()
 	id, _ := b.mustCreate(d.typeName, d.model)
 	if d.deleted {
@@ -50,7 +50,7 @@ func TestServicesTemporarilyRejectReferencesToRecentWrites(t *testing.T) {
 		},
 		{
 			"a secret's policy for a new role", []setupStep{{typeName: "AWS::SecretsManager::Secret", model: `{"Name":"s"}`}}, []setupStep{role},
-			setupStep{typeName: "AWS::SecretsManager::ResourcePolicy", model: `{"SecretId":"s","ResourcePolicy":` + lets + `}`},
+			setupStep{typeName: "AWS::SecretsManager::ResourcePolicy", model: `{"SecretId":"s","ResourcePolicy":` + allowRolePolicy + `}`},
 			"InvalidRequest", "This resource policy contains an unsupported principal.",
 		},
 		{
@@ -70,7 +70,7 @@ func TestServicesTemporarilyRejectReferencesToRecentWrites(t *testing.T) {
 		t.Run(c.name, func(t *testing.T) {
 			refused := 0
 			for seed := uint64(1); seed <= 12; seed++ {
-				b := newBench(t, Options{Eventual: true, Seed: seed})
+				b := newHarness(t, Options{Eventual: true, Seed: seed})
 				for _, d := range c.known {
 					b.do(d)
 					b.clock.Advance(time.Minute)
@@ -97,14 +97,14 @@ func TestServicesTemporarilyRejectReferencesToRecentWrites(t *testing.T) {
 
 func TestRequestsWithoutRecentReferencesSucceed(t *testing.T) {
 	for seed := uint64(1); seed <= 12; seed++ {
-		b := newBench(t, Options{Eventual: true, Seed: seed})
+		b := newHarness(t, Options{Eventual: true, Seed: seed})
 		b.do(setupStep{typeName: "AWS::IAM::Role", model: `{"RoleName":"new",` + trust + `}`})
 		b.do(setupStep{typeName: "AWS::SecretsManager::Secret", model: `{"Name":"one/s"}`, deleted: true})
 		// None of the following steps is affected by eventual consistency. The secret has a different name, and the function uses an older role.
 		// The key policy has no specific principal, and a log group's name can be reused immediately.
 		b.do(setupStep{typeName: "AWS::SecretsManager::Secret", model: `{"Name":"two/s"}`})
 		b.do(setupStep{typeName: "AWS::Lambda::Function", model: `{"Role":"arn:aws:iam::123456789012:role/outside","Code":{"ZipFile":"x"}}`})
-		b.do(setupStep{typeName: "AWS::KMS::Key", model: `{"KeyPolicy":` + anyone + `}`})
+		b.do(setupStep{typeName: "AWS::KMS::Key", model: `{"KeyPolicy":` + allowAnyonePolicy + `}`})
 		b.do(setupStep{typeName: "AWS::Logs::LogGroup", model: `{"LogGroupName":"g"}`, deleted: true})
 		b.do(setupStep{typeName: "AWS::Logs::LogGroup", model: `{"LogGroupName":"g"}`})
 	}
@@ -113,7 +113,7 @@ func TestRequestsWithoutRecentReferencesSucceed(t *testing.T) {
 func TestReadsAndListsLagBehindCreations(t *testing.T) {
 	late := 0
 	for seed := uint64(1); seed <= 24; seed++ {
-		b := newBench(t, Options{Eventual: true, Seed: seed})
+		b := newHarness(t, Options{Eventual: true, Seed: seed})
 		id, _ := b.mustCreate("AWS::EC2::VPC", `{"CidrBlock":"10.0.0.0/16"}`)
 		listed := func() int {
 			out, err := b.cc.ListResources(t.Context(), &cloudcontrol.ListResourcesInput{TypeName: aws.String("AWS::EC2::VPC")})
@@ -154,7 +154,7 @@ func TestLagsScaleWithTheSpeed(t *testing.T) {
 }
 
 func TestWritesAreVisibleImmediatelyByDefault(t *testing.T) {
-	b := newBench(t, Options{})
+	b := newHarness(t, Options{})
 	b.do(setupStep{typeName: "AWS::IAM::Role", model: `{"RoleName":"r","Path":"/team/",` + trust + `}`})
 	b.do(setupStep{typeName: "AWS::Lambda::Function", model: `{"Role":` + roleR + `,"Code":{"ZipFile":"x"}}`})
 	b.do(setupStep{typeName: "AWS::SQS::Queue", model: `{"QueueName":"q"}`, deleted: true})

@@ -99,7 +99,7 @@ func (g minimal) value(p *schema.Property, depth int) any {
 // Every type that Cloud Control can provision is created from the smallest model that its schema accepts, and then read, listed and
 // deleted. While the resource exists, it must have all its identifiers and unconditional attributes.
 func TestEveryProvisionableTypeCompletesItsLifecycle(t *testing.T) {
-	b := newBench(t, Options{})
+	b := newHarness(t, Options{})
 	ctx := context.Background()
 	provisionable, total, passed := 0, 0, 0
 	why := map[string][]string{}
@@ -154,7 +154,7 @@ var incompleteLifecycles = []string{
 const referenceProblem = "read by another"
 
 // lifecycle runs a resource through its lifecycle, and returns the first problem or "".
-func (b *bench) lifecycle(ctx context.Context, typ *schema.Type, model map[string]any) string {
+func (b *harness) lifecycle(ctx context.Context, typ *schema.Type, model map[string]any) string {
 	name := typ.Name
 	text := encode(model)
 	out, err := b.cc.CreateResource(ctx, &cloudcontrol.CreateResourceInput{TypeName: &name, DesiredState: &text})
@@ -186,7 +186,7 @@ func (b *bench) lifecycle(ctx context.Context, typ *schema.Type, model map[strin
 		}
 		return "attribute: no " + attribute
 	}
-	if wrong := misread(typ, id, got); wrong != "" {
+	if wrong := attributeMismatch(typ, id, got); wrong != "" {
 		return referenceProblem + ": " + wrong
 	}
 	if typ.Listable {
@@ -218,7 +218,7 @@ func (b *bench) lifecycle(ctx context.Context, typ *schema.Type, model map[strin
 
 // The types that Cloud Control can't provision are tested through the direct API.
 func TestEveryOtherTypeCompletesItsLifecycleThroughTheDirectAPI(t *testing.T) {
-	b := newBench(t, Options{})
+	b := newHarness(t, Options{})
 	c := b.direct()
 	total := 0
 	for _, name := range schema.Names() {
@@ -250,7 +250,7 @@ func TestEveryOtherTypeCompletesItsLifecycleThroughTheDirectAPI(t *testing.T) {
 			}
 		}
 		// A policy without a topic or a queue has no ID.
-		if wrong := misread(typ, id, r.Attributes); id != "" && wrong != "" {
+		if wrong := attributeMismatch(typ, id, r.Attributes); id != "" && wrong != "" {
 			t.Errorf("%s %s: got %s, want the sandbox's values", name, referenceProblem, wrong)
 		}
 		if e, err = c.Delete(bg, name, id, nil, ""); err == nil {

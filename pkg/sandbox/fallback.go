@@ -25,7 +25,7 @@ func (m *generator) fallback(path string) any {
 	if m.numbered(path) {
 		return m.typed(path, m.nextVersion())
 	}
-	return m.invent(path, p, 0)
+	return m.generateValue(path, p, 0)
 }
 
 // fromInput derives a value from a sibling property named …Input. For example, Name comes from ConnectionInput.Name, DatabaseName from
@@ -77,7 +77,7 @@ func (m *generator) nextVersion() string {
 // owner matches the names of properties that identify a resource.
 var owner = regexp.MustCompile(`(Id|Identifier|Arn|Name)$`)
 
-func (m *generator) invent(path string, p *schema.Property, depth int) any {
+func (m *generator) generateValue(path string, p *schema.Property, depth int) any {
 	switch p.Kind {
 	case schema.KindInteger, schema.KindNumber:
 		n := 1.0
@@ -104,7 +104,7 @@ func (m *generator) invent(path string, p *schema.Property, depth int) any {
 				break
 			}
 			// Generate each list item from the singular of the property name, such as "SubnetId" for "SubnetIds".
-			list = append(list, m.invent(strings.TrimSuffix(path, "s"), p.Elem, depth+1))
+			list = append(list, m.generateValue(strings.TrimSuffix(path, "s"), p.Elem, depth+1))
 		}
 		return list
 	case schema.KindMap, schema.KindJSON:
@@ -118,18 +118,18 @@ func (m *generator) invent(path string, p *schema.Property, depth int) any {
 		for _, name := range slices.Sorted(maps.Keys(def.Properties)) {
 			// Fill in every field of a read-only object, and only the required fields of other objects.
 			if m.t.IsReadOnly(strings.Split(path, "/")) || slices.Contains(def.Required, name) {
-				object[name] = m.invent(path+"/"+name, def.Properties[name], depth+1)
+				object[name] = m.generateValue(path+"/"+name, def.Properties[name], depth+1)
 			}
 		}
 		return object
 	case schema.KindUnion:
 		for _, a := range p.Alternatives {
 			if a.Kind == schema.KindString {
-				return m.invent(path, a, depth)
+				return m.generateValue(path, a, depth)
 			}
 		}
 		if len(p.Alternatives) > 0 {
-			return m.invent(path, p.Alternatives[0], depth)
+			return m.generateValue(path, p.Alternatives[0], depth)
 		}
 	}
 	return m.text(path, p)

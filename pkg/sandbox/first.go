@@ -8,9 +8,9 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/localdb"
 )
 
-// prepared returns a connection after creating any missing tables. Switching a new file to WAL needs an exclusive lock, and SQLite does
+// connectAndPrepare returns a connection after creating any missing tables. Switching a new file to WAL needs an exclusive lock, and SQLite does
 // not wait for that lock. If several processes open a new file at once, all but one fail, so the function retries.
-func prepared(ctx context.Context, db *sql.DB) (*sql.Conn, error) {
+func connectAndPrepare(ctx context.Context, db *sql.DB) (*sql.Conn, error) {
 	var conn *sql.Conn
 	err := localdb.Retry(ctx, func() (err error) {
 		if conn, err = db.Conn(ctx); err != nil {

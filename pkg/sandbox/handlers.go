@@ -18,8 +18,8 @@ type handler struct {
 	adds []addition
 	// derives is an optional function that adds the values that AWS computes from other properties.
 	derives func(model map[string]any)
-	// refuses lists the conditions under which the update handler rejects a patched model.
-	refuses []rejection
+	// rejections lists the conditions under which the update handler rejects a patched model.
+	rejections []rejection
 	// replaces reports whether a change requires a replacement, in which case the update handler returns NotUpdatable. The function may be
 	// nil.
 	replaces func(t *schema.Type, before, after map[string]any) bool
@@ -116,12 +116,12 @@ func (h handler) updateFailure(t *schema.Type, before, after map[string]any) (f 
 	if h.replaces != nil && h.replaces(t, before, after) {
 		return fail(failureNotUpdatable, "Create-Only Property cannot be updated."), true
 	}
-	for _, o := range h.refuses {
+	for _, o := range h.rejections {
 		if o.when(after) {
 			return fail(failureInvalidRequest, "%s (as recorded in %s)", o.message, h.source), true
 		}
 	}
-	// Reject any change to tags with the "aws:" prefix. This behavior was observed on AWS for an SNS topic (see refusedPatches). The handlers
+	// Reject any change to tags with the "aws:" prefix. This behavior was observed on AWS for an SNS topic (see rejectedPatches). The handlers
 	// of other types may filter these tags out instead.
 	if !jsonvalue.Equal(systemTags(before), systemTags(after)) {
 		return fail(failureInvalidRequest, "aws: prefixed tag key names are not allowed for external use"), true

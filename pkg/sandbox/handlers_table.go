@@ -10,8 +10,8 @@ import (
 
 const (
 	updateMeasurements = "https://github.com/go-to-k/cdkd/blob/e94d57cc/docs/_generated/cc-update-measurements.md"
-	refusedPatches     = "https://github.com/go-to-k/cdk-real-drift/blob/c00ed982/src/revert/plan.ts"
-	refusedUpdates     = "https://github.com/go-to-k/cdk-real-drift/blob/c00ed982/src/revert/writers.ts"
+	rejectedPatches    = "https://github.com/go-to-k/cdk-real-drift/blob/c00ed982/src/revert/plan.ts"
+	rejectedUpdates    = "https://github.com/go-to-k/cdk-real-drift/blob/c00ed982/src/revert/writers.ts"
 	handlerSources     = "https://github.com/aws-cloudformation/aws-cloudformation-resource-providers-"
 
 	viewerCertificate = "DistributionConfig/ViewerCertificate"
@@ -26,42 +26,42 @@ var handlers = map[string]handler{
 	"AWS::Bedrock::Flow": {
 		source: updateMeasurements,
 		adds:   []addition{{"Definition", `{"Nodes":[]}`, nil}},
-		refuses: []rejection{
+		rejections: []rejection{
 			{hasAll("Definition", "DefinitionString"), "Definition and DefinitionString exclude each other"},
 			{hasAll("Definition", "DefinitionS3Location"), "Definition and DefinitionS3Location exclude each other"},
 		},
 	},
 	"AWS::CloudFormation::StackSet": {
-		source:  handlerSources + "cloudformation",
-		adds:    []addition{{"TemplateBody", `"{}"`, hasAll("TemplateURL")}},
-		refuses: []rejection{{hasAll("TemplateBody", "TemplateURL"), "TemplateBody and TemplateURL exclude each other"}},
+		source:     handlerSources + "cloudformation",
+		adds:       []addition{{"TemplateBody", `"{}"`, hasAll("TemplateURL")}},
+		rejections: []rejection{{hasAll("TemplateBody", "TemplateURL"), "TemplateBody and TemplateURL exclude each other"}},
 	},
 	"AWS::CloudFront::CloudFrontOriginAccessIdentity": {
 		source:      "https://github.com/go-to-k/cdkd/blob/8ee42359/src/provisioning/providers/cloudfront-oai-provider.ts",
 		deleteError: "Invalid request provided",
 	},
 	"AWS::CloudFront::Distribution": {
-		source: refusedUpdates,
+		source: rejectedUpdates,
 		adds:   []addition{{viewerCertificate, `{"CloudFrontDefaultCertificate":true,"SslSupportMethod":"vip"}`, nil}},
-		refuses: []rejection{{
+		rejections: []rejection{{
 			hasValue(viewerCertificate+"/CloudFrontDefaultCertificate", "true").and(hasAll(viewerCertificate + "/SslSupportMethod")),
 			"SslSupportMethod can be specified only with IamCertificateId or AcmCertificateArn",
 		}},
 	},
 	"AWS::Config::ConfigRule": {
-		source:  refusedUpdates,
-		refuses: []rejection{{hasMatch("InputParameters/*", isNumber), "Blank spaces are not acceptable for input parameter"}},
+		source:     rejectedUpdates,
+		rejections: []rejection{{hasMatch("InputParameters/*", isNumber), "Blank spaces are not acceptable for input parameter"}},
 	},
 	"AWS::Connect::User": {source: updateMeasurements, adds: []addition{{"VoiceEnhancementConfigs", `[{"Channel":"VOICE"}]`, nil}}},
 	"AWS::DataSync::Task": {
-		source:  updateMeasurements,
-		adds:    []addition{{"Name", `""`, nil}, {"Schedule", `{}`, nil}},
-		refuses: []rejection{{hasValue("Schedule", `{}`), "schedule.scheduleExpression must not be null"}},
+		source:     updateMeasurements,
+		adds:       []addition{{"Name", `""`, nil}, {"Schedule", `{}`, nil}},
+		rejections: []rejection{{hasValue("Schedule", `{}`), "schedule.scheduleExpression must not be null"}},
 	},
 	"AWS::EC2::Volume": {
-		source: refusedPatches,
+		source: rejectedPatches,
 		adds:   []addition{{"Iops", `3000`, hasValue("VolumeType", `"gp3"`)}, {"Throughput", `125`, hasValue("VolumeType", `"gp3"`)}},
-		refuses: []rejection{
+		rejections: []rejection{
 			{hasValue("VolumeType", `"gp2"`).and(hasAll("Iops")), "The parameter iops is not supported for gp2 volumes"},
 			{hasValue("VolumeType", `"gp2"`).and(hasAll("Throughput")), "The parameter throughput is not supported for gp2 volumes"},
 		},
@@ -74,14 +74,14 @@ var handlers = map[string]handler{
 		},
 	},
 	"AWS::ElasticLoadBalancingV2::ListenerRule": {
-		source:  updateMeasurements,
-		derives: repeatConditionValues,
-		refuses: []rejection{{hasMatch("Conditions/*", hasValuesTwice), "a condition can't have both Values and a configuration"}},
+		source:     updateMeasurements,
+		derives:    repeatConditionValues,
+		rejections: []rejection{{hasMatch("Conditions/*", hasValuesTwice), "a condition can't have both Values and a configuration"}},
 	},
 	"AWS::Glue::Job": {
-		source: refusedUpdates,
+		source: rejectedUpdates,
 		adds:   []addition{{"AllocatedCapacity", `2`, hasAll("WorkerType")}, {"MaxCapacity", `2`, hasAll("WorkerType")}},
-		refuses: []rejection{
+		rejections: []rejection{
 			{hasAll("MaxCapacity", "WorkerType"), "Please do not set Max Capacity if using Worker Type and Number of Workers"},
 			{hasAll("AllocatedCapacity", "WorkerType"), "AllocatedCapacity and WorkerType exclude each other"},
 		},
@@ -92,7 +92,7 @@ var handlers = map[string]handler{
 			{"DataSources", `{"S3Logs":{"Enable":true}}`, nil},
 			{"Features", `[{"Name":"EKS_RUNTIME_MONITORING","Status":"DISABLED"},{"Name":"RUNTIME_MONITORING","Status":"DISABLED"}]`, nil},
 		},
-		refuses: []rejection{
+		rejections: []rejection{
 			{hasAll("DataSources", "Features"), "both data sources and features were provided"},
 			{
 				hasValue("Features/*/Name", `"EKS_RUNTIME_MONITORING"`).and(hasValue("Features/*/Name", `"RUNTIME_MONITORING"`)),
@@ -101,25 +101,25 @@ var handlers = map[string]handler{
 		},
 	},
 	"AWS::ImageBuilder::DistributionConfiguration": {
-		source:  refusedPatches,
-		adds:    []addition{{targetAccounts, `[]`, hasAll("Distributions/*/AmiDistributionConfiguration")}},
-		refuses: []rejection{{hasValue(targetAccounts, `[]`), "The value supplied for parameter targetAccountIds is not valid"}},
+		source:     rejectedPatches,
+		adds:       []addition{{targetAccounts, `[]`, hasAll("Distributions/*/AmiDistributionConfiguration")}},
+		rejections: []rejection{{hasValue(targetAccounts, `[]`), "The value supplied for parameter targetAccountIds is not valid"}},
 	},
 	"AWS::ImageBuilder::InfrastructureConfiguration": {
-		source:  updateMeasurements,
-		adds:    []addition{{"ResourceTags", `{}`, nil}},
-		refuses: []rejection{{hasValue("ResourceTags", `{}`), "resourceTags must have at least 1 item"}},
+		source:     updateMeasurements,
+		adds:       []addition{{"ResourceTags", `{}`, nil}},
+		rejections: []rejection{{hasValue("ResourceTags", `{}`), "resourceTags must have at least 1 item"}},
 	},
-	"AWS::KinesisVideo::SignalingChannel": {source: refusedUpdates, adds: []addition{{"Tags", `[]`, nil}}},
-	"AWS::KinesisVideo::Stream":           {source: refusedUpdates, adds: []addition{{"Tags", `[]`, nil}}},
+	"AWS::KinesisVideo::SignalingChannel": {source: rejectedUpdates, adds: []addition{{"Tags", `[]`, nil}}},
+	"AWS::KinesisVideo::Stream":           {source: rejectedUpdates, adds: []addition{{"Tags", `[]`, nil}}},
 	"AWS::Lambda::EventInvokeConfig": {
-		source: refusedPatches,
+		source: rejectedPatches,
 		adds:   []addition{{"DestinationConfig/OnFailure", `{}`, nil}, {"DestinationConfig/OnSuccess", `{}`, nil}},
 	},
 	"AWS::Lambda::EventSourceMapping": {
-		source:  refusedPatches,
-		adds:    []addition{{"DestinationConfig/OnFailure", `{}`, hasAll("StartingPosition")}},
-		refuses: []rejection{{hasValue("DestinationConfig/OnFailure", `{}`), "The Destination field is required for an OnFailure configuration"}},
+		source:     rejectedPatches,
+		adds:       []addition{{"DestinationConfig/OnFailure", `{}`, hasAll("StartingPosition")}},
+		rejections: []rejection{{hasValue("DestinationConfig/OnFailure", `{}`), "The Destination field is required for an OnFailure configuration"}},
 	},
 	"AWS::OpenSearchService::Domain": {
 		source: updateMeasurements,
@@ -127,7 +127,7 @@ var handlers = map[string]handler{
 			{"AdvancedOptions/override_main_response_version", `"false"`, nil},
 			{"AIMLOptions", `{"S3VectorsEngine":{"Enabled":false}}`, nil},
 		},
-		refuses: []rejection{
+		rejections: []rejection{
 			{hasValue("AdvancedOptions/override_main_response_version", `"false"`), "Unrecognized advanced option 'override_main_response_version'"},
 			{
 				hasAll("AIMLOptions/S3VectorsEngine").and(hasMatch("ClusterConfig/InstanceType", isOptimizedInstance).not()),
@@ -149,16 +149,16 @@ var handlers = map[string]handler{
 		},
 	},
 	"AWS::StepFunctions::StateMachineAlias": {
-		source:  updateMeasurements,
-		derives: routeToPreferredVersion,
-		refuses: []rejection{{hasAll("DeploymentPreference", "RoutingConfiguration"), "DeploymentPreference and RoutingConfiguration exclude each other"}},
+		source:     updateMeasurements,
+		derives:    routeToPreferredVersion,
+		rejections: []rejection{{hasAll("DeploymentPreference", "RoutingConfiguration"), "DeploymentPreference and RoutingConfiguration exclude each other"}},
 	},
 	"AWS::VpcLattice::Rule": {
-		source:  refusedPatches,
-		adds:    []addition{{"Match/HttpMatch/HeaderMatches", `[]`, nil}},
-		refuses: []rejection{{hasValue("Match/HttpMatch/HeaderMatches", `[]`), "match.httpMatch.headerMatches must have at least 1 item"}},
+		source:     rejectedPatches,
+		adds:       []addition{{"Match/HttpMatch/HeaderMatches", `[]`, nil}},
+		rejections: []rejection{{hasValue("Match/HttpMatch/HeaderMatches", `[]`), "match.httpMatch.headerMatches must have at least 1 item"}},
 	},
-	"AWS::WAFv2::WebACL": {source: refusedUpdates, adds: []addition{{"Description", `""`, nil}}},
+	"AWS::WAFv2::WebACL": {source: rejectedUpdates, adds: []addition{{"Description", `""`, nil}}},
 }
 
 func isNumber(v any) bool {

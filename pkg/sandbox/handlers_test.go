@@ -14,9 +14,9 @@ import (
 
 const versionARN = "arn:aws:states:us-east-1:123456789012:stateMachine:m:1"
 
-// knownRefusals lists common changes that are rejected if the patch simply replaces whole properties. The `declared` field adjusts the
+// knownRejections lists common changes that are rejected if the patch simply replaces whole properties. The `declared` field adjusts the
 // type's minimal model for the create, and the `change` field is the update.
-var knownRefusals = []struct{ typeName, declared, change string }{
+var knownRejections = []struct{ typeName, declared, change string }{
 	{"AWS::Bedrock::Flow", `{"DefinitionString":"{}"}`, `{"Description":"d"}`},
 	{"AWS::CloudFormation::StackSet", `{"TemplateURL":"https://example.com/t"}`, `{"Description":"d"}`},
 	{"AWS::CloudFront::Distribution", `{}`, `{"Tags":[{"Key":"a","Value":"b"}]}`},
@@ -76,9 +76,9 @@ func (r *subject) expectPlainPatchRefused(previous, desired map[string]any) {
 }
 
 func TestTheProviderAvoidsWhatHandlersRefuse(t *testing.T) {
-	s := newBench(t, Options{}).s
+	s := newHarness(t, Options{}).s
 	tested := map[string]bool{}
-	for i, c := range knownRefusals {
+	for i, c := range knownRejections {
 		tested[c.typeName] = true
 		t.Run(c.typeName, func(t *testing.T) {
 			r := newSubject(t, s, c.typeName, i)
@@ -101,7 +101,7 @@ func TestTheProviderAvoidsWhatHandlersRefuse(t *testing.T) {
 }
 
 func TestATagChangeKeepsTheTagsOfOthers(t *testing.T) {
-	s := newBench(t, Options{}).s
+	s := newHarness(t, Options{}).s
 	const foreign = `{"Key":"aws:cloudformation:stack-name","Value":"s"},{"Key":"cost","Value":"c"}`
 	for i, c := range []struct{ typeName, declared, live, desired, want string }{
 		{
@@ -130,7 +130,7 @@ func TestATagChangeKeepsTheTagsOfOthers(t *testing.T) {
 }
 
 func TestTheContentOfADocumentIsUpdatedOnlyAsANewVersion(t *testing.T) {
-	s := newBench(t, Options{}).s
+	s := newHarness(t, Options{}).s
 	for i, method := range []string{"Replace", "NewVersion"} {
 		r := newSubject(t, s, "AWS::SSM::Document", i)
 		previous := r.createMinimal(`{"Content":{"a":"1"},"UpdateMethod":"` + method + `"}`)
@@ -142,7 +142,7 @@ func TestTheContentOfADocumentIsUpdatedOnlyAsANewVersion(t *testing.T) {
 }
 
 func TestARefusedRollbackSucceedsOnlyIfThereIsNothingToRevert(t *testing.T) {
-	r := newSubject(t, newBench(t, Options{}).s, "AWS::Athena::WorkGroup", 0)
+	r := newSubject(t, newHarness(t, Options{}).s, "AWS::Athena::WorkGroup", 0)
 	live := r.createMinimal(`{"Description":"live"}`)
 	other := jsonvalue.ReplaceIn(live, []string{"Description"}, "other")
 	r.failWith = cctypes.HandlerErrorCodeInvalidRequest

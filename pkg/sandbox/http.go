@@ -48,15 +48,15 @@ func callerOf(r *http.Request) Caller {
 // ServeHTTP serves Cloud Control, STS and the direct API.
 func (s *Sandbox) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 	requestID := ""
-	s.draw(func(m *generator) { requestID, _ = m.builtin("uuid") })
+	s.withGenerator(func(m *generator) { requestID, _ = m.builtin("uuid") })
 	w.Header().Set("x-amzn-RequestId", requestID)
 	if r.Method != http.MethodPost {
-		writeError(w, refuse(codeUnknownOperation, "the sandbox accepts only POST requests"))
+		writeError(w, apiError(codeUnknownOperation, "the sandbox accepts only POST requests"))
 		return
 	}
 	body, err := io.ReadAll(http.MaxBytesReader(w, r.Body, maxBody))
 	if err != nil {
-		writeError(w, refuse(codeValidation, "the request body can't be read"))
+		writeError(w, apiError(codeValidation, "the request body can't be read"))
 		return
 	}
 	caller := callerOf(r)
@@ -65,7 +65,7 @@ func (s *Sandbox) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 		s.count(target)
 		s.respond(w, "application/json", func() (any, error) {
 			if !ok {
-				return nil, refuse(codeUnknownOperation, "the direct API's operations begin with %s", directPrefix)
+				return nil, apiError(codeUnknownOperation, "the direct API's operations begin with %s", directPrefix)
 			}
 			return s.direct(r.Context(), caller, name, body)
 		})
@@ -76,7 +76,7 @@ func (s *Sandbox) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 		s.count(name)
 		s.respond(w, "application/x-amz-json-1.0", func() (any, error) {
 			if !ok {
-				return nil, refuse(codeUnknownOperation, "the sandbox serves Cloud Control and STS, not %s", target)
+				return nil, apiError(codeUnknownOperation, "the sandbox serves Cloud Control and STS, not %s", target)
 			}
 			return s.cloudControl(r.Context(), caller, name, body)
 		})
@@ -86,7 +86,7 @@ func (s *Sandbox) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 		s.sts(w, caller, requestID, string(body))
 		return
 	}
-	writeError(w, refuse(codeUnknownOperation, "the request names no operation"))
+	writeError(w, apiError(codeUnknownOperation, "the request names no operation"))
 }
 
 func (s *Sandbox) respond(w http.ResponseWriter, contentType string, call func() (any, error)) {
@@ -116,7 +116,7 @@ func writeError(w http.ResponseWriter, err error) {
 // decodeBody decodes the JSON body of a request. Numbers become json.Number.
 func decodeBody(body []byte, into any) error {
 	if err := format.Unmarshal(body, into); err != nil {
-		return refuse("SerializationException", "the request body is not the JSON that the operation takes")
+		return apiError("SerializationException", "the request body is not the JSON that the operation takes")
 	}
 	return nil
 }

@@ -20,8 +20,8 @@ type Resource struct {
 	// primary and model are the identifier and properties that Cloud Control returns.
 	primary string
 	model   map[string]any
-	// unseen is true while the resource is too new to appear in list calls, which simulates eventual consistency.
-	unseen bool
+	// notYetVisible is true while the resource is too new to appear in list calls, which simulates eventual consistency.
+	notYetVisible bool
 }
 
 // Filter selects resources. An empty field matches everything.
@@ -65,7 +65,7 @@ func (s *Sandbox) List(ctx context.Context, f Filter) ([]Resource, error) {
 				own = maps.Clone(model)
 				maps.Copy(own, r.attributes)
 			}
-			out = append(out, Resource{r.account, r.region, r.typeName, r.identifierIn(r.route), own, r.identifier, model, s.unseen(r, now)})
+			out = append(out, Resource{r.account, r.region, r.typeName, r.identifierIn(r.route), own, r.identifier, model, s.notYetVisible(r, now)})
 		}
 		return nil
 	})
@@ -82,7 +82,7 @@ func (s *Sandbox) Show(ctx context.Context, caller Caller, typeName, identifier 
 		return Resource{}, err
 	}
 	if len(found) == 0 {
-		return Resource{}, refuse(codeNotFound, "Resource of type '%s' with identifier '%s' was not found.", typeName, identifier)
+		return Resource{}, apiError(codeNotFound, "Resource of type '%s' with identifier '%s' was not found.", typeName, identifier)
 	}
 	return found[0], nil
 }

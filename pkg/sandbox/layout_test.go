@@ -82,13 +82,13 @@ func TestADatabaseWithoutAVersionGetsOne(t *testing.T) {
 
 func TestAVersion2DatabaseIsMigrated(t *testing.T) {
 	dir := t.TempDir()
-	b := openBench(t, dir, Options{})
+	b := openHarness(t, dir, Options{})
 	b.mustCreate("AWS::SSM::Parameter", `{"Name":"/p","Type":"String","Value":"one"}`)
 	if err := b.s.Close(); err != nil {
 		t.Fatal(err)
 	}
 	run(t, dir, "DROP TABLE versions", "PRAGMA user_version = 2")
-	b = openBench(t, dir, Options{Seed: 2})
+	b = openHarness(t, dir, Options{Seed: 2})
 	if e, err := b.update("AWS::SSM::Parameter", "/p", `[{"op":"add","path":"/Value","value":"two"}]`); err != nil || e.OperationStatus != cctypes.OperationStatusSuccess {
 		t.Fatalf("got %+v, %v, want a successful update", e, err)
 	}
@@ -102,7 +102,7 @@ func TestAVersion2DatabaseIsMigrated(t *testing.T) {
 func TestAVersion1DatabaseIsMigrated(t *testing.T) {
 	dir := t.TempDir()
 	run(t, dir, tables, "DROP TABLE news", fmt.Sprintf("PRAGMA application_id = %d", layout.Application), "PRAGMA user_version = 1")
-	b := openBench(t, dir, Options{Eventual: true})
+	b := openHarness(t, dir, Options{Eventual: true})
 	b.mustCreate("AWS::IAM::User", `{"UserName":"u"}`)
 	var name string
 	if err := b.s.db.read.QueryRowContext(t.Context(), "SELECT name FROM news").Scan(&name); err != nil || name != "u" {

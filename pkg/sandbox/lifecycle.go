@@ -18,7 +18,7 @@ import (
 // create creates a resource, or records why the handler would have failed.
 func (o *operation) create() error {
 	for attempt := 1; ; attempt++ {
-		row, err := o.make(o.desired, nil, nil)
+		row, err := o.completeModel(o.desired, nil, nil)
 		if err != nil {
 			return err
 		}
@@ -34,7 +34,7 @@ func (o *operation) create() error {
 			continue
 		}
 		if occupied && other.busy(o.now) {
-			return refuse(codeConcurrent, "Another operation is in progress on the %s", o.typeName)
+			return apiError(codeConcurrent, "Another operation is in progress on the %s", o.typeName)
 		}
 		// Cloud Control's event for a failed create repeats the identifier that was requested, even if it belongs to another resource.
 		requested := ""
@@ -66,7 +66,7 @@ func (o *operation) create() error {
 			return err
 		}
 		due := o.due(opCreate, 1)
-		row.born = millis(due)
+		row.createdAt = millis(due)
 		taken, err := row.insert(o.tx, o.t, o.s.shapes[o.typeName], o.s.relations)
 		if err != nil {
 			return err
@@ -100,9 +100,9 @@ func (o *operation) generated(row *resourceRow) bool {
 	return len(o.t.PrimaryIdentifier) == 0 || slices.ContainsFunc(o.t.PrimaryIdentifier, filled)
 }
 
-// make completes a model with generated values. The `filled` argument lists the values that the sandbox generated for the previous model,
+// completeModel completes a model with generated values. The `filled` argument lists the values that the sandbox generated for the previous model,
 // and those values are kept.
-func (o *operation) make(desired, previous map[string]any, filled []string) (*resourceRow, error) {
+func (o *operation) completeModel(desired, previous map[string]any, filled []string) (*resourceRow, error) {
 	model := format.Clone(desired)
 	shape := o.s.shapes[o.typeName]
 	var kept []string
@@ -120,7 +120,7 @@ func (o *operation) make(desired, previous map[string]any, filled []string) (*re
 	}
 	row := &resourceRow{account: o.caller.Account, region: o.caller.scopeOf(o.typeName), typeName: o.typeName, route: o.route, model: model}
 	var err error
-	o.s.draw(func(m *generator) {
+	o.s.withGenerator(func(m *generator) {
 		m.caller = o.caller
 		m.t = o.t
 		m.shape = shape
@@ -158,7 +158,7 @@ func (o *operation) sequence(key string) (int, error) {
 func (o *operation) target() (resourceRow, bool, error) {
 	row, found, err := findVia(o.tx, o.route, o.s.shapes[o.typeName], o.caller, o.typeName, o.identifier, []map[string]any{o.known, o.desired})
 	if err == nil && found && row.busy(o.now) {
-		err = refuse(codeConcurrent, "Another operation is in progress on the %s", o.typeName)
+		err = apiError(codeConcurrent, "Another operation is in progress on the %s", o.typeName)
 	}
 	return row, found, err
 }
@@ -170,24 +170,24 @@ func (o *operation) update() error {
 		return err
 	}
 	if !found {
-		return refuse(codeNotFound, "Resource of type '%s' with identifier '%s' was not found.", o.typeName, o.identifier)
+		return apiError(codeNotFound, "Resource of type '%s' with identifier '%s' was not found.", o.typeName, o.identifier)
 	}
 	before := public(o.t, row.model)
 	desired := o.desired
 	switch o.route {
 	case routeCloudControl:
 		if !o.t.Updatable {
-			return refuse(codeUnsupported, "Resource type %s does not support UPDATE action", o.typeName)
+			return apiError(codeUnsupported, "Resource type %s does not support UPDATE action", o.typeName)
 		}
 		if message := o.handler().readError; message != "" {
-			return refuse(codeGeneralService, "%s", message)
+			return apiError(codeGeneralService, "%s", message)
 		}
 		after, err := applyPatch(before, o.patch)
 		if err != nil {
-			return refuse(codeValidation, "Invalid patch document: it can't be applied to the resource")
+			return apiError(codeValidation, "Invalid patch document: it can't be applied to the resource")
 		}
 		if changed := changedPaths(o.t.ReadOnly, before, after); len(changed) > 0 {
-			return refuse(codeValidation, "Invalid patch update: readOnlyProperties [%s] cannot be updated", pointers(changed))
+			return apiError(codeValidation, "Invalid patch update: readOnlyProperties [%s] cannot be updated", pointers(changed))
 		}
 		desired = after
 	default:
@@ -209,9 +209,9 @@ func (o *operation) update() error {
 		}
 	}
 	if changed := changedPaths(o.createOnly(), before, desired); len(changed) > 0 {
-		return refuse(codeNotUpdatable, "Invalid patch update: createOnlyProperties [%s] cannot be updated", pointers(changed))
+		return apiError(codeNotUpdatable, "Invalid patch update: createOnlyProperties [%s] cannot be updated", pointers(changed))
 	}
-	if err := checkModel(o.t, o.given(desired, row.filled)); err != nil {
+	if err := checkModel(o.t, o.callerProperties(desired, row.filled)); err != nil {
 		return err
 	}
 	if o.route == routeCloudControl {
@@ -226,7 +226,7 @@ func (o *operation) update() error {
 			set(desired, path, format.Clone(v))
 		}
 	}
-	next, err := o.make(desired, row.model, filled)
+	next, err := o.completeModel(desired, row.model, filled)
 	if err != nil {
 		return err
 	}
@@ -306,8 +306,8 @@ func (o *operation) createOnly() []string {
 	return out
 }
 
-// given returns the part of a model that a caller may set. It omits read-only properties and generated attributes.
-func (o *operation) given(model map[string]any, filled []string) map[string]any {
+// callerProperties returns the part of a model that a caller may set. It omits read-only properties and generated attributes.
+func (o *operation) callerProperties(model map[string]any, filled []string) map[string]any {
 	m := withoutReadOnly(o.t, model)
 	for _, path := range filled {
 		if keys := strings.Split(path, "/"); !settable(o.t, keys) {
@@ -369,12 +369,12 @@ func (s *Sandbox) cancel(ctx context.Context, caller Caller, token string) (Prog
 			return err
 		}
 		if len(found) == 0 {
-			return refuse(codeRequestNotFound, "Request with token %s was not found", token)
+			return apiError(codeRequestNotFound, "Request with token %s was not found", token)
 		}
 		r := found[0]
 		now := s.now()
-		if r.over(now) {
-			return refuse(codeConcurrentModify, "Only requests that are pending or in progress can be cancelled")
+		if r.finished(now) {
+			return apiError(codeConcurrentModify, "Only requests that are pending or in progress can be cancelled")
 		}
 		if err := s.revert(tx, r); err != nil {
 			return err

@@ -20,7 +20,7 @@ import (
 
 var bg = context.Background()
 
-func (b *bench) start(typeName, model, token string) (*cctypes.ProgressEvent, error) {
+func (b *harness) start(typeName, model, token string) (*cctypes.ProgressEvent, error) {
 	in := &cloudcontrol.CreateResourceInput{TypeName: &typeName, DesiredState: &model}
 	if token != "" {
 		in.ClientToken = &token
@@ -32,8 +32,8 @@ func (b *bench) start(typeName, model, token string) (*cctypes.ProgressEvent, er
 	return out.ProgressEvent, nil
 }
 
-func TestAnInstantOperationIsOverAtTheFirstStatus(t *testing.T) {
-	b := newBench(t, Options{})
+func TestAnInstantOperationIsCompleteAtTheFirstPoll(t *testing.T) {
+	b := newHarness(t, Options{})
 	e, err := b.start("AWS::SQS::Queue", `{"QueueName":"q","DelaySeconds":5}`, "")
 	if err != nil {
 		t.Fatal(err)
@@ -52,7 +52,7 @@ func TestAnInstantOperationIsOverAtTheFirstStatus(t *testing.T) {
 }
 
 func TestAClientTokenReplaysItsRequestFor36Hours(t *testing.T) {
-	b := newBench(t, Options{})
+	b := newHarness(t, Options{})
 	first, err := b.start("AWS::SQS::Queue", `{"QueueName":"q"}`, "t1")
 	if err != nil {
 		t.Fatal(err)
@@ -75,7 +75,7 @@ func TestAClientTokenReplaysItsRequestFor36Hours(t *testing.T) {
 	if _, err := b.cc.DeleteResource(bg, &cloudcontrol.DeleteResourceInput{TypeName: aws.String("AWS::SQS::Queue"), Identifier: aws.String("x"), ClientToken: aws.String("t2")}); codeOf(err) != codeTokenConflict {
 		t.Errorf("another operation with the token: %v", err)
 	}
-	b.clock.Advance(tokenLife - time.Millisecond)
+	b.clock.Advance(tokenTTL - time.Millisecond)
 	if again, err = b.start("AWS::SQS::Queue", `{"QueueName":"q"}`, "t2"); err != nil || *again.RequestToken != *failed.RequestToken {
 		t.Errorf("just before 36 hours: %+v, %v", again, err)
 	}
@@ -90,7 +90,7 @@ func TestAClientTokenReplaysItsRequestFor36Hours(t *testing.T) {
 	if e := b.wait(failed.RequestToken); e.OperationStatus != cctypes.OperationStatusFailed {
 		t.Errorf("the old request is no longer known by its own token: %+v", e)
 	}
-	b.clock.Advance(requestLife)
+	b.clock.Advance(requestTTL)
 	if _, err := b.start("AWS::SQS::Queue", `{}`, ""); err != nil {
 		t.Fatal(err)
 	}
@@ -102,7 +102,7 @@ func TestAClientTokenReplaysItsRequestFor36Hours(t *testing.T) {
 // The sandbox runs at ten times normal speed, but still suggests the polling delay that AWS would. A client that divides the suggested
 // delay by ten needs only one poll to see the finished operation.
 func TestHintsForPollsAreThoseOfAWSAtAnySpeed(t *testing.T) {
-	b := newBench(t, Options{Speed: 10})
+	b := newHarness(t, Options{Speed: 10})
 	e, err := b.direct().Create(bg, "AWS::IAM::Role", "Role", map[string]any{"AssumeRolePolicyDocument": map[string]any{"Version": "2012-10-17"}}, "token")
 	if err != nil {
 		t.Fatal(err)
@@ -119,7 +119,7 @@ func TestHintsForPollsAreThoseOfAWSAtAnySpeed(t *testing.T) {
 }
 
 func TestSlowOperationsTakeTheirTimeOnTheClock(t *testing.T) {
-	b := newBench(t, Options{Speed: 1})
+	b := newHarness(t, Options{Speed: 1})
 	vpc, err := b.start("AWS::EC2::VPC", `{"CidrBlock":"10.0.0.0/16"}`, "")
 	if err != nil {
 		t.Fatal(err)
@@ -170,7 +170,7 @@ func TestSlowOperationsTakeTheirTimeOnTheClock(t *testing.T) {
 }
 
 func TestACancelledOperationHasNoEffect(t *testing.T) {
-	b := newBench(t, Options{Speed: 1})
+	b := newHarness(t, Options{Speed: 1})
 	cancel := func(token *string) {
 		t.Helper()
 		out, err := b.cc.CancelResourceRequest(bg, &cloudcontrol.CancelResourceRequestInput{RequestToken: token})
@@ -203,7 +203,7 @@ func TestACancelledOperationHasNoEffect(t *testing.T) {
 }
 
 func TestWriteOnlyPropertiesAreNeverReadAndLostUnlessSentAgain(t *testing.T) {
-	b := newBench(t, Options{})
+	b := newHarness(t, Options{})
 	id, m := b.mustCreate("AWS::SecretsManager::Secret", `{"Name":"s","SecretString":"hidden"}`)
 	if strings.Contains(encode(m), "hidden") {
 		t.Error("the event shows a write-only property")
@@ -221,7 +221,7 @@ func TestWriteOnlyPropertiesAreNeverReadAndLostUnlessSentAgain(t *testing.T) {
 }
 
 func TestListsComeInPages(t *testing.T) {
-	b := newBench(t, Options{})
+	b := newHarness(t, Options{})
 	for i := range 25 {
 		b.mustCreate("AWS::SQS::Queue", fmt.Sprintf(`{"QueueName":"q%02d"}`, i))
 	}
@@ -257,7 +257,7 @@ func TestListsComeInPages(t *testing.T) {
 }
 
 func TestSTSReturnsTheAccountOfTheCredentials(t *testing.T) {
-	b := newBench(t, Options{})
+	b := newHarness(t, Options{})
 	for _, c := range []struct{ key, region, account, arn string }{
 		{"AKIAIOSFODNN7EXAMPLE", "us-east-1", "123456789012", "arn:aws:iam::123456789012:user/sandbox"},
 		{"222222222222", "cn-north-1", "222222222222", "arn:aws-cn:iam::222222222222:user/sandbox"},
@@ -278,7 +278,7 @@ func TestSTSReturnsTheAccountOfTheCredentials(t *testing.T) {
 }
 
 func TestTheDirectAPIServesWhatCloudControlDoesNot(t *testing.T) {
-	b := newBench(t, Options{})
+	b := newHarness(t, Options{})
 	c := b.direct()
 	e, err := c.Create(bg, "AWS::IAM::Policy", "", map[string]any{"PolicyName": "p", "PolicyDocument": map[string]any{"Version": "2012-10-17"}, "Roles": []any{"r"}}, "tok")
 	if err != nil || e.OperationStatus != statusInProgress {
@@ -315,7 +315,7 @@ func TestTheDirectAPIServesWhatCloudControlDoesNot(t *testing.T) {
 }
 
 func TestCustomResourceLifecycle(t *testing.T) {
-	b := newBench(t, Options{})
+	b := newHarness(t, Options{})
 	c := b.direct()
 	b.mustCreate("AWS::IAM::Role", `{"RoleName":"r","AssumeRolePolicyDocument":{}}`)
 	fn, m := b.mustCreate("AWS::Lambda::Function", strings.Replace(lambdaModel, "ROLE", "arn:aws:iam::123456789012:role/r", 1))
@@ -361,7 +361,7 @@ func TestCustomResourceLifecycle(t *testing.T) {
 func TestACustomResourceHandlerTakesItsTime(t *testing.T) {
 	fake := clock.NewFake(start)
 	fake.AutoAdvance = true
-	b := newBench(t, Options{Speed: 2, Clock: fake})
+	b := newHarness(t, Options{Speed: 2, Clock: fake})
 	if _, err := b.direct().InvokeCustomResource(bg, CustomResourceEvent{RequestType: "Create", RequestID: "1", ServiceToken: "t", LogicalResourceID: "L", ResourceType: "Custom::T"}); err != nil {
 		t.Fatal(err)
 	}
@@ -372,7 +372,7 @@ func TestACustomResourceHandlerTakesItsTime(t *testing.T) {
 }
 
 func TestAnUpdateDoesNotLookAtOldReferencesAgain(t *testing.T) {
-	b := newBench(t, Options{})
+	b := newHarness(t, Options{})
 	key, m := b.mustCreate("AWS::KMS::Key", `{"KeyPolicy":{}}`)
 	queue, _ := b.mustCreate("AWS::SNS::Topic", `{"TopicName":"t","KmsMasterKeyId":"`+m["Arn"].(string)+`"}`)
 	if e := b.delete("AWS::KMS::Key", key); e.OperationStatus != cctypes.OperationStatusSuccess {
@@ -389,7 +389,7 @@ func TestAnUpdateDoesNotLookAtOldReferencesAgain(t *testing.T) {
 func TestASandboxSurvivesItsProcess(t *testing.T) {
 	dir := t.TempDir()
 	fake := clock.NewFake(start)
-	b := openBench(t, dir, Options{Clock: fake})
+	b := openHarness(t, dir, Options{Clock: fake})
 	id, _ := b.mustCreate("AWS::SQS::Queue", `{"QueueName":"q"}`)
 	token, err := b.start("AWS::SNS::Topic", `{"TopicName":"t"}`, "tok")
 	if err != nil {
@@ -398,7 +398,7 @@ func TestASandboxSurvivesItsProcess(t *testing.T) {
 	if err := b.s.Close(); err != nil {
 		t.Fatal(err)
 	}
-	b = openBench(t, dir, Options{Clock: fake, Seed: 8})
+	b = openHarness(t, dir, Options{Clock: fake, Seed: 8})
 	if _, err := b.get("AWS::SQS::Queue", id); err != nil {
 		t.Error(err)
 	}
@@ -415,13 +415,13 @@ func TestASandboxSurvivesItsProcess(t *testing.T) {
 
 func TestTwoSandboxesInOneDirectoryShareResources(t *testing.T) {
 	dir := t.TempDir()
-	a := openBench(t, dir, Options{Seed: 1})
-	b := openBench(t, dir, Options{Seed: 2})
+	a := openHarness(t, dir, Options{Seed: 1})
+	b := openHarness(t, dir, Options{Seed: 2})
 	const each = 40
 	var wg sync.WaitGroup
 	won := make(chan string, 2*each)
 	for i := range each {
-		for _, side := range []*bench{a, b} {
+		for _, side := range []*harness{a, b} {
 			wg.Add(1)
 			go func() {
 				defer wg.Done()
@@ -455,7 +455,7 @@ func TestTwoSandboxesInOneDirectoryShareResources(t *testing.T) {
 func TestTheSameSeedGivesTheSameResources(t *testing.T) {
 	var ids [2]string
 	for i := range ids {
-		ids[i], _ = newBench(t, Options{Seed: 99}).mustCreate("AWS::EC2::VPC", `{"CidrBlock":"10.0.0.0/16"}`)
+		ids[i], _ = newHarness(t, Options{Seed: 99}).mustCreate("AWS::EC2::VPC", `{"CidrBlock":"10.0.0.0/16"}`)
 	}
 	if ids[0] != ids[1] {
 		t.Errorf("one seed made %s and %s", ids[0], ids[1])
@@ -463,7 +463,7 @@ func TestTheSameSeedGivesTheSameResources(t *testing.T) {
 }
 
 func BenchmarkCreate(b *testing.B) {
-	w := newBench(b, Options{Clock: clock.Real{}})
+	w := newHarness(b, Options{Clock: clock.Real{}})
 	w.cc = cloudcontrol.New(w.cc.Options(), func(o *cloudcontrol.Options) { o.Retryer = aws.NopRetryer{} })
 	b.SetParallelism(20)
 	b.ResetTimer()

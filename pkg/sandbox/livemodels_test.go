@@ -50,7 +50,7 @@ func TestRecordedLiveModelsCanBeUpdated(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	s := newBench(t, Options{}).s
+	s := newHarness(t, Options{}).s
 	counts := tally{}
 	excepted := map[string]bool{}
 	for line := range bytes.Lines(data) {

@@ -114,10 +114,10 @@ func (s *Sandbox) read(ctx context.Context, via route, caller Caller, typeName, 
 		return resourceRow{}, nil, fmt.Errorf("reading from the sandbox: %w", err)
 	}
 	now := s.now()
-	found = slices.DeleteFunc(found, func(r resourceRow) bool { _, there := r.visible(now); return !there || s.unseen(r, now) })
+	found = slices.DeleteFunc(found, func(r resourceRow) bool { _, there := r.visible(now); return !there || s.notYetVisible(r, now) })
 	r, ok := disambiguate(s.shapes[typeName], found, []map[string]any{known})
 	if !ok {
-		return resourceRow{}, nil, refuse(codeNotFound, "Resource of type '%s' with identifier '%s' was not found.", typeName, identifier)
+		return resourceRow{}, nil, apiError(codeNotFound, "Resource of type '%s' with identifier '%s' was not found.", typeName, identifier)
 	}
 	model, _ := r.visible(now)
 	return r, model, nil

@@ -13,20 +13,20 @@ import (
 )
 
 // viaDirect creates a resource through the direct API and returns its ID in that API.
-func (b *bench) viaDirect(typeName, label string, properties map[string]any) string {
+func (b *harness) viaDirect(typeName, label string, properties map[string]any) string {
 	b.t.Helper()
 	e, err := b.direct().Create(bg, typeName, label, properties, "")
 	if err != nil {
 		b.t.Fatalf("creating %s: %v", typeName, err)
 	}
-	if e = b.settled(e); e.OperationStatus != statusSuccess {
+	if e = b.currentStatus(e); e.OperationStatus != statusSuccess {
 		b.t.Fatalf("creating %s: %s %s", typeName, e.ErrorCode, e.StatusMessage)
 	}
 	return e.Identifier
 }
 
 func TestBothAPIsReachTheSameResource(t *testing.T) {
-	b := newBench(t, Options{})
+	b := newHarness(t, Options{})
 	api := b.viaDirect("AWS::ApiGatewayV2::Api", "", map[string]any{"Name": "a", "ProtocolType": "HTTP"})
 	id := b.viaDirect("AWS::ApiGatewayV2::Stage", "", map[string]any{"ApiId": api, "StageName": "prod"})
 	if id != "prod" {
@@ -67,18 +67,18 @@ func TestResourcesWithTheSameNameAreDistinguishedByParent(t *testing.T) {
 	}
 	for _, c := range cases {
 		t.Run(c.typeName, func(t *testing.T) {
-			b := newBench(t, Options{})
+			b := newHarness(t, Options{})
 			d := b.direct()
 			id := b.viaDirect(c.typeName, "", c.one)
 			if same := b.viaDirect(c.typeName, "", c.other); same != id {
 				t.Fatalf("they are called %s and %s", id, same)
 			}
-			if e, err := d.Create(bg, c.typeName, "", c.one, ""); err != nil || b.settled(e).ErrorCode != failureAlreadyExists {
+			if e, err := d.Create(bg, c.typeName, "", c.one, ""); err != nil || b.currentStatus(e).ErrorCode != failureAlreadyExists {
 				t.Errorf("one of the same owner: %v %v", e.ErrorCode, err)
 			}
 			changed := maps.Clone(c.other)
 			maps.Copy(changed, c.more)
-			if e, err := d.Update(bg, c.typeName, id, c.other, changed, ""); err != nil || b.settled(e).OperationStatus != statusSuccess {
+			if e, err := d.Update(bg, c.typeName, id, c.other, changed, ""); err != nil || b.currentStatus(e).OperationStatus != statusSuccess {
 				t.Fatalf("the update: %+v, %v", e, err)
 			}
 			for name := range c.more {
@@ -91,10 +91,10 @@ func TestResourcesWithTheSameNameAreDistinguishedByParent(t *testing.T) {
 					t.Errorf("the update has not changed it: %v, %v", second.Properties, err)
 				}
 			}
-			if e, err := d.Delete(bg, c.typeName, id, c.third, ""); err != nil || b.settled(e).ErrorCode != failureNotFound {
+			if e, err := d.Delete(bg, c.typeName, id, c.third, ""); err != nil || b.currentStatus(e).ErrorCode != failureNotFound {
 				t.Errorf("deleting what belongs to nothing that is there: %+v, %v", e, err)
 			}
-			if e, err := d.Delete(bg, c.typeName, id, c.one, ""); err != nil || b.settled(e).OperationStatus != statusSuccess {
+			if e, err := d.Delete(bg, c.typeName, id, c.one, ""); err != nil || b.currentStatus(e).OperationStatus != statusSuccess {
 				t.Fatalf("the deletion: %+v, %v", e, err)
 			}
 			if _, err := d.Get(bg, c.typeName, id, c.one); codeOf(err) != codeNotFound {
@@ -108,7 +108,7 @@ func TestResourcesWithTheSameNameAreDistinguishedByParent(t *testing.T) {
 }
 
 func TestASecurityGroupRuleIsUnique(t *testing.T) {
-	b := newBench(t, Options{})
+	b := newHarness(t, Options{})
 	group := b.viaDirect("AWS::EC2::SecurityGroup", "", map[string]any{"GroupDescription": "d"})
 	rule := func(cidr string) map[string]any {
 		return map[string]any{"GroupId": group, "IpProtocol": "tcp", "FromPort": 443, "ToPort": 443, "CidrIp": cidr}
@@ -117,7 +117,7 @@ func TestASecurityGroupRuleIsUnique(t *testing.T) {
 	if want := group + "|tcp|443|443|10.0.0.0/8"; id != want {
 		t.Errorf("it is called %s, want %s", id, want)
 	}
-	if e, err := b.direct().Create(bg, "AWS::EC2::SecurityGroupIngress", "", rule("10.0.0.0/8"), ""); err != nil || b.settled(e).ErrorCode != failureAlreadyExists {
+	if e, err := b.direct().Create(bg, "AWS::EC2::SecurityGroupIngress", "", rule("10.0.0.0/8"), ""); err != nil || b.currentStatus(e).ErrorCode != failureAlreadyExists {
 		t.Errorf("the same again: %+v, %v", e, err)
 	}
 	if e := b.create("AWS::EC2::SecurityGroupIngress", encode(rule("10.0.0.0/8"))); e.ErrorCode != failureAlreadyExists {
@@ -128,7 +128,7 @@ func TestASecurityGroupRuleIsUnique(t *testing.T) {
 
 // The direct API enforces the same rules as Cloud Control.
 func TestTheDirectAPIIsAsStrictAsCloudControl(t *testing.T) {
-	b := newBench(t, Options{})
+	b := newHarness(t, Options{})
 	d := b.direct()
 	refused := func(properties map[string]any) string {
 		_, err := d.Create(bg, "AWS::SQS::Queue", "", properties, "")
@@ -147,25 +147,25 @@ func TestTheDirectAPIIsAsStrictAsCloudControl(t *testing.T) {
 	if _, err := d.Update(bg, "AWS::SQS::Queue", queue, nil, map[string]any{"QueueName": "other"}, ""); codeOf(err) != codeNotUpdatable {
 		t.Errorf("another name: %v", err)
 	}
-	if e, err := d.Create(bg, "AWS::SQS::Queue", "", map[string]any{"QueueName": "q"}, ""); err != nil || b.settled(e).ErrorCode != failureAlreadyExists {
+	if e, err := d.Create(bg, "AWS::SQS::Queue", "", map[string]any{"QueueName": "q"}, ""); err != nil || b.currentStatus(e).ErrorCode != failureAlreadyExists {
 		t.Errorf("the same name: %+v, %v", e, err)
 	}
 	vpc := b.viaDirect("AWS::EC2::VPC", "", map[string]any{"CidrBlock": "10.0.0.0/16"})
 	subnet := b.viaDirect("AWS::EC2::Subnet", "", map[string]any{"VpcId": vpc, "CidrBlock": "10.0.0.0/24"})
-	if e, err := d.Delete(bg, "AWS::EC2::VPC", vpc, nil, ""); err != nil || b.settled(e).ErrorCode != failureConflict {
+	if e, err := d.Delete(bg, "AWS::EC2::VPC", vpc, nil, ""); err != nil || b.currentStatus(e).ErrorCode != failureConflict {
 		t.Errorf("a VPC with a subnet is deleted: %+v, %v", e, err)
 	}
-	if e, err := d.Delete(bg, "AWS::EC2::Subnet", subnet, nil, ""); err != nil || b.settled(e).ErrorCode != "" {
+	if e, err := d.Delete(bg, "AWS::EC2::Subnet", subnet, nil, ""); err != nil || b.currentStatus(e).ErrorCode != "" {
 		t.Errorf("the subnet: %+v, %v", e, err)
 	}
 	association := map[string]any{"SubnetId": subnet, "RouteTableId": "rtb-00000000000000000"}
-	if e, err := d.Create(bg, "AWS::EC2::SubnetRouteTableAssociation", "", association, ""); err != nil || b.settled(e).ErrorCode != failureNotFound {
+	if e, err := d.Create(bg, "AWS::EC2::SubnetRouteTableAssociation", "", association, ""); err != nil || b.currentStatus(e).ErrorCode != failureNotFound {
 		t.Errorf("a reference to what is gone: %+v, %v", e, err)
 	}
 }
 
 func TestACallerChosenIDContainsTheLabel(t *testing.T) {
-	b := newBench(t, Options{})
+	b := newHarness(t, Options{})
 	properties := map[string]any{"FunctionName": "outside", "Action": "lambda:InvokeFunction", "Principal": "s3.amazonaws.com"}
 	id := b.viaDirect("AWS::Lambda::Permission", "Stack-Allow", properties)
 	if !matches(`^Stack-Allow-[0-9a-f]{32}$`, id) {
@@ -207,7 +207,7 @@ func TestResourcesInAnOlderDatabaseKeepTheirIdentifiers(t *testing.T) {
 		t.Fatal(err)
 	}
 	for range 2 { // the second iteration opens an already migrated database
-		b := openBench(t, dir, Options{})
+		b := openHarness(t, dir, Options{})
 		if r, err := b.direct().Get(bg, "AWS::IAM::Policy", "policy-0123456789abcdef", map[string]any{"Roles": []any{"r"}}); err != nil || r.Properties["PolicyName"] != "p" {
 			t.Errorf("the policy: %+v, %v", r, err)
 		}
@@ -218,8 +218,8 @@ func TestResourcesInAnOlderDatabaseKeepTheirIdentifiers(t *testing.T) {
 			t.Fatal(err)
 		}
 	}
-	b := openBench(t, dir, Options{})
-	if e, err := b.direct().Delete(bg, "AWS::IAM::Policy", "policy-0123456789abcdef", nil, ""); err != nil || b.settled(e).OperationStatus != statusSuccess {
+	b := openHarness(t, dir, Options{})
+	if e, err := b.direct().Delete(bg, "AWS::IAM::Policy", "policy-0123456789abcdef", nil, ""); err != nil || b.currentStatus(e).OperationStatus != statusSuccess {
 		t.Errorf("deleting the policy: %+v, %v", e, err)
 	}
 }
@@ -253,7 +253,7 @@ func TestDirectAPIShapesMatchTheSchemas(t *testing.T) {
 }
 
 func TestAResourceTakesItsNameFromAnInputObject(t *testing.T) {
-	b := newBench(t, Options{})
+	b := newHarness(t, Options{})
 	for _, c := range []struct{ typeName, model, id string }{
 		{"AWS::Glue::Database", `{"CatalogId":"123456789012","DatabaseInput":{"Name":"base"}}`, "base"},
 		{"AWS::Glue::Table", `{"CatalogId":"123456789012","DatabaseName":"base","TableInput":{"Name":"tab"}}`, "123456789012|base|tab"},

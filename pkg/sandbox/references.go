@@ -17,8 +17,8 @@ var relationsTable string
 
 // relations describes which references between resources the services enforce. References in required properties are enforced as well.
 type relations struct {
-	refuses map[string]bool // target types that can't be deleted while anything refers to them
-	exists  map[string]bool // reference properties whose target must exist, keyed by "<type> <path>"
+	undeletableInUse map[string]bool // target types that can't be deleted while anything refers to them
+	exists           map[string]bool // reference properties whose target must exist, keyed by "<type> <path>"
 	// unrelated is the set of properties that the schema wrongly describes as references. Its keys have the form "type path".
 	unrelated map[string]bool
 	// The sets owns, outlives and blocks determine what happens when the target of a reference is deleted; see relations.txt.
@@ -33,7 +33,7 @@ type referenceKind struct{ target, typeName, path string }
 
 func parseRelations(table string) (relations, error) {
 	r := relations{
-		refuses: map[string]bool{}, exists: map[string]bool{}, unrelated: map[string]bool{},
+		undeletableInUse: map[string]bool{}, exists: map[string]bool{}, unrelated: map[string]bool{},
 		owns: map[referenceKind]bool{}, outlives: map[referenceKind]bool{}, blocks: map[referenceKind]bool{}, related: map[string]string{},
 	}
 	byVerb := map[string]map[referenceKind]bool{"owns": r.owns, "outlives": r.outlives, "blocks": r.blocks}
@@ -44,7 +44,7 @@ func parseRelations(table string) (relations, error) {
 		verb, rest, _ := strings.Cut(line, " ")
 		switch verb {
 		case "refuses":
-			r.refuses[rest] = true
+			r.undeletableInUse[rest] = true
 		case "exists":
 			r.exists[rest] = true
 		case "unrelated":
@@ -72,8 +72,8 @@ type reference struct {
 	required bool
 }
 
-// free matches the properties whose references AWS does not check, such as documents, environment variables and tags.
-var free = regexp.MustCompile(`^(Tags?|TagList|.*Description|.*PolicyDocument|.*Policy|Policies|Environment|EnvironmentVariables|Definition(String|Substitutions)?|` +
+// uncheckedProperties matches the properties whose references AWS does not check, such as documents, environment variables and tags.
+var uncheckedProperties = regexp.MustCompile(`^(Tags?|TagList|.*Description|.*PolicyDocument|.*Policy|Policies|Environment|EnvironmentVariables|Definition(String|Substitutions)?|` +
 	`Template(Body)?|Body|UserData|Metadata|Comment|Content|.*Script|.*Pattern|InputTransformer|Input|DefaultArguments|Variables|DockerLabels|Command|EntryPoint|ContainerDefinitions)$`)
 
 var arnPattern = regexp.MustCompile(`arn:aws[a-z-]*:[a-z0-9-]+:[a-z0-9-]*:[0-9]*:[A-Za-z0-9_./:+=,@$!|-]+`)
@@ -95,7 +95,7 @@ type referenceWalk struct {
 
 func (w *referenceWalk) object(def *schema.Definition, model map[string]any, path string, required bool) {
 	for _, name := range slices.Sorted(maps.Keys(model)) {
-		if free.MatchString(name) {
+		if uncheckedProperties.MatchString(name) {
 			continue
 		}
 		var p *schema.Property
@@ -218,5 +218,5 @@ func (r relations) mustExist(typeName string, ref reference) bool {
 
 // blocksDeletion reports whether a reference prevents the deletion of its target.
 func (r relations) blocksDeletion(t referenceKind, required bool) bool {
-	return required || r.refuses[t.target] || r.blocks[t]
+	return required || r.undeletableInUse[t.target] || r.blocks[t]
 }

@@ -9,7 +9,7 @@ import (
 )
 
 func TestAnUpdateRegeneratesDependentAttributes(t *testing.T) {
-	b := newBench(t, Options{})
+	b := newHarness(t, Options{})
 	c := b.direct()
 	for _, update := range []struct {
 		name          string
@@ -82,7 +82,7 @@ func TestSuccessorKeepsTheFormat(t *testing.T) {
 
 // A version resource gets the next version number of its parent.
 func TestVersionsThatAreResourcesAreCounted(t *testing.T) {
-	b := newBench(t, Options{})
+	b := newHarness(t, Options{})
 	hosted := func(profile, content string) string {
 		return `{"ApplicationId":"abcd123","ConfigurationProfileId":"` + profile + `","Content":"` + content + `","ContentType":"text/plain"}`
 	}

@@ -63,8 +63,8 @@ func (r *requestRow) insert(tx *tx) error {
 		r.failure.message, r.model, r.resource, r.started, r.due)
 }
 
-// over reports whether the outcome is visible.
-func (r requestRow) over(now time.Time) bool {
+// finished reports whether the outcome is visible.
+func (r requestRow) finished(now time.Time) bool {
 	return r.status == statusCancelled || r.due <= millis(now)
 }
 
@@ -76,7 +76,7 @@ func (r requestRow) event(now time.Time, first bool, speed float64) ProgressEven
 		TypeName: r.typeName, Identifier: r.identifier, RequestToken: r.token, Operation: r.operation, EventTime: seconds(r.started),
 		OperationStatus: r.status, ResourceModel: r.model, StatusMessage: r.failure.message, ErrorCode: r.failure.code,
 	}
-	if first || !r.over(now) {
+	if first || !r.finished(now) {
 		e.OperationStatus = statusInProgress
 		e.ResourceModel = ""
 		e.StatusMessage = ""
@@ -95,7 +95,7 @@ func (r requestRow) event(now time.Time, first bool, speed float64) ProgressEven
 		if r.route != routeDirect { // only Cloud Control has a minimum poll delay; most service APIs return as soon as they are done
 			left = max(left, shortestPollHint)
 		}
-		if r.over(now) {
+		if r.finished(now) {
 			left = 0
 		}
 		e.RetryAfter = seconds(millis(now.Add(left)))
@@ -111,7 +111,7 @@ func replay(tx *tx, m mutation, digest string, now time.Time) (requestRow, bool,
 		return requestRow{}, false, nil
 	}
 	if err := tx.exec(`UPDATE requests SET client_token = NULL WHERE account = ? AND region = ? AND client_token = ? AND started <= ?`,
-		m.caller.Account, m.caller.Region, m.clientToken, millis(now.Add(-tokenLife))); err != nil {
+		m.caller.Account, m.caller.Region, m.clientToken, millis(now.Add(-tokenTTL))); err != nil {
 		return requestRow{}, false, err
 	}
 	var found []requestRow
@@ -125,7 +125,7 @@ func replay(tx *tx, m mutation, digest string, now time.Time) (requestRow, bool,
 		return requestRow{}, false, err
 	}
 	if found[0].digest != digest {
-		return requestRow{}, false, refuse(codeTokenConflict, "client token has already been used in another resource request")
+		return requestRow{}, false, apiError(codeTokenConflict, "client token has already been used in another resource request")
 	}
 	return found[0], true, nil
 }
@@ -138,7 +138,7 @@ func (s *Sandbox) status(caller Caller, r route, token string) (ProgressEvent, e
 	}
 	q, err := scanRequest(reader.QueryRow(token, caller.Account, caller.Region, r).Scan)
 	if errors.Is(err, sql.ErrNoRows) {
-		return ProgressEvent{}, refuse(codeRequestNotFound, "Request with token %s was not found", token)
+		return ProgressEvent{}, apiError(codeRequestNotFound, "Request with token %s was not found", token)
 	}
 	if err != nil {
 		return ProgressEvent{}, err

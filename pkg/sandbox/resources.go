@@ -24,11 +24,11 @@ type resourceRow struct {
 	attributes map[string]any
 	model      map[string]any
 	// prior is the model from before the current update. Reads return this model until the time stored in the field "changed".
-	prior   map[string]any
-	filled  []string // the paths of the model's values that the sandbox generated
-	born    int64
-	changed int64
-	gone    sql.NullInt64
+	prior     map[string]any
+	filled    []string // the paths of the model's values that the sandbox generated
+	createdAt int64
+	changed   int64
+	deletedAt sql.NullInt64
 }
 
 const resourceColumns = `id, account, region, type, identifier, route, direct, answers, model, prior, filled, born, changed, gone`
@@ -37,7 +37,7 @@ const resourceColumns = `id, account, region, type, identifier, route, direct, a
 func scanResource(scan func(...any) error) (resourceRow, error) {
 	var r resourceRow
 	var attributes, model, prior, filled string
-	if err := scan(&r.id, &r.account, &r.region, &r.typeName, &r.identifier, &r.route, &r.direct, &attributes, &model, &prior, &filled, &r.born, &r.changed, &r.gone); err != nil {
+	if err := scan(&r.id, &r.account, &r.region, &r.typeName, &r.identifier, &r.route, &r.direct, &attributes, &model, &prior, &filled, &r.createdAt, &r.changed, &r.deletedAt); err != nil {
 		return r, err
 	}
 	var err error
@@ -65,7 +65,7 @@ func scanResource(scan func(...any) error) (resourceRow, error) {
 // visible returns the model that a reader sees now, or false if the resource does not exist at that time.
 func (r resourceRow) visible(now time.Time) (map[string]any, bool) {
 	n := millis(now)
-	if r.born > n || r.gone.Valid && r.gone.Int64 <= n {
+	if r.createdAt > n || r.deletedAt.Valid && r.deletedAt.Int64 <= n {
 		return nil, false
 	}
 	if r.changed > n && r.prior != nil {
@@ -77,7 +77,7 @@ func (r resourceRow) visible(now time.Time) (map[string]any, bool) {
 // busy reports whether an operation on the resource is in progress.
 func (r resourceRow) busy(now time.Time) bool {
 	n := millis(now)
-	return r.born > n || r.changed > n || r.gone.Valid && r.gone.Int64 > n
+	return r.createdAt > n || r.changed > n || r.deletedAt.Valid && r.deletedAt.Int64 > n
 }
 
 // byID reads a resource by its row ID.
@@ -125,7 +125,7 @@ func (r *resourceRow) insert(tx *tx, t *schema.Type, s *shape, rel relations) (c
 		attributes = encode(r.attributes)
 	}
 	r.id, err = tx.insert(`INSERT INTO resources (account, region, type, identifier, route, direct, answers, model, filled, born) VALUES (?, ?, ?, ?, ?, ?, ?, ?, ?, ?)`,
-		r.account, r.region, r.typeName, r.identifier, r.route, r.direct, attributes, encode(r.model), encode(r.filled), r.born)
+		r.account, r.region, r.typeName, r.identifier, r.route, r.direct, attributes, encode(r.model), encode(r.filled), r.createdAt)
 	if err != nil {
 		return "", err
 	}
@@ -189,7 +189,7 @@ func sweep(tx *tx, now time.Time) error {
 			return err
 		}
 	}
-	return tx.exec(`DELETE FROM requests WHERE started < ?`, millis(now.Add(-requestLife)))
+	return tx.exec(`DELETE FROM requests WHERE started < ?`, millis(now.Add(-requestTTL)))
 }
 
 // claimed is a unique name that a resource has reserved.

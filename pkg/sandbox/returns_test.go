@@ -12,9 +12,9 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/template"
 )
 
-// misread evaluates Ref and every Fn::GetAtt of a sandbox resource. It describes the first value that differs from the sandbox's, or
+// attributeMismatch evaluates Ref and every Fn::GetAtt of a sandbox resource. It describes the first value that differs from the sandbox's, or
 // returns "".
-func misread(typ *schema.Type, id string, model map[string]any) string {
+func attributeMismatch(typ *schema.Type, id string, model map[string]any) string {
 	const made = "Made"
 	resolver := intrinsic.NewResolver(&intrinsic.Scope{
 		Template:  &template.Template{Resources: map[string]*template.Resource{made: {LogicalID: made, Type: typ.Name}}},

@@ -141,8 +141,8 @@ func (s *Sandbox) Close() error {
 
 func (s *Sandbox) now() time.Time { return s.clock.Now() }
 
-// draw passes a new, empty generator to the callback. The generator's seed comes from the sandbox's random source.
-func (s *Sandbox) draw(use func(*generator)) {
+// withGenerator passes a new, empty generator to the callback. The generator's seed comes from the sandbox's random source.
+func (s *Sandbox) withGenerator(use func(*generator)) {
 	s.mu.Lock()
 	rng := rand.New(rand.NewPCG(s.rng.Uint64(), s.rng.Uint64()))
 	s.mu.Unlock()

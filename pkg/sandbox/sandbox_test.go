@@ -18,8 +18,8 @@ import (
 // start is when the fake clocks of these tests begin.
 var start = time.Date(2026, 3, 1, 12, 0, 0, 0, time.UTC)
 
-// bench is a sandbox with its server and the real Cloud Control client.
-type bench struct {
+// harness is a sandbox with its server and the real Cloud Control client.
+type harness struct {
 	t     testing.TB
 	s     *Sandbox
 	url   string
@@ -27,14 +27,14 @@ type bench struct {
 	cc    *cloudcontrol.Client
 }
 
-func newBench(t testing.TB, opts Options) *bench {
+func newHarness(t testing.TB, opts Options) *harness {
 	t.Helper()
-	return openBench(t, t.TempDir(), opts)
+	return openHarness(t, t.TempDir(), opts)
 }
 
-func openBench(t testing.TB, dir string, opts Options) *bench {
+func openHarness(t testing.TB, dir string, opts Options) *harness {
 	t.Helper()
-	b := &bench{t: t, clock: clock.NewFake(start)}
+	b := &harness{t: t, clock: clock.NewFake(start)}
 	if opts.Clock == nil {
 		opts.Clock = b.clock
 	} else if fake, ok := opts.Clock.(*clock.Fake); ok {
@@ -59,7 +59,7 @@ func openBench(t testing.TB, dir string, opts Options) *bench {
 }
 
 // client returns a real Cloud Control client that uses the given access key and region.
-func (b *bench) client(accessKey, region string) *cloudcontrol.Client {
+func (b *harness) client(accessKey, region string) *cloudcontrol.Client {
 	return cloudcontrol.New(cloudcontrol.Options{
 		Region: region, BaseEndpoint: aws.String(b.url),
 		Credentials: credentials.NewStaticCredentialsProvider(accessKey, "secret", ""),
@@ -68,7 +68,7 @@ func (b *bench) client(accessKey, region string) *cloudcontrol.Client {
 }
 
 // direct returns a client for the sandbox's direct API, which simulates the services' own APIs.
-func (b *bench) direct() *Client { return &Client{Endpoint: b.url, Region: "us-east-1"} }
+func (b *harness) direct() *Client { return &Client{Endpoint: b.url, Region: "us-east-1"} }
 
 // codeOf is the API error code of an error.
 func codeOf(err error) string {
@@ -85,7 +85,7 @@ func codeOf(err error) string {
 	return err.Error()
 }
 
-func (b *bench) wait(token *string) *cctypes.ProgressEvent {
+func (b *harness) wait(token *string) *cctypes.ProgressEvent {
 	b.t.Helper()
 	out, err := b.cc.GetResourceRequestStatus(context.Background(), &cloudcontrol.GetResourceRequestStatusInput{RequestToken: token})
 	if err != nil {
@@ -95,7 +95,7 @@ func (b *bench) wait(token *string) *cctypes.ProgressEvent {
 }
 
 // create creates a resource through Cloud Control and returns its final event.
-func (b *bench) create(typeName, model string) *cctypes.ProgressEvent {
+func (b *harness) create(typeName, model string) *cctypes.ProgressEvent {
 	b.t.Helper()
 	out, err := b.cc.CreateResource(context.Background(), &cloudcontrol.CreateResourceInput{TypeName: &typeName, DesiredState: &model})
 	if err != nil {
@@ -105,7 +105,7 @@ func (b *bench) create(typeName, model string) *cctypes.ProgressEvent {
 }
 
 // mustCreate is like create, but fails the test on an error. It returns the identifier and the model.
-func (b *bench) mustCreate(typeName, model string) (string, map[string]any) {
+func (b *harness) mustCreate(typeName, model string) (string, map[string]any) {
 	b.t.Helper()
 	e := b.create(typeName, model)
 	if e.OperationStatus != cctypes.OperationStatusSuccess {
@@ -118,7 +118,7 @@ func (b *bench) mustCreate(typeName, model string) (string, map[string]any) {
 	return *e.Identifier, m
 }
 
-func (b *bench) get(typeName, identifier string) (map[string]any, error) {
+func (b *harness) get(typeName, identifier string) (map[string]any, error) {
 	out, err := b.cc.GetResource(context.Background(), &cloudcontrol.GetResourceInput{TypeName: &typeName, Identifier: &identifier})
 	if err != nil {
 		return nil, err
@@ -126,7 +126,7 @@ func (b *bench) get(typeName, identifier string) (map[string]any, error) {
 	return decodeObject(*out.ResourceDescription.Properties)
 }
 
-func (b *bench) delete(typeName, identifier string) *cctypes.ProgressEvent {
+func (b *harness) delete(typeName, identifier string) *cctypes.ProgressEvent {
 	b.t.Helper()
 	out, err := b.cc.DeleteResource(context.Background(), &cloudcontrol.DeleteResourceInput{TypeName: &typeName, Identifier: &identifier})
 	if err != nil {
@@ -135,7 +135,7 @@ func (b *bench) delete(typeName, identifier string) *cctypes.ProgressEvent {
 	return b.wait(out.ProgressEvent.RequestToken)
 }
 
-func (b *bench) update(typeName, identifier, patch string) (*cctypes.ProgressEvent, error) {
+func (b *harness) update(typeName, identifier, patch string) (*cctypes.ProgressEvent, error) {
 	b.t.Helper()
 	out, err := b.cc.UpdateResource(context.Background(), &cloudcontrol.UpdateResourceInput{TypeName: &typeName, Identifier: &identifier, PatchDocument: &patch})
 	if err != nil {

@@ -50,7 +50,7 @@ func (s *Sandbox) SecretVersion(ctx context.Context, caller Caller, id, stage, v
 			return text, nil
 		}
 	}
-	return "", refuse(codeNotFound, "Secrets Manager can't find the specified secret value%s.", forStage(stage))
+	return "", apiError(codeNotFound, "Secrets Manager can't find the specified secret value%s.", forStage(stage))
 }
 
 func forStage(stage string) string {

@@ -52,7 +52,7 @@ func TestTheRelationTableNamesWhatTheSchemaHas(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	for name := range rel.refuses {
+	for name := range rel.undeletableInUse {
 		if _, ok := schema.Lookup(name); !ok {
 			t.Errorf("%s is no resource type", name)
 		}

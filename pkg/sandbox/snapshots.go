@@ -43,11 +43,11 @@ func (s *Sandbox) Snapshots(ctx context.Context) ([]Snapshot, error) {
 // snapshot stores a resource's properties under a name. It is idempotent, and fails if another resource's snapshot has that name.
 func (s *Sandbox) snapshot(ctx context.Context, caller Caller, in directInput) error {
 	if in.Name == "" {
-		return refuse(codeValidation, "a snapshot needs a name")
+		return apiError(codeValidation, "a snapshot needs a name")
 	}
 	t, ok := s.types(in.Type)
 	if !ok {
-		return refuse(codeTypeNotFound, "The type '%s' cannot be found.", in.Type)
+		return apiError(codeTypeNotFound, "The type '%s' cannot be found.", in.Type)
 	}
 	return s.db.update(ctx, func(tx *tx) error {
 		var typeName, identifier string
@@ -60,7 +60,7 @@ func (s *Sandbox) snapshot(ctx context.Context, caller Caller, in directInput) e
 		case taken && typeName == in.Type && identifier == in.Identifier:
 			return nil
 		case taken:
-			return refuse(codeValidation, "there is another snapshot of the name %s", in.Name)
+			return apiError(codeValidation, "there is another snapshot of the name %s", in.Name)
 		}
 		row, found, err := find(tx, caller, in.Type, in.Identifier)
 		if err == nil && !found {
@@ -73,6 +73,6 @@ func (s *Sandbox) snapshot(ctx context.Context, caller Caller, in directInput) e
 			return tx.exec(`INSERT INTO snapshots (account, region, name, type, identifier, model) VALUES (?, ?, ?, ?, ?, ?)`,
 				caller.Account, region, in.Name, in.Type, in.Identifier, encode(public(t, model)))
 		}
-		return refuse(codeNotFound, "Resource of type '%s' with identifier '%s' was not found.", in.Type, in.Identifier)
+		return apiError(codeNotFound, "Resource of type '%s' with identifier '%s' was not found.", in.Type, in.Identifier)
 	})
 }

@@ -10,14 +10,14 @@ import (
 	cctypes "github.com/aws/aws-sdk-go-v2/service/cloudcontrol/types"
 )
 
-// world holds the resources that exist before the cases of TestRefusals run.
+// world holds the resources that exist before the cases of TestInvalidRequestsAreRejected run.
 type world struct {
-	*bench
+	*harness
 	vpc, subnet, group, queue, bucket, role, api string
 }
 
 func newWorld(t *testing.T) *world {
-	w := &world{bench: newBench(t, Options{})}
+	w := &world{harness: newHarness(t, Options{})}
 	w.vpc, _ = w.mustCreate("AWS::EC2::VPC", `{"CidrBlock":"10.0.0.0/16"}`)
 	w.subnet, _ = w.mustCreate("AWS::EC2::Subnet", `{"VpcId":"`+w.vpc+`","CidrBlock":"10.0.0.0/24"}`)
 	w.group, _ = w.mustCreate("AWS::EC2::SecurityGroup", `{"VpcId":"`+w.vpc+`","GroupDescription":"d"}`)
@@ -31,7 +31,7 @@ func newWorld(t *testing.T) *world {
 const lambdaModel = `{"FunctionName":"fn","Role":"ROLE","Runtime":"nodejs22.x","Handler":"index.handler","Code":{"ZipFile":"x"}}`
 
 // Each case is a request that AWS rejects. The expected error code comes either from an immediate exception or from the failed operation.
-func TestRefusals(t *testing.T) {
+func TestInvalidRequestsAreRejected(t *testing.T) {
 	create := func(typeName, model string) func(*world) string {
 		return func(w *world) string { return w.refusedCreate(typeName, model) }
 	}
@@ -268,7 +268,7 @@ func (w *world) twice(token string, models ...string) string {
 }
 
 // id is a new request id.
-func (b *bench) id() (out string) {
-	b.s.draw(func(m *generator) { out, _ = m.builtin("uuid") })
+func (b *harness) id() (out string) {
+	b.s.withGenerator(func(m *generator) { out, _ = m.builtin("uuid") })
 	return out
 }

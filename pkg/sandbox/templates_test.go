@@ -14,7 +14,7 @@ import (
 // stack deploys a template directly to a sandbox. It implements just enough of CloudFormation to create real models in dependency order.
 // It does not use the engine, so it can't share a bug with the engine.
 type stack struct {
-	b        *bench
+	b        *harness
 	name     string
 	template map[string]any
 	exports  map[string]any // shared by the stacks of an app

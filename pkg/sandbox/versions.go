@@ -38,7 +38,7 @@ func (r *resourceRow) keepVersion(tx *tx, next map[string]any, due int64) error 
 	const add = `INSERT INTO versions (resource, version, model, since) SELECT ?, coalesce(max(version), 0) + 1, ?, ? FROM versions WHERE resource = ?`
 	written, err := tx.row(`SELECT 1 FROM versions WHERE resource = ?`, []any{r.id}, new(int))
 	if err == nil && !written {
-		err = tx.exec(add, r.id, encode(r.model), r.born, r.id)
+		err = tx.exec(add, r.id, encode(r.model), r.createdAt, r.id)
 	}
 	return errors.Join(err, tx.exec(add, r.id, encode(next), due, r.id))
 }
@@ -85,9 +85,9 @@ func (s *Sandbox) ParameterValue(ctx context.Context, caller Caller, name, numbe
 		}
 	}
 	if len(found) > 0 {
-		return "", refuse(codeNotFound, "Systems Manager could not find version %s of %s.", number, name)
+		return "", apiError(codeNotFound, "Systems Manager could not find version %s of %s.", number, name)
 	}
-	return "", refuse(codeNotFound, "Parameter %s not found.", name)
+	return "", apiError(codeNotFound, "Parameter %s not found.", name)
 }
 
 // versioned finds the resource for which the match function returns true, and lists its versions. It returns nil if no resource matches. A

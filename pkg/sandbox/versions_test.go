@@ -8,7 +8,7 @@ import (
 var here = Caller{Account: DefaultAccount, Region: DefaultRegion}
 
 func TestAParameterHasTheVersionsThatItsUpdatesMake(t *testing.T) {
-	b := openBench(t, t.TempDir(), Options{})
+	b := openHarness(t, t.TempDir(), Options{})
 	b.mustCreate("AWS::SSM::Parameter", `{"Name":"/p","Type":"String","Value":"one"}`)
 	for _, patch := range []string{
 		`[{"op":"add","path":"/Value","value":"two"}]`,
@@ -37,7 +37,7 @@ func TestAParameterHasTheVersionsThatItsUpdatesMake(t *testing.T) {
 }
 
 func TestASecretHasItsPreviousValue(t *testing.T) {
-	b := openBench(t, t.TempDir(), Options{})
+	b := openHarness(t, t.TempDir(), Options{})
 	arn, _ := b.mustCreate("AWS::SecretsManager::Secret", `{"Name":"s","SecretString":"one"}`)
 	if _, err := b.s.SecretVersion(t.Context(), here, "s", stagePrevious, ""); err == nil {
 		t.Error("a new secret has a previous value")

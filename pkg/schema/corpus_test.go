@@ -93,8 +93,8 @@ func attributesRead(value any, visit func(id, attribute string)) {
 	}
 }
 
-// wrong lists the validation errors that the test expects. CloudFormation would also reject these templates.
-var wrong = map[string]string{
+// expectedErrors lists the validation errors that the test expects. CloudFormation would also reject these templates.
+var expectedErrors = map[string]string{
 	// These templates use directives of the Rain CLI, which Rain replaces before a deploy.
 	"aws-cloudformation-templates--apigateway_lambda_integration.json LambdaFunction Code/ZipFile type":   "Rain::Embed",
 	"aws-cloudformation-templates--log-setup-management.json TargetAccountLogging TemplateBody type":      "Rain::Embed",
@@ -135,7 +135,7 @@ func TestNothingInRealTemplatesIsRefusedWithoutReason(t *testing.T) {
 			for _, problem := range Validate(resourceType, resource.Properties, Options{Lenient: true, Opaque: intrinsic}) {
 				key := strings.Join([]string{filepath.Base(name), id, strings.Join(problem.Path, "/"), string(problem.Kind)}, " ")
 				seen[key] = true
-				if reason, expected := wrong[key]; expected {
+				if reason, expected := expectedErrors[key]; expected {
 					t.Logf("%s: %s (%s)", key, problem, reason)
 				} else {
 					t.Errorf("%s (%s): unexpected problem: %s", key, kind, problem)
@@ -143,7 +143,7 @@ func TestNothingInRealTemplatesIsRefusedWithoutReason(t *testing.T) {
 			}
 		}
 	}
-	for key := range wrong {
+	for key := range expectedErrors {
 		if !seen[key] {
 			t.Errorf("no longer refused: %s", key)
 		}

@@ -76,7 +76,7 @@ func TestValidate(t *testing.T) {
 	}
 }
 
-func TestMessagesNeverHoldTheValue(t *testing.T) {
+func TestMessagesNeverContainTheValue(t *testing.T) {
 	const secret = "hunter2-hunter2"
 	for name, properties := range map[string]string{
 		"AWS::SQS::Queue":       `{"DelaySeconds":"` + secret + `","FifoQueue":"` + secret + `","Tags":"` + secret + `"}`,

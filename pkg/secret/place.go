@@ -55,7 +55,7 @@ func (s Scope) walk(v any, at Path, visit func(Place, any) any) any {
 	}
 	v = origins.Branch(v)
 	if intrinsic.IsIntrinsic(v) {
-		return visit(Place{Path: slices.Clone(at), Secrets: mark.Secrets, Others: s.others(v), Skeleton: mark.Origin, Waits: mark.Waits}, v)
+		return visit(Place{Path: slices.Clone(at), Secrets: mark.Secrets, Others: s.nonSecretReferences(v), Skeleton: mark.Origin, Waits: mark.Waits}, v)
 	}
 	switch v := v.(type) {
 	case map[string]any:
@@ -80,9 +80,9 @@ func (s Scope) walk(v any, at Path, visit func(Place, any) any) any {
 	return v
 }
 
-// others lists an expression's non-secret references. If the expression reads a secret attribute, the list includes that attribute's
+// nonSecretReferences lists an expression's non-secret references. If the expression reads a secret attribute, the list includes that attribute's
 // resource, because replacing the resource may change the secret.
-func (s Scope) others(expression any) []any {
+func (s Scope) nonSecretReferences(expression any) []any {
 	var out []any
 	s.origins().References(expression, func(ref template.Reference) {
 		secret := s.Secret(NameOf(ref))

@@ -111,7 +111,7 @@ func TestASkeletonIsWhatSurroundsTheSecret(t *testing.T) {
 	}
 }
 
-func TestAPlaceSaysWhatItWaitsForAndReads(t *testing.T) {
+func TestAPlaceListsItsDependencies(t *testing.T) {
 	places, _ := placesIn(t, `{"A":{"Fn::Sub":"${Password} ${Other} ${New} ${New.TopicName} ${Topic}"}}`, nil)
 	p := places[0]
 	if want := []string{"Other", "Password"}; !reflect.DeepEqual(p.Secrets, want) {

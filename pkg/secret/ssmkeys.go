@@ -74,7 +74,7 @@ func (k *SSMKeys) load(ctx context.Context) ([]byte, error) {
 	}
 	keys, err := k.read(ctx)
 	if _, ok := errors.AsType[*types.ParameterNotFound](err); ok {
-		if err = k.draw(ctx); err == nil {
+		if err = k.generate(ctx); err == nil {
 			keys, err = k.read(ctx)
 		}
 	}
@@ -101,7 +101,7 @@ func (k *SSMKeys) read(ctx context.Context) ([]byte, error) {
 	return keys, nil
 }
 
-func (k *SSMKeys) draw(ctx context.Context) error {
+func (k *SSMKeys) generate(ctx context.Context) error {
 	fresh := make([]byte, 2*keySize)
 	if _, err := rand.Read(fresh); err != nil {
 		return fmt.Errorf("drawing them: %w", err)

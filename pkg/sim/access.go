@@ -30,12 +30,12 @@ type accessLog struct {
 	// partners maps each inline run to its deployment, and the deployment back to the run. An inline run is a stack's run that has no
 	// execution of its own. It shares the deployment's execution and function invocations.
 	partners map[string]string
-	// vacated has a timestamp for each stack that release 0.2.0 deployed. It marks the last write to the stack's old object keys, which have
+	// lastLegacyWrite has a timestamp for each stack that release 0.2.0 deployed. It marks the last write to the stack's old object keys, which have
 	// no account prefix. Process IDs only increase, so the ID of the newest process serves as the timestamp.
-	vacated map[runlog.StackRef]int
-	// named records when each sidecar first contained an account ID. It covers only object keys that have no account prefix. Process IDs
+	lastLegacyWrite map[runlog.StackRef]int
+	// accountFirstRecorded records when each sidecar first contained an account ID. It covers only object keys that have no account prefix. Process IDs
 	// only increase, so the ID of the newest process serves as the timestamp.
-	named map[string]int
+	accountFirstRecorded map[string]int
 	// searching is the set of processes that have searched the part of the bucket that has no account prefix. A search is a listing, or a read
 	// of the exports index.
 	searching map[*process]bool
@@ -45,7 +45,7 @@ func newAccessLog() *accessLog {
 	return &accessLog{
 		submitted: map[string][]runlog.StackRef{},
 		requests:  map[string]runRequest{}, creators: map[string]string{}, requesters: map[string]*process{}, partners: map[string]string{},
-		deadRuns: map[*process][]string{}, searching: map[*process]bool{}, vacated: map[runlog.StackRef]int{}, named: map[string]int{},
+		deadRuns: map[*process][]string{}, searching: map[*process]bool{}, lastLegacyWrite: map[runlog.StackRef]int{}, accountFirstRecorded: map[string]int{},
 	}
 }
 
@@ -87,8 +87,8 @@ func (a *accessLog) noteInline(c intercept.Call) {
 	a.partners[h.RunID], a.partners[h.Parent] = h.Parent, h.RunID
 }
 
-// together reports whether two run IDs are equal, or identify a deployment and a stack's run that shares the deployment's execution.
-func (a *accessLog) together(one, other string) bool {
+// shareExecution reports whether two run IDs are equal, or identify a deployment and a stack's run that shares the deployment's execution.
+func (a *accessLog) shareExecution(one, other string) bool {
 	a.mu.Lock()
 	defer a.mu.Unlock()
 	return one == other || other != "" && a.partners[one] == other
@@ -118,8 +118,8 @@ func (a *accessLog) requestedBy(p *process, store objectstore.Store) objectstore
 	})
 }
 
-// rights lists the stacks that a process may access.
-type rights struct {
+// permissions lists the stacks that a process may access.
+type permissions struct {
 	// writes lists the stacks that the process may write: the stack of its own run, and the stacks of the dead runs that it recovers. The
 	// field "reads" lists the stacks that it may read. A deployment may read all its stacks in order to plan them. It writes a stack's state
 	// only if the stack runs inline, in the deployment's own execution.
@@ -127,10 +127,10 @@ type rights struct {
 	searching     bool
 }
 
-func (a *accessLog) rightsOf(p *process) rights {
+func (a *accessLog) permissionsOf(p *process) permissions {
 	a.mu.Lock()
 	defer a.mu.Unlock()
-	r := rights{writes: slices.Clone(p.writes), reads: slices.Concat(p.reads, p.writes), searching: a.searching[p]}
+	r := permissions{writes: slices.Clone(p.writes), reads: slices.Concat(p.reads, p.writes), searching: a.searching[p]}
 	if p.action == run.ActionAdmit {
 		r.reads = append(r.reads, a.submitted[deploymentOf(p.runID)]...)
 	}
@@ -144,6 +144,6 @@ func (a *accessLog) rightsOf(p *process) rights {
 	return r
 }
 
-func (r rights) inAccount(account string) bool {
+func (r permissions) inAccount(account string) bool {
 	return slices.ContainsFunc(r.reads, func(ref runlog.StackRef) bool { return ref.Account == account })
 }

@@ -81,7 +81,7 @@ func (s *stack) shorten(n int) {
 
 // copyTo returns the same stack, with its nested stacks, in another environment.
 func (s *stack) copyTo(env environment) *stack {
-	c := &stack{name: s.name, env: env, dependsOn: s.dependsOn, serial: s.serial, ever: map[string]bool{}}
+	c := &stack{name: s.name, env: env, dependsOn: s.dependsOn, serial: s.serial, everRetained: map[string]bool{}}
 	for _, r := range s.resources {
 		copied := *r
 		copied.refs = slices.Clone(r.refs)
@@ -123,7 +123,7 @@ func (w *world) submitSeparately(o order) (runID string) {
 	all := o.stacks
 	for _, i := range w.rng.Perm(len(w.environments)) {
 		if o.stacks = stacksIn(w.environments[i], all); len(o.stacks) > 0 {
-			w.revive()
+			w.restartCLI()
 			runID = w.submit(o)
 			w.pause(time.Duration(w.rng.IntN(1500)) * time.Millisecond)
 		}

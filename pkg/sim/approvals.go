@@ -20,8 +20,8 @@ const (
 	ignoredRequest = "nobody reviews a run"
 )
 
-// approvalLife is how long a run waits for its approval.
-const approvalLife = 2 * time.Minute
+// approvalTimeout is how long a run waits for its approval.
+const approvalTimeout = 2 * time.Minute
 
 // approvals records the actions of reviewers. It does not rely on the reviews that the engine has stored, because the engine is under
 // test.
@@ -40,13 +40,13 @@ func (w *world) review(runID string) {
 	if !w.s.faults.off {
 		switch hashed(w.seed, "verdict", runID) % 13 {
 		case 0:
-			w.meet(rejectedRun)
+			w.recordSituation(rejectedRun)
 			verdict = approval.Reject
 		case 1:
-			w.meet(selfApproval)
+			w.recordSituation(selfApproval)
 			reviewer = requester
 		case 2:
-			w.meet(ignoredRequest)
+			w.recordSituation(ignoredRequest)
 			return
 		}
 	}
@@ -70,7 +70,7 @@ func (w *world) checkApproved(runID string) {
 	if !w.approvals.required {
 		return
 	}
-	w.meet(approvedChange)
+	w.recordSituation(approvedChange)
 	if !w.approvals.given[deploymentOf(runID)] {
 		w.violate(approvedFirst, "run %s changes a resource without an approval", runID)
 	}

@@ -69,7 +69,7 @@ func (a cloudAssembly) addTemplates(s *stack) string {
 		a.addTemplates(s.child)
 	}
 	for _, inner := range s.descendants {
-		if inner.given != nil {
+		if inner.customTemplate != nil {
 			a.addTemplates(inner)
 		}
 	}

@@ -12,23 +12,23 @@ import (
 )
 
 // enableWriteBehind makes a process write its run log in the background, as --direct does.
-func (pl *plane) enableWriteBehind() {
+func (pl *executionHost) enableWriteBehind() {
 	pl.writer = pl.w.process(pl.p.name + " writes")
 	pl.writer.machine = pl
-	pl.writer.prompt = true
+	pl.writer.noDelays = true
 	pl.writer.writesBehind = true
 	pl.adopt(pl.writer)
 	pl.writeBehind = behind.New(functionroles.Guard{Errorf: pl.w.denied}.Objects(pl.w.objectsOf(pl.writer)), pl.writer, distant.Kind)
-	pl.writeBehind.Lost = pl.carried.Lost
-	pl.log = &objects.Store{Objects: pl.writeBehind, Clock: pl.writer, Mark: pl.w.marker(pl.writer, pl.p.name)}
+	pl.writeBehind.Lost = pl.logCache.Lost
+	pl.log = &objects.Store{Objects: pl.writeBehind, Clock: pl.writer, Mark: pl.w.writeIDGenerator(pl.writer, pl.p.name)}
 }
 
-// marker returns a function that generates deterministic IDs for run log writes. That function blocks until the simulation's scheduler
+// writeIDGenerator returns a function that generates deterministic IDs for run log writes. That function blocks until the simulation's scheduler
 // resumes it. This lets the scheduler control which concurrently recorded operations are batched into one write.
-func (w *world) marker(p *process, who string) func(of string) string {
+func (w *world) writeIDGenerator(p *process, who string) func(of string) string {
 	made := map[string]int{}
 	return func(of string) string {
-		w.s.parkAny(&gate{p: p, method: "log.mark", detail: of, turn: true})
+		w.s.parkAny(&gate{p: p, method: "log.mark", detail: of, orderingOnly: true})
 		w.s.mu.Lock()
 		defer w.s.mu.Unlock()
 		made[of]++
@@ -37,7 +37,7 @@ func (w *world) marker(p *process, who string) func(of string) string {
 }
 
 // wakeParent wakes the deployment that waits for a stack's run, as --local and --direct do.
-func (pl *plane) wakeParent(x asl.Execution) {
+func (pl *executionHost) wakeParent(x asl.Execution) {
 	if x.Machine != runMachine {
 		return
 	}
@@ -51,7 +51,7 @@ func (pl *plane) wakeParent(x asl.Execution) {
 }
 
 // inBackground starts background work in a --direct process. No step waits for this work.
-func (pl *plane) inBackground(p *process, do func()) {
+func (pl *executionHost) inBackground(p *process, do func()) {
 	pl.writeBehind.Do(func() {
 		p.run(func() error {
 			p.s.yield(p, "background")

@@ -29,9 +29,9 @@ type cloud struct {
 	freed map[string]time.Time
 	// slow is the fraction of requests that complete asynchronously. If strict is set, a resource can't be deleted while another refers to
 	// it.
-	slow         float64
-	strict       bool
-	refusedSince map[string]time.Time
+	slow          float64
+	strict        bool
+	rejectedSince map[string]time.Time
 }
 
 // liveResource is a resource that exists in a simulated account.
@@ -39,7 +39,7 @@ type liveResource struct {
 	typ, id, name string
 	props         map[string]any
 	token         string
-	made          time.Time
+	createdAt     time.Time
 	// owner identifies the template resource that this resource belongs to, as "stack/logicalId". It is parsed from the resource's properties.
 	owner string
 	// createdBy is the deployment that created the resource.
@@ -62,16 +62,16 @@ type request struct {
 func newCloud(w *world, env environment) *cloud {
 	return &cloud{
 		w: w, env: env, live: map[string]*liveResource{}, names: map[string]string{}, requests: map[string]*request{},
-		tokens: map[string]*request{}, failed: map[string]bool{}, refusedSince: map[string]time.Time{}, freed: map[string]time.Time{},
+		tokens: map[string]*request{}, failed: map[string]bool{}, rejectedSince: map[string]time.Time{}, freed: map[string]time.Time{},
 	}
 }
 
 // kind describes a resource type of the simulation.
 type kind struct {
 	name string
-	// text is the name of the property in which the simulation stores a resource's references to other resources. The field "fixed" is the
+	// text is the name of the property in which the simulation stores a resource's references to other resources. The field "createOnly" is the
 	// name of a property that can't change without a replacement.
-	text, fixed string
+	text, createOnly string
 	// secret is the name of the property that can hold a secret, or "" if the type has no such property.
 	secret string
 	// named is the property that holds the resource's unique name, if any. Unnamed resources can be retained, because they can't cause a name
@@ -85,12 +85,12 @@ type kind struct {
 }
 
 var kinds = []kind{
-	{name: "AWS::SNS::Topic", text: "DisplayName", fixed: "TopicName", named: "TopicName", attribute: "TopicName", secret: "KmsMasterKeyId"},
-	{name: "AWS::SQS::Queue", text: "Tags", fixed: "FifoQueue", named: "QueueName", attribute: "Arn", secret: "KmsMasterKeyId"},
+	{name: "AWS::SNS::Topic", text: "DisplayName", createOnly: "TopicName", named: "TopicName", attribute: "TopicName", secret: "KmsMasterKeyId"},
+	{name: "AWS::SQS::Queue", text: "Tags", createOnly: "FifoQueue", named: "QueueName", attribute: "Arn", secret: "KmsMasterKeyId"},
 	{name: "AWS::EC2::InternetGateway", text: "Tags", attribute: "InternetGatewayId"},
-	{name: "AWS::ApiGateway::ApiKey", text: "Description", fixed: "Value", attribute: "APIKeyId", secret: "CustomerId"},
-	{name: "AWS::EC2::DHCPOptions", text: "Tags", fixed: "DomainName", attribute: "DhcpOptionsId"},
-	{name: "AWS::SSM::Parameter", text: "Value", fixed: "Name", named: "Name", route: provider.RouteSDK, attribute: "Type", secret: "Description"},
+	{name: "AWS::ApiGateway::ApiKey", text: "Description", createOnly: "Value", attribute: "APIKeyId", secret: "CustomerId"},
+	{name: "AWS::EC2::DHCPOptions", text: "Tags", createOnly: "DomainName", attribute: "DhcpOptionsId"},
+	{name: "AWS::SSM::Parameter", text: "Value", createOnly: "Name", named: "Name", route: provider.RouteSDK, attribute: "Type", secret: "Description"},
 	{name: "AWS::IAM::Policy", text: "PolicyDocument", route: provider.RouteSDK, attribute: "Id"},
 	{name: "Custom::Thing", text: "In", route: provider.RouteSDK, attribute: "Out", secret: "Password", custom: true},
 }
@@ -132,8 +132,8 @@ func ownerOf(text string) string {
 // isBad reports whether the service always rejects these properties.
 func isBad(props map[string]any, typ string) bool { return strings.Contains(textOf(typ, props), "BAD") }
 
-// make creates a resource. It fails when its name is taken.
-func (c *cloud) make(ctx context.Context, typ string, props map[string]any, token string) (*liveResource, bool) {
+// create creates a resource. It fails when its name is taken.
+func (c *cloud) create(ctx context.Context, typ string, props map[string]any, token string) (*liveResource, bool) {
 	name := ""
 	if n := kindOf(typ).named; n != "" {
 		name, _ = props[n].(string)
@@ -150,7 +150,7 @@ func (c *cloud) make(ctx context.Context, typ string, props map[string]any, toke
 	if name != "" {
 		id = name
 	}
-	t := &liveResource{typ: typ, id: id, name: name, props: props, token: token, made: c.w.s.time(), owner: ownerOf(textOf(typ, props))}
+	t := &liveResource{typ: typ, id: id, name: name, props: props, token: token, createdAt: c.w.s.time(), owner: ownerOf(textOf(typ, props))}
 	t.createdBy = deploymentOf(run.ActingOf(ctx).RunID)
 	c.live[typ+" "+id] = t
 	if name != "" {
@@ -196,14 +196,14 @@ func (c *cloud) inUse(t *liveResource) bool {
 		return false
 	}
 	now := c.w.s.time()
-	since, refused := c.refusedSince[t.typ+" "+t.id]
+	since, refused := c.rejectedSince[t.typ+" "+t.id]
 	if refused && now.Sub(since) > inUseTimeout {
 		return false
 	}
 	for _, other := range c.live {
 		if other != t && strings.Contains(textOf(other.typ, other.props), t.id) {
 			if !refused {
-				c.refusedSince[t.typ+" "+t.id] = now
+				c.rejectedSince[t.typ+" "+t.id] = now
 			}
 			return true
 		}
@@ -220,8 +220,8 @@ func (t *liveResource) model() map[string]any {
 	return m
 }
 
-// takes returns the simulated duration of a request.
-func (c *cloud) takes(token string) time.Duration {
+// durationOf returns the simulated duration of a request.
+func (c *cloud) durationOf(token string) time.Duration {
 	h := hashed(c.w.seed, "takes", token)
 	u := float64(h>>11) / (1 << 53)
 	switch {

@@ -26,16 +26,16 @@ type ccAPI struct {
 
 var _ cc.API = ccAPI{}
 
-// tokenLife is how long a Cloud Control client token remains valid.
-const tokenLife = 36 * time.Hour
+// tokenTTL is how long a Cloud Control client token remains valid.
+const tokenTTL = 36 * time.Hour
 
 func exception(code, message string) error {
 	return &smithy.GenericAPIError{Code: code, Message: message}
 }
 
 var ccFaults = faultResponses{
-	broken:    exception("ServiceInternalErrorException", "the service did not answer"),
-	throttled: exception("ThrottlingException", "Rate exceeded"),
+	unknownOutcome: exception("ServiceInternalErrorException", "the service did not answer"),
+	throttled:      exception("ThrottlingException", "Rate exceeded"),
 }
 
 // CreateResource implements cloudcontrol.API.
@@ -58,10 +58,10 @@ func (a ccAPI) CreateResource(ctx context.Context, in *cloudcontrol.CreateResour
 			}
 			return nil
 		}
-		if r.failWith(a.c.refused(*in.TypeName, props)) {
+		if r.failWith(a.c.consistencyError(*in.TypeName, props)) {
 			return nil
 		}
-		t, ok := a.c.make(ctx, *in.TypeName, props, r.token)
+		t, ok := a.c.create(ctx, *in.TypeName, props, r.token)
 		if !ok {
 			r.code = "AlreadyExists"
 			r.message = "the name is taken"
@@ -146,11 +146,11 @@ func (a ccAPI) start(operation, typ, id, body, token string, effect func(*reques
 	method := "cloudcontrol." + operation[:1] + strings.ToLower(operation[1:]) + "Resource"
 	ans := ccFaults
 	// A handler failure is not an API error. The request exists, and reports the failure.
-	ans.refused = errHandler
+	ans.rejected = errHandler
 	once := func(code string) error {
 		now := a.c.w.s.time()
 		known := a.c.tokens["cc "+token]
-		if known != nil && now.Sub(known.at) < tokenLife {
+		if known != nil && now.Sub(known.at) < tokenTTL {
 			if known.operation != operation || known.typ != typ || known.body != body || operation != "CREATE" && known.id != id {
 				return exception("ClientTokenConflictException", "the token was used for another request")
 			}
@@ -162,7 +162,7 @@ func (a ccAPI) start(operation, typ, id, body, token string, effect func(*reques
 				return exception("ConcurrentOperationException", "another operation runs on "+id)
 			}
 		}
-		r := &request{token: token, operation: operation, typ: typ, id: id, body: body, at: now, ready: now.Add(a.c.takes(token)), code: code}
+		r := &request{token: token, operation: operation, typ: typ, id: id, body: body, at: now, ready: now.Add(a.c.durationOf(token)), code: code}
 		if code != "" {
 			r.message = "the handler failed"
 		}

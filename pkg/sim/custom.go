@@ -52,7 +52,7 @@ func (d *custom) once(ctx context.Context, method string, req provider.Request, 
 		}
 		result := &request{}
 		if !w.s.faults.off && w.s.faults.rate[Refused] > 0 && hashed(w.seed, "times out", req.Token)%12 == 0 {
-			w.meet(handlerTimeout)
+			w.recordSituation(handlerTimeout)
 			result.ready = w.s.time().Add(serviceTimeout)
 		} else {
 			t, err := do()
@@ -75,7 +75,7 @@ func (d *custom) response(req provider.Request, r *request) provider.Progress {
 		return provider.Progress{Handle: handle, RetryAfter: serviceTimeout / 2}
 	}
 	if req.Properties["NoEcho"] != nil {
-		d.c.w.meet(handlerSecret)
+		d.c.w.recordSituation(handlerSecret)
 		return provider.Progress{Done: true, PhysicalID: r.id, NoEcho: true, Attributes: object{secretAttribute: secretMark + r.id}}
 	}
 	return provider.Progress{Done: true, PhysicalID: r.id, Attributes: object{"Out": r.id}}
@@ -84,7 +84,7 @@ func (d *custom) response(req provider.Request, r *request) provider.Progress {
 // create creates a resource. In a third of the simulations, the physical ID is one of only two values, selected by a hash of the
 // properties. An update can then return the ID of an old resource that is waiting to be deleted.
 func (d *custom) create(ctx context.Context, req provider.Request) *liveResource {
-	t, _ := d.c.make(ctx, req.Type, plain(req.Properties), req.Token)
+	t, _ := d.c.create(ctx, req.Type, deepCopy(req.Properties), req.Token)
 	t.stackID = req.StackID
 	if hashed(d.c.w.seed, "named things")%3 == 0 {
 		d.c.removeLocked(t)
@@ -107,12 +107,12 @@ func (d *custom) Update(ctx context.Context, req provider.Request) (provider.Pro
 		case t == nil:
 			return d.create(ctx, req), nil
 		case req.Previous["ServiceToken"] != req.Properties["ServiceToken"]:
-			d.c.w.meet(handlerChange) // the ServiceToken has changed, and the new handler now manages the resource
+			d.c.w.recordSituation(handlerChange) // the ServiceToken has changed, and the new handler now manages the resource
 		case hashed(d.c.w.seed, "another id", req.Token)%3 == 0:
-			d.c.w.meet(handlerReplaces)
+			d.c.w.recordSituation(handlerReplaces)
 			return d.create(ctx, req), nil
 		}
-		d.c.change(ctx, t, plain(req.Properties))
+		d.c.change(ctx, t, deepCopy(req.Properties))
 		return t, nil
 	})
 }

@@ -34,7 +34,7 @@ func (w *world) showPlan(o *order) {
 	planning.command = runlog.CommandPlan
 	planning.of = o.command
 	w.quiesce() // make sure that the plan and the code below see the same state
-	w.revive()
+	w.restartCLI()
 	o.planRun = w.submit(planning)
 	w.quiesce()
 	// Ignore the error. A failed plan displays nothing, so it shows the user no deletes.
@@ -50,7 +50,7 @@ func (w *world) showPlan(o *order) {
 			}
 		}
 	}
-	w.revive()
+	w.restartCLI()
 }
 
 // checkDelete checks that a run deletes only resources that its plan showed as deleted. It is called for every attempt to delete an

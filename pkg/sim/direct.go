@@ -18,9 +18,9 @@ type direct struct {
 var _ provider.Provider = (*direct)(nil)
 
 var sdkFaults = faultResponses{
-	broken:    &provider.Error{Kind: provider.KindUnavailable, Code: "InternalError", Message: "the service did not answer", Undecided: true},
-	throttled: &provider.Error{Kind: provider.KindThrottled, Code: "Throttling", Message: "Rate exceeded", Undecided: true},
-	refused:   errHandler,
+	unknownOutcome: &provider.Error{Kind: provider.KindUnavailable, Code: "InternalError", Message: "the service did not answer", Undecided: true},
+	throttled:      &provider.Error{Kind: provider.KindThrottled, Code: "Throttling", Message: "Rate exceeded", Undecided: true},
+	rejected:       errHandler,
 }
 
 // errFailed is the error with which a service reports that a request definitely failed.
@@ -40,9 +40,9 @@ func (d *direct) write(ctx context.Context, method string, req provider.Request,
 	return d.c.write(ctx, d.p, method, "direct "+req.Token, req.Type+" "+req.LogicalID+" "+req.PhysicalID, do)
 }
 
-// whileAlive wraps a call so that it is skipped once ctx is done. The simulated services have either no client tokens or short-lived
+// unlessCancelled wraps a call so that it is skipped once ctx is done. The simulated services have either no client tokens or short-lived
 // tokens, so the engine must not rely on tokens.
-func whileAlive(ctx context.Context, do func() error) func() error {
+func unlessCancelled(ctx context.Context, do func() error) func() error {
 	return func() error {
 		if err := ctx.Err(); err != nil {
 			return err
@@ -53,7 +53,7 @@ func whileAlive(ctx context.Context, do func() error) func() error {
 
 // write makes a mutating call. A retry with the same token has the same result as the first request, whether that succeeded or failed.
 func (c *cloud) write(ctx context.Context, p *process, method, token, detail string, do func() error) error {
-	err := c.call(p, provides|writes, method, detail, sdkFaults, whileAlive(ctx, func() error {
+	err := c.call(p, provides|writes, method, detail, sdkFaults, unlessCancelled(ctx, func() error {
 		if c.failed[token] && c.tokens[token] == nil {
 			return errFailed
 		}
@@ -82,10 +82,10 @@ func (d *direct) Create(ctx context.Context, req provider.Request) (provider.Pro
 		if isBad(req.Properties, req.Type) {
 			return providerError(provider.KindInvalid, d.c.rejection(req.Type, req.Properties))
 		}
-		if e := d.c.refused(req.Type, req.Properties); e != nil {
+		if e := d.c.consistencyError(req.Type, req.Properties); e != nil {
 			return e
 		}
-		t, ok := d.c.make(ctx, req.Type, plain(req.Properties), req.Token)
+		t, ok := d.c.create(ctx, req.Type, deepCopy(req.Properties), req.Token)
 		if !ok {
 			return providerError(provider.KindAlreadyExists, "the name is taken")
 		}
@@ -120,7 +120,7 @@ func (d *direct) findByToken(req provider.Request, taken error) (created *liveRe
 
 // started returns the progress of a request that the service has accepted.
 func (d *direct) started(req provider.Request, t *liveResource) (provider.Progress, error) {
-	takes := d.c.takes(req.Token)
+	takes := d.c.durationOf(req.Token)
 	if takes == 0 {
 		return d.done(t), nil
 	}
@@ -154,7 +154,7 @@ func (d *direct) Update(ctx context.Context, req provider.Request) (provider.Pro
 		if e := d.c.propagationError(req.Type, req.Properties, t.props); e != nil {
 			return e
 		}
-		props := plain(req.Properties)
+		props := deepCopy(req.Properties)
 		if n := kindOf(req.Type).named; n != "" {
 			props[n] = t.name
 		}
@@ -224,8 +224,8 @@ func (d *direct) Read(_ context.Context, req provider.Request) (out provider.Sna
 	return orZero(out, err)
 }
 
-// plain deep-copies properties through JSON, so that the cloud shares no values with the engine.
-func plain(props map[string]any) map[string]any {
+// deepCopy deep-copies properties through JSON, so that the cloud shares no values with the engine.
+func deepCopy(props map[string]any) map[string]any {
 	out := map[string]any{}
 	if err := json.Unmarshal([]byte(encodeJSON(props)), &out); err != nil {
 		panic(err) // can't happen: the JSON was encoded just above

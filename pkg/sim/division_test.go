@@ -65,14 +65,14 @@ func divide(w *world) *divided {
 	w.s.faults.rate[ForceUnlock] = 0
 	w.s.faults.rate[SecondWriter] = 0
 	checked := 0
-	w.s.between = func() {
+	w.s.beforeStep = func() {
 		if w.mutations() != checked {
 			checked = w.mutations()
 			if dangling := d.topics().Dangling(); dangling != "" {
 				w.violate(nothingDangles, "%s", dangling)
 			}
 		}
-		w.meanwhile()
+		w.injectFaultsBetweenSteps()
 	}
 	return d
 }
@@ -105,7 +105,7 @@ func withFaults(w *world) func() {
 				d.submitAny([]*stack{d.app[w.rng.IntN(len(d.app))]}, commands[w.rng.IntN(len(commands))])
 				w.pause(time.Duration(w.rng.IntN(2)*w.rng.IntN(3000)) * time.Millisecond)
 				if i > 0 {
-					w.meet("two runs at once")
+					w.recordSituation("two runs at once")
 				}
 			}
 			w.quiesce()
@@ -114,7 +114,7 @@ func withFaults(w *world) func() {
 		d.submitRivals()
 		w.quiesce()
 		w.recover()
-		w.checkSettled("after recovery")
+		w.checkAfterRecovery("after recovery")
 		w.next(phaseRedeployed)
 		w.quiesce()
 		w.recover()
@@ -125,10 +125,10 @@ func withFaults(w *world) func() {
 }
 
 func (d *divided) finish() {
-	d.checkSettled("at the end")
+	d.checkAfterRecovery("at the end")
 	d.s.mu.Lock()
 	defer d.s.mu.Unlock()
-	d.over = true
+	d.finished = true
 }
 
 // write synthesizes the current version of the resource graph, and assigns each stack its template.
@@ -137,7 +137,7 @@ func (d *divided) write(failing string) {
 	for _, root := range d.app {
 		root.dependsOn = app.DependsOn[root.name]
 		for _, s := range append([]*stack{root}, root.descendants...) {
-			s.given = app.Templates[s.name]
+			s.customTemplate = app.Templates[s.name]
 		}
 	}
 }
@@ -145,7 +145,7 @@ func (d *divided) write(failing string) {
 // submitAny submits a command. Half of the deploys have a failing stack.
 func (d *divided) submitAny(stacks []*stack, command runlog.Command) {
 	d.commands++
-	d.revive()
+	d.restartCLI()
 	failing := ""
 	names := d.division.Stacks()
 	if d.rng.IntN(2) == 0 {
@@ -180,9 +180,9 @@ func (d *divided) submitRivals() {
 		if d.seed%2 == 0 {
 			export, policy = policy, export
 		}
-		s := &stack{name: name, env: home, given: fmt.Appendf(nil, template, export, policy, name)}
+		s := &stack{name: name, env: home, customTemplate: fmt.Appendf(nil, template, export, policy, name)}
 		d.stacks = append(d.stacks, s)
-		d.revive()
+		d.restartCLI()
 		d.submit(order{command: runlog.CommandDeploy, stacks: []*stack{s}})
 	}
 }
@@ -196,7 +196,7 @@ func (d *divided) checkRivals() {
 		}
 		if policy := rec.Resources["Policy"]; rec.Outputs["export:contested"] != nil || policy != nil && policy.Properties["PolicyName"] == "contested" {
 			owners++
-			d.meet("a rival has won")
+			d.recordSituation("a rival has won")
 		}
 	}
 	if owners > 1 {

@@ -9,7 +9,7 @@ import (
 
 // engine builds the engine for p, which is a function invocation or a CLI process. It uses the production constructor. Every outgoing call
 // of the engine is attributed to p, and blocks until the simulation's scheduler lets it proceed.
-func (pl *plane) engine(p *process) *run.Engine {
+func (pl *executionHost) engine(p *process) *run.Engine {
 	w := pl.w
 	roles := functionroles.Guard{Errorf: w.denied} // checks calls against the Lambda function's role; outside Lambda, it only rejects unknown object keys
 	c := wiring.Config{
@@ -19,16 +19,16 @@ func (pl *plane) engine(p *process) *run.Engine {
 		Clock:      p,
 		Logger:     w.logger(),
 		Account:    w.bucketAccount(),
-		Executions: seen{p, w},
+		Executions: livenessChecker{p, w},
 		Holder:     pl.p.name,
 	}
 	switch {
 	case pl.writeBehind != nil:
-		c.Mode = wiring.Direct{Runs: pl.carried, Background: func(do func()) { pl.inBackground(p, do) }}
+		c.Mode = wiring.Direct{Runs: pl.logCache, Background: func(do func()) { pl.inBackground(p, do) }}
 		c.Objects = p.yieldingObjects(w.access.requestedBy(p, pl.writeBehind.For(c.Objects)))
 		c.Log = p.yieldingLog(pl.log, w.access)
 	case pl.local:
-		c.Mode = wiring.Local{Runs: pl.carried, RealTime: p, Instant: hashed(w.seed, "instant")%4 == 0}
+		c.Mode = wiring.Local{Runs: pl.logCache, RealTime: p, Instant: hashed(w.seed, "instant")%4 == 0}
 	default:
 		c.Mode = wiring.ControlPlane{ARN: runMachine, Machine: stepFunctions{pl, p}, Limit: w.queue.limit, Uploads: w.uploadsOf(p)}
 		c.Holder = p.function + "/" + p.name
@@ -57,12 +57,12 @@ func (w *world) connectCloud(e *run.Engine, p *process) {
 
 // shareMemory connects an engine to the in-memory caches of its process. A Lambda invocation runs either in one of two warm processes or
 // in a new process.
-func (pl *plane) shareMemory(e *run.Engine, p *process) {
+func (pl *executionHost) shareMemory(e *run.Engine, p *process) {
 	if pl.local {
 		e.Work = &pl.work
-		e.Memory = &pl.memories[0]
+		e.Memory = &pl.schedulerCaches[0]
 	} else if warm := hashed(pl.w.seed, p.name, "warm") % 3; warm < 2 {
-		e.Memory = &pl.memories[warm]
+		e.Memory = &pl.schedulerCaches[warm]
 	}
 }
 

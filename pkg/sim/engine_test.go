@@ -28,7 +28,7 @@ func TestEveryFieldOfTheEngineIsSimulatedOrListed(t *testing.T) {
 	synctest.Test(t, func(*testing.T) {
 		for seed := range uint64(50) {
 			w := newWorld(seed, Options{})
-			for field, value := range reflect.ValueOf(w.plane.engine(w.process("test"))).Elem().Fields() {
+			for field, value := range reflect.ValueOf(w.executionHost.engine(w.process("test"))).Elem().Fields() {
 				set[field.Name] = set[field.Name] || !value.IsZero()
 			}
 		}

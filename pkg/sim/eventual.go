@@ -14,8 +14,8 @@ import (
 // reference to a new policy uses the rule for a Lambda function with a new role. A reference to any other new resource uses the rule for a
 // subnet in a new VPC.
 var (
-	forPolicies = ruleOf("AWS::Lambda::Function", "AWS::IAM::Role")
-	forOthers   = ruleOf("AWS::EC2::Subnet", "AWS::EC2::VPC")
+	policyPropagationRule  = ruleOf("AWS::Lambda::Function", "AWS::IAM::Role")
+	defaultPropagationRule = ruleOf("AWS::EC2::Subnet", "AWS::EC2::VPC")
 )
 
 func ruleOf(typ, of string) eventual.Rule {
@@ -27,9 +27,9 @@ func ruleOf(typ, of string) eventual.Rule {
 	panic("there is no rule of " + typ + " about " + of)
 }
 
-// refuses reports whether a change to the named resource is still propagating. The last argument is the time of the change, and the rule r
+// isPropagating reports whether a change to the named resource is still propagating. The last argument is the time of the change, and the rule r
 // determines the delay.
-func (c *cloud) refuses(r eventual.Rule, name string, event eventual.Event, at time.Time) bool {
+func (c *cloud) isPropagating(r eventual.Rule, name string, event eventual.Event, at time.Time) bool {
 	lag := r.Lag.Draw(c.w.seed, r.Service(), eventual.News{Type: r.Of, Name: name, Event: event})
 	return c.w.s.time().Sub(at) < lag
 }
@@ -44,14 +44,14 @@ func (c *cloud) propagationError(typ string, props, previous map[string]any) *pr
 		if !slices.Contains(text, t.id) || slices.Contains(before, t.id) {
 			continue
 		}
-		rule := forOthers
+		rule := defaultPropagationRule
 		kind := provider.KindNotFound
 		if t.typ == "AWS::IAM::Policy" {
-			rule = forPolicies
+			rule = policyPropagationRule
 			kind = provider.KindPropagation
 		}
-		if c.refuses(rule, t.id, eventual.Made, t.made) {
-			c.w.meet(NewAndUnheardOf)
+		if c.isPropagating(rule, t.id, eventual.Made, t.createdAt) {
+			c.w.recordSituation(NewAndUnheardOf)
 			return &provider.Error{Kind: kind, Code: rule.Code, Message: rule.Says(eventual.News{Name: t.id}, nil)}
 		}
 	}
@@ -65,16 +65,16 @@ func (c *cloud) recentlyDeletedError(typ, name string) *provider.Error {
 		return nil
 	}
 	for _, r := range eventual.For(typ) {
-		if r.After[0] == eventual.Deleted && c.refuses(r, name, eventual.Deleted, at) {
-			c.w.meet(NameAtRest)
+		if r.After[0] == eventual.Deleted && c.isPropagating(r, name, eventual.Deleted, at) {
+			c.w.recordSituation(NameAtRest)
 			return &provider.Error{Kind: provider.KindRecentlyDeleted, Code: r.Code, Message: r.Says(eventual.News{Name: name}, nil)}
 		}
 	}
 	return nil
 }
 
-// refused returns the eventual consistency error that currently blocks a create, or nil.
-func (c *cloud) refused(typ string, props map[string]any) *provider.Error {
+// consistencyError returns the eventual consistency error that currently blocks a create, or nil.
+func (c *cloud) consistencyError(typ string, props map[string]any) *provider.Error {
 	if name, ok := props[kindOf(typ).named].(string); ok {
 		if e := c.recentlyDeletedError(typ, name); e != nil {
 			return e
@@ -100,5 +100,5 @@ func (r *request) failWith(e *provider.Error) bool {
 // notYetVisible reports whether a new resource can't be read yet.
 func (c *cloud) notYetVisible(t *liveResource) bool {
 	lag := eventual.SeenAfter("AWS::EC2::VPC").Draw(c.w.seed, "reads", eventual.News{Type: t.typ, Name: t.id, Event: eventual.Made})
-	return c.w.s.time().Sub(t.made) < lag
+	return c.w.s.time().Sub(t.createdAt) < lag
 }

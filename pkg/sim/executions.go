@@ -29,7 +29,7 @@ const (
 	publisher       = "publisher"
 	janitor         = "janitor"
 	runMachine      = "arn:aws:states:eu-west-1:111111111111:stateMachine:run"
-	settleMachine   = "arn:aws:states:eu-west-1:111111111111:stateMachine:settle"
+	recoveryMachine = "arn:aws:states:eu-west-1:111111111111:stateMachine:settle"
 	rolloutFunction = "rollout"
 	rolloutMachine  = "arn:aws:states:eu-west-1:111111111111:stateMachine:rollout"
 	runExecutions   = "arn:aws:states:eu-west-1:111111111111:execution:run:"
@@ -38,39 +38,39 @@ const (
 // machines returns the production state machine definitions. They never change, so they are loaded once.
 var machines = sync.OnceValues(func() (map[string]*asl.Machine, error) {
 	return shipped.Machines(shipped.Names{
-		Planner: planner, Provisioner: provisioner, Publisher: publisher, Janitor: janitor, Run: runMachine, Settle: settleMachine,
+		Planner: planner, Provisioner: provisioner, Publisher: publisher, Janitor: janitor, Run: runMachine, Settle: recoveryMachine,
 		RolloutFunction: rolloutFunction, Rollout: rolloutMachine,
 	})
 })
 
-// plane runs state machine executions. It simulates either Step Functions or a single --local or --direct process. Step Functions never
+// executionHost runs state machine executions. It simulates either Step Functions or a single --local or --direct process. Step Functions never
 // dies, and runs each invocation in its own Lambda function. A process can die, and its executions and functions die with it.
-type plane struct {
+type executionHost struct {
 	w        *world
 	p        *process
 	executor *asl.Executor
 	local    bool
 	// running are the invocations that have not ended.
 	running []*process
-	// work tracks the active invocations of a simulated process. The field "carried" is the run log cache that these invocations share.
-	work    run.AtWork
-	carried *carried.Memory
+	// work tracks the active invocations of a simulated process. The field "logCache" is the run log cache that these invocations share.
+	work     run.AtWork
+	logCache *carried.Memory
 	// writeBehind is the write-behind store of a --direct process, and writer performs its background writes.
 	writeBehind *behind.Store
 	log         *objects.Store
 	writer      *process
-	// memories holds the engine's scheduler cache for each of the two warm Lambda processes.
-	memories [2]run.Memory
+	// schedulerCaches holds the engine's scheduler cache for each of the two warm Lambda processes.
+	schedulerCaches [2]run.Memory
 }
 
-// newPlane starts a simulated Step Functions service or, if local is true, a simulated CLI process.
-func (w *world) newPlane(local bool) *plane {
-	w.planes++
-	pl := &plane{w: w, local: local}
+// newExecutionHost starts a simulated Step Functions service or, if local is true, a simulated CLI process.
+func (w *world) newExecutionHost(local bool) *executionHost {
+	w.executionHostCount++
+	pl := &executionHost{w: w, local: local}
 	name := "step functions"
 	if local {
-		name = "process-" + number(w.planes)
-		pl.carried = &carried.Memory{}
+		name = "process-" + number(w.executionHostCount)
+		pl.logCache = &carried.Memory{}
 	}
 	pl.p = w.process(name)
 	pl.p.host = true
@@ -89,14 +89,14 @@ func (w *world) newPlane(local bool) *plane {
 	if local {
 		pl.executor.Ended = pl.wakeParent
 	}
-	w.plane = pl
+	w.executionHost = pl
 	w.hosts[pl.p.name] = pl
 	return pl
 }
 
 // seededSource is a deterministic source of randomness.
 type seededSource struct {
-	pl    *plane
+	pl    *executionHost
 	rolls int
 }
 
@@ -124,7 +124,7 @@ func hashed(seed uint64, parts ...string) uint64 {
 var requestID = regexp.MustCompile(` Request ID: [0-9a-f-]+;`)
 
 // Invoke implements asl.Functions.
-func (pl *plane) Invoke(ctx context.Context, function string, payload []byte) ([]byte, error) {
+func (pl *executionHost) Invoke(ctx context.Context, function string, payload []byte) ([]byte, error) {
 	v := pl.p.s.park(&gate{p: pl.p, method: "invoke." + function, detail: requestID.ReplaceAllString(string(payload), ""), kind: invokes})
 	if v.fault == Throttled {
 		pl.p.s.setOutcome(v.step, "throttled")
@@ -170,7 +170,7 @@ type invokeResult struct {
 }
 
 // invocation creates a named process for one invocation of a function.
-func (pl *plane) invocation(function string, payload []byte) *process {
+func (pl *executionHost) invocation(function string, payload []byte) *process {
 	var of struct {
 		RunID, Execution, Action, Op string
 		Decision                     int
@@ -190,7 +190,7 @@ func (pl *plane) invocation(function string, payload []byte) *process {
 	inv.function = function
 	inv.action = of.Action
 	inv.decision = of.Decision
-	inv.steady = pl.p.steady
+	inv.noFaults = pl.p.noFaults
 	pl.w.s.mu.Lock()
 	defer pl.w.s.mu.Unlock()
 	if pl.local {
@@ -206,7 +206,7 @@ func (pl *plane) invocation(function string, payload []byte) *process {
 }
 
 // adopt registers p, so that p is killed when pl is killed.
-func (pl *plane) adopt(p *process) {
+func (pl *executionHost) adopt(p *process) {
 	if pl.p.dead {
 		p.dieLocked()
 	}
@@ -214,7 +214,7 @@ func (pl *plane) adopt(p *process) {
 }
 
 // runHandler runs a function's handler. An in-process handler is cancelled when its task ends, but a Lambda function is not.
-func (pl *plane) runHandler(ctx context.Context, inv *process, function string, payload []byte) <-chan invokeResult {
+func (pl *executionHost) runHandler(ctx context.Context, inv *process, function string, payload []byte) <-chan invokeResult {
 	e := pl.engine(inv)
 	if !pl.local {
 		ctx = functionroles.As(context.Background(), functionroles.Function(function))
@@ -222,7 +222,7 @@ func (pl *plane) runHandler(ctx context.Context, inv *process, function string, 
 	pl.w.checkForSecrets("a payload", payload)
 	out := make(chan invokeResult, 1)
 	go func() {
-		defer pl.over(inv)
+		defer pl.removeInvocation(inv)
 		if function == rolloutFunction {
 			defer inv.ignorePanicIfDead()
 		}
@@ -244,7 +244,7 @@ func (pl *plane) runHandler(ctx context.Context, inv *process, function string, 
 	return out
 }
 
-func (pl *plane) handler(e *run.Engine, inv *process, function string) func(context.Context, []byte) ([]byte, error) {
+func (pl *executionHost) handler(e *run.Engine, inv *process, function string) func(context.Context, []byte) ([]byte, error) {
 	switch function {
 	case rolloutFunction:
 		return func(ctx context.Context, payload []byte) ([]byte, error) {
@@ -263,8 +263,8 @@ func (pl *plane) handler(e *run.Engine, inv *process, function string) func(cont
 	return e.HandleJanitor
 }
 
-// over removes a finished invocation from the list of running invocations.
-func (pl *plane) over(inv *process) {
+// removeInvocation removes a finished invocation from the list of running invocations.
+func (pl *executionHost) removeInvocation(inv *process) {
 	pl.w.s.mu.Lock()
 	defer pl.w.s.mu.Unlock()
 	for i, r := range pl.running {
@@ -277,7 +277,7 @@ func (pl *plane) over(inv *process) {
 }
 
 // kill terminates a simulated process, together with its executions and invocations.
-func (pl *plane) kill() {
+func (pl *executionHost) kill() {
 	s := pl.w.s
 	s.mu.Lock()
 	pl.p.dieLocked()
@@ -289,7 +289,7 @@ func (pl *plane) kill() {
 }
 
 // ended simulates the EventBridge rule that starts recovery after an unsuccessful execution. The event may be lost.
-func (pl *plane) ended(x asl.Execution) {
+func (pl *executionHost) ended(x asl.Execution) {
 	if x.Machine != runMachine || x.Status == asl.StatusSucceeded {
 		return
 	}
@@ -304,7 +304,7 @@ func (pl *plane) ended(x asl.Execution) {
 			p.s.setOutcome(v.step, "nobody hears")
 			return
 		}
-		_, err := pl.executor.Start(context.Background(), settleMachine, "", []byte(`{"runId":"`+of.RunID+`"}`))
+		_, err := pl.executor.Start(context.Background(), recoveryMachine, "", []byte(`{"runId":"`+of.RunID+`"}`))
 		p.s.setOutcome(v.step, outcome(err))
 	}()
 }
@@ -312,7 +312,7 @@ func (pl *plane) ended(x asl.Execution) {
 // executionStore is the execution store of one simulated CLI process, or of the simulated Step Functions service. It rejects the writes of
 // a dead process.
 type executionStore struct {
-	pl *plane
+	pl *executionHost
 	*asl.MemoryStore
 }
 
@@ -331,10 +331,10 @@ func (x executionStore) Create(ctx context.Context, e asl.Execution, first []asl
 	if dead {
 		return asl.Execution{}, false, errDead
 	}
-	if !off && !x.pl.p.steady && float64(hashed(x.pl.w.seed, "create", e.Name, number(tries))>>11)/(1<<53) < rate {
+	if !off && !x.pl.p.noFaults && float64(hashed(x.pl.w.seed, "create", e.Name, number(tries))>>11)/(1<<53) < rate {
 		return asl.Execution{}, false, errStore
 	}
-	if !off && !x.pl.p.steady && e.Machine == runMachine && hashed(x.pl.w.seed, "refusing")%refusing == 0 && hashed(x.pl.w.seed, "refuses", e.Name)%4 == 0 {
+	if !off && !x.pl.p.noFaults && e.Machine == runMachine && hashed(x.pl.w.seed, "refusing")%refusing == 0 && hashed(x.pl.w.seed, "refuses", e.Name)%4 == 0 {
 		return asl.Execution{}, false, errStore // this injected failure depends only on the seed and the execution's name, so retries fail too
 	}
 	return x.MemoryStore.Create(ctx, e, first)
@@ -359,14 +359,14 @@ func (x executionStore) Finish(ctx context.Context, arn string, o asl.Outcome, l
 	return e, err
 }
 
-// seen lets one simulated process check whether executions and lock holders are still alive. It implements run.Executions.
-type seen struct {
+// livenessChecker lets one simulated process check whether executions and lock holders are still alive. It implements run.Executions.
+type livenessChecker struct {
 	p *process
 	w *world
 }
 
 // Running implements run.Executions. A stale read does not find an execution that has just started.
-func (x seen) Running(ctx context.Context, name string) (bool, error) {
+func (x livenessChecker) Running(ctx context.Context, name string) (bool, error) {
 	v := x.p.s.park(&gate{p: x.p, method: "executions.Running", detail: name, kind: reads | lists})
 	switch v.fault {
 	case Broken:
@@ -377,7 +377,7 @@ func (x seen) Running(ctx context.Context, name string) (bool, error) {
 	}
 	e, err := x.w.executions.Get(ctx, runExecutions+name)
 	running := err == nil && e.Status == asl.StatusRunning
-	if running && v.fault == Stale && !x.w.plane.local && x.p.s.time().Sub(e.StartedAt) < 5*time.Second {
+	if running && v.fault == Stale && !x.w.executionHost.local && x.p.s.time().Sub(e.StartedAt) < 5*time.Second {
 		running = false
 	}
 	if h := x.w.hosts[e.Holder]; running && h != nil && h.local {
@@ -391,7 +391,7 @@ func (x seen) Running(ctx context.Context, name string) (bool, error) {
 }
 
 // HolderAlive implements run.Executions. A Lambda function always counts as alive, because its status is unknown.
-func (x seen) HolderAlive(_ context.Context, holder string) bool {
+func (x livenessChecker) HolderAlive(_ context.Context, holder string) bool {
 	h := x.w.hosts[holder]
 	return h == nil || !h.p.isDead()
 }

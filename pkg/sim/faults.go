@@ -93,13 +93,13 @@ func (f *faults) take(kind Fault) bool {
 // decide randomly chooses the fault, if any, for a call.
 func (f *faults) decide(g *gate) Fault {
 	u := f.rng.Float64()
-	if g.p.steady {
+	if g.p.noFaults {
 		return None
 	}
 	if g.p.moving {
 		u /= 6 // raise the fault rate during a move of a stack's state, because a move happens only once and makes few calls
 	}
-	if g.kind&seldom != 0 {
+	if g.kind&rareCall != 0 {
 		u /= 5
 	}
 	try := func(kind Fault) bool {
@@ -114,7 +114,7 @@ func (f *faults) decide(g *gate) Fault {
 			}
 		}
 	}
-	if !g.late && !g.p.prompt && (!g.p.host || g.kind&invokes != 0) {
+	if !g.late && !g.p.noDelays && (!g.p.host || g.kind&invokes != 0) {
 		pick(Late)
 	}
 	switch {

@@ -18,9 +18,9 @@ type process struct {
 	name string
 	// host is true if the process represents a whole machine. When a host dies, its goroutines return normally instead of being terminated.
 	host bool
-	// If "steady" is set, the process gets no faults. If "prompt" is set, its calls are never delayed, because the simulation is waiting for
+	// If "noFaults" is set, the process gets no faults. If "noDelays" is set, its calls are never delayed, because the simulation is waiting for
 	// the process.
-	steady, prompt bool
+	noFaults, noDelays bool
 	// skew is the offset of the process's clock.
 	skew time.Duration
 
@@ -43,7 +43,7 @@ type process struct {
 	// began is set once the scheduler has let the process's first call proceed. The flag "ended" is set once the process has finished. The
 	// field "machine" is the process's host; if the host dies, so does the process.
 	began, ended bool
-	machine      *plane
+	machine      *executionHost
 	// died is closed when the process dies.
 	died chan struct{}
 }
@@ -82,14 +82,14 @@ const (
 	starts                           // a request to the service that runs state machine executions
 	lists                            // a read that may be stale
 	notices                          // a message that may be lost
-	seldom                           // a rare call; its fault rate is raised, so that it still gets faults
+	rareCall                         // a rare call; its fault rate is raised, so that it still gets faults
 )
 
 // faultResponses holds the result that a call returns for each kind of fault.
 type faultResponses struct {
-	// broken is the error for a call whose outcome is unknown. The fields "throttled" and "refused" are errors for a call that definitely
+	// unknownOutcome is the error for a call whose outcome is unknown. The fields "throttled" and "rejected" are errors for a call that definitely
 	// failed. The field "echo" is the error for a retried conditional write whose first attempt succeeded.
-	broken, throttled, refused, echo error
+	unknownOutcome, throttled, rejected, echo error
 	// stale performs the call against outdated data.
 	stale func() error
 }
@@ -101,11 +101,11 @@ func (p *process) call(kind callKind, method, detail string, a faultResponses, d
 	var err error
 	switch v.fault {
 	case Broken:
-		err = a.broken
+		err = a.unknownOutcome
 	case Throttled:
 		err = a.throttled
 	case Refused:
-		err = a.refused
+		err = a.rejected
 	case CrashBefore:
 		p.crash(v)
 	case CrashAfter:
@@ -113,7 +113,7 @@ func (p *process) call(kind callKind, method, detail string, a faultResponses, d
 		p.crash(v)
 	case Lost:
 		_ = do() // discard the result to simulate a lost response
-		err = a.broken
+		err = a.unknownOutcome
 	case Echo:
 		if err = do(); err == nil {
 			err = a.echo
@@ -135,10 +135,10 @@ func (p *process) callOr(dead error, kind callKind, method, detail string, a fau
 	case v.dead:
 		return dead
 	case v.fault == Broken:
-		err = a.broken
+		err = a.unknownOutcome
 	case v.fault == Lost:
 		_ = do() // discard the result to simulate a lost response
-		err = a.broken
+		err = a.unknownOutcome
 	default:
 		err = do()
 	}

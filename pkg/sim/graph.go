@@ -22,23 +22,23 @@ type stack struct {
 	child, outer *stack
 	// badReader is true if the service rejects the resource that uses the nested stack's output.
 	badReader bool
-	// given is a template to use instead of the generated template. The field "descendants" lists the nested stacks that this template may
+	// customTemplate is a template to use instead of the generated template. The field "descendants" lists the nested stacks that this template may
 	// contain, at any depth.
-	given       []byte
-	descendants []*stack
-	// ever is the set of logical IDs that any version of the template has marked to be retained.
-	ever map[string]bool
+	customTemplate []byte
+	descendants    []*stack
+	// everRetained is the set of logical IDs that any version of the template has marked to be retained.
+	everRetained map[string]bool
 }
 
 // resource is one resource of an app.
 type resource struct {
 	id, typ string
-	// text is the number of changes so far that update the resource in place. The field "fixed" is the number of changes that require
+	// text is the number of changes so far that update the resource in place. The field "replacements" is the number of changes that require
 	// replacement.
-	text, fixed int
-	refs        []string // the logical IDs that this resource refers to; all come earlier in the stack
-	imports     []string // the exports of other stacks that this resource imports
-	dependsOn   string
+	text, replacements int
+	refs               []string // the logical IDs that this resource refers to; all come earlier in the stack
+	imports            []string // the exports of other stacks that this resource imports
+	dependsOn          string
 	// policy and replacePolicy are the DeletionPolicy and UpdateReplacePolicy.
 	policy, replacePolicy string
 	// handler counts the changes of a custom resource's ServiceToken.
@@ -50,7 +50,7 @@ type resource struct {
 }
 
 func newStack(rng *rand.Rand, name string, before []*stack) *stack {
-	s := &stack{name: name, env: home, ever: map[string]bool{}}
+	s := &stack{name: name, env: home, everRetained: map[string]bool{}}
 	for range 2 + rng.IntN(6) {
 		s.add(rng)
 	}
@@ -94,7 +94,7 @@ func (s *stack) connect(rng *rand.Rand, r *resource, earlier []*resource) {
 
 // mutate changes the app.
 func (s *stack) mutate(rng *rand.Rand) {
-	s.heal()
+	s.clearFailures()
 	for range 1 + rng.IntN(4) {
 		i := rng.IntN(len(s.resources))
 		r := s.resources[i]
@@ -102,7 +102,7 @@ func (s *stack) mutate(rng *rand.Rand) {
 		case 0, 1, 2:
 			r.text++
 		case 3, 4, 10, 11:
-			r.fixed++
+			r.replacements++
 		case 5:
 			s.add(rng)
 		case 6:
@@ -158,7 +158,7 @@ func (s *stack) failAfterReplacing(rng *rand.Rand) {
 	last := len(s.resources) - 1
 	var can []*resource
 	for _, r := range s.resources[:last] {
-		if k := kindOf(r.typ); k.fixed != "" || k.custom {
+		if k := kindOf(r.typ); k.createOnly != "" || k.custom {
 			can = append(can, r)
 			if k.route == provider.RouteSDK {
 				can = append(can, r, r, r) // add r three times to make it a likelier choice, because most other types use Cloud Control
@@ -169,13 +169,13 @@ func (s *stack) failAfterReplacing(rng *rand.Rand) {
 		return
 	}
 	replaced := can[rng.IntN(len(can))]
-	replaced.fixed++
+	replaced.replacements++
 	s.resources[last].bad = true
 	s.resources[last].text++
 	s.resources[last].dependsOn = replaced.id
 }
 
-func (s *stack) heal() {
+func (s *stack) clearFailures() {
 	s.badReader = false
 	for _, r := range s.resources {
 		r.bad = false
@@ -184,14 +184,14 @@ func (s *stack) heal() {
 
 // template renders the app as it is now.
 func (s *stack) template() ([]byte, string) {
-	if s.given != nil {
-		return s.given, run.TemplateKey(digestOf(s.given))
+	if s.customTemplate != nil {
+		return s.customTemplate, run.TemplateKey(digestOf(s.customTemplate))
 	}
 	resources := map[string]any{}
 	for _, r := range s.resources {
 		resources[r.id] = s.render(r)
 		if r.policy != "" && r.policy != "Delete" || r.replacePolicy == "Retain" {
-			s.ever[r.id] = true
+			s.everRetained[r.id] = true
 		}
 	}
 	s.renderChild(resources)
@@ -248,20 +248,20 @@ func (s *stack) render(r *resource) map[string]any {
 	switch r.typ {
 	case "Custom::Thing":
 		props["ServiceToken"] = "arn:aws:lambda:eu-west-1:111111111111:function:handler" + number(r.handler)
-		props["Revision"] = number(r.fixed)
+		props["Revision"] = number(r.replacements)
 	case "AWS::SSM::Parameter":
 		props["Type"] = "String"
 	}
-	if r.fixed > 0 {
-		switch k.fixed {
+	if r.replacements > 0 {
+		switch k.createOnly {
 		case "FifoQueue":
-			props["FifoQueue"] = r.fixed%2 == 1
+			props["FifoQueue"] = r.replacements%2 == 1
 		case "DomainName":
-			props["DomainName"] = "d" + number(r.fixed) + ".example.com"
+			props["DomainName"] = "d" + number(r.replacements) + ".example.com"
 		case "Value":
-			props["Value"] = strings.Repeat("v", 20) + number(r.fixed)
+			props["Value"] = strings.Repeat("v", 20) + number(r.replacements)
 		case "TopicName", "Name":
-			props[k.fixed] = strings.ReplaceAll(s.name, "~", "-") + "-" + r.id + "-fixed" + number(r.fixed)
+			props[k.createOnly] = strings.ReplaceAll(s.name, "~", "-") + "-" + r.id + "-fixed" + number(r.replacements)
 		}
 	}
 	s.renderSecret(r, props)

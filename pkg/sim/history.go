@@ -34,26 +34,26 @@ func (w *world) direct() {
 	}
 	w.quiesce()
 	w.recover()
-	w.checkSettled("after recovery")
-	w.next(phaseSettled)
+	w.checkAfterRecovery("after recovery")
+	w.next(phaseRecovered)
 	w.renewLostSecrets()
 	last := w.redeploy("the last version")
 	w.quiesce()
 	w.recover()
-	w.checkSettled("after the redeploy")
+	w.checkAfterRecovery("after the redeploy")
 	w.next(phaseRedeployed)
 	w.quiesce()
 	w.recover()
-	w.checkSettled("after the last late call")
+	w.checkAfterRecovery("after the last late call")
 	w.checkConverged(last)
 	if w.rng.IntN(3) == 0 {
 		w.destroyAll()
 		w.quiesce()
-		w.checkSettled("after the end")
+		w.checkAfterRecovery("after the end")
 		w.checkDestroyed()
 	}
 	w.s.mu.Lock()
-	w.over = true
+	w.finished = true
 	w.s.mu.Unlock()
 }
 
@@ -79,7 +79,7 @@ func (w *world) pause(d time.Duration) { _ = w.s.sleep(context.Background(), w.p
 // command runs a user's next command, sometimes concurrently with others.
 func (w *world) command(i int) {
 	w.commands++
-	w.revive()
+	w.restartCLI()
 	if i > 0 {
 		for _, s := range w.stacks {
 			if hashed(w.seed, "unchanged", s.id(), number(i))%8 > 0 {
@@ -144,7 +144,7 @@ func (w *world) command(i int) {
 	for range others {
 		// Other users deploy at the same time.
 		w.pause(time.Duration(w.rng.IntN(5000)) * time.Millisecond)
-		w.revive()
+		w.restartCLI()
 		if separately {
 			o.stacks = stacksIn(selected[w.rng.IntN(len(selected))].env, selected)
 		}
@@ -160,13 +160,13 @@ func (w *world) command(i int) {
 	}
 }
 
-// revive starts a new simulated CLI process if the previous process has died. The new process recovers the interrupted runs.
-func (w *world) revive() {
-	if !w.plane.local || !w.plane.p.isDead() {
+// restartCLI starts a new simulated CLI process if the previous process has died. The new process recovers the interrupted runs.
+func (w *world) restartCLI() {
+	if !w.executionHost.local || !w.executionHost.p.isDead() {
 		return
 	}
-	pl := w.newPlane(true)
-	pl.p.steady = w.s.faults.off
+	pl := w.newExecutionHost(true)
+	pl.p.noFaults = w.s.faults.off
 	if w.s.faults.rate[Skew] > 0 && !w.s.faults.off {
 		pl.p.skew = w.skew(pl.p.name)
 		w.s.met["clock skew"] = true
@@ -175,7 +175,7 @@ func (w *world) revive() {
 }
 
 // recoverDead recovers the runs of dead processes, as --local does at startup.
-func (w *world) recoverDead(pl *plane) {
+func (w *world) recoverDead(pl *executionHost) {
 	running, err := w.executions.List(context.Background(), asl.Query{Status: asl.StatusRunning})
 	if err != nil {
 		panic(err) // the in-memory store never fails
@@ -187,7 +187,7 @@ func (w *world) recoverDead(pl *plane) {
 			if h := w.hosts[x.Holder]; h == nil || !h.p.isDead() {
 				continue
 			}
-			if settling, err := pl.executor.Start(context.Background(), settleMachine, "", []byte(`{"runId":"`+runOf(x)+`"}`)); err == nil {
+			if settling, err := pl.executor.Start(context.Background(), recoveryMachine, "", []byte(`{"runId":"`+runOf(x)+`"}`)); err == nil {
 				if settling, err = pl.executor.Wait(context.Background(), settling.ARN); err != nil || settling.Status != asl.StatusSucceeded {
 					return
 				}
@@ -205,7 +205,7 @@ func (w *world) recoverDead(pl *plane) {
 
 // sweep runs the janitor, the scheduled job that recovers runs whose failure event was lost. The janitor may read a stale index of runs.
 func (w *world) sweep() {
-	pl := w.plane
+	pl := w.executionHost
 	if pl.p.isDead() {
 		return
 	}
@@ -225,9 +225,9 @@ func (w *world) sweep() {
 // are not delayed.
 func (w *world) startSweep(prompt bool) (*process, <-chan invokeResult) {
 	payload := []byte(`{"action":"sweep"}`)
-	inv := w.plane.invocation(janitor, payload)
-	inv.prompt = prompt
-	return inv, w.plane.runHandler(context.Background(), inv, janitor, payload)
+	inv := w.executionHost.invocation(janitor, payload)
+	inv.noDelays = prompt
+	return inv, w.executionHost.runHandler(context.Background(), inv, janitor, payload)
 }
 
 // stopFaults turns off fault injection.
@@ -235,9 +235,9 @@ func (w *world) stopFaults() {
 	w.s.mu.Lock()
 	w.s.faults.off = true
 	for _, pl := range w.hosts {
-		pl.p.steady = true
+		pl.p.noFaults = true
 		if pl.writer != nil {
-			pl.writer.steady = true
+			pl.writer.noFaults = true
 		}
 	}
 	w.s.mu.Unlock()
@@ -246,7 +246,7 @@ func (w *world) stopFaults() {
 // recover turns off fault injection and waits until all runs have ended or been recovered.
 func (w *world) recover() {
 	w.stopFaults()
-	w.revive()
+	w.restartCLI()
 	w.quiesce()
 	for range 3 {
 		w.pause(10 * time.Minute)
@@ -257,7 +257,7 @@ func (w *world) recover() {
 // redeploy deploys the latest version of every stack, and returns the run ID.
 func (w *world) redeploy(string) string {
 	for _, s := range w.all() {
-		s.heal()
+		s.clearFailures()
 	}
 	o := order{command: runlog.CommandDeploy, stacks: w.stacks}
 	o.options.ForceStatefulRecreation = true

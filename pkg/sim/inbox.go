@@ -96,7 +96,7 @@ func (w *world) deliver(p *process, event trigger.Event, delay time.Duration) {
 	ctx := context.Background()
 	_ = p.Sleep(ctx, delay) // Sleep can't fail, because the context is never cancelled
 	t := &trigger.Trigger{
-		Objects: uploadsAPI{p, w}, Executions: stepFunctions{w.plane, p}, Notices: w.objectsOf(p),
+		Objects: uploadsAPI{p, w}, Executions: stepFunctions{w.executionHost, p}, Notices: w.objectsOf(p),
 		Bucket: uploadsBucket, Account: account, Machine: runMachine, Clock: p, Logger: cmp.Or(w.logger(), slog.New(slog.DiscardHandler)),
 	}
 	p.run(func() error {
@@ -125,7 +125,7 @@ func (w *world) watchNotice(runID string) {
 	for _, u := range w.inbox.newer(id) {
 		if u.changed {
 			w.inbox.announced[id] = u.id
-			w.meet(lateUpload)
+			w.recordSituation(lateUpload)
 		}
 	}
 }
@@ -138,7 +138,7 @@ func (w *world) checkUploadOrder(runID string) {
 	if !fromInbox {
 		return
 	}
-	w.meet(inboxChange)
+	w.recordSituation(inboxChange)
 	if newest > id {
 		w.violate(lateUploadIdle, "run %s changes a resource, and was announced after %s had changed one", runID, newest)
 	}

@@ -51,7 +51,7 @@ func (w *world) watchRunObject(key string, was, body []byte) {
 	case name == "approval.json" && was == nil:
 		w.review(runID)
 	case name == "cancel.json":
-		w.meet("cancelled run")
+		w.recordSituation("cancelled run")
 	case strings.HasPrefix(name, "vault/"):
 		w.watchVault(runID, key, body)
 	}
@@ -63,7 +63,7 @@ func (w *world) watchChange(ctx context.Context) {
 	w.checkApproved(runID)
 	w.checkServed(runID)
 	w.checkUploadOrder(runID)
-	w.judgeWrite(ctx)
+	w.checkRaceWrite(ctx)
 }
 
 // watchLog is called after a write of a run log object. It checks the operations that the write changed.
@@ -131,8 +131,8 @@ func (w *world) watchOp(runID string, op runlog.Op) {
 	}
 }
 
-// checkSettled checks the invariants that must hold once all runs have ended or been recovered.
-func (w *world) checkSettled(when string) {
+// checkAfterRecovery checks the invariants that must hold once all runs have ended or been recovered.
+func (w *world) checkAfterRecovery(when string) {
 	w.s.mu.Lock()
 	defer w.s.mu.Unlock()
 	w.checkRuns(when)
@@ -164,7 +164,7 @@ func (w *world) mayBeRetained(env environment, t *liveResource) bool {
 	stackName, id, _ := strings.Cut(t.owner, "/")
 	for _, s := range stacksIn(env, w.all()) {
 		if s.name == stackName {
-			return s.ever[id]
+			return s.everRetained[id]
 		}
 	}
 	return false
@@ -267,7 +267,7 @@ func (w *world) undetectablyDeleted(s *stack, id, typ string) bool {
 // janitor removes such a lock. The next run takes it over instead.
 func (w *world) leftByDeadProcess(lock state.StandingLock) bool {
 	runID, ours := state.RunOfOwner(lock.Owner)
-	if !ours || !w.local || w.s.phase != phaseUnsettled {
+	if !ours || !w.local || w.s.phase != phaseFaults {
 		return false
 	}
 	h, err := w.log.Header(context.Background(), runID)
@@ -323,7 +323,7 @@ func (w *world) checkConverged(runID string) {
 		w.violate("deployed again, nothing changes", "run %s is %s %+v, %d changes: %s", again, h.Result, h.Counts, w.mutations()-before, failureOf(h))
 	}
 	w.s.mu.Unlock()
-	w.checkSettled("after the second deploy")
+	w.checkAfterRecovery("after the second deploy")
 }
 
 func failureOf(h runlog.Header) string {

@@ -16,10 +16,10 @@ import (
 
 // The invariants that isolate stacks with different identities (account, region and name) from each other.
 const (
-	writesOwnState = "no run writes the state of another identity"
-	readsOwnState  = "no run reads the state of another identity"
-	importsAtHome  = "an imported value comes from the importer's account and region"
-	storedOnce     = "a stack's state is stored at one address"
+	writesOwnState            = "no run writes the state of another identity"
+	readsOwnState             = "no run reads the state of another identity"
+	importsFromOwnEnvironment = "an imported value comes from the importer's account and region"
+	storedOnce                = "a stack's state is stored at one address"
 )
 
 // watchRead checks, after a successful read from the store, that the process was allowed to read the file.
@@ -44,7 +44,7 @@ func (w *world) watchRead(p *process, c intercept.Call) {
 
 // mayRead reports whether a process may read a file. The last argument is the account that owns the file.
 func (w *world) mayRead(p *process, f stackFile, owner string) bool {
-	r := w.access.rightsOf(p)
+	r := w.access.permissionsOf(p)
 	switch {
 	case slices.Contains(r.reads, f.in(owner)):
 		return true
@@ -84,7 +84,7 @@ func (w *world) sidecarNamesAccount(p *process, f stackFile) bool {
 	sidecar, err := w.objects.Get(context.Background(), w.states.SidecarKey(f.stack, f.region))
 	w.access.mu.Lock()
 	defer w.access.mu.Unlock()
-	return err == nil && namesAccount(sidecar.Body) && p.id > w.access.named[sidecar.Key]
+	return err == nil && namesAccount(sidecar.Body) && p.id > w.access.accountFirstRecorded[sidecar.Key]
 }
 
 func namesAccount(sidecar []byte) bool { return accountIn(sidecar) != "" }
@@ -100,14 +100,14 @@ func accountIn(sidecar []byte) string {
 
 // usesSharedKeys reports whether a process acts for a stack that may own f, a file whose key has no account prefix. Two stacks qualify:
 // the stack in the bucket's own account, and a stack of the same name that release 0.2.0 deployed to another account.
-func (w *world) usesSharedKeys(r rights, f stackFile) bool {
+func (w *world) usesSharedKeys(r permissions, f stackFile) bool {
 	legacy := f.in(second.account)
 	return slices.Contains(r.reads, f.in(account)) || w.isLegacy(legacy) && slices.Contains(r.reads, legacy)
 }
 
 // mayLock reports whether a process may access a lock, or the queue of runs that wait for the lock. Locks and queues belong to a location
 // in the bucket, not to an account. Releases and takeovers of locks are checked separately, by watchLock.
-func (w *world) mayLock(p *process, r rights, f stackFile) bool {
+func (w *world) mayLock(p *process, r permissions, f stackFile) bool {
 	switch {
 	case p.action == "sweep":
 		return true
@@ -119,7 +119,7 @@ func (w *world) mayLock(p *process, r rights, f stackFile) bool {
 
 // mayMove reports whether the process may access a file in order to move state from release 0.2.0 to an account prefix. A run must have
 // recorded the move, and the process must be allowed to continue the move.
-func (w *world) mayMove(p *process, r rights, f stackFile) bool {
+func (w *world) mayMove(p *process, r permissions, f stackFile) bool {
 	if f.prefix != "" && f.prefix != second.account || !w.legacy {
 		return false
 	}
@@ -154,7 +154,7 @@ func (w *world) watchWrite(p *process, c intercept.Call, was, body []byte) {
 		p = w.access.requesters[f.key]
 		w.access.mu.Unlock()
 	}
-	r := w.access.rightsOf(p)
+	r := w.access.permissionsOf(p)
 	if f.isHistory() {
 		r.writes = r.reads // if a deployment never starts a stack's run, the deployment itself writes that run's history
 	}
@@ -180,7 +180,7 @@ func (w *world) watchWrite(p *process, c intercept.Call, was, body []byte) {
 }
 
 // writeShared checks a write to a stack's file whose key has no account prefix. It also records which account created the file.
-func (w *world) writeShared(p *process, r rights, f stackFile, was, body []byte) bool {
+func (w *world) writeShared(p *process, r permissions, f stackFile, was, body []byte) bool {
 	creator := w.creator(f.key)
 	tenant := w.tenant(f.stack, f.region)
 	writer := w.writerOf(p, r, f, body)
@@ -191,24 +191,24 @@ func (w *world) writeShared(p *process, r rights, f stackFile, was, body []byte)
 		delete(w.access.creators, f.key)
 	}
 	if f.name == sidecarName && (was == nil || w.legacy && !namesAccount(was)) {
-		w.access.named[f.key] = newest
+		w.access.accountFirstRecorded[f.key] = newest
 	}
 	if tenant == second.account {
-		w.access.vacated[f.in(tenant)] = newest
+		w.access.lastLegacyWrite[f.in(tenant)] = newest
 	}
 	w.access.mu.Unlock()
 	switch {
 	case creator == second.account && body == nil && w.mayMove(p, r, f):
-		w.meet(StateMoved)
+		w.recordSituation(StateMoved)
 		return true
 	case writer == "":
 		return false
 	}
 	if writer == second.account && !w.oldRelease && f.name == stateName && creator != "" {
 		if body == nil {
-			w.meet(LegacyDestroyed)
+			w.recordSituation(LegacyDestroyed)
 		} else {
-			w.meet(LegacyUpdated)
+			w.recordSituation(LegacyUpdated)
 		}
 	}
 	if f.isHistory() && (tenant == "" || tenant == writer || w.wasTenant(p, r, f)) {
@@ -231,7 +231,7 @@ func (w *world) newestProcess() int {
 // process's stacks may be stored there. A process that recovers runs can act for two accounts: the bucket's own, and the account that
 // release 0.2.0 deployed to. In that case, a new sidecar belongs to the account whose ID it contains. A new history file belongs to the
 // account of the run that it describes.
-func (w *world) writerOf(p *process, r rights, f stackFile, body []byte) string {
+func (w *world) writerOf(p *process, r permissions, f stackFile, body []byte) string {
 	legacy := f.in(second.account)
 	forOwn := slices.Contains(r.writes, f.in(account))
 	forLegacy := w.isLegacy(legacy) && slices.Contains(r.writes, legacy)
@@ -259,16 +259,16 @@ func (w *world) accountOfRunIn(text string) string {
 // wasTenant reports whether a process may write history files to the old keys of a stack that release 0.2.0 deployed. The process must act
 // for that stack, and must have started before the stack's state moved to an account prefix. This exception is needed because a run writes
 // its history even if it fails to acquire the lock. Such a run can't prevent the state from moving after it has looked up the keys.
-func (w *world) wasTenant(p *process, r rights, f stackFile) bool {
+func (w *world) wasTenant(p *process, r permissions, f stackFile) bool {
 	return slices.Contains(r.reads, f.in(second.account)) && p.id <= w.lastTenancy(f)
 }
 
 // lastTenancy returns the time of the last write under f's keys for a stack that release 0.2.0 deployed. It returns 0 if that stack never
-// had state. The time is expressed as a process ID; see accessLog.vacated.
+// had state. The time is expressed as a process ID; see accessLog.lastLegacyWrite.
 func (w *world) lastTenancy(f stackFile) int {
 	w.access.mu.Lock()
 	defer w.access.mu.Unlock()
-	return w.access.vacated[f.in(second.account)]
+	return w.access.lastLegacyWrite[f.in(second.account)]
 }
 
 // recovers reports whether a process is recovering a run of the stack. That is the case if the process has detected that the run is dead,
@@ -303,7 +303,7 @@ func (c *cloud) checkImports(typ string, props map[string]any) {
 	text := textOf(typ, props)
 	for word := range strings.FieldsSeq(text) {
 		if origin, ok := strings.CutPrefix(word, originMark); ok && origin != c.env.account+":"+c.env.region {
-			c.w.violate(importsAtHome, "%s in account %s and region %s gets a value from %s", ownerOf(text), c.env.account, c.env.region, origin)
+			c.w.violate(importsFromOwnEnvironment, "%s in account %s and region %s gets a value from %s", ownerOf(text), c.env.account, c.env.region, origin)
 		}
 	}
 }

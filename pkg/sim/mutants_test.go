@@ -74,7 +74,7 @@ func TestMutants(t *testing.T) {
 		name := strings.TrimSuffix(filepath.Base(patch), ".patch")
 		t.Run(name, func(t *testing.T) {
 			began := time.Now()
-			found, err := hunt(root(t), tree, patch)
+			found, err := detectMutant(root(t), tree, patch)
 			if err != nil {
 				t.Fatal(err)
 			}
@@ -117,20 +117,20 @@ func copySources(from, to string) error {
 	return nil
 }
 
-// caught describes the first simulation that detected a deliberately introduced bug.
-type caught struct{ seed, history, invariant string }
+// detection describes the first simulation that detected a deliberately introduced bug.
+type detection struct{ seed, history, invariant string }
 
 var firstViolation = regexp.MustCompile(`(?m)^violated by seed (\d+), history (\d+): (.*)$`)
 
-// hunt applies a patch with a deliberate bug to a copy of the source tree, and runs simulations in the copy to detect the bug.
-func hunt(from, to, patch string) (caught, error) {
+// detectMutant applies a patch with a deliberate bug to a copy of the source tree, and runs simulations in the copy to detect the bug.
+func detectMutant(from, to, patch string) (detection, error) {
 	if err := copySources(from, to); err != nil {
-		return caught{}, err
+		return detection{}, err
 	}
 	apply := exec.Command("git", "apply", filepath.Join(from, "pkg", "sim", patch))
 	apply.Dir = to
 	if out, err := apply.CombinedOutput(); err != nil {
-		return caught{}, fmt.Errorf("applying it: %w: %s", err, out)
+		return detection{}, fmt.Errorf("applying it: %w: %s", err, out)
 	}
 	play := exec.Command("go", "test", "-vet=off", "./pkg/sim", "-run", "^TestHistories$", "-timeout", "60m", "-args",
 		"-seeds", strconv.Itoa(*mutants), "-seed", "1", "-brief")
@@ -139,10 +139,10 @@ func hunt(from, to, patch string) (caught, error) {
 	play.Stdout, play.Stderr = &out, &out
 	err := play.Run()
 	if m := firstViolation.FindStringSubmatch(out.String()); m != nil {
-		return caught{m[1], m[2], m[3]}, nil
+		return detection{m[1], m[2], m[3]}, nil
 	}
 	if err != nil {
-		return caught{}, fmt.Errorf("playing it: %w: %.2000s", err, out.String())
+		return detection{}, fmt.Errorf("playing it: %w: %.2000s", err, out.String())
 	}
-	return caught{}, nil
+	return detection{}, nil
 }

@@ -21,7 +21,7 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/runlog"
 )
 
-const previewLife = 12 * time.Hour
+const previewTTL = 12 * time.Hour
 
 // TestPreviews deploys a preview and a permanent stack, with faults. One deploy of the preview races with the preview's expiry.
 func TestPreviews(t *testing.T) {
@@ -69,7 +69,7 @@ func (h *previewHistory) play() {
 		h.quiesce()
 	}
 
-	h.pause(previewLife + time.Minute)
+	h.pause(previewTTL + time.Minute)
 	h.edit()
 	rivals := []func(){h.expire, func() { h.deploy(h.app) }}
 	first := h.rng.IntN(2)
@@ -82,19 +82,19 @@ func (h *previewHistory) play() {
 	h.next(phaseRedeployed)
 	h.quiesce()
 	h.recover()
-	h.checkSettled("after the race")
+	h.checkAfterRecovery("after the race")
 	for range 2 {
-		h.pause(previewLife + time.Minute)
+		h.pause(previewTTL + time.Minute)
 		h.expire()
 		h.quiesce()
 	}
 	h.checkNothingIsLeft()
 	h.submit(order{command: runlog.CommandDestroy, stacks: permanent})
 	h.quiesce()
-	h.checkSettled("after the expiry")
+	h.checkAfterRecovery("after the expiry")
 	h.s.mu.Lock()
 	defer h.s.mu.Unlock()
-	h.over = true
+	h.finished = true
 }
 
 func (h *previewHistory) edit() {
@@ -109,9 +109,9 @@ func (h *previewHistory) edit() {
 }
 
 func (h *previewHistory) deploy(stacks []*stack) {
-	h.revive()
+	h.restartCLI()
 	id := h.submit(order{command: runlog.CommandDeploy, stacks: stacks, options: run.Options{
-		Group:      stackgroup.Spec{Name: "pr", Preview: true, Seconds: int64(previewLife.Seconds())},
+		Group:      stackgroup.Spec{Name: "pr", Preview: true, Seconds: int64(previewTTL.Seconds())},
 		NoRollback: h.rng.IntN(3) == 0, WaitForLock: h.rng.IntN(2) * 600, ForceStatefulRecreation: true, AllowHandlerChange: true,
 	}})
 	h.disposable[deploymentOf(id)] = true
@@ -119,8 +119,8 @@ func (h *previewHistory) deploy(stacks []*stack) {
 
 // expire handles expired previews, as the janitor does after each sweep.
 func (h *previewHistory) expire() {
-	h.revive()
-	pl := h.plane
+	h.restartCLI()
+	pl := h.executionHost
 	ctx := context.Background()
 	p := h.commandLine("expiry")
 	p.reads = collections.Map(h.stacks, (*stack).ref)
@@ -152,7 +152,7 @@ func (h *previewHistory) checkDelete(runID string, t *liveResource) {
 		return
 	}
 	for _, deploy := range must(h.log.ListRuns(ctx, runlog.Filter{Stack: req.Stacks[0].StackRef})) {
-		if deploy.Command == runlog.CommandDeploy && deploy.Result == runlog.ResultSucceeded && h.s.time().Sub(deploy.CreatedAt) < previewLife-2*maxSkew {
+		if deploy.Command == runlog.CommandDeploy && deploy.Result == runlog.ResultSucceeded && h.s.time().Sub(deploy.CreatedAt) < previewTTL-2*maxSkew {
 			h.violate("a deploy extends the life of its preview", "run %s deletes %s of %s after the deploy %s", runID, t.id, t.owner, deploy.RunID)
 		}
 	}

@@ -11,9 +11,9 @@ import (
 
 // The invariants of the queue.
 const (
-	withinLimit   = "the queue grants no more slots than it has"
-	waitsForSlots = "a run that has joined the queue changes nothing before it has had slots"
-	slotsReturned = "every slot of the queue is returned"
+	withinLimit      = "the queue grants no more slots than it has"
+	waitsForCapacity = "a run that has joined the queue changes nothing before it has had slots"
+	capacityReturned = "every slot of the queue is returned"
 )
 
 const queuedRun = "a run waits in the queue"
@@ -49,7 +49,7 @@ func (w *world) watchQueue(body []byte) {
 		w.violate(withinLimit, "%d of %d slots are granted: %+v", granted, q.limit, q.runs)
 	}
 	if q.hasWaitingRun() && !q.sweeping {
-		w.meet(queuedRun)
+		w.recordSituation(queuedRun)
 		q.sweeping = true
 		go w.sweepWhileRunsWait(w.process("schedule"))
 	}
@@ -66,13 +66,13 @@ func (w *world) sweepWhileRunsWait(schedule *process) {
 // checkServed is called when a run changes a resource. It reports a violation if the run is still waiting in the queue.
 func (w *world) checkServed(runID string) {
 	if served, joined := w.queue.served[deploymentOf(runID)]; joined && !served {
-		w.violate(waitsForSlots, "run %s changes a resource, and the queue is %+v", runID, w.queue.runs)
+		w.violate(waitsForCapacity, "run %s changes a resource, and the queue is %+v", runID, w.queue.runs)
 	}
 }
 
 // checkQueue checks that the run queue is empty after all runs have ended.
 func (w *world) checkQueue(when string) {
 	if len(w.queue.runs) > 0 {
-		w.violate(slotsReturned, "%s: all runs have ended, and the queue still has %+v", when, w.queue.runs)
+		w.violate(capacityReturned, "%s: all runs have ended, and the queue still has %+v", when, w.queue.runs)
 	}
 }

@@ -109,7 +109,7 @@ func (w *world) playRace() {
 			todo = todo[1:]
 		}
 		for _, i := range w.rng.Perm(len(w.race.racers)) {
-			w.attend(w.race.racers[i])
+			w.actOnRollout(w.race.racers[i])
 		}
 		if round%8 == 7 {
 			w.startSweep(false)
@@ -118,7 +118,7 @@ func (w *world) playRace() {
 		longest := []time.Duration{100 * time.Millisecond, time.Second, 4 * time.Second}[w.rng.IntN(3)]
 		w.pause(time.Duration(1+w.rng.Int64N(int64(longest))) + time.Duration(max(0, round-15)*max(0, round-15))*time.Second)
 	}
-	w.finishRollouts(w.judgeRace)
+	w.finishRollouts(w.checkRace)
 }
 
 // deployFirstVersion runs a rollout without faults, so that the stack has a version to return to.
@@ -208,7 +208,7 @@ func (w *world) begin(r *racer, o *rollouts.Order) {
 	w.s.note("somebody", "begins", r.String())
 	rejected := false
 	for done := false; !done; {
-		done = w.somebody(func(e *durable.Engine) error {
+		done = w.asUser(func(e *durable.Engine) error {
 			attempt := *o
 			err := e.Begin(context.Background(), &attempt, rollouts.Secrets{})
 			if _, rejected = errors.AsType[diag.Diagnostics](err); rejected {
@@ -233,19 +233,19 @@ func (w *world) begin(r *racer, o *rollouts.Order) {
 
 // deployHotfix deploys a version without a rollout.
 func (w *world) deployHotfix(app *stack) {
-	w.revive()
+	w.restartCLI()
 	options := run.Options{ForceStatefulRecreation: true, AllowHandlerChange: true, WaitForLock: 600 * w.rng.IntN(4), NoRollback: w.rng.IntN(4) == 0}
 	w.submit(order{command: runlog.CommandDeploy, stacks: []*stack{app}, options: options})
 }
 
-// attend simulates a user's next action on a rollout. The user may approve it, retry it after a failure, or revert it after a success.
-func (w *world) attend(r *racer) {
+// actOnRollout simulates a user's next action on a rollout. The user may approve it, retry it after a failure, or revert it after a success.
+func (w *world) actOnRollout(r *racer) {
 	s, _ := w.rolloutEvents(r.id)
 	mayAsk := w.race.requests > 0 && r.app != nil
 	switch n := w.rng.IntN(24); {
 	case s.Approval != nil && n < 12:
 		r.revertApproved = r.revertApproved || s.Approval.Reply == eventlog.RevertReply
-		w.somebody(func(e *durable.Engine) error {
+		w.asUser(func(e *durable.Engine) error {
 			return e.Decide(context.Background(), r.id, rollouts.Decision{Reply: s.Approval.Reply, Result: rollouts.Approve})
 		})
 	case !s.Over():

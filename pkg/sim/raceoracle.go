@@ -31,9 +31,9 @@ const (
 type deployment struct {
 	by        *racer
 	requested time.Time
-	// returning is true for a revert. plan is the plan that was made for the deployment, if any.
-	returning bool
-	plan      planned
+	// isRevert is true for a revert. plan is the plan that was made for the deployment, if any.
+	isRevert bool
+	plan     planned
 }
 
 // planned holds the run that creates a plan, and the point in the simulation at which the plan was requested.
@@ -63,7 +63,7 @@ func (w *world) moment() moment {
 	m.absent = state.IsNotFound(err)
 	for id := range w.race.deployments {
 		h, err := w.log.Header(context.Background(), id)
-		m.ended[id] = err == nil && h.Status == runlog.StatusClosed || strings.HasPrefix(id, otherToolRun) && len(w.others) == 0
+		m.ended[id] = err == nil && h.Status == runlog.StatusClosed || strings.HasPrefix(id, otherToolRun) && len(w.otherToolStacks) == 0
 	}
 	return m
 }
@@ -96,7 +96,7 @@ func (w *world) noteRequest(r *racer, work builtin.Work, runID string) {
 		*plan = planned{runID, w.moment()}
 		return
 	}
-	w.race.deployments[runID] = deployment{by: r, requested: w.s.time(), returning: work.Returning, plan: *plan}
+	w.race.deployments[runID] = deployment{by: r, requested: w.s.time(), isRevert: work.Returning, plan: *plan}
 }
 
 // noteCommand remembers a run that somebody is about to submit without a rollout.
@@ -127,8 +127,8 @@ func (c *cloud) describe() string {
 	return b.String()
 }
 
-// judgeWrite checks a resource change against the invariants for competing rollouts. It is called before every create, update and delete.
-func (w *world) judgeWrite(ctx context.Context) {
+// checkRaceWrite checks a resource change against the invariants for competing rollouts. It is called before every create, update and delete.
+func (w *world) checkRaceWrite(ctx context.Context) {
 	if w.race == nil {
 		return
 	}
@@ -155,11 +155,11 @@ func (w *world) judgeWrite(ctx context.Context) {
 	}
 	isHotfix := func(other *racer) bool { return other == w.race.hotfix }
 	if r.kind == forcedRetry && w.race.changedBy(r.of.start.writes, func(other *racer) bool { return isHotfix(other) || other.age > r.of.age && other != r }) != nil {
-		w.meet("a retry with --allow-stale overwrites newer work")
+		w.recordSituation("a retry with --allow-stale overwrites newer work")
 	}
-	if d.returning && r.revertApproved {
+	if d.isRevert && r.revertApproved {
 		if w.race.changedBy(r.start.writes, isHotfix) != nil {
-			w.meet("an approved revert discards a hotfix")
+			w.recordSituation("an approved revert discards a hotfix")
 		}
 		w.race.discarded = len(w.race.writes)
 	}
@@ -204,8 +204,8 @@ func (r *race) changedBy(from int, matches func(*racer) bool) *racer {
 	return nil
 }
 
-// judgeRace checks how each rollout has ended, and which version the stack has.
-func (w *world) judgeRace() {
+// checkRace checks how each rollout has ended, and which version the stack has.
+func (w *world) checkRace() {
 	var newest *racer
 	for _, r := range w.race.racers {
 		s, events := w.rolloutEvents(r.id)
@@ -216,14 +216,14 @@ func (w *world) judgeRace() {
 			newest = r
 		}
 		for _, e := range events {
-			w.judgeEvent(r, e)
+			w.checkFailureEvent(r, e)
 		}
 	}
 	if newest == nil {
 		return
 	}
 	if w.race.wrote(func(by *racer) bool { return by == w.race.hotfix || by.age >= newest.age && by != newest }, newest.start.writes) {
-		return // judgeWrite has already checked each of these writes
+		return // checkRaceWrite has already checked each of these writes
 	}
 	marker := w.stacks[0].name + "/" + newest.app.resources[0].id + " v" + number(newest.app.resources[0].text)
 	if live := w.clouds[home].describe(); !strings.Contains(live, marker) && !w.touched[ownerOf(marker)] {
@@ -237,8 +237,8 @@ func (r *race) wrote(matches func(*racer) bool, from int) bool {
 	return slices.ContainsFunc(r.writes[from:], func(write cloudWrite) bool { return matches(r.deployments[write.runID].by) })
 }
 
-// judgeEvent checks that a rollout's failure event has a legitimate cause. It also records the scenarios that the event covers.
-func (w *world) judgeEvent(r *racer, e eventlog.Event) {
+// checkFailureEvent checks that a rollout's failure event has a legitimate cause. It also records the scenarios that the event covers.
+func (w *world) checkFailureEvent(r *racer, e eventlog.Event) {
 	kind := r.kind
 	reason := e.Data.Reason[strings.LastIndexByte(e.Data.Reason, '.')+1:]
 	switch e.Type {
@@ -262,7 +262,7 @@ func (w *world) judgeEvent(r *racer, e eventlog.Event) {
 		})
 		switch {
 		case reason == "stale":
-			w.judgeStale(r, e)
+			w.checkStaleRollout(r, e)
 		case reason == "function_failed" && r.failing, reason == "run_failed" && (spoiled || w.s.faults.n > 0):
 		default:
 			w.violate("a rollout fails for its work alone", "%s: %s: %s", r, reason, e.Data.Error)
@@ -270,8 +270,8 @@ func (w *world) judgeEvent(r *racer, e eventlog.Event) {
 	}
 }
 
-// judgeStale checks a rollout that failed as stale. Some other deployment must exist that could have made the rollout out of date.
-func (w *world) judgeStale(r *racer, e eventlog.Event) {
+// checkStaleRollout checks a rollout that failed as stale. Some other deployment must exist that could have made the rollout out of date.
+func (w *world) checkStaleRollout(r *racer, e eventlog.Event) {
 	for _, cause := range []string{"the newer rollout", "after this rollout began", "after the plan"} {
 		if strings.Contains(e.Data.Error, cause) {
 			w.s.met["stale: "+cause] = true

@@ -19,15 +19,15 @@ import (
 
 const rolloutID = "261129210000000001"
 
-// staged holds the data of a simulation with a single rollout.
-type staged struct {
+// rolloutScenario holds the data of a simulation with a single rollout.
+type rolloutScenario struct {
 	receiver *callbacktest.Receiver
-	// away is the start of a one-hour outage of the endpoint that receives the rollout's events.
-	away time.Time
+	// outageStart is the start of a one-hour outage of the endpoint that receives the rollout's events.
+	outageStart time.Time
 	// called is the set of inputs with which the rollout's steps have invoked the fake function.
 	called map[string]bool
-	// disturbed is true once a user has tried to cancel or abort the rollout.
-	disturbed bool
+	// interrupted is true once a user has tried to cancel or abort the rollout.
+	interrupted bool
 }
 
 // rolloutOrder returns the spec of a rollout with a staging stage, an approval and a production stage. Each stage deploys the simulation's
@@ -56,22 +56,22 @@ func (w *world) rolloutOrder() *rollouts.Order {
 // rollOut simulates a rollout. Users watch its progress, submit each approval twice, and sometimes cancel the rollout.
 func (w *world) rollOut() {
 	ctx := context.Background()
-	w.staged = &staged{receiver: callbacktest.New(rolloutID, "token"), called: map[string]bool{}}
+	w.rolloutScenario = &rolloutScenario{receiver: callbacktest.New(rolloutID, "token"), called: map[string]bool{}}
 	w.lagging = w.log
 	if w.rng.IntN(3) == 0 {
-		w.staged.away = start.Add(time.Duration(w.rng.IntN(120)) * time.Second)
+		w.rolloutScenario.outageStart = start.Add(time.Duration(w.rng.IntN(120)) * time.Second)
 	}
 	for begun := false; !begun; {
-		begun = w.somebody(func(e *durable.Engine) error { return e.Begin(ctx, w.rolloutOrder(), rollouts.Secrets{Token: "token"}) })
+		begun = w.asUser(func(e *durable.Engine) error { return e.Begin(ctx, w.rolloutOrder(), rollouts.Secrets{Token: "token"}) })
 	}
 	for round := 0; w.rolloutOpen(); round++ {
 		if round == 40 {
 			w.stopFaults()
 		}
-		w.disturb()
+		w.interruptRollout()
 		if s, _ := w.rolloutEvents(rolloutID); s.Approval != nil {
 			for range 2 {
-				w.somebody(func(e *durable.Engine) error {
+				w.asUser(func(e *durable.Engine) error {
 					return e.Decide(ctx, rolloutID, rollouts.Decision{Reply: s.Approval.Reply, Result: rollouts.Approve})
 				})
 			}
@@ -82,7 +82,7 @@ func (w *world) rollOut() {
 		}
 		w.pause(time.Duration(1+w.rng.IntN(20+20*round)) * time.Second)
 	}
-	w.finishRollouts(w.judgeRollout)
+	w.finishRollouts(w.checkRollout)
 }
 
 // finishRollouts stops fault injection, lets the delayed calls proceed, and checks the outcome with the callback.
@@ -92,10 +92,10 @@ func (w *world) finishRollouts(judge func()) {
 	w.next(phaseRedeployed)
 	w.quiesce()
 	w.recover()
-	w.checkSettled("after the rollout")
+	w.checkAfterRecovery("after the rollout")
 	judge()
 	w.s.mu.Lock()
-	w.over = true
+	w.finished = true
 	w.s.mu.Unlock()
 }
 
@@ -104,16 +104,16 @@ func (w *world) rolloutOpen() bool {
 	return len(open) > 0
 }
 
-// somebody is a helper that performs a user's action on the rollout. The action runs in a new process, which may crash. The result is true
+// asUser is a helper that performs a user's action on the rollout. The action runs in a new process, which may crash. The result is true
 // if the action succeeded.
-func (w *world) somebody(do func(*durable.Engine) error) bool {
-	w.revive()
-	pl := w.plane
+func (w *world) asUser(do func(*durable.Engine) error) bool {
+	w.restartCLI()
+	pl := w.executionHost
 	p := pl.invocation("somebody", []byte("{}"))
-	p.prompt = true
+	p.noDelays = true
 	done := make(chan bool, 1)
 	go func() {
-		defer pl.over(p)
+		defer pl.removeInvocation(p)
 		defer p.ignorePanicIfDead()
 		err := do(pl.rollouts(pl.engine(p), p))
 		if !p.isDead() {
@@ -131,29 +131,29 @@ func (w *world) somebody(do func(*durable.Engine) error) bool {
 // supervise runs a janitor sweep if there is a control plane. With --local or --direct, it simulates a CLI command that watches the
 // rollout. That command exits if the rollout's execution has failed.
 func (w *world) supervise(id string) {
-	w.somebody(func(e *durable.Engine) error {
+	w.asUser(func(e *durable.Engine) error {
 		if !w.local {
 			return e.Sweep(context.Background())
 		}
 		_, err := e.Resume(context.Background(), id, func() error { return nil })
 		if err != nil && !errors.Is(err, errStore) {
-			w.plane.kill()
+			w.executionHost.kill()
 		}
 		return err
 	})
 }
 
-// disturb occasionally cancels the rollout or stops its execution.
-func (w *world) disturb() {
+// interruptRollout occasionally cancels the rollout or stops its execution.
+func (w *world) interruptRollout() {
 	ctx := context.Background()
 	running, _ := w.executions.List(ctx, asl.Query{Machine: rolloutMachine, Status: asl.StatusRunning})
 	switch n := w.rng.IntN(60); {
 	case n == 0:
-		w.staged.disturbed = true
-		w.somebody(func(e *durable.Engine) error { return e.Cancel(ctx, rolloutID, "somebody") })
+		w.rolloutScenario.interrupted = true
+		w.asUser(func(e *durable.Engine) error { return e.Cancel(ctx, rolloutID, "somebody") })
 	case n == 1 && len(running) > 0 && !w.local:
-		w.staged.disturbed = true
-		_, err := w.plane.executor.Stop(ctx, running[0].ARN, "Aborted", "")
+		w.rolloutScenario.interrupted = true
+		_, err := w.executionHost.executor.Stop(ctx, running[0].ARN, "Aborted", "")
 		w.s.note("somebody", "abort", running[0].Name+" "+outcome(err))
 	}
 }
@@ -167,9 +167,9 @@ func (w *world) rolloutEvents(id string) (s eventlog.Summary, events []eventlog.
 	return s, events
 }
 
-// judgeRollout checks the rollout's events. Either they show that every step succeeded, or they stop early at a single failure with a
+// checkRollout checks the rollout's events. Either they show that every step succeeded, or they stop early at a single failure with a
 // known cause.
-func (w *world) judgeRollout() {
+func (w *world) checkRollout() {
 	s, events := w.rolloutEvents(rolloutID)
 	var reported []string
 	for _, e := range events {
@@ -182,7 +182,7 @@ func (w *world) judgeRollout() {
 	whole := stage + "step_started approval_requested step_succeeded " + stage + "rollout_succeeded"
 	got := strings.Join(reported, " ")
 	end := rollout.RolloutSucceeded
-	good := got == whole && len(w.staged.called) == 2
+	good := got == whole && len(w.rolloutScenario.called) == 2
 	if f := s.Failure; f != nil {
 		before, after, _ := strings.Cut(got, "step_failed")
 		// The stacks of a step are deployed together, so any of them can fail.
@@ -196,9 +196,9 @@ func (w *world) judgeRollout() {
 	switch {
 	case !good || !s.Over() || s.Stage != nil || s.Step != nil || s.Service != nil:
 		w.violate("a rollout succeeds once or describes its failure", "it is %s after %s", s.Status, got)
-	case !slices.Equal(w.staged.receiver.Events, reported):
-		w.violate("the receiver has every event once, in order", "it has %v of %v", w.staged.receiver.Events, reported)
-	case s.Failure != nil && (end != "run_failed" && end != "outcome_unknown" || w.s.faults.n == 0) && !w.staged.disturbed && !overtaken:
+	case !slices.Equal(w.rolloutScenario.receiver.Events, reported):
+		w.violate("the receiver has every event once, in order", "it has %v of %v", w.rolloutScenario.receiver.Events, reported)
+	case s.Failure != nil && (end != "run_failed" && end != "outcome_unknown" || w.s.faults.n == 0) && !w.rolloutScenario.interrupted && !overtaken:
 		w.violate("a rollout fails for its work alone", "%+v", s.Failure)
 	}
 	w.s.met["rollout ends with "+end] = true

@@ -14,7 +14,7 @@ func TestRollouts(t *testing.T) {
 	playScenarios(t, 30, "rollout ends with rollout_succeeded", "receiver away for an hour", "report delivered twice")
 }
 
-func TestRolloutsOfOneSeedAreOneHistory(t *testing.T) { playTwice(t) }
+func TestRolloutsAreDeterministic(t *testing.T) { playTwice(t) }
 
 func TestRaces(t *testing.T) {
 	playScenarios(t, 80,
@@ -24,13 +24,13 @@ func TestRaces(t *testing.T) {
 	)
 }
 
-func TestRacesOfOneSeedAreOneHistory(t *testing.T) { playTwice(t) }
+func TestRacesAreDeterministic(t *testing.T) { playTwice(t) }
 
 // playScenarios runs n simulations, unless the -seeds flag sets another number. The variadic arguments are the names of situations that
 // the test must cover. If at least n simulations run, the test fails unless each of those situations has occurred.
 func playScenarios(t *testing.T, n int, required ...string) {
 	if *verbose {
-		fmt.Print(play(t, *seed, Options{Faults: *faultsUp}).History())
+		fmt.Print(play(t, *seed, Options{Faults: *maxFaults}).History())
 	}
 	report, _ := playAll(t, cmp.Or(*seed, 1), cmp.Or(*seeds, sample.Count(t, n)))
 	for _, scenario := range required {

@@ -21,7 +21,7 @@ import (
 )
 
 // rollouts builds the rollout engine of one process.
-func (pl *plane) rollouts(e *run.Engine, p *process) *durable.Engine {
+func (pl *executionHost) rollouts(e *run.Engine, p *process) *durable.Engine {
 	s := site{InProcess: durable.InProcess{Executor: pl.executor, Machine: rolloutMachine}, pl: pl, p: p}
 	for _, of := range pl.w.stacks {
 		p.reads = append(p.reads, of.ref())
@@ -37,7 +37,7 @@ func (pl *plane) rollouts(e *run.Engine, p *process) *durable.Engine {
 // permits every action.
 type site struct {
 	durable.InProcess
-	pl *plane
+	pl *executionHost
 	p  *process
 }
 
@@ -91,10 +91,10 @@ func (s site) Function(context.Context, *rollouts.Order, rollouts.Function) (inv
 	return func(_ context.Context, input []byte) ([]byte, error) {
 		for called := false; !called; {
 			_ = s.p.call(writes, "function.Invoke", string(input), storeFaults, func() error {
-				if w.staged.called[string(input)] {
+				if w.rolloutScenario.called[string(input)] {
 					w.violate("no function is called twice", "it is with %s", input)
 				}
-				w.staged.called[string(input)] = true
+				w.rolloutScenario.called[string(input)] = true
 				called = true
 				return nil
 			})
@@ -109,13 +109,13 @@ func (s site) RoundTrip(req *http.Request) (response *http.Response, err error) 
 	err = s.p.call(provides, "receiver.Post", req.Header.Get("Idempotency-Key"), storeFaults, func() error {
 		w.s.mu.Lock()
 		defer w.s.mu.Unlock()
-		if since := w.s.now.Sub(w.staged.away); since > 0 && since < time.Hour {
+		if since := w.s.now.Sub(w.rolloutScenario.outageStart); since > 0 && since < time.Hour {
 			w.s.met["receiver away for an hour"] = true
 			return errStore
 		}
-		had := len(w.staged.receiver.Events)
-		response, err = w.staged.receiver.RoundTrip(req)
-		if len(w.staged.receiver.Events) == had {
+		had := len(w.rolloutScenario.receiver.Events)
+		response, err = w.rolloutScenario.receiver.RoundTrip(req)
+		if len(w.rolloutScenario.receiver.Events) == had {
 			w.s.met["report delivered twice"] = true
 		}
 		if hashed(w.seed, "answer lost", number(len(w.s.steps)))%16 == 0 {

@@ -17,8 +17,8 @@ import (
 type scheduler struct {
 	mu  sync.Mutex
 	now time.Time
-	// followed is the time to which the fake clock of testing/synctest has been advanced; see follow.
-	followed time.Time
+	// syncedTo is the time to which the fake clock of testing/synctest has been advanced; see syncClock.
+	syncedTo time.Time
 	// choose is the random source that selects the next goroutine and how much time passes.
 	choose *rand.Rand
 	// order is the random source that selects the next goroutine to resume among those that have yielded.
@@ -35,8 +35,8 @@ type scheduler struct {
 	// ending is set when the simulation is over. From then on, a goroutine exits instead of waiting for the scheduler.
 	ending   bool
 	coverage *Coverage
-	// between is a hook that runs before every step, while all goroutines are blocked.
-	between func()
+	// beforeStep is a hook that runs before every step, while all goroutines are blocked.
+	beforeStep func()
 	// eagerSweep is true if the janitor sweeps whenever a stack's run has finished and is about to release its lock. sweepDue is set when such
 	// a sweep must start.
 	eagerSweep, sweepDue bool
@@ -57,9 +57,9 @@ type gate struct {
 	kind   callKind
 	// idle is true if the goroutine must stay blocked until no other goroutine can make progress.
 	idle bool
-	// turn is true if the goroutine blocks only so that the scheduler can control the order of execution. No call is involved, so no fault is
+	// orderingOnly is true if the goroutine blocks only so that the scheduler can control the order of execution. No call is involved, so no fault is
 	// injected and nothing is logged.
-	turn bool
+	orderingOnly bool
 	// until is the time at which a delayed call may proceed. The field "phase" is the simulation phase in which it may proceed.
 	until time.Time
 	phase int
@@ -102,23 +102,23 @@ func (s *scheduler) play(ended func() bool) error {
 		if len(s.steps) > maxSteps {
 			return fmt.Errorf("the history has not come to an end after %d steps", maxSteps)
 		}
-		if s.between != nil {
-			s.between()
+		if s.beforeStep != nil {
+			s.beforeStep()
 			s.runYielded() // the hook may have woken a goroutine
 		}
 		if !s.step() {
 			return fmt.Errorf("nothing can happen any more and the history has not ended")
 		}
 		s.runYielded()
-		s.follow()
+		s.syncClock()
 	}
 }
 
-// follow advances the clock of the synctest bubble to the scheduler's time, because context deadlines use that clock.
-func (s *scheduler) follow() {
+// syncClock advances the clock of the synctest bubble to the scheduler's time, because context deadlines use that clock.
+func (s *scheduler) syncClock() {
 	s.mu.Lock()
-	behind := s.now.Sub(s.followed)
-	s.followed = s.now
+	behind := s.now.Sub(s.syncedTo)
+	s.syncedTo = s.now
 	s.mu.Unlock()
 	time.Sleep(behind)
 }
@@ -244,7 +244,7 @@ func later(a, b time.Time) time.Time {
 
 // release resumes one goroutine, and all others that make an identical call.
 func (s *scheduler) release(chosen *gate) {
-	if chosen.turn {
+	if chosen.orderingOnly {
 		s.parked = slices.DeleteFunc(s.parked, func(g *gate) bool { return g == chosen })
 		chosen.verdict <- verdict{}
 		return
@@ -252,7 +252,7 @@ func (s *scheduler) release(chosen *gate) {
 	v := verdict{step: len(s.steps)}
 	if !chosen.idle {
 		v.fault = s.faults.decide(chosen)
-		if s.sweptWhile(chosen) && v.fault == None && s.faults.take(Late) {
+		if s.delayForSweep(chosen) && v.fault == None && s.faults.take(Late) {
 			v.fault = Late
 			s.sweepDue = true
 		}
@@ -268,7 +268,7 @@ func (s *scheduler) release(chosen *gate) {
 	switch {
 	case chosen.p.aborted:
 		s.met[ZombieAfterAbort] = true
-	case chosen.phase > phaseUnsettled:
+	case chosen.phase > phaseFaults:
 		s.met["late call after settling"] = true
 	}
 	s.steps = append(s.steps, step{at: s.now, who: chosen.p.name, method: chosen.method, detail: chosen.detail, fault: v.fault})
@@ -282,10 +282,10 @@ func (s *scheduler) release(chosen *gate) {
 	})
 }
 
-// sweptWhile reports whether to delay a call, so that a janitor sweep can run in the meantime. The only call delayed in this way is the
+// delayForSweep reports whether to delay a call, so that a janitor sweep can run in the meantime. The only call delayed in this way is the
 // first that a process makes after it marks a run as finished.
-func (s *scheduler) sweptWhile(g *gate) bool {
-	return g.p.closing.Swap(false) && s.eagerSweep && !g.late && !g.p.steady && !g.p.prompt
+func (s *scheduler) delayForSweep(g *gate) bool {
+	return g.p.closing.Swap(false) && s.eagerSweep && !g.late && !g.p.noFaults && !g.p.noDelays
 }
 
 // drain ends all waiting goroutines.
@@ -321,7 +321,7 @@ func (s *scheduler) delay(g *gate) {
 	case 3:
 		g.until = s.now.Add(time.Duration(900+s.faults.rng.IntN(7200)) * time.Second)
 	case 4:
-		g.phase = phaseSettled
+		g.phase = phaseRecovered
 	case 5:
 		g.phase = phaseRedeployed
 	}
@@ -344,7 +344,7 @@ func (s *scheduler) parkAny(g *gate) verdict {
 		return verdict{dead: true}
 	}
 	g.verdict = make(chan verdict, 1)
-	if s.coverage != nil && !g.idle && !g.turn {
+	if s.coverage != nil && !g.idle && !g.orderingOnly {
 		g.site = s.coverage.site(g.method)
 	}
 	s.parked = append(s.parked, g)

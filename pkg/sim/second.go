@@ -33,7 +33,7 @@ func (w *world) forceUnlock() {
 		panic(err) // the in-memory store never fails
 	}
 	if taken {
-		w.second(s)
+		w.simulateOtherTool(s)
 	}
 }
 
@@ -51,29 +51,29 @@ func (w *world) guardsMove(s *stack, held state.StandingLock) bool {
 
 // secondWriter lets another tool work on a stack.
 func (w *world) secondWriter() {
-	w.second(w.stacks[w.s.faults.rng.IntN(len(w.stacks))])
+	w.simulateOtherTool(w.stacks[w.s.faults.rng.IntN(len(w.stacks))])
 }
 
-// second simulates another deployment tool, cdkd. If the stack is not locked, the tool writes a lock in its own format, changes one
+// simulateOtherTool simulates another deployment tool, cdkd. If the stack is not locked, the tool writes a lock in its own format, changes one
 // resource, saves the state with a conditional write, and releases the lock.
-func (w *world) second(s *stack) {
+func (w *world) simulateOtherTool(s *stack) {
 	rng := w.s.faults.rng
 	what := rng.IntN(4)
 	at := rng.IntN(100)
 	tag := number(rng.IntN(1 << 20))
-	if w.others[s.id()] {
+	if w.otherToolStacks[s.id()] {
 		return // another tool is already working on the stack, and conflicts between two other tools are not under test
 	}
 	p := w.process("cdkd on " + s.id())
-	p.steady = true
+	p.noFaults = true
 	p.writes = []runlog.StackRef{s.ref()}
 	prefix := w.storeOf(s).OwnPrefix()
-	w.others[s.id()] = true
+	w.otherToolStacks[s.id()] = true
 	go func() {
 		defer func() {
 			w.s.mu.Lock()
 			defer w.s.mu.Unlock()
-			delete(w.others, s.id())
+			delete(w.otherToolStacks, s.id())
 		}()
 		states := &state.Store{Objects: w.objectsOf(p), Clock: p, Prefix: prefix}
 		ctx := context.Background()
@@ -98,8 +98,8 @@ func (w *world) second(s *stack) {
 			w.s.park(&gate{p: p, method: "works", detail: s.name})
 			w.s.mu.Lock()
 			w.noteOtherTool(p)
-			if !forget(rec, removed) {
-				removed = w.work(s, rec, what, at, tag)
+			if !removeFromState(rec, removed) {
+				removed = w.applyOtherToolChange(s, rec, what, at, tag)
 			}
 			w.s.mu.Unlock()
 			// The other tool drops the top-level keys that it does not know.
@@ -112,8 +112,8 @@ func (w *world) second(s *stack) {
 	}()
 }
 
-// forget removes a resource from the state, by type and physical id, and reports whether it was there.
-func forget(rec *state.Record, key string) bool {
+// removeFromState removes a resource from the state, by type and physical id, and reports whether it was there.
+func removeFromState(rec *state.Record, key string) bool {
 	for id, r := range rec.Resources {
 		if r.ResourceType+" "+r.PhysicalID == key {
 			delete(rec.Resources, id)
@@ -123,9 +123,9 @@ func forget(rec *state.Record, key string) bool {
 	return false
 }
 
-// work makes the other tool's change to one resource, in both the state and the account. If the change is a deletion, the result is the
+// applyOtherToolChange makes the other tool's change to one resource, in both the state and the account. If the change is a deletion, the result is the
 // deleted resource's key.
-func (w *world) work(s *stack, rec *state.Record, what, at int, tag string) (removed string) {
+func (w *world) applyOtherToolChange(s *stack, rec *state.Record, what, at int, tag string) (removed string) {
 	ids := slices.Sorted(maps.Keys(rec.Resources))
 	id := ids[at%len(ids)]
 	r := rec.Resources[id]

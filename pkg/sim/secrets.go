@@ -182,7 +182,7 @@ func (c *cloud) rejection(typ string, props object) string {
 	if !has {
 		return "the service does not want it"
 	}
-	c.w.meet(quotedSecret)
+	c.w.recordSituation(quotedSecret)
 	return "the service does not want it with " + value
 }
 
@@ -192,7 +192,7 @@ func (c *cloud) checkSentSecret(typ string, props object) {
 	if !has {
 		return
 	}
-	c.w.meet(sentSecret)
+	c.w.recordSituation(sentSecret)
 	if text, _ := value.(string); !strings.HasPrefix(text, secretMark) {
 		c.w.violate(secretsArrive, "%s gets %v as its secret", ownerOf(textOf(typ, props)), value)
 	}

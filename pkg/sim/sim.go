@@ -28,8 +28,8 @@ const (
 
 // The phases of a simulation.
 const (
-	phaseUnsettled  = iota
-	phaseSettled    // the faults have stopped, and all runs have ended or been recovered
+	phaseFaults     = iota
+	phaseRecovered  // the faults have stopped, and all runs have ended or been recovered
 	phaseRedeployed // the last version has been deployed again
 )
 
@@ -100,11 +100,11 @@ type world struct {
 	lagging runlog.Store
 	// writeBehind is true if the run log is in the object store and is written in the background, as with --direct. The field "seen" holds the
 	// last checked version of each operation.
-	writeBehind bool
-	seen        map[string]int64
-	executions  *asl.MemoryStore
-	plane       *plane
-	hosts       map[string]*plane
+	writeBehind   bool
+	seen          map[string]int64
+	executions    *asl.MemoryStore
+	executionHost *executionHost
+	hosts         map[string]*executionHost
 	// states reads the current state directly, bypassing the scheduler and fault injection.
 	states *state.Store
 	// environments lists the environments, with the home environment first. The field "clouds" holds the resources of each environment.
@@ -124,14 +124,14 @@ type world struct {
 	manualRollback bool
 	local          bool
 	// history is the engine's limit on the number of events in an execution history.
-	history   int
-	published map[string]bool
-	creates   map[string]int
-	planes    int
-	ids       int
-	instances int
-	runs      int
-	commands  int
+	history            int
+	published          map[string]bool
+	creates            map[string]int
+	executionHostCount int
+	ids                int
+	instances          int
+	runs               int
+	commands           int
 	// shown holds the approved plan of each deployment, keyed by deploymentOf(runID).
 	shown map[string]*shownPlan
 	// onDelete is an optional hook with which a test can check every deletion of a resource.
@@ -139,24 +139,24 @@ type world struct {
 	// forced is the set of force-unlocked stacks, keyed by stack ID. The field "touched" is the set of resources that the simulated cdkd
 	// has changed (see second.go).
 	forced map[string]bool
-	// others is the set of stacks that another tool is currently working on.
-	others    map[string]bool
-	touched   map[string]bool
-	uploads   uploadtest.Bucket
-	secrets   secrets
-	approvals approvals
-	queue     queue
-	inbox     inbox
-	twins     []twin
-	staged    *staged
-	race      *race
-	violation string
-	why       string
-	over      bool
+	// otherToolStacks is the set of stacks that another tool is currently working on.
+	otherToolStacks map[string]bool
+	touched         map[string]bool
+	uploads         uploadtest.Bucket
+	secrets         secrets
+	approvals       approvals
+	queue           queue
+	inbox           inbox
+	duplicates      []duplicateInvocation
+	rolloutScenario *rolloutScenario
+	race            *race
+	violation       string
+	why             string
+	finished        bool
 }
 
-// twin holds the two processes of a duplicated function invocation.
-type twin struct{ one, two *process }
+// duplicateInvocation holds the two processes of a duplicated function invocation.
+type duplicateInvocation struct{ one, two *process }
 
 var start = time.Date(2026, 11, 29, 21, 0, 0, 0, time.UTC)
 
@@ -179,9 +179,9 @@ func newWorld(seed uint64, opts Options) *world {
 		limit = 0
 	}
 	w := &world{
-		seed: seed, log: &memory.RunLog{}, executions: asl.NewMemoryStore(), hosts: map[string]*plane{},
+		seed: seed, log: &memory.RunLog{}, executions: asl.NewMemoryStore(), hosts: map[string]*executionHost{},
 		rng: rand.New(rand.NewPCG(seed, 1)), published: map[string]bool{}, creates: map[string]int{},
-		forced: map[string]bool{}, others: map[string]bool{}, touched: map[string]bool{}, seen: map[string]int64{},
+		forced: map[string]bool{}, otherToolStacks: map[string]bool{}, touched: map[string]bool{}, seen: map[string]int64{},
 		shown:     map[string]*shownPlan{},
 		secrets:   secrets{renamed: map[string]string{}, sealed: map[string]string{}},
 		approvals: approvals{given: map[string]bool{}},
@@ -189,17 +189,17 @@ func newWorld(seed uint64, opts Options) *world {
 		inbox:     inbox{announced: map[string]string{}},
 	}
 	w.s = &scheduler{
-		met: map[string]bool{}, now: start, followed: start, choose: rand.New(rand.NewPCG(seed, 2)), coverage: opts.Coverage,
+		met: map[string]bool{}, now: start, syncedTo: start, choose: rand.New(rand.NewPCG(seed, 2)), coverage: opts.Coverage,
 		order: rand.New(rand.NewPCG(seed, 7)), faults: newFaults(rand.New(rand.NewPCG(seed, 3)), limit, opts.Skip),
 	}
-	w.s.between = w.meanwhile
+	w.s.beforeStep = w.injectFaultsBetweenSteps
 	w.s.eagerSweep = hashed(seed, "punctual")%eagerSweep == 0
 	w.objects = &memory.Objects{Now: func() time.Time { return w.s.now }}
 	w.states = &state.Store{Objects: w.objects, Account: account}
 	w.environments = []environment{home}
 	w.clouds = map[environment]*cloud{home: newCloud(w, home)}
 	w.access = newAccessLog()
-	w.draw()
+	w.chooseSettings()
 	w.nest(rand.New(rand.NewPCG(seed, 5)))
 	if opts.Race {
 		w.prepareRace()
@@ -233,7 +233,7 @@ func Run(seed uint64, opts Options) Result {
 			w.direct()
 		}
 	}()
-	err := w.s.play(func() bool { return w.over || w.violation != "" })
+	err := w.s.play(func() bool { return w.finished || w.violation != "" })
 	if err != nil && w.violation == "" {
 		w.violate("it comes to an end", "%v", err)
 	}
@@ -245,8 +245,8 @@ func Run(seed uint64, opts Options) Result {
 	return r
 }
 
-// draw randomly chooses the simulation's settings, such as the mode and whether rollbacks are manual.
-func (w *world) draw() {
+// chooseSettings randomly chooses the simulation's settings, such as the mode and whether rollbacks are manual.
+func (w *world) chooseSettings() {
 	w.local = w.rng.IntN(3) == 0
 	if w.writeBehind = w.local && hashed(w.seed, "far")%2 == 0; w.writeBehind {
 		w.log = &objects.Store{Objects: w.objects}
@@ -267,7 +267,7 @@ func (w *world) draw() {
 		}
 		w.stacks = append(w.stacks, s)
 	}
-	w.newPlane(w.local)
+	w.newExecutionHost(w.local)
 }
 
 // chooseFeatures decides whether the simulation uses secrets. If there is a control plane, it also decides whether to use approvals, a run
@@ -349,8 +349,8 @@ func (w *world) violate(what, why string, args ...any) {
 	}
 }
 
-// meet records that a situation which the tests must cover has occurred.
-func (w *world) meet(situation string) {
+// recordSituation records that a situation which the tests must cover has occurred.
+func (w *world) recordSituation(situation string) {
 	w.s.mu.Lock()
 	defer w.s.mu.Unlock()
 	w.s.met[situation] = true
@@ -360,12 +360,12 @@ func (w *world) meet(situation string) {
 func (w *world) duplicate(one, two *process) {
 	w.s.mu.Lock()
 	defer w.s.mu.Unlock()
-	w.twins = append(w.twins, twin{one, two})
+	w.duplicates = append(w.duplicates, duplicateInvocation{one, two})
 }
 
-// meanwhile injects the faults that can occur between any two steps: aborted executions, killed processes and the actions of other users.
-func (w *world) meanwhile() {
-	w.look()
+// injectFaultsBetweenSteps injects the faults that can occur between any two steps: aborted executions, killed processes and the actions of other users.
+func (w *world) injectFaultsBetweenSteps() {
+	w.recordConcurrentDuplicates()
 	if w.s.sweepDue {
 		w.s.sweepDue = false
 		w.startSweep(false)
@@ -374,10 +374,10 @@ func (w *world) meanwhile() {
 	if f.happens(Abort) {
 		w.abort()
 	}
-	if f.happens(KillProcess) && w.plane.local && !w.plane.p.dead && !w.plane.p.steady {
-		w.s.note(w.plane.p.name, "kill", "the process is gone")
+	if f.happens(KillProcess) && w.executionHost.local && !w.executionHost.p.dead && !w.executionHost.p.noFaults {
+		w.s.note(w.executionHost.p.name, "kill", "the process is gone")
 		w.s.met["dead process"] = true
-		w.plane.kill()
+		w.executionHost.kill()
 		synctest.Wait() // wait, because killing a process may wake the simulation's main goroutine, which must not run concurrently with this function
 	}
 	if f.happens(ForceUnlock) {
@@ -388,11 +388,11 @@ func (w *world) meanwhile() {
 	}
 }
 
-// look records whether duplicate invocations are running concurrently.
-func (w *world) look() {
+// recordConcurrentDuplicates records whether duplicate invocations are running concurrently.
+func (w *world) recordConcurrentDuplicates() {
 	w.s.mu.Lock()
 	defer w.s.mu.Unlock()
-	w.twins = slices.DeleteFunc(w.twins, func(t twin) bool {
+	w.duplicates = slices.DeleteFunc(w.duplicates, func(t duplicateInvocation) bool {
 		both := t.one.began && t.two.began && !t.one.ended && !t.two.ended
 		if both && !t.one.dead && !t.two.dead && t.one.action == "next" {
 			w.s.met[DuplicateNext] = true
@@ -404,7 +404,7 @@ func (w *world) look() {
 // abort stops an execution. Its invocations continue.
 func (w *world) abort() {
 	running, err := w.executions.List(context.Background(), asl.Query{Machine: runMachine, Status: asl.StatusRunning})
-	if err != nil || len(running) == 0 || w.plane.p.dead {
+	if err != nil || len(running) == 0 || w.executionHost.p.dead {
 		return
 	}
 	x := running[w.s.faults.rng.IntN(len(running))]
@@ -416,8 +416,8 @@ func (w *world) abort() {
 	w.s.note("somebody", "abort", x.Name)
 	runID := runOf(x)
 	w.s.mu.Lock()
-	for _, inv := range w.plane.running {
-		if w.access.together(runID, inv.runID) {
+	for _, inv := range w.executionHost.running {
+		if w.access.shareExecution(runID, inv.runID) {
 			inv.aborted = true
 		}
 	}
@@ -430,7 +430,7 @@ func (w *world) abort() {
 		}
 		go w.submit(order{command: runlog.CommandDestroy, stacks: stacks})
 	}
-	executor := w.plane.executor
+	executor := w.executionHost.executor
 	go executor.Stop(context.Background(), x.ARN, "Aborted", "somebody has aborted it") //nolint:errcheck // the simulation continues even if Stop fails
 }
 
@@ -443,7 +443,7 @@ func (w *world) holdCall(running []asl.Execution, other asl.Execution) asl.Execu
 		if g.kind&provides == 0 || g.kind&writes == 0 || g.late {
 			continue
 		}
-		i := slices.IndexFunc(running, func(x asl.Execution) bool { return w.access.together(runOf(x), g.p.runID) })
+		i := slices.IndexFunc(running, func(x asl.Execution) bool { return w.access.shareExecution(runOf(x), g.p.runID) })
 		if i < 0 {
 			continue
 		}

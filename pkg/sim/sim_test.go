@@ -21,7 +21,7 @@ import (
 var (
 	seeds      = flag.Int("seeds", 0, "play this many histories, from -seed on")
 	seed       = flag.Uint64("seed", 0, "the first seed; 0 draws one")
-	faultsUp   = flag.Int("faults", 0, "with one seed: the most faults; -1 is none")
+	maxFaults  = flag.Int("faults", 0, "with one seed: the most faults; -1 is none")
 	keep       = flag.Int("keep", 1, "stop after so many violations")
 	brief      = flag.Bool("brief", false, "only name the violations, and count no call sites")
 	countSites = flag.Bool("sites", false, "count the call sites, even in a run that is too short to check them")
@@ -58,7 +58,7 @@ func play(t *testing.T, seed uint64, opts Options) (r Result) {
 func playAll(t *testing.T, first uint64, n int) (*Report, *Coverage) {
 	report := &Report{}
 	coverage := NewCoverage()
-	opts := Options{Faults: *faultsUp}
+	opts := Options{Faults: *maxFaults}
 	if (*seeds >= thorough || *countSites) && !*brief {
 		opts.Coverage = coverage // Counting call sites accounts for a tenth of the running time.
 	}
@@ -140,8 +140,8 @@ func TestHistories(t *testing.T) {
 	}
 	fmt.Printf("first seed    %d\n", first)
 	if *seeds == 1 {
-		r := play(t, first, Options{Faults: *faultsUp})
-		if r.Violation != "" && *faultsUp == 0 && !*verbose {
+		r := play(t, first, Options{Faults: *maxFaults})
+		if r.Violation != "" && *maxFaults == 0 && !*verbose {
 			explain(t, r)
 		} else if r.Violation != "" || *verbose {
 			fmt.Print(r.History())
@@ -160,7 +160,7 @@ func TestHistories(t *testing.T) {
 	fmt.Printf("\n%d histories in %s\n", report.Seeds, time.Since(began).Round(time.Second))
 }
 
-func TestOneSeedIsOneHistory(t *testing.T) {
+func TestASeedIsDeterministic(t *testing.T) {
 	n := runtime.GOMAXPROCS(0)
 	defer runtime.GOMAXPROCS(n)
 	seeds := []uint64{26, 30} // these seeds produce a stack that release 0.2.0 deploys, unlike the low seeds added below

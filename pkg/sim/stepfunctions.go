@@ -12,7 +12,7 @@ import (
 
 // stepFunctions is a simulated process's client for the state machine that executes runs.
 type stepFunctions struct {
-	pl *plane
+	pl *executionHost
 	p  *process
 }
 

@@ -14,7 +14,7 @@ import (
 // errStore is the error for a store call that may or may not have taken effect.
 var errStore = errors.New("the store did not answer")
 
-var storeFaults = faultResponses{broken: errStore, throttled: errStore, refused: errStore}
+var storeFaults = faultResponses{unknownOutcome: errStore, throttled: errStore, rejected: errStore}
 
 // callStore makes one store call under the scheduler's control. It normally runs the callback "do". To simulate a stale index, it runs the
 // callback "stale" instead.
@@ -60,7 +60,7 @@ func (w *world) objectsOf(p *process) objectstore.Store {
 // logOf returns one process's view of the run log.
 func (w *world) logOf(p *process) runlog.Store {
 	if w.writeBehind {
-		return &objects.Store{Objects: w.objectsOf(p), Clock: p, Mark: w.marker(p, p.name)}
+		return &objects.Store{Objects: w.objectsOf(p), Clock: p, Mark: w.writeIDGenerator(p, p.name)}
 	}
 	return intercept.RunLog(func(c intercept.Call, do func(runlog.Store) error) error {
 		w.access.noteInline(c)

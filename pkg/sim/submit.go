@@ -47,7 +47,7 @@ func (w *world) submit(o order) string {
 	}
 	w.access.noteSubmission(id, p.reads)
 	switch {
-	case w.plane.local:
+	case w.executionHost.local:
 		w.submitInProcess(p, id, o)
 	case w.choosesInbox(id, o):
 		w.uploadToInbox(id, at, o)
@@ -60,8 +60,8 @@ func (w *world) submit(o order) string {
 // commandLine returns a simulated CLI process. Its calls are never delayed, because the user waits for the process.
 func (w *world) commandLine(name string) *process {
 	p := w.process(name)
-	p.steady = w.s.faults.off
-	p.prompt = true
+	p.noFaults = w.s.faults.off
+	p.noDelays = true
 	return p
 }
 
@@ -80,7 +80,7 @@ func (p *process) run(do func() error) {
 
 // submitInProcess stores a request and starts its execution, as --local and --direct do.
 func (w *world) submitInProcess(p *process, id string, o order) {
-	pl := w.plane
+	pl := w.executionHost
 	p.machine = pl
 	w.s.mu.Lock()
 	pl.adopt(p)
@@ -108,8 +108,8 @@ func (w *world) cancel(runID string) {
 		runID = h.RunID
 	}
 	p := w.process("canceller of " + runID)
-	p.steady = true
-	if !w.plane.local {
+	p.noFaults = true
+	if !w.executionHost.local {
 		id, _ := w.newRunID()
 		sub := admission.NewSubmission(id, runlog.CommandCancel)
 		sub.Run = runID
@@ -117,7 +117,7 @@ func (w *world) cancel(runID string) {
 		return
 	}
 	// The cancellation comes from a separate process, which shares no cache with the process that executes the run.
-	other := &plane{w: w, p: p, local: true, carried: &carried.Memory{}}
+	other := &executionHost{w: w, p: p, local: true, logCache: &carried.Memory{}}
 	p.run(func() error { return other.engine(p).Cancel(context.Background(), runID, "somebody") })
 }
 

@@ -30,7 +30,7 @@ func (w *world) putPolicy() {
 		Commands: []string{"deploy", "destroy", "rollback"},
 	}
 	if w.approvals.required {
-		rule.Approval = &admission.Approval{By: all, Expires: approvalLife.String()}
+		rule.Approval = &admission.Approval{By: all, Expires: approvalTimeout.String()}
 	}
 	policy := encodeJSON(admission.Policy{Version: 1, Rules: []admission.Rule{rule}})
 	must(w.objects.Put(context.Background(), admission.PolicyKey, []byte(policy), objectstore.Condition{}))
@@ -64,7 +64,9 @@ func (w *world) submissionOf(id string, o order) admission.Submission {
 func (w *world) upload(p *process, caller string, sub admission.Submission) {
 	x := execution.Upload{RunID: sub.RunID, Command: sub.Command, Upload: run.UploadRef{Key: admission.SubmissionKey(caller, sub.RunID)}}
 	w.uploads.Store(x.Upload.Key, must(sub.Encode()))
-	p.run(func() error { return stepFunctions{w.plane, p}.Start(context.Background(), x.Name(), must(x.Input())) })
+	p.run(func() error {
+		return stepFunctions{w.executionHost, p}.Start(context.Background(), x.Name(), must(x.Input()))
+	})
 }
 
 // uploadsOf connects the engine of a function to the uploads bucket.

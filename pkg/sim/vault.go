@@ -42,7 +42,7 @@ func (sealer) Digest(_ context.Context, context string, value []byte) (string, e
 }
 
 func (s sealer) request(method string) error {
-	return s.p.call(reads|seldom, method, "", faultResponses{broken: uploadtest.Status(http.StatusInternalServerError)}, func() error { return nil })
+	return s.p.call(reads|rareCall, method, "", faultResponses{unknownOutcome: uploadtest.Status(http.StatusInternalServerError)}, func() error { return nil })
 }
 
 // secretsManager resolves dynamic references.

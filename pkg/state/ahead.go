@@ -9,7 +9,7 @@ import (
 
 // AheadOfPlan prefetches the files that the planner reads for a stack. It does nothing if the store can't prefetch.
 func (s *Store) AheadOfPlan(ctx context.Context, stack, region string) context.Context {
-	keys := append(s.recordKeys(stack, region), s.JournalKey(stack, region), s.pendingMovesKey(), s.instanceKey(stack, region))
+	keys := append(s.stateKeys(stack, region), s.JournalKey(stack, region), s.pendingMovesKey(), s.instanceKey(stack, region))
 	if s.usesRegistry() {
 		keys = append(keys, registryKey(stack, region))
 	}
@@ -18,7 +18,7 @@ func (s *Store) AheadOfPlan(ctx context.Context, stack, region string) context.C
 
 // AheadOfWork prefetches the stack's lock, and the files that a step of a run reads while it holds the lock.
 func (s *Store) AheadOfWork(ctx context.Context, stack, region string) context.Context {
-	return ahead.Read(ctx, s.Objects, append(s.recordKeys(stack, region), s.LockKey(stack, region))...)
+	return ahead.Read(ctx, s.Objects, append(s.stateKeys(stack, region), s.LockKey(stack, region))...)
 }
 
 // AheadOfMore prefetches the lock and the state's ETag. It is for a step that has cached the state and only needs to check that the cached
@@ -38,6 +38,6 @@ func (s *Store) AheadOfIdle(ctx context.Context, commandRegion, stack, region st
 	return ahead.Look(s.AheadOfEnd(ctx, commandRegion, stack, region), s.Objects, s.StateKey(stack, region))
 }
 
-func (s *Store) recordKeys(stack, region string) []string {
+func (s *Store) stateKeys(stack, region string) []string {
 	return []string{s.StateKey(stack, region), s.legacyStateKey(stack), s.SidecarKey(stack, region)}
 }

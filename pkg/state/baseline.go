@@ -33,7 +33,7 @@ func (r *Resource) Baseline() (complete bool, unread []string) {
 func (r *Resource) SetBaseline(observed map[string]any, complete bool, unread []string) {
 	r.ObservedProperties = observed
 	b := baselineJSON{Keys: keysChecksum(observed), Unread: slices.Compact(slices.Sorted(slices.Values(unread)))}
-	r.Extra = withMember(r.Extra, baselineField, b, complete && len(observed) > 0)
+	r.Extra = withField(r.Extra, baselineField, b, complete && len(observed) > 0)
 }
 
 func keysChecksum(observed map[string]any) string {
@@ -43,6 +43,6 @@ func keysChecksum(observed map[string]any) string {
 // BaselineRefused reports whether the resource's live properties must be neither stored nor shown. That is the case if Slipway can't tell
 // which properties hold secrets.
 func (r *Resource) BaselineRefused() bool {
-	_, exists := r.Extra[refused]
+	_, exists := r.Extra[baselineRefusedField]
 	return exists
 }

@@ -38,9 +38,9 @@ func TestAnUpdateStoresNoLivePropertiesWhileTheirSecretsAreUnknown(t *testing.T)
 		refused bool
 	}{
 		{"the baseline was not refused", nil, false},
-		{"it was refused without a reason", []string{refused, "true"}, true},
-		{"it was refused for another reason", []string{refused, "true", refusedWhy, `"other"`}, true},
-		{"it was refused for a reference that the update has resolved", []string{refused, "true", refusedWhy, `"incomplete-resolution"`}, false},
+		{"it was refused without a reason", []string{baselineRefusedField, "true"}, true},
+		{"it was refused for another reason", []string{baselineRefusedField, "true", baselineRefusalReasonField, `"other"`}, true},
+		{"it was refused for a reference that the update has resolved", []string{baselineRefusedField, "true", baselineRefusalReasonField, `"incomplete-resolution"`}, false},
 	} {
 		t.Run(c.name, func(t *testing.T) {
 			was := decoded(t, resourceWith(c.fields...)).Resources["R"]

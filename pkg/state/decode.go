@@ -17,7 +17,7 @@ import (
 // make a deploy create or replace a resource that already exists.
 func Decode(data []byte) (*Record, error) {
 	d := decoder{severity: diag.Error}
-	rec, err := d.record(data)
+	rec, err := d.decodeState(data)
 	if err != nil {
 		return nil, err
 	}
@@ -39,7 +39,7 @@ func Check(data []byte) error {
 // warning. The result must never be saved or used for a deploy. Invalid JSON and an unsupported version are still errors.
 func DecodeLenient(data []byte) (*Record, diag.Diagnostics, error) {
 	d := decoder{severity: diag.Warning}
-	rec, err := d.record(data)
+	rec, err := d.decodeState(data)
 	if err != nil {
 		return nil, nil, err
 	}
@@ -118,7 +118,7 @@ func notJSON(what string, err error) error {
 	}}}
 }
 
-func (d *decoder) record(data []byte) (*Record, error) {
+func (d *decoder) decodeState(data []byte) (*Record, error) {
 	// Parse the text only once, because state files can have several megabytes.
 	var v any
 	if err := unmarshal(data, &v); err != nil {
@@ -153,7 +153,7 @@ func (d *decoder) record(data []byte) (*Record, error) {
 	})
 	rec.Orphans = d.orphans(m)
 	d.fields(m, rec)
-	rec.Extra = d.extra(m, recordJSON{}, "", "")
+	rec.Extra = d.extra(m, stateJSON{}, "", "")
 	rec.Outputs = resolvedAs(rec.Outputs, rec.Extra, false)
 	return rec, nil
 }

@@ -154,7 +154,7 @@ func TestAMissingIndexIsDerivedFromTheEvents(t *testing.T) {
 func TestConcurrentClosesBothEnterTheIndex(t *testing.T) {
 	s, f, _ := newStore(t)
 	other := &Store{Objects: f.Store, Clock: s.Clock}
-	f.then = map[int]func(){2: func() { write(t, other, 2) }}
+	f.hooks = map[int]func(){2: func() { write(t, other, 2) }}
 	write(t, s, 1)
 	x, _, err := s.LoadDeployments(t.Context(), "App", "eu-west-1")
 	if err != nil || len(x.Runs) != 2 {

@@ -5,7 +5,7 @@ import (
 	"fmt"
 )
 
-type recordJSON struct {
+type stateJSON struct {
 	Version         int            `json:"version"`
 	Region          string         `json:"region,omitempty"`
 	StackName       string         `json:"stackName"`
@@ -47,8 +47,8 @@ type resourceJSON struct {
 	NoEchoAttributeNames []string `json:"noEchoAttributeNames,omitempty"`
 }
 
-// usualJSON is the JSON form of a typical resource. It has struct fields for the Extra entries that nearly all resources have.
-type usualJSON struct {
+// typicalResourceJSON is the JSON form of a typical resource. It has struct fields for the Extra entries that nearly all resources have.
+type typicalResourceJSON struct {
 	resourceJSON
 	ConstructPath json.RawMessage `json:"constructPath,omitempty"`
 	Baseline      json.RawMessage `json:"slipwayBaseline,omitempty"`
@@ -83,15 +83,15 @@ func (r *Record) MarshalJSON() ([]byte, error) {
 
 // plain returns the state as a struct of plain values. It avoids MarshalJSON, because encoding/json validates and copies that method's
 // result at every nesting level. A resource is encoded with MarshalJSON only if its Extra fields make that necessary.
-func (r *Record) plain() recordJSON {
+func (r *Record) plain() stateJSON {
 	resources := make(map[string]any, len(r.Resources))
 	for id, res := range r.Resources {
 		resources[id] = res
 		if path, baseline := res.Extra[constructPath], res.Extra[baselineField]; len(res.Extra) == min(len(path), 1)+min(len(baseline), 1) {
-			resources[id] = usualJSON{res.plain(), path, baseline}
+			resources[id] = typicalResourceJSON{res.plain(), path, baseline}
 		}
 	}
-	return recordJSON{
+	return stateJSON{
 		Version: r.Version, Region: r.Region, StackName: r.StackName,
 		Resources: resources, Outputs: orEmpty(resolvedAs(r.Outputs, r.Extra, true)),
 		Imports: r.Imports, OutputReads: r.OutputReads, Orphans: r.Orphans, LastModified: r.LastModified,

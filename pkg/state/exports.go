@@ -80,10 +80,10 @@ func DecodeExports(data []byte) (*ExportsIndex, error) {
 func (x *ExportsIndex) Encode() ([]byte, error) { return pretty(x) }
 
 const (
-	exportAttempts  = 5
-	exportBackoff   = 100 * time.Millisecond
-	exportBackoffTo = time.Second
-	readsAtOnce     = 16
+	exportAttempts     = 5
+	exportBackoff      = 100 * time.Millisecond
+	maxExportBackoff   = time.Second
+	maxConcurrentReads = 16
 )
 
 // LoadExports returns the exports index of a region and its ETag. It rebuilds a missing or damaged index in memory from that region's
@@ -151,7 +151,7 @@ func (s *Store) changeExports(ctx context.Context, region string, known Ref, cha
 			if err := s.clock().Sleep(ctx, wait); err != nil {
 				return fmt.Errorf("updating the exports index of %s: %w", Region(region), err)
 			}
-			wait = min(2*wait, exportBackoffTo)
+			wait = min(2*wait, maxExportBackoff)
 		}
 		x, etag, err := s.loadExports(ctx, region, known)
 		if err != nil {
@@ -296,7 +296,7 @@ func (s *Store) scan(ctx context.Context, scope Scope, skip Ref) ([]scanned, err
 	refs = slices.DeleteFunc(refs, func(ref Ref) bool { return ref == skip })
 	all := make([]*scanned, len(refs))
 	g, ctx := errgroup.WithContext(ctx)
-	g.SetLimit(readsAtOnce)
+	g.SetLimit(maxConcurrentReads)
 	for i, ref := range refs {
 		g.Go(func() error {
 			if ok, err := scope.reads(ctx, ref); !ok || err != nil {

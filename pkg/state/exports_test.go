@@ -78,7 +78,7 @@ func TestConcurrentUpdatesOfTheIndexAreMerged(t *testing.T) {
 	s, f, _ := newStore(t)
 	updateExports(t, s, "A", "eu-west-1", map[string]any{"X": "1"})
 	other := &Store{Objects: f.Store, Clock: s.Clock}
-	f.then = map[int]func(){
+	f.hooks = map[int]func(){
 		2: func() { updateExports(t, other, "B", "eu-west-1", map[string]any{"Y": "2"}) },
 		3: func() { updateExports(t, other, "C", "eu-west-1", map[string]any{"Z": "3"}) },
 	}
@@ -92,7 +92,7 @@ func TestConcurrentUpdatesOfTheIndexAreMerged(t *testing.T) {
 func TestOfTwoFirstWritesOfTheIndexNoneIsLost(t *testing.T) {
 	s, f, _ := newStore(t)
 	other := &Store{Objects: f.Store, Clock: s.Clock}
-	f.then = map[int]func(){1: func() { updateExports(t, other, "B", "eu-west-1", map[string]any{"Y": "2"}) }}
+	f.hooks = map[int]func(){1: func() { updateExports(t, other, "B", "eu-west-1", map[string]any{"Y": "2"}) }}
 	updateExports(t, s, "A", "eu-west-1", map[string]any{"X": "1"})
 	wantIndex(t, s, map[string]string{"X": "1 of A in eu-west-1", "Y": "2 of B in eu-west-1"})
 }
@@ -101,9 +101,9 @@ func TestTheIndexGivesUpAfterFiveAttempts(t *testing.T) {
 	s, f, _ := newStore(t)
 	updateExports(t, s, "A", "eu-west-1", map[string]any{"X": "1"})
 	other := &Store{Objects: f.Store, Clock: s.Clock}
-	f.then = map[int]func(){}
+	f.hooks = map[int]func(){}
 	for n := 2; n < 20; n++ {
-		f.then[n] = func() { updateExports(t, other, "B", "eu-west-1", map[string]any{"Y": fmt.Sprint(n)}) }
+		f.hooks[n] = func() { updateExports(t, other, "B", "eu-west-1", map[string]any{"Y": fmt.Sprint(n)}) }
 	}
 	err := s.UpdateExports(t.Context(), "eu-west-1", "A", "eu-west-1", map[string]any{"X": "2"})
 	if err == nil || f.writes != 1+exportAttempts || !strings.Contains(err.Error(), "exports index of eu-west-1") {
@@ -213,7 +213,7 @@ func TestAnExportOfTheStacksOwnRegionGoesFirst(t *testing.T) {
 	}
 }
 
-func TestALookupThatCouldNotReadEverythingSaysSo(t *testing.T) {
+func TestALookupReportsUnreadableState(t *testing.T) {
 	s, _, _ := newStore(t)
 	stack(t, s, "A", "eu-west-1", map[string]any{"X": "1"})
 	put(t, s, s.StateKey("Broken", "eu-west-1"), stateWith("outputs", `"x"`))
@@ -318,9 +318,9 @@ func TestAnUpdateOfTheIndexWaitsOnlyBetweenAttempts(t *testing.T) {
 		t.Run(fmt.Sprint(conflicts, " conflicts"), func(t *testing.T) {
 			s, f, clk := newStore(t)
 			other := &Store{Objects: f.Store, Clock: clk}
-			f.then = map[int]func(){}
+			f.hooks = map[int]func(){}
 			for n := 1; n <= conflicts; n++ {
-				f.then[n] = func() { updateExports(t, other, "B", "eu-west-1", map[string]any{"Y": n}) }
+				f.hooks[n] = func() { updateExports(t, other, "B", "eu-west-1", map[string]any{"Y": n}) }
 			}
 			updateExports(t, s, "A", "eu-west-1", map[string]any{"X": "1"})
 			wantEqual(t, "the delay on the fake clock", want, clk.Now().Sub(start))

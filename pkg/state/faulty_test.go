@@ -27,16 +27,16 @@ type faulty struct {
 	before int
 	after  int
 	down   bool
-	// again is true if the store retries a call once after a broken connection, as the AWS SDK does. A retried conditional write then
+	// retries is true if the store retries a call once after a broken connection, as the AWS SDK does. A retried conditional write then
 	// conflicts with its first attempt.
-	again bool
-	// then[n] is a hook that runs before the n-th write reaches the store. It simulates another process.
-	then map[int]func()
+	retries bool
+	// hooks[n] is a hook that runs before the n-th write reaches the store. It simulates another process.
+	hooks map[int]func()
 }
 
 func (f *faulty) call(c intercept.Call, do func(objectstore.Store) error) error {
 	err := f.try(c, do)
-	if f.again && c.Writes && errors.Is(err, errCrash) {
+	if f.retries && c.Writes && errors.Is(err, errCrash) {
 		return f.try(c, do)
 	}
 	return err
@@ -50,7 +50,7 @@ func (f *faulty) try(c intercept.Call, do func(objectstore.Store) error) error {
 		n = f.writes
 		f.keys = append(f.keys, c.Of)
 	}
-	then := f.then[n]
+	then := f.hooks[n]
 	broken := f.down || n > 0 && n == f.before
 	f.mu.Unlock()
 	if broken {

@@ -73,10 +73,10 @@ func HasInstance(version int) bool { return version >= versionInstance }
 // HasInstanceStackID reports whether a stack that is created with this version derives AWS::StackId from its instance ID.
 func HasInstanceStackID(version int) bool { return version >= versionStackID }
 
-// written returns the format version in which the state is saved. Normally the state keeps the version that it was read with, so that older
+// versionToWrite returns the format version in which the state is saved. Normally the state keeps the version that it was read with, so that older
 // tools still can't open it and damage its newer fields. There are two exceptions. The two newest versions are kept only while the state
 // has the fields that they introduced. A version below SchemaVersion is raised to SchemaVersion.
-func (r *Record) written() int {
+func (r *Record) versionToWrite() int {
 	if r.Version < versionNoEchoMacs {
 		return max(r.Version, SchemaVersion)
 	}
@@ -117,12 +117,12 @@ var (
 	describeOutputs = []string{"outputReferenceProvenance", "skippedOutputs", "conditionVerdicts", "nestedSsmNamesChecked"}
 )
 
-// refused is the name of the field that marks a resource whose live properties must not be stored. refusedWhy is the name of the field
+// baselineRefusedField is the name of the field that marks a resource whose live properties must not be stored. baselineRefusalReasonField is the name of the field
 // that holds the reason.
 const (
-	refused       = "observedBaselineRefused"
-	refusedWhy    = "observedBaselineRefusalReason"
-	refusedByCdkd = "incomplete-resolution"
+	baselineRefusedField       = "observedBaselineRefused"
+	baselineRefusalReasonField = "observedBaselineRefusalReason"
+	refusedByCdkd              = "incomplete-resolution"
 )
 
 // AfterUpdate copies the fields that survive an in-place update from r to the resource's new entry. These are the metadata, the counters
@@ -132,12 +132,12 @@ func (r *Resource) AfterUpdate(next *Resource) {
 	next.NameGeneration = r.NameGeneration
 	next.NameGenerationHigh = r.NameGenerationHigh
 	next.Extra = without(r.Extra, collections.Set(describeSent))
-	if _, exists := next.Extra[refused]; !exists {
+	if _, exists := next.Extra[baselineRefusedField]; !exists {
 		return
 	}
-	if string(next.Extra[refusedWhy]) == `"`+refusedByCdkd+`"` {
-		delete(next.Extra, refused)
-		delete(next.Extra, refusedWhy)
+	if string(next.Extra[baselineRefusalReasonField]) == `"`+refusedByCdkd+`"` {
+		delete(next.Extra, baselineRefusedField)
+		delete(next.Extra, baselineRefusalReasonField)
 		return
 	}
 	// Don't store the live properties. It is still unknown which of them hold secrets.

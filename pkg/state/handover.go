@@ -45,7 +45,7 @@ func (r *Record) Handover() *Handover {
 }
 
 // SetHandover records an unfinished migration from or to CloudFormation. A nil h removes that information.
-func (r *Record) SetHandover(h *Handover) { r.Extra = withMember(r.Extra, handoverField, h, h != nil) }
+func (r *Record) SetHandover(h *Handover) { r.Extra = withField(r.Extra, handoverField, h, h != nil) }
 
 // Refusal returns the diagnostic that other commands report while the stack is being migrated.
 func (h *Handover) Refusal(stack string, severity diag.Severity) diag.Diagnostics {
@@ -79,4 +79,4 @@ func (r *Record) Former() Former {
 }
 
 // SetFormer records the stack's name and ID under CloudFormation.
-func (r *Record) SetFormer(f Former) { r.Extra = withMember(r.Extra, formerField, f, f != Former{}) }
+func (r *Record) SetFormer(f Former) { r.Extra = withField(r.Extra, formerField, f, f != Former{}) }

@@ -26,7 +26,7 @@ func TestAnUnreadableMigrationMarkStillBlocksTheStack(t *testing.T) {
 	wantEqual(t, "the mark", &Handover{}, r.Handover())
 }
 
-func TestTheRefusalNamesTheCommandThatFinishesAMigration(t *testing.T) {
+func TestTheErrorNamesTheCommandThatFinishesAMigration(t *testing.T) {
 	for _, c := range []struct{ command, summary, next string }{
 		{"import", "stack App~Child is being migrated from CloudFormation", "`slipway migrate App`"},
 		{"export", "stack App~Child is being migrated to CloudFormation", "`slipway export App`"},

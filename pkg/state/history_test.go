@@ -73,7 +73,7 @@ func TestForgetDeploymentsRemovesARunAndAllEarlierOnes(t *testing.T) {
 func TestForgetDeploymentsDoesNotOverwriteARunThatClosesMeanwhile(t *testing.T) {
 	s, f, clk := newStore(t)
 	first := write(t, s, 1)
-	f.then = map[int]func(){f.writes + 1: func() { write(t, &Store{Objects: f.Store, Clock: clk}, 2) }}
+	f.hooks = map[int]func(){f.writes + 1: func() { write(t, &Store{Objects: f.Store, Clock: clk}, 2) }}
 	if err := s.ForgetDeployments(t.Context(), "App", "eu-west-1", first.RunID); !IsModified(err) {
 		t.Fatalf("ForgetDeployments = %v", err)
 	}

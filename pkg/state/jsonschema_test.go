@@ -17,7 +17,7 @@ func TestJSONSchemas(t *testing.T) {
 	o := shapes.Options{Own: map[reflect.Type]*shapes.Schema{reflect.TypeFor[Resource](): resource}}
 	o.Own[reflect.TypeFor[Orphan]()] = shapes.Of(t, orphanJSON{}, o)
 	o.Own[reflect.TypeFor[Superseded]()] = shapes.Of(t, supersededJSON{}, o)
-	record := shapes.Of(t, recordJSON{}, o)
+	record := shapes.Of(t, stateJSON{}, o)
 	record.Properties["resources"] = shapes.MapOf(resource)
 	record.Description = "docs/state-format.md#state-file explains the fields."
 	shapes.Keep(t, "record", "state show, state pull, state browse without MEMBER; the file of state push", record)

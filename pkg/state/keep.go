@@ -26,7 +26,7 @@ func (l *Lock) Keep(ctx context.Context) (kept context.Context, stop func()) {
 	done := make(chan struct{})
 	go func() {
 		defer close(done)
-		if err := l.keep(kept); err != nil {
+		if err := l.renewLoop(kept); err != nil {
 			cancel(err)
 		}
 	}()
@@ -36,7 +36,7 @@ func (l *Lock) Keep(ctx context.Context) (kept context.Context, stop func()) {
 	}
 }
 
-func (l *Lock) keep(ctx context.Context) error {
+func (l *Lock) renewLoop(ctx context.Context) error {
 	c := l.store.clock()
 	due := c.Now().Add(renewEvery)
 	for {

@@ -48,7 +48,7 @@ type Lock struct {
 	mu    sync.Mutex
 	info  LockInfo
 	etag  string
-	over  bool // true once the lock has been released or lost
+	ended bool // true once the lock has been released or lost
 }
 
 // Info returns the lock's current content.
@@ -164,7 +164,7 @@ func (l *Lock) Renew(ctx context.Context) error {
 	if err != nil {
 		return fmt.Errorf("encoding the lock of stack %s: %w", l.Stack, err)
 	}
-	return l.ifMine(ctx, "renewing", func(etag string) error {
+	return l.writeIfOwned(ctx, "renewing", func(etag string) error {
 		newETag, err := l.store.Objects.Put(ctx, l.key(), body, objectstore.Condition{IfMatch: etag})
 		if err == nil {
 			l.info = info
@@ -178,24 +178,24 @@ func (l *Lock) Renew(ctx context.Context) error {
 func (l *Lock) Release(ctx context.Context) error {
 	l.mu.Lock()
 	defer l.mu.Unlock()
-	err := l.ifMine(ctx, "releasing", func(etag string) error {
+	err := l.writeIfOwned(ctx, "releasing", func(etag string) error {
 		return l.store.Objects.Delete(ctx, l.key(), objectstore.Condition{IfMatch: etag})
 	}, true)
 	if err == nil {
-		l.over = true
+		l.ended = true
 	}
 	return err
 }
 
-// ifMine makes a conditional write to the lock. If the condition fails, it reads the lock again. If the owner is still the same, ifMine
+// writeIfOwned makes a conditional write to the lock. If the condition fails, it reads the lock again. If the owner is still the same, writeIfOwned
 // retries the write with the new ETag. That happens if an earlier attempt succeeded but its response was lost, or if another process of
 // the same run renewed the lock.
-func (l *Lock) ifMine(ctx context.Context, doing string, write func(etag string) error, goneIsFine bool) error {
+func (l *Lock) writeIfOwned(ctx context.Context, doing string, write func(etag string) error, goneIsFine bool) error {
 	lost := func(why string) error {
-		l.over = true
+		l.ended = true
 		return fmt.Errorf("%s the lock of stack %s in %s: %s: %w", doing, l.Stack, l.Region, why, ErrLockLost)
 	}
-	if l.over {
+	if l.ended {
 		if goneIsFine {
 			return nil
 		}

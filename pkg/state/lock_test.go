@@ -16,9 +16,9 @@ import (
 )
 
 const (
-	mine   = "me@host:slipway:run-1"
-	theirs = "you@host:slipway:run-2"
-	cdkds  = "golden@vm:29677"
+	mine      = "me@host:slipway:run-1"
+	theirs    = "you@host:slipway:run-2"
+	cdkdOwner = "golden@vm:29677"
 )
 
 func acquire(t *testing.T, s *Store, owner string) *Lock {
@@ -42,7 +42,7 @@ func readLock(t *testing.T, s *Store) StandingLock {
 // foreign writes a lock in cdkd's format.
 func foreign(t *testing.T, s *Store, since time.Time) {
 	t.Helper()
-	data, err := json.Marshal(LockInfo{Owner: cdkds, Timestamp: since.UnixMilli(), ExpiresAt: since.Add(LockTTL).UnixMilli(), Operation: "deploy"})
+	data, err := json.Marshal(LockInfo{Owner: cdkdOwner, Timestamp: since.UnixMilli(), ExpiresAt: since.Add(LockTTL).UnixMilli(), Operation: "deploy"})
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -121,7 +121,7 @@ func TestAnExpiredForeignLockIsNotTaken(t *testing.T) {
 	if locked == nil || !locked.Expired() {
 		t.Fatalf("error is %v", err)
 	}
-	for _, want := range []string{cdkds, "expired 5m0s ago", "slipway force-unlock App"} {
+	for _, want := range []string{cdkdOwner, "expired 5m0s ago", "slipway force-unlock App"} {
 		if !strings.Contains(err.Error(), want) {
 			t.Errorf("the message lacks %q: %v", want, err)
 		}
@@ -130,7 +130,7 @@ func TestAnExpiredForeignLockIsNotTaken(t *testing.T) {
 		t.Fatalf("TakeOver = %v", err)
 	}
 	removed, err := s.ForceUnlock(t.Context(), "App", "eu-west-1")
-	if err != nil || removed == nil || removed.Owner != cdkds {
+	if err != nil || removed == nil || removed.Owner != cdkdOwner {
 		t.Fatalf("ForceUnlock = %+v, %v", removed, err)
 	}
 	acquire(t, s, mine)
@@ -158,7 +158,7 @@ func TestAnUnreadableLockExcludesAndCanBeRemoved(t *testing.T) {
 	}
 }
 
-func TestForceUnlockWithoutLockSaysSo(t *testing.T) {
+func TestForceUnlockReportsAMissingLock(t *testing.T) {
 	s, _, _ := newStore(t)
 	if removed, err := s.ForceUnlock(t.Context(), "App", "eu-west-1"); removed != nil || err != nil {
 		t.Fatalf("ForceUnlock = %+v, %v", removed, err)
@@ -361,7 +361,7 @@ func TestTakeOverReplacesExactlyTheLockThatWasRead(t *testing.T) {
 
 func TestLockWritesSurviveLostResponses(t *testing.T) {
 	s, f, clk := newStore(t)
-	f.again = true
+	f.retries = true
 	lose := func() { f.after = f.writes + 1 }
 	lose()
 	l := acquire(t, s, mine)
@@ -421,7 +421,7 @@ func TestOwners(t *testing.T) {
 			t.Errorf("RunOfOwner(%q) = %q, %v", c.owner, run, ours)
 		}
 	}
-	for _, owner := range []string{"", cdkds, "me@host:slipway:", "slipway:r1", "me@host:slipway"} {
+	for _, owner := range []string{"", cdkdOwner, "me@host:slipway:", "slipway:r1", "me@host:slipway"} {
 		if run, ours := RunOfOwner(owner); run != "" || ours {
 			t.Errorf("RunOfOwner(%q) = %q, %v", owner, run, ours)
 		}
@@ -445,8 +445,8 @@ func TestLockedRegionsFindsTheLockOfAStackWithoutState(t *testing.T) {
 	}
 }
 
-// keeping runs a test with a lock in a synctest bubble.
-func keeping(t *testing.T, play func(t *testing.T, s *Store, f *faulty, l *Lock)) {
+// withHeldLock runs a test with a lock in a synctest bubble.
+func withHeldLock(t *testing.T, play func(t *testing.T, s *Store, f *faulty, l *Lock)) {
 	synctest.Test(t, func(t *testing.T) {
 		s, f, _ := newStore(t)
 		s.Clock = nil // use synctest's fake time
@@ -454,17 +454,17 @@ func keeping(t *testing.T, play func(t *testing.T, s *Store, f *faulty, l *Lock)
 	})
 }
 
-// pass advances the time and lets Keep make the renewals that are due.
-func pass(d time.Duration) {
+// advanceTime advances the time and lets Keep make the renewals that are due.
+func advanceTime(d time.Duration) {
 	time.Sleep(d)
 	synctest.Wait()
 }
 
 func TestKeepRenewsUntilItIsStopped(t *testing.T) {
-	keeping(t, func(t *testing.T, s *Store, f *faulty, l *Lock) {
+	withHeldLock(t, func(t *testing.T, s *Store, f *faulty, l *Lock) {
 		ctx, stop := l.Keep(t.Context())
 		for i := range 20 {
-			pass(renewEvery)
+			advanceTime(renewEvery)
 			if readLock(t, s).Expired(time.Now()) {
 				t.Fatalf("expired after %d rounds", i)
 			}
@@ -477,7 +477,7 @@ func TestKeepRenewsUntilItIsStopped(t *testing.T) {
 		if ctx.Err() == nil || errors.Is(context.Cause(ctx), ErrLockLost) {
 			t.Fatalf("after stop: %v", context.Cause(ctx))
 		}
-		pass(renewEvery)
+		advanceTime(renewEvery)
 		if f.writes != writes {
 			t.Fatal("it renews after it was stopped")
 		}
@@ -488,11 +488,11 @@ func TestKeepRenewsUntilItIsStopped(t *testing.T) {
 }
 
 func TestKeepCancelsTheWorkWhenTheLockIsLost(t *testing.T) {
-	keeping(t, func(t *testing.T, s *Store, _ *faulty, l *Lock) {
+	withHeldLock(t, func(t *testing.T, s *Store, _ *faulty, l *Lock) {
 		ctx, stop := l.Keep(t.Context())
 		defer stop()
 		foreign(t, s, time.Now())
-		pass(renewEvery)
+		advanceTime(renewEvery)
 		if !errors.Is(context.Cause(ctx), ErrLockLost) {
 			t.Fatalf("cause is %v", context.Cause(ctx))
 		}
@@ -500,7 +500,7 @@ func TestKeepCancelsTheWorkWhenTheLockIsLost(t *testing.T) {
 }
 
 func TestKeepCancelsTheWorkBeforeTheLockGoesStale(t *testing.T) {
-	keeping(t, func(t *testing.T, s *Store, f *faulty, l *Lock) {
+	withHeldLock(t, func(t *testing.T, s *Store, f *faulty, l *Lock) {
 		f.down = true
 		ctx, stop := l.Keep(t.Context())
 		defer stop()
@@ -517,12 +517,12 @@ func TestKeepCancelsTheWorkBeforeTheLockGoesStale(t *testing.T) {
 }
 
 func TestKeepSurvivesAShortOutage(t *testing.T) {
-	keeping(t, func(t *testing.T, s *Store, f *faulty, l *Lock) {
+	withHeldLock(t, func(t *testing.T, s *Store, f *faulty, l *Lock) {
 		f.before = f.writes + 1
 		ctx, stop := l.Keep(t.Context())
 		defer stop()
-		pass(renewEvery)
-		pass(renewRetry)
+		advanceTime(renewEvery)
+		advanceTime(renewRetry)
 		if at := time.UnixMilli(readLock(t, s).ExpiresAt); !at.Equal(time.Now().Add(LockTTL)) || ctx.Err() != nil {
 			t.Fatalf("the lock expires at %v, %v", at, context.Cause(ctx))
 		}
@@ -541,7 +541,7 @@ func TestWhoDescribesTheHolderOfALock(t *testing.T) {
 	long := strings.Repeat("x", 40)
 	for _, c := range []struct{ name, owner, operation, want string }{
 		{"a run", mine, "deploy", "me@host (run run-1) for deploy"},
-		{"cdkd", cdkds, "destroy", "golden@vm:29677 for destroy"},
+		{"cdkd", cdkdOwner, "destroy", "golden@vm:29677 for destroy"},
 		{"no owner", "", "", "an unknown owner"},
 		{"the longest owner that is shown completely", long, "", long},
 		{"a long caller is shortened, but not its run ID", Owner(long+"y", "run-1"), "", long + "… (run run-1)"},

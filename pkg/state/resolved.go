@@ -28,13 +28,13 @@ const resolvedField = "slipwayResolved"
 // SetResolved records the values that the resource's SSM references resolved to when they were sent to AWS. It replaces any earlier
 // values.
 func (r *Resource) SetResolved(list []Resolved) {
-	r.Extra = withMember(r.Extra, resolvedField, list, len(list) > 0)
+	r.Extra = withField(r.Extra, resolvedField, list, len(list) > 0)
 }
 
 // SetResolved records the resolved values of the outputs, and reports whether they changed.
 func (r *Record) SetResolved(list []Resolved) (changed bool) {
 	was := resolvedAs(r.Outputs, r.Extra, true)
-	r.Extra = withMember(r.Extra, resolvedField, list, len(list) > 0)
+	r.Extra = withField(r.Extra, resolvedField, list, len(list) > 0)
 	return !reflect.DeepEqual(was, resolvedAs(r.Outputs, r.Extra, true))
 }
 
@@ -58,9 +58,9 @@ func (r *Resource) ResolvedProperties() map[string]any {
 // in the exports index.
 func (r *Record) ResolvedExports() map[string]any { return resolvedAs(r.Exports(), r.Extra, true) }
 
-// withMember returns the map with the named field set to v. If the last argument is false, the field is removed instead. The original map
+// withField returns the map with the named field set to v. If the last argument is false, the field is removed instead. The original map
 // is not modified.
-func withMember(fields map[string]json.RawMessage, name string, v any, present bool) map[string]json.RawMessage {
+func withField(fields map[string]json.RawMessage, name string, v any, present bool) map[string]json.RawMessage {
 	if !present {
 		if fields[name] == nil {
 			return fields

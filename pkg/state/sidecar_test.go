@@ -186,7 +186,7 @@ func TestAnIdenticalSaveIsIdempotent(t *testing.T) {
 func TestAnSDKRetryIsNotAConflict(t *testing.T) {
 	for n := 1; n <= 4; n++ {
 		s, f, _ := newStore(t)
-		f.again = true
+		f.retries = true
 		f.after = n
 		for i := 1; i <= 2; i++ {
 			if _, err := s.SaveWithSidecar(t.Context(), load(t, s).saving(fmt.Sprint(i))); err != nil {
@@ -250,7 +250,7 @@ func TestOneOfTwoWritersStopsBeforeWritingTheState(t *testing.T) {
 	// If another tool changes the state between the two writes, the save does not overwrite that state, and no generation of the sidecar
 	// matches it.
 	p = load(t, s)
-	f.then = map[int]func(){f.writes + 2: func() {
+	f.hooks = map[int]func(){f.writes + 2: func() {
 		put(t, &Store{Objects: f.Store}, s.StateKey("App", "eu-west-1"), stateWith("outputs", `{"N":"foreign"}`))
 	}}
 	if _, err := s.SaveWithSidecar(t.Context(), p.saving("4")); !IsModified(err) {

@@ -49,7 +49,7 @@ func (s *Store) Load(ctx context.Context, stack, region string) (*Record, string
 	if err != nil {
 		return nil, "", fmt.Errorf("reading the state of stack %s in %s: %w", stack, Region(region), inStack(err, stack))
 	}
-	own(rec, stack, region)
+	setStackAndRegion(rec, stack, region)
 	if legacy {
 		rec.LegacyETag = etag
 		etag = ""
@@ -76,7 +76,7 @@ func (s *Store) LoadLenient(ctx context.Context, stack, region string) (*Record,
 	if err != nil {
 		return nil, "", nil, fmt.Errorf("reading the state of stack %s in %s: %w", stack, Region(region), inStack(err, stack))
 	}
-	own(rec, stack, region)
+	setStackAndRegion(rec, stack, region)
 	if legacy {
 		rec.LegacyETag = etag
 		etag = ""
@@ -98,8 +98,8 @@ func (s *Store) Look(ctx context.Context, stack, region string) (*Record, error)
 	return rec, nil
 }
 
-// own sets the state's stack name and region to those in its object key, as cdkd does at every save. Save then writes to the same key.
-func own(rec *Record, stack, region string) {
+// setStackAndRegion sets the state's stack name and region to those in its object key, as cdkd does at every save. Save then writes to the same key.
+func setStackAndRegion(rec *Record, stack, region string) {
 	rec.StackName, rec.Region = stack, Region(region)
 }
 
@@ -169,7 +169,7 @@ func (s *Store) Save(ctx context.Context, rec *Record, etag string) (string, err
 
 // save implements Save. stood is true if the same state was already stored.
 func (s *Store) save(ctx context.Context, rec *Record, etag string) (newETag string, stood bool, err error) {
-	rec.Version, rec.LastModified, rec.Region = rec.written(), s.now().UnixMilli(), Region(rec.Region)
+	rec.Version, rec.LastModified, rec.Region = rec.versionToWrite(), s.now().UnixMilli(), Region(rec.Region)
 	if rec.StackName == "" || rec.Region == "" {
 		return "", false, errors.New("saving the state: it names no stack or no region")
 	}
@@ -177,7 +177,7 @@ func (s *Store) save(ctx context.Context, rec *Record, etag string) (newETag str
 	if err != nil {
 		return "", false, err
 	}
-	same := func(stands []byte) bool { return sameRecord(stands, rec) }
+	same := func(stands []byte) bool { return sameState(stands, rec) }
 	newETag, stood, err = s.putOrFind(ctx, s.StateKey(rec.StackName, rec.Region), body, etag, same)
 	if err != nil {
 		return "", false, fmt.Errorf("saving the state of stack %s in %s: %w", rec.StackName, rec.Region, err)
@@ -228,7 +228,7 @@ func onlyIf(etag string) objectstore.Condition {
 	return objectstore.Condition{IfMatch: etag}
 }
 
-func sameRecord(stands []byte, rec *Record) bool {
+func sameState(stands []byte, rec *Record) bool {
 	other, err := Decode(stands)
 	if err != nil {
 		return false

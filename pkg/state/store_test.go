@@ -80,7 +80,7 @@ func TestSaveNeverOverwritesSomebodyElse(t *testing.T) {
 
 func TestASaveWhoseResponseWasLostSucceeds(t *testing.T) {
 	s, f, clk := newStore(t)
-	f.again = true
+	f.retries = true
 	f.after = 1
 	etag, err := s.Save(t.Context(), rec("App", "1"), "")
 	if err != nil || f.writes != 2 {

@@ -87,7 +87,7 @@ func Resolve(ctx context.Context, cfg aws.Config, account, region string, c Choi
 				Next: "Correct the name, or create the bucket with `slipway bootstrap --bucket-only --state-bucket " + c.Bucket + "`.",
 			}})
 		case at.presence == denied:
-			return Found{}, refused(c.Bucket, account, at.err)
+			return Found{}, accessDeniedError(c.Bucket, account, at.err)
 		}
 		return Found{Name: c.Bucket, Region: at.region, Owner: account}, nil
 	}
@@ -125,11 +125,11 @@ func (r resolver) defaults(ctx context.Context, region string) (Found, error) {
 			Next: "For --direct, create it with `slipway bootstrap --bucket-only --assets`. To use another bucket, pass --state-bucket.",
 		}})
 	case now.presence == missing && before.presence == denied:
-		return Found{}, refused(legacy, r.account, before.err)
+		return Found{}, accessDeniedError(legacy, r.account, before.err)
 	case now.presence == missing:
 		return old, nil
 	case now.presence == denied:
-		return Found{}, refused(name, r.account, now.err)
+		return Found{}, accessDeniedError(name, r.account, now.err)
 	case before.presence != present:
 		return found, nil
 	}
@@ -185,7 +185,7 @@ func (r resolver) hasState(ctx context.Context, f Found) (bool, error) {
 	return len(out.Contents) > 0, nil
 }
 
-func refused(bucket, account string, err error) error {
+func accessDeniedError(bucket, account string, err error) error {
 	return fmt.Errorf("looking at the state bucket: %w: %w", err, diag.Diagnostics{{
 		Severity: diag.Error, Summary: "the state bucket " + bucket + " can't be used",
 		Detail: "the credentials of account " + account + " may not look at it, or it is another account's",

@@ -144,7 +144,7 @@ func TestTheFirstNameThatIsGivenCounts(t *testing.T) {
 	}
 }
 
-func TestCallsWaitForTheBucketAndAFailedSearchIsBegunAgain(t *testing.T) {
+func TestCallsWaitForTheBucketAndAFailedSearchIsRetried(t *testing.T) {
 	begun, gate := make(chan int, 8), make(chan error)
 	n := 0
 	opening, end := context.WithCancel(t.Context())

@@ -74,9 +74,9 @@ func ProjectContext(workDir, homeDir string) (map[string]any, error) {
 	return c.merged(), nil
 }
 
-// contradicted returns the sorted keys that have different values in cdk.json and cdk.context.json. Slipway prefers cdk.context.json, and
+// conflictingKeys returns the sorted keys that have different values in cdk.json and cdk.context.json. Slipway prefers cdk.context.json, and
 // the CDK CLI prefers cdk.json.
-func (c *contextFiles) contradicted() []string {
+func (c *contextFiles) conflictingKeys() []string {
 	var names []string
 	for name, saved := range c.saved {
 		if stated, both := c.project[name]; both && !reflect.DeepEqual(stated, saved) {

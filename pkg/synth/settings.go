@@ -119,7 +119,7 @@ func FindApp(opts Options) (app string, ready bool, err error) {
 	if s.app = s.namedApp(); strings.TrimSpace(s.app) == "" {
 		return "", false, nil
 	}
-	_, ready = s.readyAssembly()
+	_, ready = s.existingAssembly()
 	return s.app, ready, nil
 }
 

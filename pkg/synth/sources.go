@@ -16,7 +16,7 @@ func Sources(opts Options) (filewatch.Files, error) {
 	if err != nil {
 		return filewatch.Files{}, err
 	}
-	if dir, ok := s.readyAssembly(); ok {
+	if dir, ok := s.existingAssembly(); ok {
 		return filewatch.Files{Root: dir, Include: []string{"**"}}, nil
 	}
 	files := filewatch.Files{

@@ -85,11 +85,11 @@ func Run(ctx context.Context, opts Options) (*assembly.Assembly, error) {
 	if err != nil {
 		return nil, err
 	}
-	if dir, ok := s.readyAssembly(); ok {
-		return readReady(ctx, dir)
+	if dir, ok := s.existingAssembly(); ok {
+		return readExistingAssembly(ctx, dir)
 	}
 	if opts.Notice != nil {
-		for _, name := range s.context.contradicted() {
+		for _, name := range s.context.conflictingKeys() {
 			opts.Notice(name + " has one value in cdk.json and another in " + contextFile + ": here the latter counts, for the cdk command the former.")
 		}
 	}
@@ -174,15 +174,15 @@ func (s *session) path(p string) string {
 	return filepath.Join(s.workDir, p)
 }
 
-func (s *session) readyAssembly() (string, bool) {
+func (s *session) existingAssembly() (string, bool) {
 	dir := s.path(s.app)
 	info, err := os.Stat(dir)
 	return dir, err == nil && info.IsDir()
 }
 
-// readReady reads an existing assembly. It rejects an assembly with missing context, because the templates then contain placeholder values
+// readExistingAssembly reads an existing assembly. It rejects an assembly with missing context, because the templates then contain placeholder values
 // and there is no app to run again.
-func readReady(ctx context.Context, dir string) (*assembly.Assembly, error) {
+func readExistingAssembly(ctx context.Context, dir string) (*assembly.Assembly, error) {
 	asm, err := readAssembly(ctx, dir, assembly.Read)
 	if err != nil {
 		return nil, err

@@ -115,7 +115,7 @@ func TestNoAppNamesTheThreeWaysToGiveOne(t *testing.T) {
 	wantError(t, err, "no app", "--app", "SLIPWAY_APP", "cdk.json")
 }
 
-func TestADirectoryIsAReadyAssembly(t *testing.T) {
+func TestADirectoryIsReadAsAnExistingAssembly(t *testing.T) {
 	_, opts := project(t, "exit 1", map[string]string{
 		"out/manifest.json":   `{"version": "55.0.0", "artifacts": {"A": {"type": "aws:cloudformation:stack", "properties": {"templateFile": "A.template.json"}}}}`,
 		"out/A.template.json": "{}",
@@ -284,7 +284,7 @@ case "$CDK_CONTEXT_JSON" in *providerError*) ;; *) MISSING='[{"key": "vpc:1", "p
 	}
 }
 
-func TestTheLoopEndsWhenTheAppAsksForTheSameAgain(t *testing.T) {
+func TestTheLoopEndsWhenTheAppRequestsTheSameContextAgain(t *testing.T) {
 	ask := `echo run >> runs
 MISSING='[{"key": "vpc:1", "provider": "vpc-provider", "props": {}}, {"key": "zones:1", "provider": "availability-zones", "props": {"region": "r"}}]'
 ` + assemblyScript
@@ -395,7 +395,7 @@ case "$CDK_CONTEXT_JSON" in *k0*) ;; *) MISSING='[`+strings.Join(missing, ", ")+
 	}
 }
 
-func TestTheIdentityIsAskedForOnlyWhereItIsNotKnownAndAnAppIsRun(t *testing.T) {
+func TestTheIdentityIsRequestedOnlyIfItIsUnknownAndAnAppRuns(t *testing.T) {
 	script := `echo "$CDK_DEFAULT_ACCOUNT $CDK_DEFAULT_REGION" > identity
 ` + assemblyScript
 	for name, c := range map[string]struct {

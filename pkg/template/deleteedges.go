@@ -30,7 +30,7 @@ type DeleteEdge struct{ First, Then string }
 // physical ID in a property. For gateways it is enough that both belong to the same VPC. The edges are sorted, and no template is
 // needed.
 func DeleteEdges(records map[string]Deployed) []DeleteEdge {
-	d := &deletion{records: records, byType: map[string][]string{}}
+	d := &deletion{deployed: records, byType: map[string][]string{}}
 	d.index()
 	var out []DeleteEdge
 	for _, then := range slices.Sorted(maps.Keys(records)) {
@@ -46,8 +46,8 @@ func DeleteEdges(records map[string]Deployed) []DeleteEdge {
 }
 
 type deletion struct {
-	records map[string]Deployed
-	byType  map[string][]string
+	deployed map[string]Deployed
+	byType   map[string][]string
 	// These are the sorted logical IDs of the VPCs and of the two kinds of alarms.
 	vpcs, metricAlarms, composites []string
 	// refers[a][b] is true if a refers to b.
@@ -58,8 +58,8 @@ type deletion struct {
 
 func (d *deletion) index() {
 	byID := map[string][]string{}
-	for _, id := range slices.Sorted(maps.Keys(d.records)) {
-		r := d.records[id]
+	for _, id := range slices.Sorted(maps.Keys(d.deployed)) {
+		r := d.deployed[id]
 		d.byType[r.Type] = append(d.byType[r.Type], id)
 		switch facts := resourcetype.Of(r.Type); {
 		case facts.Network.IsVPC:
@@ -74,10 +74,10 @@ func (d *deletion) index() {
 		}
 	}
 	d.refers = map[string]map[string]bool{}
-	for id, r := range d.records {
+	for id, r := range d.deployed {
 		to := map[string]bool{}
 		for _, dep := range r.Dependencies {
-			if _, ok := d.records[dep]; ok {
+			if _, ok := d.deployed[dep]; ok {
 				to[dep] = true
 			}
 		}
@@ -122,9 +122,9 @@ func (d *deletion) assignToVPC(vpc string) {
 		for _, from := range referrers[id] {
 			push(from)
 		}
-		if resourcetype.Of(d.records[id].Type).Network.AttachesGateway {
+		if resourcetype.Of(d.deployed[id].Type).Network.AttachesGateway {
 			for to := range d.refers[id] {
-				if resourcetype.IsGateway(d.records[to].Type) {
+				if resourcetype.IsGateway(d.deployed[to].Type) {
 					push(to)
 				}
 			}
@@ -137,7 +137,7 @@ func (d *deletion) related(first, then string) bool {
 		return true
 	}
 	// Gateways don't refer to each other. They are related through their VPC.
-	if resourcetype.Of(d.records[then].Type).Network.ServesWholeVPC {
+	if resourcetype.Of(d.deployed[then].Type).Network.ServesWholeVPC {
 		for vpc := range d.networks[first] {
 			if then == vpc || d.networks[then][vpc] {
 				return true
@@ -152,13 +152,13 @@ func (d *deletion) related(first, then string) bool {
 func (d *deletion) compositeAlarms() []DeleteEdge {
 	names := map[string]string{}
 	for _, id := range slices.Concat(d.metricAlarms, d.composites) {
-		for _, name := range physicalNames(d.records[id]) {
+		for _, name := range physicalNames(d.deployed[id]) {
 			names[alarmName(name)] = id
 		}
 	}
 	var out []DeleteEdge
 	for _, composite := range d.composites {
-		rule, _ := d.records[composite].Properties["AlarmRule"].(string)
+		rule, _ := d.deployed[composite].Properties["AlarmRule"].(string)
 		seen := map[string]bool{composite: true}
 		for _, name := range alarmsInRule(rule) {
 			if then, ok := names[alarmName(name)]; ok && !seen[then] {

@@ -22,7 +22,7 @@ func mustParse(t testing.TB, text string) *template.Template {
 
 const topic = `"T": {"Type": "AWS::SNS::Topic"}`
 
-func TestParseRefusesBadShapesAndSaysWhere(t *testing.T) {
+func TestParseRejectsBadShapesAndReportsTheirPosition(t *testing.T) {
 	resource := func(body string) string { return `{"Resources": {"R": {"Type": "AWS::SNS::Topic", ` + body + `}}}` }
 	parameter := func(body string) string {
 		return `{"Parameters": {"P": {` + body + `}}, "Resources": {` + topic + `}}`

@@ -62,7 +62,7 @@ type yamlWriter struct {
 // enough, because many short values would exhaust memory long before their text reached that size.
 const maxAliased = limits.Value / budget.PerValue
 
-func refuseNode(n *yaml.Node, why, next string) error {
+func nodeError(n *yaml.Node, why, next string) error {
 	return diag.Diagnostics{{Severity: diag.Error, Summary: "the template can't be read", Detail: fmt.Sprintf("line %d, column %d: %s", n.Line, n.Column, why), Next: next}}
 }
 
@@ -72,12 +72,12 @@ func (w *yamlWriter) value(n *yaml.Node, depth int) error {
 	}
 	switch {
 	case depth > limits.Depth:
-		return refuseNode(n, fmt.Sprintf("it nests deeper than %d levels", limits.Depth), "")
+		return nodeError(n, fmt.Sprintf("it nests deeper than %d levels", limits.Depth), "")
 	case w.out.Len() > limits.Template:
 		// A few nested aliases can expand to an arbitrary amount of text.
-		return refuseNode(n, fmt.Sprintf("with its aliases written out it has more than %d bytes", limits.Template), "")
+		return nodeError(n, fmt.Sprintf("with its aliases written out it has more than %d bytes", limits.Template), "")
 	case w.aliased > maxAliased:
-		return refuseNode(n, fmt.Sprintf("its aliases stand for more than %d values", maxAliased), "Look for aliases that repeat other aliases.")
+		return nodeError(n, fmt.Sprintf("its aliases stand for more than %d values", maxAliased), "Look for aliases that repeat other aliases.")
 	case n.Kind == yaml.AliasNode:
 		w.aliases++
 		defer func() { w.aliases-- }()
@@ -105,7 +105,7 @@ func (w *yamlWriter) function(n *yaml.Node, name string, depth int) error {
 		if best := Closest(name, known); best != "" {
 			why += "; did you mean !" + best + "?"
 		}
-		return refuseNode(n, why, "")
+		return nodeError(n, why, "")
 	}
 	if name != "Ref" && name != "Condition" {
 		name = "Fn::" + name
@@ -154,7 +154,7 @@ func (w *yamlWriter) plain(n *yaml.Node, depth int) error {
 			return err
 		}
 		if seen[key] {
-			return refuseNode(n.Content[i], fmt.Sprintf("the key %q occurs twice in the same object", key), "Remove one of the two.")
+			return nodeError(n.Content[i], fmt.Sprintf("the key %q occurs twice in the same object", key), "Remove one of the two.")
 		}
 		seen[key] = true
 		if i > 0 {
@@ -177,9 +177,9 @@ func yamlKey(n *yaml.Node) (string, error) {
 	}
 	switch {
 	case n.Kind != yaml.ScalarNode:
-		return "", refuseNode(n, "a key is not text", "")
+		return "", nodeError(n, "a key is not text", "")
 	case n.ShortTag() == "!!merge":
-		return "", refuseNode(n, "CloudFormation has no merge keys (<<)", "Write out the keys.")
+		return "", nodeError(n, "CloudFormation has no merge keys (<<)", "Write out the keys.")
 	}
 	return n.Value, checkNumber(n)
 }
@@ -199,7 +199,7 @@ func checkNumber(n *yaml.Node) error {
 	}
 	tag := n.ShortTag()
 	if number := tag == "!!int" || tag == "!!float"; number && !jsonNumber().MatchString(n.Value) || zeros().MatchString(n.Value) || sexagesimal().MatchString(n.Value) {
-		return refuseNode(n, "YAML 1.1 may read this number as another one than is written there", "Put it in quotes if it is text, or write it in plain decimal digits.")
+		return nodeError(n, "YAML 1.1 may read this number as another one than is written there", "Put it in quotes if it is text, or write it in plain decimal digits.")
 	}
 	return nil
 }
@@ -233,7 +233,7 @@ func (w *yamlWriter) scalar(n *yaml.Node) error {
 	case "!!timestamp", "!!merge":
 		// CloudFormation treats a date as a string.
 	default:
-		return refuseNode(n, "CloudFormation does not know the tag "+n.ShortTag(), "")
+		return nodeError(n, "CloudFormation does not know the tag "+n.ShortTag(), "")
 	}
 	return w.writer.value(n.Value)
 }

@@ -29,15 +29,15 @@ type fakes struct {
 	modified time.Time // the object's timestamp, or zero if the object does not exist
 	heads    []s3.HeadObjectInput
 	err      error
-	unseen   error             // the error that HeadObject returns
+	headErr  error             // the error that HeadObject returns
 	started  map[string]string // the input of each started execution, by execution name
 	calls    int
 }
 
 func (f *fakes) HeadObject(_ context.Context, in *s3.HeadObjectInput, _ ...func(*s3.Options)) (*s3.HeadObjectOutput, error) {
 	f.heads = append(f.heads, *in)
-	if f.unseen != nil {
-		return nil, f.unseen
+	if f.headErr != nil {
+		return nil, f.headErr
 	}
 	if f.modified.IsZero() {
 		return nil, &s3types.NotFound{}
@@ -108,7 +108,7 @@ func TestDuplicateEventsStartOneRun(t *testing.T) {
 	}
 }
 
-func TestAnObjectThatIsGoneStillStartsARunThatSaysSo(t *testing.T) {
+func TestADeletedObjectStillStartsARunThatReportsIt(t *testing.T) {
 	f := &fakes{}
 	started, err := newTrigger(f).Handle(context.Background(), sample(t, "trigger-object-created.json"))
 	if err != nil || !strings.HasPrefix(started.RunID, "20261129T213124000Z-") {
@@ -120,7 +120,7 @@ func TestAnObjectThatIsGoneStillStartsARunThatSaysSo(t *testing.T) {
 // could start a second run.
 func TestATransientS3ErrorCausesARedelivery(t *testing.T) {
 	for _, err := range []error{errors.New("connection reset"), &smithy.GenericAPIError{Code: "SlowDown"}, &smithy.GenericAPIError{Code: "InternalError"}} {
-		f := &fakes{unseen: err}
+		f := &fakes{headErr: err}
 		if started, err := newTrigger(f).Handle(t.Context(), sample(t, "trigger-object-created.json")); err == nil || len(f.started) != 0 {
 			t.Errorf("got %+v, %v; want an error and no execution", started, err)
 		}

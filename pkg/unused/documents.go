@@ -18,8 +18,8 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/state"
 )
 
-// readsAtOnce is how many documents are read concurrently.
-const readsAtOnce = 16
+// maxConcurrentReads is how many documents are read concurrently.
+const maxConcurrentReads = 16
 
 var runID = lazy.Regexp(`[0-9]{8}T[0-9]{9}Z-[0-9a-f]{8}`)
 
@@ -56,7 +56,7 @@ type bucket struct {
 func (b bucket) read(ctx context.Context, infos []objectstore.Info) error {
 	var mu sync.Mutex
 	group, ctx := errgroup.WithContext(ctx)
-	group.SetLimit(readsAtOnce)
+	group.SetLimit(maxConcurrentReads)
 	for _, info := range infos {
 		group.Go(func() error {
 			mu.Lock()

@@ -85,17 +85,17 @@ func Find(ctx context.Context, objects objectstore.Store, storage []Storage, bef
 			}
 		}
 	}
-	return found, found.referred(ctx, objects, now)
+	return found, found.dropReferenced(ctx, objects, now)
 }
 
 // Again updates the search result. It rereads the documents that have changed, and removes the assets that are now in use from Unused.
 // Call it immediately before Delete.
 func (f *Found) Again(ctx context.Context, objects objectstore.Store, now time.Time) error {
-	return f.referred(ctx, objects, now)
+	return f.dropReferenced(ctx, objects, now)
 }
 
-// referred reads the documents that are new or have changed, and removes the assets that they need from Unused.
-func (f *Found) referred(ctx context.Context, objects objectstore.Store, now time.Time) error {
+// dropReferenced reads the documents that are new or have changed, and removes the assets that they need from Unused.
+func (f *Found) dropReferenced(ctx context.Context, objects objectstore.Store, now time.Time) error {
 	var candidates []string
 	for _, a := range f.Unused {
 		candidates = append(candidates, a.Name)

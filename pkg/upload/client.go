@@ -51,10 +51,10 @@ type Client struct {
 	Clock clock.Clock
 }
 
-// lasting is the minimum remaining lifetime of an existing object that the client reuses. It allows a day for the control plane to accept
+// minRemainingLifetime is the minimum remaining lifetime of an existing object that the client reuses. It allows a day for the control plane to accept
 // the submission, and a week for the longest approval. If the bucket's lifecycle rule would expire the object sooner, the client uploads it
 // again.
-const lasting = 8 * 24 * time.Hour
+const minRemainingLifetime = 8 * 24 * time.Hour
 
 // Outcome is the result of Upload.
 type Outcome struct {
@@ -165,7 +165,7 @@ func (c *Client) expires(expiration *string, stored time.Time) bool {
 	if stored.Truncate(day).Equal(now.Truncate(day)) {
 		return err == nil && at.Before(now.Add(day))
 	}
-	return err == nil && at.Before(now.Add(lasting))
+	return err == nil && at.Before(now.Add(minRemainingLifetime))
 }
 
 func (c *Client) put(ctx context.Context, key string, body io.ReadSeeker, size int64, overwrite bool) error {

@@ -142,7 +142,7 @@ func TestUploadRestartsIfItCannotResume(t *testing.T) {
 		change func(t *testing.T, c *Client, b *uploadtest.Bucket)
 	}{
 		{"when the parts are gone", func(t *testing.T, c *Client, b *uploadtest.Bucket) {
-			n, ok := c.remembered("k")
+			n, ok := c.loadResumeInfo("k")
 			if !ok {
 				t.Fatal("there is no note")
 			}
@@ -152,7 +152,7 @@ func TestUploadRestartsIfItCannotResume(t *testing.T) {
 		}},
 		{"when the parts are of another size", func(_ *testing.T, c *Client, _ *uploadtest.Bucket) { c.PartSize = 2 << 10 }},
 		{"when the note is damaged", func(t *testing.T, c *Client, _ *uploadtest.Bucket) {
-			if err := os.WriteFile(c.noteFile("k"), []byte("{"), 0o600); err != nil {
+			if err := os.WriteFile(c.resumeFile("k"), []byte("{"), 0o600); err != nil {
 				t.Fatal(err)
 			}
 		}},
@@ -258,13 +258,13 @@ func TestASmallObjectIsReadWhenItIsOpened(t *testing.T) {
 	}
 }
 
-// cut is a fake bucket that truncates the bodies of its first responses.
-type cut struct {
+// truncatingBucket is a fake bucket that truncates the bodies of its first responses.
+type truncatingBucket struct {
 	*uploadtest.Bucket
 	times int
 }
 
-func (c *cut) GetObject(ctx context.Context, in *sdk.GetObjectInput, o ...func(*sdk.Options)) (*sdk.GetObjectOutput, error) {
+func (c *truncatingBucket) GetObject(ctx context.Context, in *sdk.GetObjectInput, o ...func(*sdk.Options)) (*sdk.GetObjectOutput, error) {
 	out, err := c.Bucket.GetObject(ctx, in, o...)
 	if err == nil && c.times > 0 {
 		c.times--
@@ -273,10 +273,10 @@ func (c *cut) GetObject(ctx context.Context, in *sdk.GetObjectInput, o ...func(*
 	return out, err
 }
 
-// whole is a fake bucket that ignores the Range header.
-type whole struct{ *uploadtest.Bucket }
+// rangeIgnoringBucket is a fake bucket that ignores the Range header.
+type rangeIgnoringBucket struct{ *uploadtest.Bucket }
 
-func (w whole) GetObject(ctx context.Context, in *sdk.GetObjectInput, o ...func(*sdk.Options)) (*sdk.GetObjectOutput, error) {
+func (w rangeIgnoringBucket) GetObject(ctx context.Context, in *sdk.GetObjectInput, o ...func(*sdk.Options)) (*sdk.GetObjectOutput, error) {
 	in.Range = nil
 	out, err := w.Bucket.GetObject(ctx, in, o...)
 	if err == nil {
@@ -286,7 +286,7 @@ func (w whole) GetObject(ctx context.Context, in *sdk.GetObjectInput, o ...func(
 }
 
 func TestObjectReadsFromAServerThatIgnoresRanges(t *testing.T) {
-	b := whole{&uploadtest.Bucket{Owner: owner}}
+	b := rangeIgnoringBucket{&uploadtest.Bucket{Owner: owner}}
 	body := bytes.Repeat([]byte("0123456789"), blockSize/5)
 	b.Store("k", body)
 	o, err := OpenObject(context.Background(), b, "uploads", owner, Ref{Key: "k"})
@@ -301,7 +301,7 @@ func TestObjectReadsFromAServerThatIgnoresRanges(t *testing.T) {
 
 func TestObjectRetriesATruncatedBody(t *testing.T) {
 	for times, ok := range map[int]bool{readTries: true, readTries + 1: false} {
-		b := &cut{Bucket: &uploadtest.Bucket{Owner: owner}, times: times}
+		b := &truncatingBucket{Bucket: &uploadtest.Bucket{Owner: owner}, times: times}
 		b.Store("k", []byte("hello world"))
 		o, err := OpenObject(context.Background(), b, "uploads", owner, Ref{Key: "k"})
 		if err != nil {

@@ -21,9 +21,9 @@ import (
 	"github.com/slipway-cdk/slipway/internal/aws/awscall"
 )
 
-// note records an incomplete multipart upload. The upload is resumed only if the archive's bytes are identical, because another release
+// resumeInfo records an incomplete multipart upload. The upload is resumed only if the archive's bytes are identical, because another release
 // may pack the same files differently.
-type note struct {
+type resumeInfo struct {
 	Key      string `json:"key"`
 	UploadID string `json:"uploadId"`
 	PartSize int64  `json:"partSize"`
@@ -47,14 +47,14 @@ func (c *Client) parts(ctx context.Context, key string, file io.ReaderAt, size i
 		}
 		if errors.Is(err, errGone) {
 			// The upload was completed or aborted, or has expired. Start again unless the object exists.
-			c.forget(key)
+			c.deleteResumeInfo(key)
 			if there, _, err := c.present(ctx, key); err != nil || there {
 				return out, err
 			}
 			continue
 		}
 		if err == nil {
-			c.forget(key)
+			c.deleteResumeInfo(key)
 		}
 		return out, err
 	}
@@ -62,27 +62,27 @@ func (c *Client) parts(ctx context.Context, key string, file io.ReaderAt, size i
 }
 
 // resumeOrCreate returns an earlier attempt's multipart upload of the same bytes, or creates a new one.
-func (c *Client) resumeOrCreate(ctx context.Context, key, sum string) (note, error) {
-	if n, ok := c.remembered(key); ok {
+func (c *Client) resumeOrCreate(ctx context.Context, key, sum string) (resumeInfo, error) {
+	if n, ok := c.loadResumeInfo(key); ok {
 		if n.Key == key && n.SHA256 == sum && n.PartSize == c.partSize() {
 			return n, nil
 		}
 		// Abort the old upload, because its parts cost storage. If that fails, a lifecycle rule removes them.
 		_, _ = c.API.AbortMultipartUpload(ctx, &sdk.AbortMultipartUploadInput{Bucket: &c.Bucket, Key: &n.Key, UploadId: &n.UploadID, ExpectedBucketOwner: &c.Owner})
-		c.forget(key)
+		c.deleteResumeInfo(key)
 	}
 	out, err := c.API.CreateMultipartUpload(ctx, &sdk.CreateMultipartUploadInput{
 		Bucket: &c.Bucket, Key: &key, ExpectedBucketOwner: &c.Owner, ChecksumAlgorithm: types.ChecksumAlgorithmCrc32,
 	})
 	if err != nil {
-		return note{}, fmt.Errorf("beginning the upload of %s to bucket %s: %w", key, c.Bucket, err)
+		return resumeInfo{}, fmt.Errorf("beginning the upload of %s to bucket %s: %w", key, c.Bucket, err)
 	}
-	n := note{Key: key, UploadID: aws.ToString(out.UploadId), PartSize: c.partSize(), SHA256: sum}
-	return n, c.remember(n)
+	n := resumeInfo{Key: key, UploadID: aws.ToString(out.UploadId), PartSize: c.partSize(), SHA256: sum}
+	return n, c.saveResumeInfo(n)
 }
 
 // listParts returns the parts that were already uploaded, by part number.
-func (c *Client) listParts(ctx context.Context, n note) (map[int32]types.CompletedPart, error) {
+func (c *Client) listParts(ctx context.Context, n resumeInfo) (map[int32]types.CompletedPart, error) {
 	have := map[int32]types.CompletedPart{}
 	in := &sdk.ListPartsInput{Bucket: &c.Bucket, Key: &n.Key, UploadId: &n.UploadID, ExpectedBucketOwner: &c.Owner}
 	for {
@@ -104,7 +104,7 @@ func (c *Client) listParts(ctx context.Context, n note) (map[int32]types.Complet
 }
 
 // sendParts uploads the missing parts, and adds them to the map of completed parts.
-func (c *Client) sendParts(ctx context.Context, n note, file io.ReaderAt, size int64, have map[int32]types.CompletedPart, sent func(done, total int64)) (bytes int64, err error) {
+func (c *Client) sendParts(ctx context.Context, n resumeInfo, file io.ReaderAt, size int64, have map[int32]types.CompletedPart, sent func(done, total int64)) (bytes int64, err error) {
 	var mu sync.Mutex
 	done := int64(0)
 	report := func(length int64, isNew bool) {
@@ -151,7 +151,7 @@ func (c *Client) sendParts(ctx context.Context, n note, file io.ReaderAt, size i
 }
 
 // complete completes the multipart upload, unless the object already exists.
-func (c *Client) complete(ctx context.Context, n note, have map[int32]types.CompletedPart, overwrite bool) error {
+func (c *Client) complete(ctx context.Context, n resumeInfo, have map[int32]types.CompletedPart, overwrite bool) error {
 	list := make([]types.CompletedPart, len(have))
 	for number, p := range have {
 		if int(number) > len(list) {
@@ -172,25 +172,25 @@ func (c *Client) complete(ctx context.Context, n note, have map[int32]types.Comp
 	return fmt.Errorf("completing the upload of %s to bucket %s: %w", n.Key, c.Bucket, err)
 }
 
-// noteFile returns the path of the file that records an incomplete upload to key.
-func (c *Client) noteFile(key string) string {
+// resumeFile returns the path of the file that records an incomplete upload to key.
+func (c *Client) resumeFile(key string) string {
 	sum := sha256.Sum256([]byte(c.Bucket + "/" + key))
 	return filepath.Join(c.Notes, hex.EncodeToString(sum[:16])+".json")
 }
 
-func (c *Client) remembered(key string) (note, bool) {
-	var n note
+func (c *Client) loadResumeInfo(key string) (resumeInfo, bool) {
+	var n resumeInfo
 	if c.Notes == "" {
 		return n, false
 	}
-	body, err := os.ReadFile(c.noteFile(key))
+	body, err := os.ReadFile(c.resumeFile(key))
 	if err != nil || json.Unmarshal(body, &n) != nil {
-		return note{}, false // if the incomplete upload is not recorded, start from the beginning
+		return resumeInfo{}, false // if the incomplete upload is not recorded, start from the beginning
 	}
 	return n, true
 }
 
-func (c *Client) remember(n note) error {
+func (c *Client) saveResumeInfo(n resumeInfo) error {
 	if c.Notes == "" {
 		return nil
 	}
@@ -201,7 +201,7 @@ func (c *Client) remember(n note) error {
 	if err := os.MkdirAll(c.Notes, 0o700); err != nil {
 		return fmt.Errorf("noting an upload: %w", err)
 	}
-	file := c.noteFile(n.Key)
+	file := c.resumeFile(n.Key)
 	if err := os.WriteFile(file+".tmp", body, 0o600); err != nil {
 		return fmt.Errorf("noting an upload: %w", err)
 	}
@@ -211,8 +211,8 @@ func (c *Client) remember(n note) error {
 	return nil
 }
 
-func (c *Client) forget(key string) {
+func (c *Client) deleteResumeInfo(key string) {
 	if c.Notes != "" {
-		os.Remove(c.noteFile(key))
+		os.Remove(c.resumeFile(key))
 	}
 }

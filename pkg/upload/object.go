@@ -100,7 +100,7 @@ func (o *Object) readBeginning() error {
 			return fmt.Errorf("the response has no valid size: %w", err)
 		}
 	}
-	o.found(size, out.ETag, out.VersionId, out.LastModified)
+	o.setMetadata(size, out.ETag, out.VersionId, out.LastModified)
 	// Ignore a truncated body. A later read requests the data again.
 	if body, err := io.ReadAll(io.LimitReader(out.Body, smallObject)); err == nil && int64(len(body)) == size {
 		o.blocks = []block{{0, body}}
@@ -112,12 +112,12 @@ func (o *Object) readBeginning() error {
 func (o *Object) head() error {
 	out, err := o.api.HeadObject(o.ctx, &sdk.HeadObjectInput{Bucket: &o.bucket, Key: &o.Ref.Key, ExpectedBucketOwner: &o.owner, VersionId: o.version()})
 	if err == nil {
-		o.found(aws.ToInt64(out.ContentLength), out.ETag, out.VersionId, out.LastModified)
+		o.setMetadata(aws.ToInt64(out.ContentLength), out.ETag, out.VersionId, out.LastModified)
 	}
 	return err
 }
 
-func (o *Object) found(size int64, etag, version *string, modified *time.Time) {
+func (o *Object) setMetadata(size int64, etag, version *string, modified *time.Time) {
 	o.Size = size
 	o.etag = etag
 	o.Modified = aws.ToTime(modified)

@@ -44,7 +44,7 @@ type Package struct {
 //
 // It returns diag.Diagnostics if an asset's command fails, a file is missing, or the control plane would reject a path.
 func Gather(ctx context.Context, asm *assembly.Assembly, stacks []*assembly.Stack) (*Package, error) {
-	g := gathering{asm: asm, paths: map[string]string{}}
+	g := fileCollector{asm: asm, paths: map[string]string{}}
 	for _, path := range asm.Documents() {
 		if err := g.file(path); err != nil {
 			return nil, err
@@ -65,13 +65,13 @@ func Gather(ctx context.Context, asm *assembly.Assembly, stacks []*assembly.Stac
 	return g.digest(ctx)
 }
 
-type gathering struct {
+type fileCollector struct {
 	asm   *assembly.Assembly
 	paths map[string]string
 }
 
 // file adds one file by its path on the disk.
-func (g *gathering) file(path string) error {
+func (g *fileCollector) file(path string) error {
 	name, err := g.asm.Rel(path)
 	if err != nil {
 		return fmt.Errorf("packing %s: %w", path, err)
@@ -81,7 +81,7 @@ func (g *gathering) file(path string) error {
 }
 
 // nested recursively adds the templates of nested stacks. Each is added once, so cycles terminate.
-func (g *gathering) nested(s *assembly.Stack, templates map[string]string) error {
+func (g *fileCollector) nested(s *assembly.Stack, templates map[string]string) error {
 	for _, path := range templates {
 		if name, err := g.asm.Rel(path); err != nil || g.paths[name] != "" {
 			continue
@@ -104,7 +104,7 @@ func (g *gathering) nested(s *assembly.Stack, templates map[string]string) error
 	return nil
 }
 
-func (g *gathering) asset(ctx context.Context, a assembly.Asset) error {
+func (g *fileCollector) asset(ctx context.Context, a assembly.Asset) error {
 	if a.Kind == assembly.AssetImage {
 		return nil
 	}
@@ -139,7 +139,7 @@ func (g *gathering) asset(ctx context.Context, a assembly.Asset) error {
 }
 
 // digest reads every file and builds the index.
-func (g *gathering) digest(ctx context.Context) (*Package, error) {
+func (g *fileCollector) digest(ctx context.Context) (*Package, error) {
 	limits := DefaultLimits()
 	p := &Package{paths: g.paths, Files: len(g.paths)}
 	names := slices.Sorted(maps.Keys(g.paths))

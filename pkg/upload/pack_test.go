@@ -73,7 +73,7 @@ func pack(t testing.TB, asm *assembly.Assembly) (*Package, []byte) {
 	return p, b.Bytes()
 }
 
-func TestPackHoldsWhatADeployNeedsAndNothingElse(t *testing.T) {
+func TestPackContainsOnlyWhatADeployNeeds(t *testing.T) {
 	_, archive := pack(t, app(t))
 	z, err := zip.NewReader(bytes.NewReader(archive), int64(len(archive)))
 	if err != nil {

@@ -54,7 +54,7 @@ func Open(r io.ReaderAt, size int64, limits Limits) (*Reader, error) {
 		return nil, refuse("", "its list of entries does not have as many as it says")
 	}
 	out := &Reader{limits: limits, files: map[string]*zip.File{}, dirs: map[string]bool{".": true}}
-	if err := out.take(archive.File); err != nil {
+	if err := out.addEntries(archive.File); err != nil {
 		return nil, err
 	}
 	if _, ok := out.files[IndexFile]; ok {
@@ -63,8 +63,8 @@ func Open(r io.ReaderAt, size int64, limits Limits) (*Reader, error) {
 	return out, nil
 }
 
-// take validates each entry's header in the central directory, and adds the entry.
-func (r *Reader) take(files []*zip.File) error {
+// addEntries validates each entry's header in the central directory, and adds the entry.
+func (r *Reader) addEntries(files []*zip.File) error {
 	known := newNames()
 	var total uint64
 	for _, f := range files {

@@ -31,7 +31,7 @@ import (
 const region = "us-east-1"
 
 // account is an emulator account that belongs to one test. It serves Slipway's AWS calls one at a time. Each call passes through three
-// layers: the invariant checks (see the laws type), fakes for the APIs that the emulator lacks, and the simulated delays of package slow.
+// layers: the invariant checks (see the invariants type), fakes for the APIs that the emulator lacks, and the simulated delays of package slow.
 type account struct {
 	t            *testing.T
 	id, dir, url string
@@ -43,11 +43,11 @@ type account struct {
 	log   *os.File
 
 	// mu is held during a call. The test reads the fields below only between commands.
-	mu       sync.Mutex
-	laws     laws
-	standIns standIns
-	census   census
-	enforcer enforcer
+	mu         sync.Mutex
+	invariants invariants
+	standIns   standIns
+	census     initialInventory
+	enforcer   enforcer
 	// writes are the calls that may have changed a resource.
 	writes []string
 }
@@ -69,10 +69,10 @@ func newAccount(t *testing.T, emulator string) *account {
 		Region: region, BaseEndpoint: &emulator, Credentials: credentials.NewStaticCredentialsProvider(a.id, "testing", ""),
 		HTTPClient: a, Retryer: func() aws.Retryer { return aws.NopRetryer{} },
 	}
-	a.standIns, a.census = newStandIns(a), census{}
+	a.standIns, a.census = newStandIns(a), initialInventory{}
 	a.enforcer.printed = map[string]*iampolicy.Document{}
 	a.createForeign()
-	a.laws = newLaws(a)
+	a.invariants = newInvariants(a)
 
 	server := httptest.NewUnstartedServer(a)
 	// Disable keep-alives, because the program's virtual time can't advance while a goroutine is waiting on an open connection.
@@ -149,7 +149,7 @@ func (a *account) serve(answer *httptest.ResponseRecorder, r *http.Request, c sl
 	a.logf("%s %s?%s %d\n\t%.1500q\n\t%.1500q", a.clock.Now().Format(time.TimeOnly), c, r.URL.RawQuery, answer.Code, c.Body, answer.Body)
 	if c.Writes() {
 		a.writes = append(a.writes, c.String())
-		a.laws.check(c, r, answer.Code/100 == 2)
+		a.invariants.check(c, r, answer.Code/100 == 2)
 	}
 }
 

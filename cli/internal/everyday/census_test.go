@@ -90,17 +90,17 @@ var listings = []listing{
 	{"states", "AWSStepFunctions.ListStateMachines", "name"},
 }
 
-// census records the resources that existed in each service before the program first called that service.
-type census map[string][]string
+// initialInventory records the resources that existed in each service before the program first called that service.
+type initialInventory map[string][]string
 
-func (c census) begin(a *account, service string) {
+func (c initialInventory) begin(a *account, service string) {
 	if _, ok := c[service]; !ok {
 		c[service] = a.list(service)
 	}
 }
 
 // added returns the resources that did not exist before.
-func (c census) added(a *account) []string {
+func (c initialInventory) added(a *account) []string {
 	var out []string
 	for service, before := range c {
 		for _, resource := range a.list(service) {
@@ -122,7 +122,7 @@ func (a *account) list(service string) []string {
 		if l.service != service {
 			continue
 		}
-		document, err := a.ask(l)
+		document, err := a.sendListRequest(l)
 		if err != nil {
 			a.t.Errorf("the census, %s %s: %v", service, l.request, err)
 		}
@@ -138,11 +138,11 @@ func (a *account) list(service string) []string {
 
 // inactive reports whether an ECS cluster has been deleted. moto continues to list deleted clusters.
 func (a *account) inactive(cluster string) bool {
-	described := must(a.ask(listing{service: "ecs", request: ecsCall + `DescribeClusters {"clusters":["` + cluster + `"]}`}))
+	described := must(a.sendListRequest(listing{service: "ecs", request: ecsCall + `DescribeClusters {"clusters":["` + cluster + `"]}`}))
 	return slices.Contains(named(described, "status"), "INACTIVE")
 }
 
-func (a *account) ask(l listing) (any, error) {
+func (a *account) sendListRequest(l listing) (any, error) {
 	var r *http.Request
 	switch target, body, _ := strings.Cut(l.request, " "); {
 	case strings.HasPrefix(l.request, "/"):

@@ -59,12 +59,12 @@ func (a *account) createStack(name, body string, parameters ...types.Parameter) 
 	return err
 }
 
-// tampering is a hook that can delay a response or change its body.
-type tampering func(c slow.Call, body string) string
+// responseHook is a hook that can delay a response or change its body.
+type responseHook func(c slow.Call, body string) string
 
 // check runs migrate --check through a proxy. The proxy fails the test if a call is a write, is not allowed by ReadOnlyAccess, or accesses
 // the state bucket.
-func (a *account) check(t *testing.T, arguments string, tamper tampering) outcome {
+func (a *account) check(t *testing.T, arguments string, tamper responseHook) outcome {
 	t.Helper()
 	emulator := httputil.NewSingleHostReverseProxy(must(url.Parse(a.emulator)))
 	proxy := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
@@ -196,7 +196,7 @@ func TestTheCheckOfAMigration(t *testing.T) {
 	if err := errors.Join(a.createStack("marker", markedTemplate, word), a.createStack("marker-user", importer)); err != nil {
 		t.Fatal(err)
 	}
-	finds := func(t *testing.T, tamper tampering, want ...string) {
+	finds := func(t *testing.T, tamper responseHook, want ...string) {
 		t.Helper()
 		o := a.check(t, "marker --json --share report.json", tamper)
 		var got []string
@@ -213,7 +213,7 @@ func TestTheCheckOfAMigration(t *testing.T) {
 			t.Errorf("got this report to share, want types and no marker:\n%s", shared)
 		}
 	}
-	planting := func(operation, right, wrong string) tampering {
+	planting := func(operation, right, wrong string) responseHook {
 		return func(c slow.Call, body string) string {
 			if c.Operation != operation {
 				return body

@@ -71,8 +71,8 @@ func TestApps(t *testing.T) {
 		})
 		t.Run(name, func(t *testing.T) {
 			committed := results[name]
-			l := life{account: newAccount(t, running.url(t, committed.Emulator)), name: name, assemblies: filepath.Join(assemblies, name)}
-			fails := l.live()
+			l := lifecycleTest{account: newAccount(t, running.url(t, committed.Emulator)), name: name, assemblies: filepath.Join(assemblies, name)}
+			fails := l.runSteps()
 			now := result{Emulator: committed.Emulator, Resources: l.resources, StandIns: l.standIns.served(), Fails: fails}
 			switch {
 			case t.Failed():
@@ -107,37 +107,37 @@ func synthesize(t *testing.T, chosen []string) (dir string, all []string) {
 	return dir, strings.Fields(string(out))
 }
 
-// life is the lifecycle test of one app in its own account.
-type life struct {
+// lifecycleTest is the lifecycle test of one app in its own account.
+type lifecycleTest struct {
 	*account
 	name, assemblies string
 	resources        int
 }
 
-// live runs the steps of the app's lifecycle. It returns the steps whose failure or invariant violation has a known cause. Any other
+// runSteps runs the steps of the app's lifecycle. It returns the steps whose failure or invariant violation has a known cause. Any other
 // failure fails the test.
-func (l *life) live() (fails []string) {
+func (l *lifecycleTest) runSteps() (fails []string) {
 	var judgeAccess func()
 	for _, step := range []struct {
 		name string
 		run  func() error
 	}{
 		{"deploy", l.create},
-		{"no change, no drift", func() error { return l.quiet("first") }},
+		{"no change, no drift", func() error { return l.checkNoChangesOrDrift("first") }},
 		// The failed update comes first, because AWS can't revert some changes once they are complete.
-		{"failed update", func() error { judgeAccess = l.laws.watchAccess(); return l.fail() }},
-		{"no change, no drift after the rollback", func() error { return l.quiet("first") }},
+		{"failed update", func() error { judgeAccess = l.invariants.watchAccess(); return l.fail() }},
+		{"no change, no drift after the rollback", func() error { return l.checkNoChangesOrDrift("first") }},
 		{"update", func() error { defer judgeAccess(); return l.update() }},
-		{"no change, no drift after the update", func() error { return l.quiet("changed") }},
+		{"no change, no drift after the update", func() error { return l.checkNoChangesOrDrift("changed") }},
 		{"destroy", l.destroy},
 		{"nothing left", l.nothingLeft},
 		{"a missing action", l.missingAction},
 	} {
 		l.logf("== %s", step.name)
 		err := step.run()
-		l.laws.checkForeign(step.name)
+		l.invariants.checkForeign(step.name)
 		ends := err != nil && !strings.HasPrefix(step.name, "no change")
-		if broken := l.laws.report(); len(broken) > 0 {
+		if broken := l.invariants.report(); len(broken) > 0 {
 			l.explain(step.name, errors.New("Slipway "+strings.Join(broken, ", and ")))
 			fails = append(fails, step.name)
 		}
@@ -153,7 +153,7 @@ func (l *life) live() (fails []string) {
 }
 
 // run runs a command on a version of the app, and expects an exit code.
-func (l *life) run(command, version string, code int) (outcome, error) {
+func (l *lifecycleTest) run(command, version string, code int) (outcome, error) {
 	l.writes = nil
 	o := l.underPolicy(command, version)
 	if o.code != code {
@@ -163,7 +163,7 @@ func (l *life) run(command, version string, code int) (outcome, error) {
 }
 
 // deploy deploys a version of the app. It returns the number of resources that were created, updated, replaced or deleted.
-func (l *life) deploy(version string) (changes int, err error) {
+func (l *lifecycleTest) deploy(version string) (changes int, err error) {
 	o, err := l.run(deploy, version, 0)
 	if err != nil {
 		return 0, err
@@ -178,7 +178,7 @@ func (l *life) deploy(version string) (changes int, err error) {
 	return changes, nil
 }
 
-func (l *life) create() (err error) {
+func (l *lifecycleTest) create() (err error) {
 	if l.resources, err = l.deploy("first"); err != nil {
 		return err
 	}
@@ -188,8 +188,8 @@ func (l *life) create() (err error) {
 	return nil
 }
 
-// quiet checks that, ten minutes after a version was deployed, there are no changes to deploy and there is no drift.
-func (l *life) quiet(version string) error {
+// checkNoChangesOrDrift checks that, ten minutes after a version was deployed, there are no changes to deploy and there is no drift.
+func (l *lifecycleTest) checkNoChangesOrDrift(version string) error {
 	l.clock.Advance(10 * time.Minute)
 	// This deploy may deregister a task definition that the previous deploy kept because its tasks were still draining.
 	if _, err := l.deploy(version); err != nil {
@@ -201,21 +201,21 @@ func (l *life) quiet(version string) error {
 	if _, err := l.run("drift", version, 0); err != nil {
 		return err
 	}
-	if open, allowed := l.laws.openGroups(), l.openInTemplate(version); open > allowed {
+	if open, allowed := l.invariants.openGroups(), l.countOpenEgressGroups(version); open > allowed {
 		return fmt.Errorf("%d security groups allow all outbound traffic, and the template has %d such groups", open, allowed)
 	}
 	return nil
 }
 
-// openInTemplate counts the template's security groups that allow all outbound traffic. It recognizes them by the description that the CDK
+// countOpenEgressGroups counts the template's security groups that allow all outbound traffic. It recognizes them by the description that the CDK
 // gives to that egress rule.
-func (l *life) openInTemplate(version string) int {
+func (l *lifecycleTest) countOpenEgressGroups(version string) int {
 	template := must(os.ReadFile(filepath.Join(l.assemblies, version, l.name+".template.json")))
 	return bytes.Count(template, []byte("Allow all outbound traffic by default"))
 }
 
 // fail deploys the version whose update fails, and checks that it fails for the intended reason. The next step checks the rollback.
-func (l *life) fail() error {
+func (l *lifecycleTest) fail() error {
 	o, err := l.run(deploy, "failing", 1)
 	if err != nil {
 		return err
@@ -235,7 +235,7 @@ func (l *life) fail() error {
 // intended matches the logical ID and the reason of each failure that the apps cause deliberately.
 var intended = regexp.MustCompile(`^Taken\w+ AlreadyExists|tasks failed to start|All IP addresses in the subnet are in use`)
 
-func (l *life) update() error {
+func (l *lifecycleTest) update() error {
 	changes, err := l.deploy("changed")
 	if err == nil && (changes == 0 || len(l.writes) == 0) {
 		return fmt.Errorf("the update has changed %d resources with the calls %v", changes, l.writes)
@@ -243,18 +243,18 @@ func (l *life) update() error {
 	return err
 }
 
-func (l *life) destroy() error {
-	l.laws.destroying = true
+func (l *lifecycleTest) destroy() error {
+	l.invariants.destroying = true
 	_, err := l.run("destroy --yes", "changed", 0)
 	return err
 }
 
-func (l *life) nothingLeft() error {
+func (l *lifecycleTest) nothingLeft() error {
 	if left := l.census.added(l.account); len(left) > 0 {
 		return fmt.Errorf("these resources are left: %s", strings.Join(left, ", "))
 	}
-	if now := l.foreign(); !slices.Equal(now, l.laws.foreignFacts) {
-		return fmt.Errorf("the resources of others are %v, and were %v", now, l.laws.foreignFacts)
+	if now := l.foreign(); !slices.Equal(now, l.invariants.foreignFacts) {
+		return fmt.Errorf("the resources of others are %v, and were %v", now, l.invariants.foreignFacts)
 	}
 	for _, object := range must(l.s3().ListObjectsV2(l.t.Context(), &s3.ListObjectsV2Input{Bucket: new("cdkd-state-" + l.id), Prefix: new("cdkd/")})).Contents {
 		if name := path.Base(*object.Key); name == "state.json" || name == "lock.json" {

@@ -10,8 +10,8 @@ import (
 
 // knownFailure explains why some of an app's lifecycle steps fail.
 type knownFailure struct {
-	// says is a substring that must appear in the error of each failing step.
-	says string
+	// errorText is a substring that must appear in the error of each failing step.
+	errorText string
 	// gap reproduces the error with plain SDK calls, which proves that the emulator is at fault.
 	gap func(a *account) error
 }
@@ -27,13 +27,13 @@ var known = map[string]knownFailure{
 }
 
 // explain fails the test unless the error of a step is a known one.
-func (l *life) explain(step string, err error) {
+func (l *lifecycleTest) explain(step string, err error) {
 	k, ok := known[l.name]
-	if !ok || !strings.Contains(err.Error(), k.says) {
+	if !ok || !strings.Contains(err.Error(), k.errorText) {
 		l.t.Errorf("step %s failed unexpectedly: %v", step, err)
 		return
 	}
-	if plain := k.gap(l.account); plain == nil || !strings.Contains(plain.Error(), k.says) {
+	if plain := k.gap(l.account); plain == nil || !strings.Contains(plain.Error(), k.errorText) {
 		l.t.Errorf("%s: %v\nPlain calls don't fail that way: %v", step, err, plain)
 	}
 }

@@ -56,7 +56,7 @@ func (a *account) denies(w http.ResponseWriter, r *http.Request, c slow.Call) bo
 
 // underPolicy runs a command while enforcing the policy that `rehearse --print-policy` generates for a version of the app. The policy is
 // generated once, just before that version's first deploy.
-func (l *life) underPolicy(command, version string) outcome {
+func (l *lifecycleTest) underPolicy(command, version string) outcome {
 	e := &l.enforcer
 	flags := " --all --direct --app " + filepath.Join(l.assemblies, version)
 	if e.printed[version] == nil {
@@ -79,7 +79,7 @@ var lacking = regexp.MustCompile(`the role ` + deployer + ` (?:lacks|may lack) (
 
 // missingAction creates a role whose policy lacks one of the actions needed to deploy the app's first version. `slipway rehearse` must
 // then report that action, and no other, as missing.
-func (l *life) missingAction() error {
+func (l *lifecycleTest) missingAction() error {
 	called := collections.SortUnique(l.enforcer.creating)
 	removed := called[len(l.name)%len(called)]
 	var kept []iampolicy.Statement

@@ -18,7 +18,7 @@ import (
 )
 
 // Each case makes the calls of a faulty deploy directly, and expects one invariant to be violated.
-func TestEachLawCatchesItsPlantedFault(t *testing.T) {
+func TestEachInvariantCatchesItsInjectedFault(t *testing.T) {
 	running := newEmulators(t)
 	putPolicy := func(a *account, name string) {
 		must(iam.NewFromConfig(a.client()).PutRolePolicy(t.Context(), &iam.PutRolePolicyInput{RoleName: new(foreignRole), PolicyName: &name, PolicyDocument: new(readLogs)}))
@@ -27,7 +27,7 @@ func TestEachLawCatchesItsPlantedFault(t *testing.T) {
 		name, law string
 		plant     func(*account)
 	}{
-		{"an origin is deleted", lawInUse, func(a *account) {
+		{"an origin is deleted", invariantInUse, func(a *account) {
 			must(a.s3().CreateBucket(t.Context(), &s3.CreateBucketInput{Bucket: new("origin")}))
 			must(cloudfront.NewFromConfig(a.client()).CreateDistribution(t.Context(), &cloudfront.CreateDistributionInput{DistributionConfig: &types.DistributionConfig{
 				CallerReference: new("planted"), Comment: new(""), Enabled: new(true),
@@ -36,22 +36,22 @@ func TestEachLawCatchesItsPlantedFault(t *testing.T) {
 			}}))
 			must(s3.NewFromConfig(a.client(), func(o *s3.Options) { o.UsePathStyle = true }).DeleteBucket(t.Context(), &s3.DeleteBucketInput{Bucket: new("origin")}))
 		}},
-		{"a policy is deleted before its successor is put", lawAccess, func(a *account) {
+		{"a policy is deleted before its successor is put", invariantAccess, func(a *account) {
 			putPolicy(a, "old")
-			defer a.laws.watchAccess()()
+			defer a.invariants.watchAccess()()
 			must(iam.NewFromConfig(a.client()).DeleteRolePolicy(t.Context(), &iam.DeleteRolePolicyInput{RoleName: new(foreignRole), PolicyName: new("old")}))
 			putPolicy(a, "new")
 		}},
-		{"a rule is revoked and authorized again", lawAccess, func(a *account) {
+		{"a rule is revoked and authorized again", invariantAccess, func(a *account) {
 			client := ec2.NewFromConfig(a.client())
 			group := must(client.CreateSecurityGroup(t.Context(), &ec2.CreateSecurityGroupInput{GroupName: new("web"), Description: new("web")})).GroupId
 			rules := https()
 			must(client.AuthorizeSecurityGroupIngress(t.Context(), &ec2.AuthorizeSecurityGroupIngressInput{GroupId: group, IpPermissions: rules}))
-			defer a.laws.watchAccess()()
+			defer a.invariants.watchAccess()()
 			must(client.RevokeSecurityGroupIngress(t.Context(), &ec2.RevokeSecurityGroupIngressInput{GroupId: group, IpPermissions: rules}))
 			must(client.AuthorizeSecurityGroupIngress(t.Context(), &ec2.AuthorizeSecurityGroupIngressInput{GroupId: group, IpPermissions: rules}))
 		}},
-		{"code follows its policy at once", lawPolicy, func(a *account) {
+		{"code follows its policy at once", invariantPolicy, func(a *account) {
 			client := lambda.NewFromConfig(a.client())
 			must(client.CreateFunction(t.Context(), &lambda.CreateFunctionInput{
 				FunctionName: new("worker"), Role: new("arn:aws:iam::" + a.id + ":role/" + foreignRole), Runtime: lambdatypes.RuntimePython312,
@@ -60,20 +60,20 @@ func TestEachLawCatchesItsPlantedFault(t *testing.T) {
 			putPolicy(a, "new")
 			must(client.UpdateFunctionCode(t.Context(), &lambda.UpdateFunctionCodeInput{FunctionName: new("worker"), ZipFile: emptyZip}))
 		}},
-		{"a parameter is overwritten", lawForeign, func(a *account) {
+		{"a parameter is overwritten", invariantForeign, func(a *account) {
 			must(ssm.NewFromConfig(a.client()).PutParameter(t.Context(), &ssm.PutParameterInput{Name: new(foreignParameter), Value: new("ours"), Type: "String", Overwrite: new(true)}))
 		}},
 	} {
 		t.Run(test.name, func(t *testing.T) {
 			a := newAccount(t, running.url(t, "ministack"))
 			test.plant(a)
-			if broken := a.laws.report(); !slices.Equal(broken, []string{test.law}) {
+			if broken := a.invariants.report(); !slices.Equal(broken, []string{test.law}) {
 				t.Errorf("the broken laws are %q, want %q", broken, test.law)
 			}
 		})
 	}
 	t.Run("a parameter is left", func(t *testing.T) {
-		l := life{account: newAccount(t, running.url(t, "ministack"))}
+		l := lifecycleTest{account: newAccount(t, running.url(t, "ministack"))}
 		must(ssm.NewFromConfig(l.client()).PutParameter(t.Context(), &ssm.PutParameterInput{Name: new("left"), Value: new("ours"), Type: "String"}))
 		if l.nothingLeft() == nil {
 			t.Error("the census does not see it")

@@ -89,12 +89,12 @@ func (withoutSecrets) SecretString(context.Context, secret.Where, string, string
 	return "", secret.ErrDenied
 }
 
-var reading = regexp.MustCompile(`^((Batch)?(Get|Describe)|List|Head|AssumeRole$)`)
+var readOnlyOperation = regexp.MustCompile(`^((Batch)?(Get|Describe)|List|Head|AssumeRole$)`)
 
 // ReadOnly returns a configuration whose clients send only read operations. Any other operation fails without being sent.
 func ReadOnly(cfg aws.Config) aws.Config {
 	cfg.APIOptions = append(slices.Clip(cfg.APIOptions), func(stack *middleware.Stack) error {
-		if !reading.MatchString(stack.ID()) {
+		if !readOnlyOperation.MatchString(stack.ID()) {
 			return fmt.Errorf("the check only reads, so it does not call %s", stack.ID())
 		}
 		return nil

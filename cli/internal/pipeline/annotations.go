@@ -46,18 +46,18 @@ var commandStart = regexp.MustCompile(`(?m)^([\t\pZ]*:):`)
 
 // NoCommands returns a writer that inserts a space into anything that GitHub's runner would treat as a workflow command. Each write must
 // contain whole lines.
-func NoCommands(w io.Writer) io.Writer { return defused{w, "## ["} }
+func NoCommands(w io.Writer) io.Writer { return commandEscaper{w, "## ["} }
 
 // NoCommandsInJSON is like NoCommands, but uses a JSON escape so that the values don't change.
-func NoCommandsInJSON(w io.Writer) io.Writer { return defused{w, `##\u005b`} }
+func NoCommandsInJSON(w io.Writer) io.Writer { return commandEscaper{w, `##\u005b`} }
 
-type defused struct {
-	to      io.Writer
-	instead string
+type commandEscaper struct {
+	to          io.Writer
+	replacement string
 }
 
-func (d defused) Write(p []byte) (int, error) {
-	if _, err := d.to.Write(bytes.ReplaceAll(commandStart.ReplaceAll(p, []byte("$1 :")), []byte("##["), []byte(d.instead))); err != nil {
+func (d commandEscaper) Write(p []byte) (int, error) {
+	if _, err := d.to.Write(bytes.ReplaceAll(commandStart.ReplaceAll(p, []byte("$1 :")), []byte("##["), []byte(d.replacement))); err != nil {
 		return 0, err
 	}
 	return len(p), nil

@@ -47,7 +47,7 @@ type verdict struct {
 	Text    string `xml:",chardata"`
 }
 
-func because(text string) *verdict { return &verdict{Message: text, Text: text} }
+func newVerdict(text string) *verdict { return &verdict{Message: text, Text: text} }
 
 func seconds(d time.Duration) string { return fmt.Sprintf("%.3f", d.Seconds()) }
 
@@ -77,7 +77,7 @@ func (r *Report) JUnit(w io.Writer, checkout fs.FS) error {
 			file, _ := sourceIn(d.Origin, checkout)
 			name := texts.JoinNonEmpty(": ", d.Where(), d.Summary)
 			text := texts.JoinNonEmpty("\n", d.Error(), d.Next)
-			own.add(testCase{Name: views.Clean(name), File: file, Error: because(views.CleanLines(text))})
+			own.add(testCase{Name: views.Clean(name), File: file, Error: newVerdict(views.CleanLines(text))})
 		}
 	}
 	if len(doc.Suites)+own.Tests == 0 {
@@ -100,20 +100,20 @@ func (r run) suite(checkout fs.FS) testSuite {
 		c.File, _ = sourceIn(s.Origin, checkout)
 		switch {
 		case s.failed():
-			c.Failure = because(messageOf(s.Event))
+			c.Failure = newVerdict(messageOf(s.Event))
 		case s.skipped():
-			c.Skipped = because(messageOf(s.Event))
+			c.Skipped = newVerdict(messageOf(s.Event))
 		case !s.ended && r.Result != runlog.ResultSucceeded:
-			c.Error = because("the run has ended without its result")
+			c.Error = newVerdict("the run has ended without its result")
 		}
 		suite.add(c)
 	}
 	whole := testCase{Name: r.name()}
 	switch {
 	case r.Failure.NotBegun():
-		whole.Skipped = because(r.ending())
+		whole.Skipped = newVerdict(r.resultText())
 	case r.Result != runlog.ResultSucceeded:
-		whole.Failure = because(r.ending())
+		whole.Failure = newVerdict(r.resultText())
 	}
 	suite.add(whole)
 	return suite

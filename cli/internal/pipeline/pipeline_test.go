@@ -29,8 +29,8 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/runlog"
 )
 
-// awkward contains the special characters of every report format.
-const awkward = "</code><img src=x> ]]> \"&\n\n# [a](https://example.com) `|*b* @all\r::error::x,y=100%0A ##[group]\x00\x1b[2J\xff"
+// specialCharacters contains the special characters of every report format.
+const specialCharacters = "</code><img src=x> ]]> \"&\n\n# [a](https://example.com) `|*b* @all\r::error::x,y=100%0A ##[group]\x00\x1b[2J\xff"
 
 var checkout = fstest.MapFS{"lib/shop.ts": {}}
 
@@ -81,8 +81,8 @@ func rendered(t *testing.T, summary string) (elements []string, text string) {
 
 func TestTheSummaryEscapesUserText(t *testing.T) {
 	want, _ := rendered(t, failedDeploy("plain").Summary(SummaryLimit))
-	got, text := rendered(t, failedDeploy(awkward).Summary(SummaryLimit))
-	if !slices.Equal(got, want) || !strings.Contains(text, "Denied: "+views.Clean(awkward)) {
+	got, text := rendered(t, failedDeploy(specialCharacters).Summary(SummaryLimit))
+	if !slices.Equal(got, want) || !strings.Contains(text, "Denied: "+views.Clean(specialCharacters)) {
 		t.Errorf("elements %v of:\n%s", got, text)
 	}
 	if !regexp.MustCompile(`(?s)FAILED.*Problems \(2\).*stateful.*stays in AWS.*IAM and security group changes.*Queue`).MatchString(text) || strings.Contains(text, "a value") {
@@ -144,11 +144,11 @@ func suitesOf(t *testing.T, r *Report) []testSuite {
 }
 
 func TestJUnit(t *testing.T) {
-	s := suitesOf(t, failedDeploy(awkward))[1]
-	if s.Name != views.Clean(awkward) || s.Tests != 5 || s.Failures != 2 || s.Skipped != 1 || s.Errors != 1 {
+	s := suitesOf(t, failedDeploy(specialCharacters))[1]
+	if s.Name != views.Clean(specialCharacters) || s.Tests != 5 || s.Failures != 2 || s.Skipped != 1 || s.Errors != 1 {
 		t.Fatalf("got suite %+v, want a cleaned name and 5 tests with 2 failures, 1 skip and 1 error", s)
 	}
-	if c := s.Cases; c[0].Time != "3.000" || c[1].Time != "1.000" || c[1].File != "lib/shop.ts" || c[1].Failure.Text != "Denied: "+views.Clean(awkward) || c[3].Name != "delete Queue (rollback)" {
+	if c := s.Cases; c[0].Time != "3.000" || c[1].Time != "1.000" || c[1].File != "lib/shop.ts" || c[1].Failure.Text != "Denied: "+views.Clean(specialCharacters) || c[3].Name != "delete Queue (rollback)" {
 		t.Errorf("got cases %+v, want durations of 3 s and 1 s, a denial in lib/shop.ts, and the rollback of Queue", c)
 	}
 	for errs, r := range []*Report{{}, {Problems: diag.Errorf("refused", "")}} {
@@ -164,7 +164,7 @@ func TestATraceIsATreeBelowItsParent(t *testing.T) {
 		var doc struct {
 			ResourceSpans []struct{ ScopeSpans []struct{ Spans []span } }
 		}
-		if err := json.Unmarshal(failedDeploy(awkward).Trace(Tracing{Parent: given}), &doc); err != nil {
+		if err := json.Unmarshal(failedDeploy(specialCharacters).Trace(Tracing{Parent: given}), &doc); err != nil {
 			t.Fatal(err)
 		}
 		spans, depth, got := doc.ResourceSpans[0].ScopeSpans[0].Spans, map[string]int{want: 1}, ""
@@ -175,7 +175,7 @@ func TestATraceIsATreeBelowItsParent(t *testing.T) {
 			depth[s.SpanID] = depth[s.Parent] + 1
 			got += fmt.Sprintf("%d/%s/%d/%d ", depth[s.Parent], time.Duration(s.End-s.Start), s.Status.Code, len(s.Events))
 		}
-		if got != "1/9s/2/0 2/9s/2/0 3/3s/0/1 3/1s/2/0 3/0s/0/0 3/2s/0/0 " || spans[3].Status.Message != "Denied: "+views.Clean(awkward) {
+		if got != "1/9s/2/0 2/9s/2/0 3/3s/0/1 3/1s/2/0 3/0s/0/0 3/2s/0/0 " || spans[3].Status.Message != "Denied: "+views.Clean(specialCharacters) {
 			t.Errorf("%s: depth, time, status and events are %s", given, got)
 		}
 	}
@@ -222,7 +222,7 @@ func TestACommentEscapesUserTextAndFitsGitHubsLimit(t *testing.T) {
 	}
 	for _, values := range []bool{false, true} {
 		want, _ := rendered(t, preview("plain").Comment(values))
-		r := preview(awkward + " @octocat #1 https://example.com\n/close")
+		r := preview(specialCharacters + " @octocat #1 https://example.com\n/close")
 		got, text := rendered(t, r.Comment(values))
 		outsideCode := regexp.MustCompile(`<code>[^<\n]*</code>`).ReplaceAllString(r.Comment(values), "")
 		if !slices.Equal(got, want) || strings.Contains(outsideCode, "@") || strings.Contains(text, "hunter2") {

@@ -174,8 +174,8 @@ func (r run) name() string { return views.Clean(texts.JoinNonEmpty(" ", string(r
 
 func (r run) began() time.Time { return cmp.Or(r.StartedAt, r.CreatedAt) }
 
-// ending describes the run's result and the cause of any failure.
-func (r run) ending() string {
+// resultText describes the run's result and the cause of any failure.
+func (r run) resultText() string {
 	f := cmp.Or(r.Failure, &runlog.Failure{})
 	return views.Clean(texts.JoinNonEmpty(": ", runlog.Ending(r.Result, f), f.Summary, f.Detail))
 }

@@ -114,7 +114,7 @@ func (r run) span() span {
 			"cloud.account.id", r.Stack.Account, "cloud.region", r.Stack.Region),
 	}
 	if r.Result != runlog.ResultSucceeded && !r.Failure.NotBegun() {
-		s.Status = spanStatus{statusError, r.ending()}
+		s.Status = spanStatus{statusError, r.resultText()}
 	}
 	return s
 }

@@ -20,8 +20,8 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/diag"
 )
 
-// getAPackage is the advice that is added to every build error.
-const getAPackage = "install a package, which includes the assembly: https://" + version.Module + "/releases"
+// installPackageAdvice is the advice that is added to every build error.
+const installPackageAdvice = "install a package, which includes the assembly: https://" + version.Module + "/releases"
 
 // Builder builds the control plane's assembly for a specific version of Slipway.
 type Builder struct {
@@ -88,9 +88,9 @@ func (b Builder) checkProgram() error {
 	const ownSource = "Run `make synth` in the source and pass `--assembly infra/cdk.out`"
 	switch {
 	case b.Program.Modified:
-		return refusal("this program was built from a clone with uncommitted changes, so no commit matches it", ownSource)
+		return buildError("this program was built from a clone with uncommitted changes, so no commit matches it", ownSource)
 	case b.Program.Commit == "" && b.Program.Sum == "":
-		return refusal("this program records neither a commit nor a checksum of its source: it was built outside Git or with -buildvcs=false", ownSource)
+		return buildError("this program records neither a commit nor a checksum of its source: it was built outside Git or with -buildvcs=false", ownSource)
 	}
 	return nil
 }
@@ -106,13 +106,13 @@ func checkTools() error {
 		return nil
 	}
 	list := strings.Join(missing, " and ")
-	return refusal("building it needs "+list+" in PATH", "Install "+list)
+	return buildError("building it needs "+list+" in PATH", "Install "+list)
 }
 
-func refusal(why, next string) error {
+func buildError(why, next string) error {
 	return diag.Diagnostics{{
 		Severity: diag.Error, Summary: "the assembly of the control plane is not here and can't be built",
-		Detail: why, Next: next + ", or " + getAPackage,
+		Detail: why, Next: next + ", or " + installPackageAdvice,
 	}}
 }
 
@@ -120,7 +120,7 @@ func failure(ctx context.Context, what string, err error) error {
 	if ctx.Err() != nil {
 		return ctx.Err()
 	}
-	return refusal(what+": "+err.Error(), "Correct that and run the command again")
+	return buildError(what+": "+err.Error(), "Correct that and run the command again")
 }
 
 // build does what `make synth` does. It does not need make.

@@ -19,9 +19,9 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/diag"
 )
 
-// miniature is a minimal stand-in for Slipway's source, with the two programs that a build uses. The resulting manifest records which
+// minimalSource is a minimal stand-in for Slipway's source, with the two programs that a build uses. The resulting manifest records which
 // source and which release were built.
-var miniature = map[string]string{
+var minimalSource = map[string]string{
 	"go.mod": "module " + version.Module + "\n\ngo 1.26\n",
 	"mark":   "committed",
 	"functions/pack/main.go": `package main
@@ -56,7 +56,7 @@ func newWorld(t *testing.T) *world {
 		t.Setenv(name, value)
 	}
 	t.Cleanup(func() { w.must(exec.Command("go", "clean", "-modcache").Run()) }) // The go command must delete the module cache, because its files are read-only.
-	for name, text := range miniature {
+	for name, text := range minimalSource {
 		w.write(filepath.Join(w.clone, name), text)
 	}
 	w.git("init")
@@ -98,7 +98,7 @@ func (w *world) publish(v, origin string) string {
 	for _, query := range []string{v, w.commit} {
 		w.write(filepath.Join(dir, query+".info"), `{"Version":"`+v+`","Origin":{"Hash":"`+origin+`"}}`)
 	}
-	w.write(filepath.Join(dir, v+".mod"), miniature["go.mod"])
+	w.write(filepath.Join(dir, v+".mod"), minimalSource["go.mod"])
 	f, err := os.Create(filepath.Join(dir, v+".zip"))
 	w.must(err)
 	w.must(errors.Join(zip.CreateFromDir(f, module.Version{Path: version.Module, Version: v}, w.clone), f.Close()))
@@ -174,7 +174,7 @@ func TestWithoutACloneTheCommitIsDownloaded(t *testing.T) {
 	}
 }
 
-func TestWhatCannotBeBuiltIsRefusedWithAWayOut(t *testing.T) {
+func TestBuildErrorsIncludeANextStep(t *testing.T) {
 	for why, prepare := range map[string]func(*world){
 		"uncommitted changes":             func(w *world) { w.builder.Program.Modified = true },
 		"neither a commit nor a checksum": func(w *world) { w.builder.Program = version.Build{} },

@@ -69,11 +69,11 @@ func (s *session) cached(margin time.Duration) (aws.Credentials, bool) {
 	if s.clock.Now().Sub(s.attempted) < renewalPause {
 		margin = 0
 	}
-	return s.current, s.lasts(margin)
+	return s.current, s.validFor(margin)
 }
 
-// lasts reports whether the current credentials are valid for longer than d. The caller must hold s.mu.
-func (s *session) lasts(d time.Duration) bool {
+// validFor reports whether the current credentials are valid for longer than d. The caller must hold s.mu.
+func (s *session) validFor(d time.Duration) bool {
 	return s.current.HasKeys() && !s.rejected && (!s.current.CanExpire || s.current.Expires.Sub(s.clock.Now()) > d)
 }
 
@@ -112,7 +112,7 @@ func (s *session) store(c aws.Credentials, err error) (aws.Credentials, error) {
 	}
 	// Don't check the expiry time of freshly fetched credentials, because this machine's clock may be wrong. Use them unless AWS has rejected
 	// them.
-	if err == nil && !s.rejected || s.lasts(0) {
+	if err == nil && !s.rejected || s.validFor(0) {
 		return s.current, nil
 	}
 	if _, ofProcess := errors.AsType[*processcreds.ProviderError](err); ofProcess {

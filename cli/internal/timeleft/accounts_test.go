@@ -8,7 +8,7 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/runlog"
 )
 
-func TestTheEndOfAStackLeavesItsNamesakeInAnotherAccount(t *testing.T) {
+func TestAFinishedStackDoesNotAffectTheSameNameInAnotherAccount(t *testing.T) {
 	planned := func(account, region string) plan.StackView {
 		return plan.StackView{Stack: "web", Account: account, Region: region, Changes: []diff.Change{{LogicalID: "Jobs", Action: diff.ActionCreate}}}
 	}

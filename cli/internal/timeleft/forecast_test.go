@@ -107,28 +107,28 @@ func TestAForecastWithoutAPlanUsesTheAnnouncedOperations(t *testing.T) {
 	}
 }
 
-// stuck is a run log whose reads block.
-type stuck struct {
+// blockingLog is a run log whose reads block.
+type blockingLog struct {
 	earlier
-	asked int
+	reads int
 }
 
-func (s *stuck) ListRuns(ctx context.Context, _ runlog.Filter) ([]runlog.Header, error) {
-	s.asked++
+func (s *blockingLog) ListRuns(ctx context.Context, _ runlog.Filter) ([]runlog.Header, error) {
+	s.reads++
 	<-ctx.Done()
 	return nil, ctx.Err()
 }
 
 func TestHistoryIsSkippedForShortRunsAndNeverBlocks(t *testing.T) {
 	for seconds, want := range map[int]int{2: 0, 9: 0, 60: 1} {
-		log := &stuck{}
+		log := &blockingLog{}
 		f := New(log, planOf("A"))
 		for second := range seconds {
 			f.Tick(at(second))
 		}
 		f.Finish()
-		if log.asked != want {
-			t.Errorf("in %d s the log was asked %d times", seconds, log.asked)
+		if log.reads != want {
+			t.Errorf("in %d s the log was asked %d times", seconds, log.reads)
 		}
 	}
 }

@@ -13,12 +13,12 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/template"
 )
 
-// beTheApp is the environment variable that makes the test binary run the app instead of the tests.
-const beTheApp = "EXAMPLE_TEST_APP"
+// runAppVariable is the environment variable that makes the test binary run the app instead of the tests.
+const runAppVariable = "EXAMPLE_TEST_APP"
 
 // Main is the TestMain of an example. The test binary doubles as the app, which saves linking a second binary.
 func Main(m *testing.M, app func()) {
-	if os.Getenv(beTheApp) != "" {
+	if os.Getenv(runAppVariable) != "" {
 		app()
 		return
 	}
@@ -47,7 +47,7 @@ func SynthesizeFor(t *testing.T, account, region string, context ...string) (*as
 	}
 	return synth.Run(t.Context(), synth.Options{
 		App: `"` + self + `"`, WorkDir: t.TempDir(), Account: account, Region: region,
-		Context: values, Env: append(os.Environ(), beTheApp+"=1"), Lookup: lookup.Local(),
+		Context: values, Env: append(os.Environ(), runAppVariable+"=1"), Lookup: lookup.Local(),
 	})
 }
 

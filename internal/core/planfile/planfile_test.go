@@ -8,7 +8,7 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/plan"
 )
 
-func TestAPlanHoldsOnlyForWhatItShows(t *testing.T) {
+func TestAPlanIsValidOnlyForTheChangesThatItShows(t *testing.T) {
 	stack := func(name string, action diff.Action) plan.StackView {
 		return plan.StackView{Stack: name, Outline: &plan.Outline{}, Changes: []diff.Change{{LogicalID: "Db", Action: action}}}
 	}

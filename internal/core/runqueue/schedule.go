@@ -88,9 +88,9 @@ func (list entries) place(at int) int {
 	return place
 }
 
-// leastShare is the minimum capacity that a large run is granted. The run gets less only if the queue's limit is too low or the run can't
+// minShare is the minimum capacity that a large run is granted. The run gets less only if the queue's limit is too low or the run can't
 // use that much.
-const leastShare = 16
+const minShare = 16
 
 // grant gives the free capacity to waiting runs, and returns their IDs.
 func (list entries) grant(limit int) (granted []string) {
@@ -99,7 +99,7 @@ func (list entries) grant(limit int) (granted []string) {
 		used[e.Class] += e.Slots
 	}
 	reserved := max(limit/4, 1)
-	least := min(max((limit-reserved)/3, 1), leastShare)
+	least := min(max((limit-reserved)/3, 1), minShare)
 	order := list.waiting()
 	blocked := false
 	for n, i := range order {

@@ -28,9 +28,9 @@ import (
 // (https://docs.aws.amazon.com/AmazonS3/latest/userguide/upload-objects.html).
 const maxAsset = 5 << 30
 
-// checkStaysValid is how long a successful check of a bucket or repository is cached. The check is requested twice for each deploy: once
+// checkTTL is how long a successful check of a bucket or repository is cached. The check is requested twice for each deploy: once
 // during planning and once when the deploy starts.
-const checkStaysValid = time.Minute
+const checkTTL = time.Minute
 
 // AssetStorage checks the buckets and repositories of assets, and stores files in S3. A bucket may be in any region, but must belong to
 // the account in run.Acting or, by default, to the process's own account. A bucket with the expected name but another owner is refused,
@@ -68,7 +68,7 @@ func (b *AssetStorage) CheckTarget(ctx context.Context, t asset.Target) error {
 	b.mu.Lock()
 	at, ok := b.found[t]
 	b.mu.Unlock()
-	if ok && now.Sub(at) < checkStaysValid {
+	if ok && now.Sub(at) < checkTTL {
 		return nil
 	}
 	var err error

@@ -24,8 +24,8 @@ import (
 type registries struct {
 	aws *Accounts
 
-	mu   sync.Mutex
-	kept map[registryUser]registryLogin
+	mu     sync.Mutex
+	logins map[registryUser]registryLogin
 }
 
 type registryUser struct {
@@ -41,7 +41,7 @@ type registryLogin struct {
 
 // Registry returns the storage for image assets in the ECR registries of the stacks' accounts.
 func (a *Accounts) Registry() image.Remote {
-	r := &registries{aws: a, kept: map[registryUser]registryLogin{}}
+	r := &registries{aws: a, logins: map[registryUser]registryLogin{}}
 	return image.Remote{Find: r.find, Slots: make(chan struct{}, asset.Uploads)}
 }
 
@@ -57,7 +57,7 @@ func (r *registries) find(ctx context.Context, at image.Place) (name.Repository,
 func (r *registries) login(ctx context.Context, at image.Place) (registryLogin, error) {
 	key := registryUser{run.ActingOf(r.aws.withDestinationRole(ctx)).Role, at.Account, at.Region}
 	r.mu.Lock()
-	have, ok := r.kept[key]
+	have, ok := r.logins[key]
 	r.mu.Unlock()
 	if ok && time.Until(have.until) > expiryWindow {
 		return have, nil
@@ -79,9 +79,9 @@ func (r *registries) login(ctx context.Context, at image.Place) (registryLogin, 
 	have = registryLogin{host: strings.TrimSuffix(host, "/"), auth: authn.AuthConfig{Username: user, Password: password}, until: aws.ToTime(given.ExpiresAt)}
 	r.mu.Lock()
 	defer r.mu.Unlock()
-	if len(r.kept) >= maxSessions {
-		clear(r.kept)
+	if len(r.logins) >= maxSessions {
+		clear(r.logins)
 	}
-	r.kept[key] = have
+	r.logins[key] = have
 	return have, nil
 }

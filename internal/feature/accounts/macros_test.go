@@ -15,16 +15,16 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/runlog"
 )
 
-// formation extends the tokenService fake with CloudFormation. It finds a change set only after the change set has been created. If the
+// fakeCloudFormation extends the tokenService fake with CloudFormation. It finds a change set only after the change set has been created. If the
 // denies field is set, every request is denied.
-type formation struct {
+type fakeCloudFormation struct {
 	*tokenService
 	denies bool
 	// calls holds the form parameters of each request, with the host and the caller's access key added.
 	calls []url.Values
 }
 
-func (f *formation) RoundTrip(r *http.Request) (*http.Response, error) {
+func (f *fakeCloudFormation) RoundTrip(r *http.Request) (*http.Response, error) {
 	if !strings.HasPrefix(r.URL.Host, "cloudformation.") {
 		return f.tokenService.RoundTrip(r)
 	}
@@ -54,9 +54,9 @@ func (f *formation) RoundTrip(r *http.Request) (*http.Response, error) {
 // ownRoleMacros is the advice shown when a stack without an execution role is denied access while expanding macros.
 const ownRoleMacros = "Name an execution role for the stack."
 
-func macrosWorld() (run.Macros, *formation) {
+func macrosWorld() (run.Macros, *fakeCloudFormation) {
 	a, s := rolesWorld(0)
-	f := &formation{tokenService: s}
+	f := &fakeCloudFormation{tokenService: s}
 	a.Base.HTTPClient = &http.Client{Transport: f}
 	bucket := macro.Bucket{Client: s3.NewClient(a.Base, "us-west-2"), Name: "state-bucket"}
 	return a.Macros(bucket, s.clock, ownRoleMacros), f
@@ -65,7 +65,7 @@ func macrosWorld() (run.Macros, *formation) {
 func TestMacrosRunUnderTheStacksRoleAndTheTemplateIsReadUnderNone(t *testing.T) {
 	m, f := macrosWorld()
 	ctx := run.WithActing(t.Context(), run.Acting{
-		RunID: "run-1", Stack: runlog.StackRef{Account: theirs, Region: "eu-central-1", Name: "Web"}, Role: run.ActingOf(acting(t.Context(), "run-1", "Web")).Role,
+		RunID: "run-1", Stack: runlog.StackRef{Account: otherAccount, Region: "eu-central-1", Name: "Web"}, Role: run.ActingOf(acting(t.Context(), "run-1", "Web")).Role,
 	})
 	h := macro.NewHandle("id", 1, time.Unix(1e9, 0))
 	req := macro.Request{Stack: "Web", Key: "slipway/templates/x.json", Body: []byte(`{"Transform": "M", "Description": "` + strings.Repeat("x", macro.MaxInline) + `"}`)}

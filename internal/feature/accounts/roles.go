@@ -119,8 +119,8 @@ type sessions struct {
 	clock  clock.Clock
 	direct bool
 
-	mu   sync.Mutex
-	kept map[run.Acting]*session
+	mu     sync.Mutex
+	cached map[run.Acting]*session
 	// order lists the keys of the cached sessions, oldest first.
 	order []run.Acting
 }
@@ -148,14 +148,14 @@ func (s *sessions) retrieve(ctx context.Context, a run.Acting) (aws.Credentials,
 func (s *sessions) session(a run.Acting) *session {
 	s.mu.Lock()
 	defer s.mu.Unlock()
-	if kept, ok := s.kept[a]; ok {
+	if kept, ok := s.cached[a]; ok {
 		return kept
 	}
-	if s.kept == nil {
-		s.kept = map[run.Acting]*session{}
+	if s.cached == nil {
+		s.cached = map[run.Acting]*session{}
 	}
 	if len(s.order) == maxSessions {
-		delete(s.kept, s.order[0])
+		delete(s.cached, s.order[0])
 		s.order = s.order[1:]
 	}
 	assume := stscreds.NewAssumeRoleProvider(s.client, a.Role.ARN, func(o *stscreds.AssumeRoleOptions) {
@@ -172,7 +172,7 @@ func (s *sessions) session(a run.Acting) *session {
 	// Pass the provider as a plain function. Given one of the SDK's own provider types, the SDK's cache would cache denials, so a new role
 	// would not be retried. It would also keep using expired credentials after a failed refresh, so a revoked role would not stop working.
 	made := &session{cache: aws.NewCredentialsCache(aws.CredentialsProviderFunc(assume.Retrieve), func(o *aws.CredentialsCacheOptions) { o.ExpiryWindow = expiryWindow })}
-	s.kept[a] = made
+	s.cached[a] = made
 	s.order = append(s.order, a)
 	return made
 }

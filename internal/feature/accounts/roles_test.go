@@ -27,9 +27,9 @@ import (
 // tokenService fakes STS, Cloud Control and S3. It denies the first calls, as IAM does for a new role, and gives each
 // session an access key of its own.
 type tokenService struct {
-	clock   *clock.Fake
-	denials int
-	asked   []url.Values
+	clock    *clock.Fake
+	denials  int
+	requests []url.Values
 	// signers lists the access keys that signed the requests to services other than STS.
 	signers []string
 	// owners records the ExpectedBucketOwner of each S3 request.
@@ -50,12 +50,12 @@ func (s *tokenService) RoundTrip(r *http.Request) (*http.Response, error) {
 		if err != nil {
 			return nil, err
 		}
-		s.asked = append(s.asked, form)
-		if len(s.asked) <= s.denials {
+		s.requests = append(s.requests, form)
+		if len(s.requests) <= s.denials {
 			status, body = http.StatusForbidden, `<ErrorResponse><Error><Code>AccessDenied</Code><Message>User: someone is not authorized</Message></Error></ErrorResponse>`
 		} else {
 			body = fmt.Sprintf(`<AssumeRoleResponse><AssumeRoleResult><Credentials><AccessKeyId>ASIA%d</AccessKeyId><SecretAccessKey>s</SecretAccessKey>`+
-				`<SessionToken>t</SessionToken><Expiration>%s</Expiration></Credentials></AssumeRoleResult></AssumeRoleResponse>`, len(s.asked), time.Now().Add(time.Hour).UTC().Format(time.RFC3339))
+				`<SessionToken>t</SessionToken><Expiration>%s</Expiration></Credentials></AssumeRoleResult></AssumeRoleResponse>`, len(s.requests), time.Now().Add(time.Hour).UTC().Format(time.RFC3339))
 		}
 	} else {
 		_, signer, _ := strings.Cut(r.Header.Get("Authorization"), "Credential=")
@@ -68,8 +68,8 @@ func (s *tokenService) RoundTrip(r *http.Request) (*http.Response, error) {
 	return &http.Response{StatusCode: status, Header: http.Header{"X-Amz-Bucket-Region": {"eu-west-1"}}, Body: io.NopCloser(strings.NewReader(body)), Request: r, ProtoMajor: 1, ProtoMinor: 1}, nil
 }
 
-// theirs is a second AWS account, in which the control plane under test assumes a role.
-const theirs = "222222222222"
+// otherAccount is a second AWS account, in which the control plane under test assumes a role.
+const otherAccount = "222222222222"
 
 func rolesWorld(denials int) (*Accounts, *tokenService) {
 	s := &tokenService{clock: clock.NewFake(time.Unix(1e9, 0)), denials: denials}
@@ -82,8 +82,8 @@ func rolesWorld(denials int) (*Accounts, *tokenService) {
 
 func acting(ctx context.Context, runID, stack string) context.Context {
 	return run.WithActing(ctx, run.Acting{
-		RunID: runID, Stack: runlog.StackRef{Account: theirs, Region: "eu-west-1", Name: stack},
-		Role: run.Role{ARN: "arn:aws:iam::" + theirs + ":role/deployers/slipway-execution-web", ExternalID: "acme-7"},
+		RunID: runID, Stack: runlog.StackRef{Account: otherAccount, Region: "eu-west-1", Name: stack},
+		Role: run.Role{ARN: "arn:aws:iam::" + otherAccount + ":role/deployers/slipway-execution-web", ExternalID: "acme-7"},
 	})
 }
 
@@ -96,7 +96,7 @@ func TestRequestsForAStackUseItsRole(t *testing.T) {
 	a, s := rolesWorld(0)
 	web, api := acting(t.Context(), "run-1", "Web"), acting(t.Context(), "run-1", "Api")
 	for _, ctx := range []context.Context{web, web, api, web} {
-		if err := get(ctx, a, theirs); err != nil {
+		if err := get(ctx, a, otherAccount); err != nil {
 			t.Fatal(err)
 		}
 	}
@@ -107,28 +107,28 @@ func TestRequestsForAStackUseItsRole(t *testing.T) {
 	if got := strings.Join(s.signers, " "); got != "ASIA1 ASIA1 ASIA2 ASIA1 AKID" {
 		t.Errorf("the calls were signed by %s", got)
 	}
-	if len(s.asked) != 2 {
-		t.Fatalf("STS was asked %d times", len(s.asked))
+	if len(s.requests) != 2 {
+		t.Fatalf("STS was asked %d times", len(s.requests))
 	}
 	for name, want := range map[string]string{
 		"Action": "AssumeRole", "RoleArn": "arn:aws:iam::222222222222:role/deployers/slipway-execution-web", "ExternalId": "acme-7", "RoleSessionName": "run-1",
 		"DurationSeconds": "3600", "Tags.member.1.Key": "slipway:stack", "Tags.member.1.Value": "Web", "Tags.member.2.Key": "slipway:run", "Tags.member.2.Value": "run-1",
 	} {
-		if got := s.asked[0].Get(name); got != want {
+		if got := s.requests[0].Get(name); got != want {
 			t.Errorf("%s is %q, want %q", name, got, want)
 		}
 	}
-	if err := get(acting(t.Context(), "run-2", "Web"), a, theirs); err != nil || len(s.asked) != 3 {
+	if err := get(acting(t.Context(), "run-2", "Web"), a, otherAccount); err != nil || len(s.requests) != 3 {
 		t.Errorf("another run has not its own session: %v", err)
 	}
 }
 
 func TestANestedStackIsTaggedWithTheOutermostStack(t *testing.T) {
 	a, s := rolesWorld(0)
-	if err := get(acting(t.Context(), "run-1", "Web~Inner~Deep"), a, theirs); err != nil {
+	if err := get(acting(t.Context(), "run-1", "Web~Inner~Deep"), a, otherAccount); err != nil {
 		t.Fatal(err)
 	}
-	if got := s.asked[0].Get("Tags.member.1.Value"); got != "Web" {
+	if got := s.requests[0].Get("Tags.member.1.Value"); got != "Web" {
 		t.Errorf("the session tag is %q, and STS does not allow ~", got)
 	}
 }
@@ -136,25 +136,25 @@ func TestANestedStackIsTaggedWithTheOutermostStack(t *testing.T) {
 func TestASessionIsAssumedAgainBeforeItEnds(t *testing.T) {
 	a, s := rolesWorld(0)
 	ctx := acting(t.Context(), "run-1", "Web")
-	if err := get(ctx, a, theirs); err != nil {
+	if err := get(ctx, a, otherAccount); err != nil {
 		t.Fatal(err)
 	}
 	a.roles.session(run.ActingOf(ctx)).cache.Invalidate()
-	if err := get(ctx, a, theirs); err != nil || s.signers[1] != "ASIA2" {
+	if err := get(ctx, a, otherAccount); err != nil || s.signers[1] != "ASIA2" {
 		t.Errorf("%v: the second call was signed by %s", err, s.signers[1])
 	}
 	for i := range maxSessions + 5 {
 		a.roles.session(run.ActingOf(acting(t.Context(), fmt.Sprint("run-", i+10), "Web")))
 	}
-	if len(a.roles.kept) != maxSessions || len(a.roles.order) != maxSessions {
-		t.Errorf("%d sessions are kept", len(a.roles.kept))
+	if len(a.roles.cached) != maxSessions || len(a.roles.order) != maxSessions {
+		t.Errorf("%d sessions are kept", len(a.roles.cached))
 	}
 }
 
 func TestARoleThatIsNewIsWaitedFor(t *testing.T) {
 	a, s := rolesWorld(3)
 	began := s.clock.Now()
-	if err := get(acting(t.Context(), "run-1", "Web"), a, theirs); err != nil {
+	if err := get(acting(t.Context(), "run-1", "Web"), a, otherAccount); err != nil {
 		t.Fatal(err)
 	}
 	if waited := s.clock.Now().Sub(began); waited != 7*time.Second || s.signers[0] != "ASIA4" {
@@ -169,12 +169,12 @@ func TestADeniedRoleIsAnErrorWithANextStep(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	_, err = p.Read(ctx, provider.Request{Type: "AWS::Athena::WorkGroup", LogicalID: "W", PhysicalID: "w", Account: theirs, Region: "eu-west-1"})
+	_, err = p.Read(ctx, provider.Request{Type: "AWS::Athena::WorkGroup", LogicalID: "W", PhysicalID: "w", Account: otherAccount, Region: "eu-west-1"})
 	var denied *RoleError
 	if !provider.IsAccessDenied(err) || provider.IsUndecided(err) || !errors.As(err, &denied) {
 		t.Fatalf("the error is %v", err)
 	}
-	for _, want := range []string{"slipway-execution-web", theirs, "sts:TagSession", "external ID", "ExecutionRoleNames"} {
+	for _, want := range []string{"slipway-execution-web", otherAccount, "sts:TagSession", "external ID", "ExecutionRoleNames"} {
 		if !strings.Contains(err.Error(), want) {
 			t.Errorf("the error does not tell of %q: %v", want, err)
 		}
@@ -182,15 +182,15 @@ func TestADeniedRoleIsAnErrorWithANextStep(t *testing.T) {
 	if len(s.signers) != 0 {
 		t.Error("Cloud Control was called")
 	}
-	asked := len(s.asked)
+	asked := len(s.requests)
 	if asked != 1+len(retryDelays()) {
 		t.Errorf("STS was asked %d times", asked)
 	}
 	// Each later call sends one request to STS, and does not retry when the request is denied.
-	if err := get(ctx, a, theirs); err == nil || len(s.asked) != asked+1 {
-		t.Errorf("STS was asked %d times more: %v", len(s.asked)-asked, err)
+	if err := get(ctx, a, otherAccount); err == nil || len(s.requests) != asked+1 {
+		t.Errorf("STS was asked %d times more: %v", len(s.requests)-asked, err)
 	}
-	problem, err := a.Check(ctx, theirs)
+	problem, err := a.Check(ctx, otherAccount)
 	if err != nil || problem == nil || !strings.Contains(problem.Detail, "slipway-execution-web") || problem.Next == "" {
 		t.Errorf("Check = %+v, %v; want a diagnostic that names the role and has a next step", problem, err)
 	}
@@ -207,8 +207,8 @@ func TestAMissingOrForeignRoleIsReportedWithoutCallingSTS(t *testing.T) {
 			t.Errorf("%s: Check = %+v, %v; want a diagnostic whose detail and next step name the account", name, problem, err)
 		}
 	}
-	if len(s.asked) != 0 {
-		t.Errorf("STS was asked: %v", s.asked)
+	if len(s.requests) != 0 {
+		t.Errorf("STS was asked: %v", s.requests)
 	}
 }
 
@@ -219,8 +219,8 @@ func TestRoleErrorsInDirectModeDoNotMentionAControlPlane(t *testing.T) {
 		ctx     context.Context
 		account string
 	}{
-		"no role": {t.Context(), theirs}, "a role of another account": {acting(t.Context(), "run-1", "Web"), "333333333333"},
-		"a role that is denied": {acting(t.Context(), "run-1", "Web"), theirs},
+		"no role": {t.Context(), otherAccount}, "a role of another account": {acting(t.Context(), "run-1", "Web"), "333333333333"},
+		"a role that is denied": {acting(t.Context(), "run-1", "Web"), otherAccount},
 	} {
 		problem, err := a.Check(c.ctx, c.account)
 		if err != nil || problem == nil || strings.Contains(problem.Detail+problem.Next, "control plane") {
@@ -235,7 +235,7 @@ func TestAFailureOfSTSIsNotADenial(t *testing.T) {
 		body := strings.NewReader(`<ErrorResponse><Error><Code>InternalFailure</Code></Error></ErrorResponse>`)
 		return &http.Response{StatusCode: http.StatusInternalServerError, Body: io.NopCloser(body)}, nil
 	})
-	problem, err := a.Check(acting(t.Context(), "run-1", "Web"), theirs)
+	problem, err := a.Check(acting(t.Context(), "run-1", "Web"), otherAccount)
 	var denied *RoleError
 	if err == nil || problem != nil || errors.As(err, &denied) || !strings.Contains(err.Error(), "slipway-execution-web") {
 		t.Errorf("Check = %+v, %v; want only an error that names the role and is not a RoleError", problem, err)
@@ -245,17 +245,17 @@ func TestAFailureOfSTSIsNotADenial(t *testing.T) {
 func TestAssetsGoToTheStacksAccountUnderItsRole(t *testing.T) {
 	a, s := rolesWorld(0)
 	ctx := acting(t.Context(), "run-1", "Web")
-	there, err := a.AssetBuckets().Exists(ctx, "cdk-hnb659fds-assets-"+theirs+"-eu-west-1", "key.zip")
+	there, err := a.AssetBuckets().Exists(ctx, "cdk-hnb659fds-assets-"+otherAccount+"-eu-west-1", "key.zip")
 	// There is one request for the bucket and one for the object.
-	if err != nil || !there || len(s.asked) != 1 || strings.Join(s.signers, " ") != "ASIA1 ASIA1" || strings.Join(s.owners, " ") != theirs+" "+theirs {
-		t.Errorf("%v: STS was asked %d times, S3's callers are %v, the owners %v", err, len(s.asked), s.signers, s.owners)
+	if err != nil || !there || len(s.requests) != 1 || strings.Join(s.signers, " ") != "ASIA1 ASIA1" || strings.Join(s.owners, " ") != otherAccount+" "+otherAccount {
+		t.Errorf("%v: STS was asked %d times, S3's callers are %v, the owners %v", err, len(s.requests), s.signers, s.owners)
 	}
 }
 
 func TestAnAssetGoesToAnotherAccountUnderTheRoleThatItNames(t *testing.T) {
 	a := assembly.Asset{ID: "code", Kind: assembly.AssetFile, Packaging: "file", Path: "roles_test.go", Destinations: []assembly.Destination{
 		{ID: "own", Bucket: "mine", Key: "code", AssumeRoleARN: "arn:${AWS::Partition}:iam::${AWS::AccountId}:role/publish"},
-		{ID: "other", Bucket: "theirs", Key: "code", AssumeRoleARN: "arn:aws:iam::" + theirs + ":role/publish"},
+		{ID: "other", Bucket: "theirs", Key: "code", AssumeRoleARN: "arn:aws:iam::" + otherAccount + ":role/publish"},
 	}}
 	ctx := run.WithActing(t.Context(), run.Acting{RunID: "run", Stack: runlog.StackRef{Account: "111111111111", Region: "eu-west-1", Name: "web"}})
 	publish := func(direct bool) (*tokenService, error) {
@@ -265,16 +265,16 @@ func TestAnAssetGoesToAnotherAccountUnderTheRoleThatItNames(t *testing.T) {
 		return s, err
 	}
 	s, err := publish(true)
-	if err != nil || len(s.asked) != 1 || s.asked[0].Get("RoleArn") != "arn:aws:iam::"+theirs+":role/publish" {
-		t.Errorf("asked for %v: %v", s.asked, err)
+	if err != nil || len(s.requests) != 1 || s.requests[0].Get("RoleArn") != "arn:aws:iam::"+otherAccount+":role/publish" {
+		t.Errorf("asked for %v: %v", s.requests, err)
 	}
-	if got := strings.Join(s.owners, " "); !strings.HasPrefix(got, "111111111111") || !strings.HasSuffix(got, theirs) {
+	if got := strings.Join(s.owners, " "); !strings.HasPrefix(got, "111111111111") || !strings.HasSuffix(got, otherAccount) {
 		t.Errorf("the buckets of %s were meant", got)
 	}
 	// A user who uploads to a control plane must not be able to pick one of the roles that trust the control plane.
 	s, err = publish(false)
 	var refused *RoleError
-	if !errors.As(err, &refused) || len(s.asked) != 0 {
-		t.Errorf("asked for %v: %v", s.asked, err)
+	if !errors.As(err, &refused) || len(s.requests) != 0 {
+		t.Errorf("asked for %v: %v", s.requests, err)
 	}
 }

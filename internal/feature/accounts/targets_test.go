@@ -86,7 +86,7 @@ func TestTheCheckOfABucketSavesThePublishersRequest(t *testing.T) {
 	if _, looking := storage.Exists(t.Context(), bucket.Bucket, "a.zip"); err != nil || looking != nil || requests.Load() != 2 {
 		t.Errorf("%d requests, want one for the bucket and one for the object: %v, %v", requests.Load(), err, looking)
 	}
-	clk.Advance(checkStaysValid)
+	clk.Advance(checkTTL)
 	if err := storage.CheckTarget(t.Context(), bucket); err != nil || requests.Load() != 3 {
 		t.Errorf("a later deploy does not check the bucket again: %d requests, %v", requests.Load(), err)
 	}

@@ -56,7 +56,7 @@ func TestATemplateIsReadFromS3UnderTheStacksRole(t *testing.T) {
 		a, s := rolesWorld(0)
 		bucket := &vendorBucket{tokenService: s}
 		a.Base.HTTPClient = &http.Client{Transport: bucket}
-		who := run.Acting{RunID: "run-1", Stack: runlog.StackRef{Account: theirs, Region: "eu-central-1", Name: "Web"}}
+		who := run.Acting{RunID: "run-1", Stack: runlog.StackRef{Account: otherAccount, Region: "eu-central-1", Name: "Web"}}
 		if !c.withoutRole {
 			who.Role = run.ActingOf(acting(t.Context(), "run-1", "Web")).Role
 		}

@@ -10,7 +10,7 @@ import (
 	"github.com/aws/aws-sdk-go-v2/credentials"
 )
 
-func TestTheRegistryOfAnAccountIsAskedForAType(t *testing.T) {
+func TestATypeIsLookedUpInTheAccountsRegistry(t *testing.T) {
 	server := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
 		if r.FormValue("Action") != "DescribeType" || r.FormValue("Type") != "RESOURCE" {
 			t.Errorf("it asks %v", r.Form)

@@ -16,8 +16,8 @@ import (
 
 const (
 	gitTimeout = 2 * time.Second
-	// longestSubject is the maximum displayed length of a commit's subject line, in bytes.
-	longestSubject = 200
+	// maxSubjectBytes is the maximum displayed length of a commit's subject line, in bytes.
+	maxSubjectBytes = 200
 )
 
 // commits finds the subjects of commits in the user's git checkout, because a run records only the hash. It is safe for concurrent use.
@@ -67,7 +67,7 @@ func (c *commits) read(ctx context.Context, hashes []string) {
 		c.subjects[hash] = ""
 		if i := slices.IndexFunc(lines, func(line string) bool { return strings.HasPrefix(line, hash) }); i >= 0 {
 			_, subject, _ := strings.Cut(lines[i], " ")
-			c.subjects[hash] = texts.Clip(state.Printable(subject), longestSubject)
+			c.subjects[hash] = texts.Clip(state.Printable(subject), maxSubjectBytes)
 		}
 	}
 }

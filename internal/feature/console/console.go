@@ -33,8 +33,8 @@ const (
 	minPollInterval = 150 * time.Millisecond
 	// requestTimeout is how long the backend may take to serve one request.
 	requestTimeout = time.Minute
-	// largestBody is the size limit of a request body, in bytes.
-	largestBody = 16 << 10
+	// maxBodyBytes is the size limit of a request body, in bytes.
+	maxBodyBytes = 16 << 10
 )
 
 // Options configures a Server.
@@ -60,9 +60,9 @@ type Server struct {
 	can      plane.Capabilities
 	keys     *keys
 	routes   *http.ServeMux
-	runs     recent[watchedRun]
-	rollouts recent[watchedRollout]
-	stacks   recent[watchedStack]
+	runs     lruCache[watchedRun]
+	rollouts lruCache[watchedRollout]
+	stacks   lruCache[watchedStack]
 	home     home
 	accounts stackstate.AccountCache
 	commits  commits
@@ -71,7 +71,7 @@ type Server struct {
 // New returns a console server that uses p as its backend.
 func New(p plane.Plane, o Options) *Server {
 	s := &Server{options: o, plane: p, can: p.Capabilities(), keys: newKeys(), routes: http.NewServeMux()}
-	s.runs.most, s.stacks.most, s.rollouts.most = 8, 8, 2*rolloutsListed
+	s.runs.capacity, s.stacks.capacity, s.rollouts.capacity = 8, 8, 2*rolloutsListed
 	s.commits.dir = o.Checkout
 	s.routes.Handle("GET /", page())
 	s.routes.Handle("POST /api/session", jsonHandler(s.signIn))
@@ -79,8 +79,8 @@ func New(p plane.Plane, o Options) *Server {
 		"GET /api/about":                   s.about,
 		"GET /api/stacks":                  s.listStacks,
 		"GET /api/stack":                   s.stack,
-		"GET /api/stack/template":          s.aboutStack(stackview.Template),
-		"GET /api/stack/importers":         s.aboutStack(stackview.Importers),
+		"GET /api/stack/template":          s.stackQueryHandler(stackview.Template),
+		"GET /api/stack/importers":         s.stackQueryHandler(stackview.Importers),
 		"GET /api/runs/{id}/plan":          s.plan,
 		"GET /api/runs/{id}/approval":      s.approval,
 		"POST /api/runs/{id}/decision":     s.decideRun,
@@ -142,7 +142,7 @@ func (a jsonHandler) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 	}
 	ctx, stop := context.WithTimeout(ctx, requestTimeout)
 	defer stop()
-	r.Body = http.MaxBytesReader(w, r.Body, largestBody)
+	r.Body = http.MaxBytesReader(w, r.Body, maxBodyBytes)
 	body, err := a(ctx, r)
 	w.Header().Set("Content-Type", "application/json")
 	if err != nil {

@@ -41,9 +41,9 @@ func newWorld(t *testing.T, actions bool) *world {
 	return w
 }
 
-// ask sends an HTTP request as the web page would. The request argument has the form "METHOD path body", and the header argument overrides
+// send sends an HTTP request as the web page would. The request argument has the form "METHOD path body", and the header argument overrides
 // one header.
-func (w *world) ask(request, header string) *httptest.ResponseRecorder {
+func (w *world) send(request, header string) *httptest.ResponseRecorder {
 	words := append(strings.SplitN(request, " ", 3), "")
 	r := httptest.NewRequest(words[0], "http://"+address+words[1], strings.NewReader(words[2]))
 	r.Header.Set("Authorization", "Bearer "+w.server.keys.session)
@@ -61,7 +61,7 @@ func (w *world) ask(request, header string) *httptest.ResponseRecorder {
 
 func (w *world) expect(status int, request, header string) {
 	w.t.Helper()
-	if got := w.ask(request, header); got.Code != status {
+	if got := w.send(request, header); got.Code != status {
 		w.t.Errorf("%.60s with %q: %d %.200s, want %d", request, header, got.Code, got.Body, status)
 	}
 }
@@ -122,17 +122,17 @@ func TestBadRequestsGetAResponse(t *testing.T) {
 	for _, path := range []string{"/api/runs/none", "/api/runs/..%2Fr", "/api/rollouts/1", "/lib", "/..%2Fpackage.json"} {
 		w.expect(http.StatusNotFound, "GET "+path, "")
 	}
-	long := `{"reply":"a","result":"approve","comment":"` + strings.Repeat("x", largestBody) + `"}`
+	long := `{"reply":"a","result":"approve","comment":"` + strings.Repeat("x", maxBodyBytes) + `"}`
 	for _, body := range []string{"", "[", `{"result":"approve"}`, `{"reply":"a","result":"maybe"}`, long} {
 		w.expect(http.StatusBadRequest, "POST /api/rollouts/1/decision "+body, "")
 	}
 	for _, events := range []string{"-1", "99", "x"} {
-		w.expect(http.StatusOK, "GET /api/runs/r?reading="+w.news(update{}, 0).Reading+"&events="+events, "")
+		w.expect(http.StatusOK, "GET /api/runs/r?reading="+w.nextUpdate(update{}, 0).Reading+"&events="+events, "")
 	}
 }
 
-func (w *world) news(last update, events int) (n update) {
-	response := w.ask(fmt.Sprintf("GET /api/runs/r?reading=%s&since=%d&events=%d", last.Reading, last.Revision, events), "")
+func (w *world) nextUpdate(last update, events int) (n update) {
+	response := w.send(fmt.Sprintf("GET /api/runs/r?reading=%s&since=%d&events=%d", last.Reading, last.Revision, events), "")
 	if err := json.Unmarshal(response.Body.Bytes(), &n); err != nil {
 		w.t.Fatal(err)
 	}
@@ -148,14 +148,14 @@ func TestOneSnapshotThenOnlyChanges(t *testing.T) {
 	}
 	tell("A", runlog.OpStarted)
 	tell("B", runlog.OpStarted)
-	first := w.news(update{}, 0)
-	idle := w.news(first, 2)
+	first := w.nextUpdate(update{}, 0)
+	idle := w.nextUpdate(first, 2)
 	tell("A", runlog.OpDone)
-	changed := w.news(idle, 2)
-	for i := range w.server.runs.most {
-		w.ask(fmt.Sprint("GET /api/runs/other", i), "")
+	changed := w.nextUpdate(idle, 2)
+	for i := range w.server.runs.capacity {
+		w.send(fmt.Sprint("GET /api/runs/other", i), "")
 	}
-	forgotten := w.news(changed, 3)
+	forgotten := w.nextUpdate(changed, 3)
 	var sizes []string
 	for _, n := range []update{first, idle, changed, forgotten} {
 		sizes = append(sizes, fmt.Sprint(len(n.Ops), "+", len(n.Events)))

@@ -27,8 +27,8 @@ func (k *keys) token() string {
 	return k.unused
 }
 
-// spend reports whether token is the current sign-in token. If so, spend generates a new token, so that each token works only once.
-func (k *keys) spend(token string) bool {
+// redeem reports whether token is the current sign-in token. If so, spend generates a new token, so that each token works only once.
+func (k *keys) redeem(token string) bool {
 	k.mu.Lock()
 	defer k.mu.Unlock()
 	if !same(token, k.unused) {
@@ -65,7 +65,7 @@ func (s *Server) signIn(_ context.Context, r *http.Request) (any, error) {
 	if err := decode(r, &body); err != nil {
 		return nil, err
 	}
-	if !s.keys.spend(body.Token) {
+	if !s.keys.redeem(body.Token) {
 		return nil, errNotSignedIn
 	}
 	if s.options.NextLink != nil {

@@ -18,18 +18,18 @@ import (
 )
 
 const (
-	// newestAtFirst is the number of recent run headers to read for the first response. newestPerPoll is the number to read for each later
+	// initialHeaders is the number of recent run headers to read for the first response. newestPerPoll is the number to read for each later
 	// response.
-	newestAtFirst = 100
-	newestPerPoll = 20
+	initialHeaders = 100
+	newestPerPoll  = 20
 	// The console can find past drift checks only by listing runs. That search reads headersPerStack run headers for each stack, and at least
-	// fewestSearched headers in total.
+	// minSearched headers in total.
 	headersPerStack = 4
-	fewestSearched  = 1000
+	minSearched     = 1000
 	// stacksPerStep limits the work for one response: the last deploy or the drift result is loaded for at most this many stacks.
 	stacksPerStep = 500
-	// mostKept is the maximum number of cached headers. A cache that grows larger is discarded to free memory.
-	mostKept = 50_000
+	// maxCachedHeaders is the maximum number of cached headers. A cache that grows larger is discarded to free memory.
+	maxCachedHeaders = 50_000
 	// recentFailure is how long a stack without saved state stays in the list after its run has failed.
 	recentFailure = 24 * time.Hour
 )
@@ -69,7 +69,7 @@ func (s *Server) listStacks(ctx context.Context, r *http.Request) (any, error) {
 	h := &s.home
 	h.mu.Lock()
 	defer h.mu.Unlock()
-	fresh := h.activity == nil || len(h.headers) > mostKept
+	fresh := h.activity == nil || len(h.headers) > maxCachedHeaders
 	if fresh {
 		h.activity = newActivity(s.plane.Log())
 		h.query = cachedQuery{}
@@ -120,13 +120,13 @@ func (h *home) poll(ctx context.Context) error {
 	limit := newestPerPoll
 	var newest []runlog.Header
 	if len(h.headers) == 0 {
-		limit = newestAtFirst
+		limit = initialHeaders
 	}
 	for ; ; limit *= 4 {
 		if newest, err = h.list(ctx, runlog.Filter{Limit: limit}); err != nil {
 			return err
 		}
-		if len(h.headers) == 0 || len(newest) < limit || limit >= mostListed || h.headers[newest[len(newest)-1].RunID].RunID != "" {
+		if len(h.headers) == 0 || len(newest) < limit || limit >= maxListed || h.headers[newest[len(newest)-1].RunID].RunID != "" {
 			break
 		}
 	}
@@ -173,7 +173,7 @@ func (s *Server) list(ctx context.Context, h *home, forced bool) {
 		return
 	}
 	named := slices.Collect(maps.Keys(h.named))
-	response, err := s.ask(ctx, &h.query, h.changes, stackview.Query{Subject: stackview.List, Stacks: named})
+	response, err := s.sendQuery(ctx, &h.query, h.changes, stackview.Query{Subject: stackview.List, Stacks: named})
 	if err == nil && response.List != nil {
 		h.listing = *response.List
 		h.checked = false
@@ -186,7 +186,7 @@ func (s *Server) list(ctx context.Context, h *home, forced bool) {
 // step loads more details for the list of stacks, such as last deploys and drift results. It reports whether more remain to be loaded.
 func (s *Server) step(ctx context.Context, h *home) (more bool, err error) {
 	if !h.searched {
-		older, err := h.list(ctx, runlog.Filter{Limit: min(max(headersPerStack*len(h.listing.Stacks), fewestSearched), mostListed)})
+		older, err := h.list(ctx, runlog.Filter{Limit: min(max(headersPerStack*len(h.listing.Stacks), minSearched), maxListed)})
 		if err != nil {
 			return false, err
 		}

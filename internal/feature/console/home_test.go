@@ -70,7 +70,7 @@ func (w *world) run(command runlog.Command, stack string, at time.Time, result r
 func (w *world) overview() string {
 	for {
 		var o overview
-		if err := json.Unmarshal(w.ask("GET /api/stacks", "").Body.Bytes(), &o); err != nil {
+		if err := json.Unmarshal(w.send("GET /api/stacks", "").Body.Bytes(), &o); err != nil {
 			w.t.Fatal(err)
 		}
 		parts := o.Problems
@@ -120,7 +120,7 @@ func TestALastDeployIsFoundBehindAnyNumberOfOtherRuns(t *testing.T) {
 	c := w.withControlPlane()
 	last := w.run(runlog.CommandDeploy, "Quiet", c.now.AddDate(-1, 0, 0), runlog.ResultPartial)
 	c.listing.Stacks = []stackview.Entry{{StackRef: stackNamed("Quiet"), ETag: "saved", LastRun: last}}
-	for i := range fewestSearched {
+	for i := range minSearched {
 		w.run(runlog.CommandPlan, "Busy", c.now.Add(-time.Duration(i)*time.Second), runlog.ResultSucceeded)
 	}
 	if got := w.overview(); got != "Quiet partial c0ffee1" {

@@ -117,7 +117,7 @@ func byRisk(p review.Plan) stepPlan {
 
 func resourceChange(stack string, c diff.Change) change {
 	out := change{
-		Stack: stack, Name: c.Label(c.LogicalID), Type: c.Type, Action: string(c.Action), Data: dataFate(c),
+		Stack: stack, Name: c.Label(c.LogicalID), Type: c.Type, Action: string(c.Action), Data: effectOnData(c),
 		Properties: collections.Map(c.Changes, differenceOf),
 	}
 	note := func(applies bool, text string) {
@@ -144,8 +144,8 @@ func resourceChange(stack string, c diff.Change) change {
 	return out
 }
 
-// dataFate says what a destructive change does to the data of a stateful resource. It returns "" for any other change.
-func dataFate(c diff.Change) string {
+// effectOnData says what a destructive change does to the data of a stateful resource. It returns "" for any other change.
+func effectOnData(c diff.Change) string {
 	policy := c.DeletionPolicy
 	if c.Action == diff.ActionReplace || c.Leftover != "" && c.UpdateReplacePolicy != "" {
 		policy = c.UpdateReplacePolicy

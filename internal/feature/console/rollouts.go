@@ -23,7 +23,7 @@ type watchedRollout struct {
 
 // readRollout reads the new events of a rollout and returns everything that is known about it.
 func (s *Server) readRollout(ctx context.Context, id string) (watchedRollout, error) {
-	w, release := s.rollouts.hold(id)
+	w, release := s.rollouts.acquire(id)
 	defer release()
 	if w.Over() {
 		return *w, nil

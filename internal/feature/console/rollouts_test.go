@@ -28,22 +28,22 @@ type queries struct {
 	request  review.Request
 	versions []versions.Deployed
 	err      error
-	asked    []string
+	requests []string
 }
 
 func (q *queries) Plans(_ context.Context, id string) (review.Request, error) {
-	q.asked = append(q.asked, "plans of "+id)
+	q.requests = append(q.requests, "plans of "+id)
 	return q.request, q.err
 }
 
 func (q *queries) Versions(context.Context) ([]versions.Deployed, error) {
-	q.asked = append(q.asked, "versions")
+	q.requests = append(q.requests, "versions")
 	return q.versions, q.err
 }
 
 func get[T any](w *world, path string) (value T) {
 	w.t.Helper()
-	response := w.ask("GET "+path, "")
+	response := w.send("GET "+path, "")
 	if err := json.Unmarshal(response.Body.Bytes(), &value); err != nil || response.Code != http.StatusOK {
 		w.t.Fatalf("GET %s: %d %s: %v", path, response.Code, response.Body, err)
 	}
@@ -112,7 +112,7 @@ func TestQueriesThatAreMissingEmptyOrFailing(t *testing.T) {
 			t.Errorf("GET %s: %s, want %s", path, got, empty)
 		}
 		q.err = errors.New("throttled")
-		if got := w.ask("GET "+path, ""); got.Code != http.StatusBadGateway || !strings.Contains(got.Body.String(), "throttled") {
+		if got := w.send("GET "+path, ""); got.Code != http.StatusBadGateway || !strings.Contains(got.Body.String(), "throttled") {
 			t.Errorf("GET %s: %d %s, want the plane's error", path, got.Code, got.Body)
 		}
 	}
@@ -142,7 +142,7 @@ func TestPollsReportAnExpiredRequestAndSendNoQuery(t *testing.T) {
 		}
 		now.Advance(2 * time.Hour)
 	}
-	if len(q.asked) > 0 {
-		t.Errorf("the polls have asked for %v", q.asked)
+	if len(q.requests) > 0 {
+		t.Errorf("the polls have asked for %v", q.requests)
 	}
 }

@@ -81,7 +81,7 @@ func lineOf(e runlog.Event) line {
 
 // watch refreshes and returns the timeline of a run. The caller must call release, even after an error.
 func (s *Server) watch(ctx context.Context, id string) (w *watchedRun, release func(), err error) {
-	w, release = s.runs.hold(id)
+	w, release = s.runs.acquire(id)
 	if w.Timeline == nil {
 		*w = watchedRun{Timeline: timeline.New(id), reading: rand.Text(), sources: map[string]string{}, changes: map[string][]diff.Change{}}
 	}

@@ -17,8 +17,8 @@ import (
 
 // These are the initial and the maximum number of run headers that are read to build the list of runs.
 const (
-	fewestListed = 100
-	mostListed   = 6400
+	minListed = 100
+	maxListed = 6400
 )
 
 // heading is the summary of a run that is sent to the web page. It is derived from the run's header. Times are in Unix milliseconds.
@@ -140,11 +140,11 @@ func number(r *http.Request, name string) int {
 // listRuns lists the top-level runs that change stacks. If the query parameter "all" is set, it also lists plans, dry runs and read-only
 // commands.
 func (s *Server) listRuns(ctx context.Context, r *http.Request) (any, error) {
-	return s.runsAmong(ctx, max(number(r, "limit"), fewestListed), r.URL.Query().Has("all"))
+	return s.runsAmong(ctx, max(number(r, "limit"), minListed), r.URL.Query().Has("all"))
 }
 
 func (s *Server) runsAmong(ctx context.Context, limit int, all bool) (any, error) {
-	limit = min(limit, mostListed)
+	limit = min(limit, maxListed)
 	headers, err := s.plane.Log().ListRuns(ctx, runlog.Filter{Limit: limit})
 	if err != nil {
 		return nil, fmt.Errorf("listing the runs: %w", err)
@@ -164,7 +164,7 @@ func (s *Server) runsAmong(ctx context.Context, limit int, all bool) (any, error
 		entry.describeStacks(stacks[h.RunID])
 		list = append(list, &entry)
 	}
-	more := len(headers) == limit && limit < mostListed
+	more := len(headers) == limit && limit < maxListed
 	if more && len(list) == 0 { // The headers read so far belong only to hidden runs or per-stack runs. The list is still empty, so read more.
 		return s.runsAmong(ctx, 4*limit, all)
 	}

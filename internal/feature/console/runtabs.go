@@ -83,7 +83,7 @@ func (s *Server) diff(ctx context.Context, r *http.Request) (any, error) {
 			return nil, err
 		}
 	}
-	if err := s.askForChanges(ctx, r.PathValue("id"), byRun); err != nil {
+	if err := s.fetchChanges(ctx, r.PathValue("id"), byRun); err != nil {
 		return nil, err
 	}
 	for runID, changes := range byRun {
@@ -97,10 +97,10 @@ func (s *Server) diff(ctx context.Context, r *http.Request) (any, error) {
 	return out, nil
 }
 
-// askForChanges fetches from the control plane any property changes that are missing from byRun. It sends one request for each per-stack
+// fetchChanges fetches from the control plane any property changes that are missing from byRun. It sends one request for each per-stack
 // run that changes properties.
-func (s *Server) askForChanges(ctx context.Context, id string, byRun map[string][]diff.Change) error {
-	w, release := s.runs.hold(id)
+func (s *Server) fetchChanges(ctx context.Context, id string, byRun map[string][]diff.Change) error {
+	w, release := s.runs.acquire(id)
 	defer release()
 	if s.can.Queries == nil || w.Timeline == nil {
 		return nil

@@ -20,11 +20,11 @@ import (
 )
 
 const (
-	// fewestOfStack is how many runs are read when a stack's page is opened. newestOfStack is how many runs each later poll reads.
-	fewestOfStack = 50
-	newestOfStack = 5
-	// mostNested is how many nested stacks are searched for the results of a drift check.
-	mostNested = 50
+	// initialStackRuns is how many runs are read when a stack's page is opened. stackRunsPerPoll is how many runs each later poll reads.
+	initialStackRuns = 50
+	stackRunsPerPoll = 5
+	// maxNested is how many nested stacks are searched for the results of a drift check.
+	maxNested = 50
 )
 
 // watchedStack is the server's cached data about a stack whose page is open.
@@ -75,14 +75,14 @@ func (s *Server) stack(ctx context.Context, r *http.Request) (any, error) {
 	if ref.Name == "" || ref.Account == "" || strings.Contains(ref.Account+ref.Region+ref.Name, "/") {
 		return nil, clientError{http.StatusNotFound, "That is not a valid stack. Choose one from the list."}
 	}
-	w, release := s.stacks.hold(ref.String())
+	w, release := s.stacks.acquire(ref.String())
 	defer release()
 	if w.activity == nil {
 		w.activity = newActivity(s.plane.Log())
 	}
-	runsErr := cmp.Or(w.poll(ctx, ref, min(max(number(r, "limit"), fewestOfStack), mostListed)), w.examine(ctx, s.can.Dead, s.now()))
+	runsErr := cmp.Or(w.poll(ctx, ref, min(max(number(r, "limit"), initialStackRuns), maxListed)), w.examine(ctx, s.can.Dead, s.now()))
 	if s.due(w.query, w.changes, r.URL.Query().Has("refresh")) {
-		if response, err := s.ask(ctx, &w.query, w.changes, stackview.Query{Subject: stackview.Details, Stacks: []runlog.StackRef{ref}}); err == nil {
+		if response, err := s.sendQuery(ctx, &w.query, w.changes, stackview.Query{Subject: stackview.Details, Stacks: []runlog.StackRef{ref}}); err == nil {
 			w.details = response.Details
 		} else if s.can.Queries != nil {
 			w.details = nil // drop the cached details, because the caller may have lost access to the stack
@@ -92,7 +92,7 @@ func (s *Server) stack(ctx context.Context, r *http.Request) (any, error) {
 		return nil, w.query.err
 	}
 	if runsErr == nil {
-		runsErr = s.readPast(ctx, w, ref)
+		runsErr = s.readEarlierDeploys(ctx, w, ref)
 	}
 	out := s.pageOf(w, ref)
 	if out.Row.Status == "not deployed" && len(out.History) == 0 && out.Row.Lock == nil && cmp.Or(runsErr, w.query.err) == nil {
@@ -118,15 +118,15 @@ func (s *Server) stack(ctx context.Context, r *http.Request) (any, error) {
 // poll reads the stack's newest runs, and rereads the runs that had not ended at the last poll.
 func (w *watchedStack) poll(ctx context.Context, ref runlog.StackRef, depth int) error {
 	ids := collections.Map(w.open(), func(h runlog.Header) string { return h.RunID })
-	newest, err := w.list(ctx, runlog.Filter{Stack: ref, Limit: newestOfStack})
+	newest, err := w.list(ctx, runlog.Filter{Stack: ref, Limit: stackRunsPerPoll})
 	if err != nil {
 		return err
 	}
-	if len(newest) == newestOfStack && (depth > w.depth || w.headers[newest[len(newest)-1].RunID].RunID == "") {
+	if len(newest) == stackRunsPerPoll && (depth > w.depth || w.headers[newest[len(newest)-1].RunID].RunID == "") {
 		if newest, err = w.list(ctx, runlog.Filter{Stack: ref, Limit: depth}); err != nil {
 			return err
 		}
-		w.depth, w.older = depth, len(newest) == depth && depth < mostListed
+		w.depth, w.older = depth, len(newest) == depth && depth < maxListed
 	}
 	w.add(newest...)
 	for _, h := range newest {
@@ -135,9 +135,9 @@ func (w *watchedStack) poll(ctx context.Context, ref runlog.StackRef, depth int)
 	return w.read(ctx, ids)
 }
 
-// readPast reads a stack's earlier deploys. They need a separate read because frequent drift checks can fill the list of newest runs. It
+// readEarlierDeploys reads a stack's earlier deploys. They need a separate read because frequent drift checks can fill the list of newest runs. It
 // also reads the findings of the last drift check.
-func (s *Server) readPast(ctx context.Context, w *watchedStack, ref runlog.StackRef) error {
+func (s *Server) readEarlierDeploys(ctx context.Context, w *watchedStack, ref runlog.StackRef) error {
 	details := cmp.Or(w.details, &stackview.Stack{})
 	changes := w.changes
 	var ids []string
@@ -150,8 +150,8 @@ func (s *Server) readPast(ctx context.Context, w *watchedStack, ref runlog.Stack
 	if err != nil || len(checks) == 0 || checks[0].RunID == w.driftRun {
 		return err
 	}
-	nested, err := readEach(details.Nested[:min(len(details.Nested), mostNested)], func(name string) ([]runlog.Header, error) {
-		return w.list(ctx, runlog.Filter{Stack: runlog.StackRef{Account: ref.Account, Region: ref.Region, Name: name}, Limit: newestOfStack})
+	nested, err := readEach(details.Nested[:min(len(details.Nested), maxNested)], func(name string) ([]runlog.Header, error) {
+		return w.list(ctx, runlog.Filter{Stack: runlog.StackRef{Account: ref.Account, Region: ref.Region, Name: name}, Limit: stackRunsPerPoll})
 	})
 	w.add(slices.DeleteFunc(slices.Concat(nested...), func(h runlog.Header) bool { return !isClosedCheck(h) })...)
 	checks = w.historyOf(ref).lastCheck()
@@ -244,8 +244,8 @@ func (s *Server) linksOf(stack stackview.Stack) map[string]string {
 	return links
 }
 
-// aboutStack returns a handler for a query about a stack. The page sends the query only when the user opens the corresponding tab.
-func (s *Server) aboutStack(subject stackview.Subject) jsonHandler {
+// stackQueryHandler returns a handler for a query about a stack. The page sends the query only when the user opens the corresponding tab.
+func (s *Server) stackQueryHandler(subject stackview.Subject) jsonHandler {
 	return func(ctx context.Context, r *http.Request) (any, error) {
 		return s.view(ctx, stackview.Query{Subject: subject, Stacks: []runlog.StackRef{stackOf(r)}})
 	}

@@ -56,9 +56,9 @@ func (s *Server) due(last cachedQuery, changes int, forced bool) bool {
 	return changes != last.changes || last.err != nil || age > pollsPerListing*s.pollInterval()
 }
 
-// ask sends a query and records the attempt in *last. The query is not cancelled when the requesting page closes, because another page may
+// sendQuery sends a query and records the attempt in *last. The query is not cancelled when the requesting page closes, because another page may
 // be waiting for the same response.
-func (s *Server) ask(ctx context.Context, last *cachedQuery, changes int, q stackview.Query) (stackview.Response, error) {
+func (s *Server) sendQuery(ctx context.Context, last *cachedQuery, changes int, q stackview.Query) (stackview.Response, error) {
 	ctx, stop := context.WithTimeout(context.WithoutCancel(ctx), requestTimeout)
 	defer stop()
 	began := s.time()

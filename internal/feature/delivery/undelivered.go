@@ -27,8 +27,8 @@ const (
 	// maxListed is the maximum number of messages that `slipway doctor` lists. maxRetried is the maximum number that one command retries.
 	maxListed  = 20
 	maxRetried = 1000
-	// hiddenSeconds is the visibility timeout. Received messages stay hidden that long if the command dies.
-	hiddenSeconds = 300
+	// visibilityTimeoutSeconds is the visibility timeout. Received messages stay hidden that long if the command dies.
+	visibilityTimeoutSeconds = 300
 )
 
 // message is an event in the dead-letter queue. EventBridge describes its failure in attributes
@@ -108,7 +108,7 @@ func (q *queue) receive(ctx context.Context, p Plane, limit int) error {
 	}
 	for len(q.held) < min(limit, q.total) {
 		out, err := q.client.ReceiveMessage(ctx, &sqs.ReceiveMessageInput{
-			QueueUrl: q.url, MaxNumberOfMessages: 10, WaitTimeSeconds: 1, VisibilityTimeout: hiddenSeconds, MessageAttributeNames: []string{"All"},
+			QueueUrl: q.url, MaxNumberOfMessages: 10, WaitTimeSeconds: 1, VisibilityTimeout: visibilityTimeoutSeconds, MessageAttributeNames: []string{"All"},
 		})
 		if err != nil {
 			return fmt.Errorf("sqs:ReceiveMessage: %w", err)
@@ -121,7 +121,7 @@ func (q *queue) receive(ctx context.Context, p Plane, limit int) error {
 	return nil
 }
 
-// release makes the received messages visible in SQS again. If that fails, they reappear after hiddenSeconds.
+// release makes the received messages visible in SQS again. If that fails, they reappear after visibilityTimeoutSeconds.
 func (q *queue) release(ctx context.Context) {
 	for _, m := range q.held {
 		if _, err := q.client.ChangeMessageVisibility(context.WithoutCancel(ctx), &sqs.ChangeMessageVisibilityInput{QueueUrl: q.url, ReceiptHandle: m.receipt}); err != nil {

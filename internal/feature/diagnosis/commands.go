@@ -13,8 +13,8 @@ import (
 // byRollout extracts the rollout ID from a run's owner string, which contains "by rollout ID" if a rollout started the run.
 var byRollout = regexp.MustCompile(` by rollout (\d+)`)
 
-// again returns the command that retries or continues a run.
-func (rd Reader) again(h runlog.Header, flags ...string) string {
+// retryCommand returns the command that retries or continues a run.
+func (rd Reader) retryCommand(h runlog.Header, flags ...string) string {
 	if m := byRollout.FindStringSubmatch(h.Owner); m != nil {
 		return rd.slipway("runs", "show", m[1]) // Don't suggest a manual deploy, which would bypass the rollout's gates and target a different environment.
 	}

@@ -110,7 +110,7 @@ func (rd Reader) Diagnose(c *timeline.Timeline) Report {
 			}
 		}
 		if len(found) == 0 && !explained[r.RunID] {
-			found = rd.ending(r)
+			found = rd.unexplainedFailure(r)
 		}
 		if len(found) > 0 || explained[r.RunID] {
 			explained[r.RunID], explained[cmp.Or(r.Parent, r.RunID)] = true, true
@@ -145,13 +145,13 @@ func (rd Reader) failure(top, r *timeline.Run, op *timeline.Op) Cause {
 	f := rd.explain(r, op)
 	lead := leadOf(r, op)
 	if lead != nil {
-		f.commands = rd.byHand(lead)
+		f.commands = rd.evidenceCommand(lead)
 	}
 	if f.kind == kindPermission && r.Command == runlog.CommandDeploy && r.Stack.Name != "" {
 		f.commands = append(f.commands, rd.onApp("rehearse", r.Header))
 	}
 	verb := "could not"
-	next := rd.again(r.Header)
+	next := rd.retryCommand(r.Header)
 	switch {
 	case op.End == 0:
 		verb = "still trying to"
@@ -178,10 +178,10 @@ func (rd Reader) diagnosed(r *timeline.Run) (found []Cause) {
 		h.Stack.Name, h.Stack.Account = cmp.Or(d.Stack, h.Stack.Name), cmp.Or(d.Account, h.Stack.Account)
 		c := Cause{
 			Kind: "refused", Summary: d.Summary, Time: r.FinishedAt, RunID: r.RunID, Stack: h.Stack.Name, Account: d.Account, LogicalID: d.LogicalID,
-			Origin: d.Origin, Property: d.Path, Detail: d.Detail, Advice: cmp.Or(d.Next, "Correct this."), Commands: []string{rd.again(h)},
+			Origin: d.Origin, Property: d.Path, Detail: d.Detail, Advice: cmp.Or(d.Next, "Correct this."), Commands: []string{rd.retryCommand(h)},
 		}
 		if strings.Contains(d.Next, "--wait-for-lock") && d.LogicalID == "" && !strings.Contains(d.Next, "new plan") {
-			c.Kind, c.Commands = "locked", []string{rd.again(h, "--wait-for-lock", "10m")}
+			c.Kind, c.Commands = "locked", []string{rd.retryCommand(h, "--wait-for-lock", "10m")}
 		}
 		if missingStorage.MatchString(d.Summary) {
 			c.Kind, c.Commands = kindAssetStorage, append(commandsIn(d.Next), c.Commands...)
@@ -191,9 +191,9 @@ func (rd Reader) diagnosed(r *timeline.Run) (found []Cause) {
 	return found
 }
 
-// ending explains a run that did not succeed although it has no failed operation and no error diagnostic.
-func (rd Reader) ending(r *timeline.Run) []Cause {
-	c := Cause{Kind: "failed", Time: r.FinishedAt, RunID: r.RunID, Stack: r.Stack.Name, Commands: []string{rd.again(r.Header)}}
+// unexplainedFailure explains a run that did not succeed although it has no failed operation and no error diagnostic.
+func (rd Reader) unexplainedFailure(r *timeline.Run) []Cause {
+	c := Cause{Kind: "failed", Time: r.FinishedAt, RunID: r.RunID, Stack: r.Stack.Name, Commands: []string{rd.retryCommand(r.Header)}}
 	c.Advice = "Run the same command again. It continues from the saved state."
 	switch {
 	case r.Failure != nil && !r.Failure.NotBegun():
@@ -209,7 +209,7 @@ func (rd Reader) ending(r *timeline.Run) []Cause {
 		for _, op := range r.Ops {
 			c.lead = cmp.Or(c.lead, leadOf(r, op))
 		}
-		c.Commands = append(rd.byHand(c.lead), c.Commands...)
+		c.Commands = append(rd.evidenceCommand(c.lead), c.Commands...)
 		return []Cause{c}
 	default:
 		return nil

@@ -28,36 +28,36 @@ const manifest = `{"version": "48.0.0", "artifacts": {"Shop": {
 
 // These are the resources that the test cases deploy. Jobs1 is the resource that fails.
 const (
-	queue  = `"First": {"Type": "AWS::SNS::Topic"}, "Jobs1": {"Type": "AWS::SQS::Queue", "DependsOn": "First"}, "Last": {"Type": "AWS::SNS::Topic", "DependsOn": "Jobs1"}`
-	twins  = `"First": {"Type": "AWS::SQS::Queue", "Properties": {"QueueName": "jobs"}}, "Jobs1": {"Type": "AWS::SQS::Queue", "Properties": {"QueueName": {"Fn::GetAtt": ["First", "QueueName"]}}}`
-	nested = `"In": {"Type": "AWS::CloudFormation::Stack", "Metadata": {"aws:asset:path": "in.json"}, "Properties": {"TemplateURL": "https://s3.amazonaws.com/b/in.json"}}`
-	custom = `"Role": {"Type": "AWS::IAM::Role", "Properties": {"AssumeRolePolicyDocument": {}}},
+	queue          = `"First": {"Type": "AWS::SNS::Topic"}, "Jobs1": {"Type": "AWS::SQS::Queue", "DependsOn": "First"}, "Last": {"Type": "AWS::SNS::Topic", "DependsOn": "Jobs1"}`
+	sameNameQueues = `"First": {"Type": "AWS::SQS::Queue", "Properties": {"QueueName": "jobs"}}, "Jobs1": {"Type": "AWS::SQS::Queue", "Properties": {"QueueName": {"Fn::GetAtt": ["First", "QueueName"]}}}`
+	nested         = `"In": {"Type": "AWS::CloudFormation::Stack", "Metadata": {"aws:asset:path": "in.json"}, "Properties": {"TemplateURL": "https://s3.amazonaws.com/b/in.json"}}`
+	custom         = `"Role": {"Type": "AWS::IAM::Role", "Properties": {"AssumeRolePolicyDocument": {}}},
 		"Fn": {"Type": "AWS::Lambda::Function", "Properties": {"FunctionName": "seed", "Role": {"Fn::GetAtt": ["Role", "Arn"]}, "Runtime": "nodejs22.x", "Handler": "index.h", "Code": {"ZipFile": "1"}}},
 		"Jobs1": {"Type": "Custom::Seed", "Properties": {"ServiceToken": {"Fn::GetAtt": ["Fn", "Arn"]}}}`
 	denied = "User: arn:aws:sts::111122223333:assumed-role/deployer/s is not authorized to perform: sqs:CreateQueue on resource: arn:aws:sqs:us-east-1:111122223333:jobs"
 )
 
-// refusing is a provider that makes operations on the resource Jobs1 fail, with errors that the simulated AWS never returns.
-type refusing struct {
+// failingProvider is a provider that makes operations on the resource Jobs1 fail, with errors that the simulated AWS never returns.
+type failingProvider struct {
 	provider.Provider
 	create, delete *provider.Error
 }
 
-func (p refusing) Create(ctx context.Context, req provider.Request) (provider.Progress, error) {
+func (p failingProvider) Create(ctx context.Context, req provider.Request) (provider.Progress, error) {
 	if req.LogicalID == "Jobs1" && p.create != nil {
 		return provider.Progress{}, p.create
 	}
 	return p.Provider.Create(ctx, req)
 }
 
-func (p refusing) Delete(ctx context.Context, req provider.Request) (provider.Progress, error) {
+func (p failingProvider) Delete(ctx context.Context, req provider.Request) (provider.Progress, error) {
 	if req.LogicalID != "Last" && p.delete != nil {
 		return provider.Progress{}, p.delete
 	}
 	return p.Provider.Delete(ctx, req)
 }
 
-func said(kind provider.Kind, code, message string) *provider.Error {
+func providerError(kind provider.Kind, code, message string) *provider.Error {
 	return &provider.Error{Kind: kind, Code: code, Message: message}
 }
 
@@ -69,14 +69,14 @@ func check(t *testing.T, err error) {
 }
 
 // failed deploys the given resources and, if the deploy succeeds, destroys them. It returns the timeline of whichever run failed.
-func failed(t *testing.T, resources string, aws refusing) *timeline.Timeline {
+func failed(t *testing.T, resources string, aws failingProvider) *timeline.Timeline {
 	ctx, dir := t.Context(), t.TempDir()
-	for name, text := range map[string]string{"manifest.json": manifest, "shop.json": `{"Resources": {` + resources + `}}`, "in.json": `{"Resources": {` + twins + `}}`} {
+	for name, text := range map[string]string{"manifest.json": manifest, "shop.json": `{"Resources": {` + resources + `}}`, "in.json": `{"Resources": {` + sameNameQueues + `}}`} {
 		check(t, os.WriteFile(filepath.Join(dir, name), []byte(text), 0o600))
 	}
 	asm, err := assembly.Read(dir)
 	check(t, err)
-	p, err := local.Open(ctx, local.Options{Dir: t.TempDir(), WrapProvider: func(p provider.Provider) provider.Provider { return refusing{p, aws.create, aws.delete} }})
+	p, err := local.Open(ctx, local.Options{Dir: t.TempDir(), WrapProvider: func(p provider.Provider) provider.Provider { return failingProvider{p, aws.create, aws.delete} }})
 	check(t, err)
 	defer func() { check(t, p.Close()) }()
 	for _, command := range []runlog.Command{runlog.CommandDeploy, runlog.CommandDestroy} {
@@ -95,28 +95,28 @@ func failed(t *testing.T, resources string, aws refusing) *timeline.Timeline {
 }
 
 func TestFromAFailedRunToItsCause(t *testing.T) {
-	inUse := said(provider.KindDependencyViolation, "DependencyViolation", "resource has a dependent object")
+	inUse := providerError(provider.KindDependencyViolation, "DependencyViolation", "resource has a dependent object")
 	var got strings.Builder
 	for _, c := range []struct {
 		kind, resources string
-		aws             refusing
+		aws             failingProvider
 	}{
-		{"permission", queue, refusing{create: said(provider.KindAccessDenied, "AccessDenied", denied)}},
-		{"permission", queue, refusing{create: said(provider.KindFailed, "GeneralServiceException", denied+" with an explicit deny in a service control policy")}},
-		{"credentials", queue, refusing{create: said(provider.KindAccessDenied, "ExpiredToken", "The security token included in the request is expired")}},
-		{"name-taken", twins, refusing{}},
-		{"name-taken", nested, refusing{}},
-		{"name-taken", twins, refusing{delete: inUse}},
-		{"quota", queue, refusing{create: said(provider.KindFailed, "ServiceLimitExceeded", "You have too many of them")}},
-		{"unsupported", queue, refusing{create: said(provider.KindUnsupported, "TypeNotFoundException", "The type cannot be found.")}},
-		{"timeout", queue, refusing{create: said(provider.KindTimeout, "NotStabilized", "Exceeded attempts to wait")}},
-		{"handler", custom, refusing{create: said(provider.KindFailed, provider.CodeHandlerFailed, denied)}},
-		{"handler-silent", custom, refusing{create: said(provider.KindTimeout, "NoResponse", "the handler has not responded")}},
-		{"bad-value", queue, refusing{create: said(provider.KindInvalid, "InvalidAttributeValue", "Invalid value for the parameter Policy.")}},
-		{"refused", `"Jobs1": {"Type": "AWS::SQS::Queue", "Properties": {"QueueNmae": "a"}}`, refusing{}},
-		{"missing", queue, refusing{create: said(provider.KindNotFound, "NotFoundException", "Alias alias/jobs is not found.")}},
-		{"in-use", queue, refusing{delete: inUse}},
-		{"protected", queue, refusing{delete: said(provider.KindProtected, "ValidationException", "Resource cannot be deleted as it is currently protected against deletion.")}},
+		{"permission", queue, failingProvider{create: providerError(provider.KindAccessDenied, "AccessDenied", denied)}},
+		{"permission", queue, failingProvider{create: providerError(provider.KindFailed, "GeneralServiceException", denied+" with an explicit deny in a service control policy")}},
+		{"credentials", queue, failingProvider{create: providerError(provider.KindAccessDenied, "ExpiredToken", "The security token included in the request is expired")}},
+		{"name-taken", sameNameQueues, failingProvider{}},
+		{"name-taken", nested, failingProvider{}},
+		{"name-taken", sameNameQueues, failingProvider{delete: inUse}},
+		{"quota", queue, failingProvider{create: providerError(provider.KindFailed, "ServiceLimitExceeded", "You have too many of them")}},
+		{"unsupported", queue, failingProvider{create: providerError(provider.KindUnsupported, "TypeNotFoundException", "The type cannot be found.")}},
+		{"timeout", queue, failingProvider{create: providerError(provider.KindTimeout, "NotStabilized", "Exceeded attempts to wait")}},
+		{"handler", custom, failingProvider{create: providerError(provider.KindFailed, provider.CodeHandlerFailed, denied)}},
+		{"handler-silent", custom, failingProvider{create: providerError(provider.KindTimeout, "NoResponse", "the handler has not responded")}},
+		{"bad-value", queue, failingProvider{create: providerError(provider.KindInvalid, "InvalidAttributeValue", "Invalid value for the parameter Policy.")}},
+		{"refused", `"Jobs1": {"Type": "AWS::SQS::Queue", "Properties": {"QueueNmae": "a"}}`, failingProvider{}},
+		{"missing", queue, failingProvider{create: providerError(provider.KindNotFound, "NotFoundException", "Alias alias/jobs is not found.")}},
+		{"in-use", queue, failingProvider{delete: inUse}},
+		{"protected", queue, failingProvider{delete: providerError(provider.KindProtected, "ValidationException", "Resource cannot be deleted as it is currently protected against deletion.")}},
 	} {
 		report := Reader{Checkout: fstest.MapFS{"lib/shop.ts": {}}}.Diagnose(failed(t, c.resources, c.aws))
 		root := report.Causes[0]

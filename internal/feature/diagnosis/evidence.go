@@ -81,8 +81,8 @@ func leadOf(r *timeline.Run, op *timeline.Op) *Lead {
 	return lead
 }
 
-// byHand returns the AWS CLI command that fetches the evidence, for a user who has to use other credentials.
-func (rd Reader) byHand(lead *Lead) []string {
+// evidenceCommand returns the AWS CLI command that fetches the evidence, for a user who has to use other credentials.
+func (rd Reader) evidenceCommand(lead *Lead) []string {
 	switch {
 	case lead == nil:
 		return nil
@@ -95,13 +95,13 @@ func (rd Reader) byHand(lead *Lead) []string {
 }
 
 const (
-	// mostLeads limits the number of causes for which evidence is fetched, and fetchTimeout limits the time spent fetching. Both keep the
+	// maxLeads limits the number of causes for which evidence is fetched, and fetchTimeout limits the time spent fetching. Both keep the
 	// report of a failed deploy from being delayed for long.
-	mostLeads    = 3
+	maxLeads     = 3
 	fetchTimeout = 15 * time.Second
 )
 
-// AddEvidence fetches evidence, such as logs, for the first mostLeads causes that have a Lead.
+// AddEvidence fetches evidence, such as logs, for the first maxLeads causes that have a Lead.
 func (rd Reader) AddEvidence(ctx context.Context, causes []Cause) {
 	if rd.Fetch == nil || rd.Simulated {
 		return
@@ -110,7 +110,7 @@ func (rd Reader) AddEvidence(ctx context.Context, causes []Cause) {
 	defer cancel()
 	followed := 0
 	for i, c := range causes {
-		if c.lead != nil && followed < mostLeads {
+		if c.lead != nil && followed < maxLeads {
 			followed++
 			causes[i].Evidence = rd.Fetch(ctx, *c.lead)
 		}

@@ -14,14 +14,14 @@ import (
 )
 
 const (
-	// roundEvery is the minimum time between two requests for one group, as in the CDK CLI.
-	roundEvery = 2 * time.Second
+	// groupPollInterval is the minimum time between two requests for one group, as in the CDK CLI.
+	groupPollInterval = 2 * time.Second
 	// requestEvery is the minimum time between any two requests. It stays within the lowest FilterLogEvents quota, five requests a second
 	// (https://docs.aws.amazon.com/AmazonCloudWatch/latest/logs/cloudwatch_limits_cwl.html).
 	requestEvery = 200 * time.Millisecond
-	// lateness is how late an event may arrive and still be shown. A function's instances deliver their events
+	// maxEventDelay is how late an event may arrive and still be shown. A function's instances deliver their events
 	// independently.
-	lateness = 30 * time.Second
+	maxEventDelay = 30 * time.Second
 )
 
 // Event is one log event. Its message is the text that the function logged.
@@ -104,7 +104,7 @@ func (t *Tail) Follow(ctx context.Context) {
 				return
 			}
 		}
-		if t.Clock.Sleep(ctx, max(roundEvery-t.Clock.Now().Sub(began), 0)) != nil {
+		if t.Clock.Sleep(ctx, max(groupPollInterval-t.Clock.Now().Sub(began), 0)) != nil {
 			return
 		}
 	}
@@ -112,7 +112,7 @@ func (t *Tail) Follow(ctx context.Context) {
 
 // poll shows the new events of one group.
 func (t *Tail) poll(ctx context.Context, g *group) {
-	next := t.Clock.Now().Add(-lateness)
+	next := t.Clock.Now().Add(-maxEventDelay)
 	events, more, err := g.read(ctx, g.name, g.since)
 	if err != nil {
 		if ctx.Err() == nil {

@@ -74,7 +74,7 @@ func (e *emulated) apply(r Request, want string) *Role {
 	return p.Role
 }
 
-func (e *emulated) refuses(r Request, want string) {
+func (e *emulated) wantError(r Request, want string) {
 	e.Helper()
 	if _, err := NewPlan(e.Context(), e.cfg, clock.Real{}, r); err == nil || !strings.Contains(err.Error(), want) {
 		e.Errorf("the error is %v, want %q", err, want)
@@ -160,7 +160,7 @@ func TestWhatOthersCreatedIsLeftAlone(t *testing.T) {
 
 	other := e.full
 	other.PlaneAccount = "999999999999"
-	e.refuses(other, "trusts the control plane of account "+planeAccount)
+	e.wantError(other, "trusts the control plane of account "+planeAccount)
 
 	narrowed := role.document("aws")
 	narrowed.Statement[0] = narrowed.Statement[0].If("StringLike", "aws:RequestTag/slipway:stack", "web-*")
@@ -171,23 +171,23 @@ func TestWhatOthersCreatedIsLeftAlone(t *testing.T) {
 	e.apply(e.full, keepsAll)
 	other = e.full
 	other.Principals = []string{planeAccount}
-	e.refuses(other, "was changed outside Slipway")
+	e.wantError(other, "was changed outside Slipway")
 
 	destroy := e.bare
 	destroy.Destroy, destroy.DeleteAssets = true, true
 	e.apply(destroy, "delete role, keep bucket, keep repository")
 	_, err = roles.CreateRole(t.Context(), &iam.CreateRoleInput{RoleName: &e.bare.Qualifier, AssumeRolePolicyDocument: new(string(text))})
 	e.must(err)
-	e.refuses(e.full, "was not created by slipway onboard")
-	e.refuses(destroy, "was not created by slipway onboard")
+	e.wantError(e.full, "was not created by slipway onboard")
+	e.wantError(destroy, "was not created by slipway onboard")
 }
 
 func TestAnIncompleteRequestCreatesNothing(t *testing.T) {
 	e := newEmulated(t)
 	r := e.bare
-	e.refuses(r, "no principal could assume")
+	e.wantError(r, "no principal could assume")
 	r.PlaneAccount = planeAccount
-	e.refuses(r, "policies of the execution role are needed")
+	e.wantError(r, "policies of the execution role are needed")
 	r.Policies = []string{e.full.Policies[0] + "-mistyped"}
-	e.refuses(r, "-mistyped does not exist")
+	e.wantError(r, "-mistyped does not exist")
 }

@@ -324,7 +324,7 @@ func (c roleClient) create(ctx context.Context, nameWithPath string, want *Role)
 	// (https://docs.aws.amazon.com/IAM/latest/UserGuide/troubleshoot.html#troubleshoot_general_eventual-consistency).
 	for pause := time.Second; ; pause *= 2 {
 		err := c.updatePolicies(ctx, &Role{}, want)
-		if awscall.Code(err) != "NoSuchEntity" || pause > longestPause {
+		if awscall.Code(err) != "NoSuchEntity" || pause > maxBackoff {
 			return err
 		}
 		if err := c.clock.Sleep(ctx, pause); err != nil {
@@ -333,8 +333,8 @@ func (c roleClient) create(ctx context.Context, nameWithPath string, want *Role)
 	}
 }
 
-// longestPause is the longest backoff delay while waiting for a new role. It limits the total wait to about half a minute.
-const longestPause = 16 * time.Second
+// maxBackoff is the longest backoff delay while waiting for a new role. It limits the total wait to about half a minute.
+const maxBackoff = 16 * time.Second
 
 // update updates the role. It sets a new permissions boundary before all other changes, and removes an old boundary after them. An
 // interruption therefore never leaves the policies without their boundary.

@@ -15,8 +15,8 @@ import (
 
 // These limits keep a type error short, because the error is stored in a run's header, which has a size limit.
 const (
-	mostMistakes      = 10
-	longestExpression = 4096 // in bytes
+	maxMistakes        = 10
+	maxExpressionBytes = 4096 // in bytes
 )
 
 // mistake is one finding of typeCheck. correction is the replacement for the wrong text, or "" if there is no obvious
@@ -33,11 +33,11 @@ func (e *typeError) Error() string { return e.message }
 
 func newTypeError(env *cel.Env, p plan.Policy, tree *ast.AST, mistakes []mistake) *typeError {
 	var lines []string
-	for _, m := range mistakes[:min(len(mistakes), mostMistakes)] {
+	for _, m := range mistakes[:min(len(mistakes), maxMistakes)] {
 		at := tree.SourceInfo().GetStartLocation(m.at.id)
 		lines = append(lines, fmt.Sprintf("%s:%d:%d: %s", p.Name, at.Line(), at.Column()+1, m.message))
 	}
-	if len(p.CEL) > longestExpression {
+	if len(p.CEL) > maxExpressionBytes {
 		return &typeError{message: strings.Join(lines, "\n")}
 	}
 	e := &typeError{message: strings.Join(append(lines, "The expression is:", strings.TrimSpace(p.CEL)), "\n")}

@@ -12,34 +12,34 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/state"
 )
 
-// player runs one simulation of a deployment.
-type player struct {
+// simulator runs one simulation of a deployment.
+type simulator struct {
 	Input
 	failing resource
 	slow    bool
-	stacks  map[string]*played
+	stacks  map[string]*simulatedStack
 }
 
-// played is the state of one stack during the simulation.
-type played struct {
+// simulatedStack is the state of one stack during the simulation.
+type simulatedStack struct {
 	plan.StackView
-	outcome      string
-	done, undone []*timed
-	irreversible []plan.Irreversible
-	// start is the time at which the stack's deploy begins. The field "back" is the time at which its rollback begins.
-	start, back time.Duration
+	outcome          string
+	done, rolledBack []*timed
+	irreversible     []plan.Irreversible
+	// start is the time at which the stack's deploy begins. The field "rollbackStart" is the time at which its rollback begins.
+	start, rollbackStart time.Duration
 }
 
-func newPlayer(in Input, failing resource, slow bool) *player {
-	p := &player{Input: in, failing: failing, slow: slow, stacks: map[string]*played{}}
+func newSimulator(in Input, failing resource, slow bool) *simulator {
+	p := &simulator{Input: in, failing: failing, slow: slow, stacks: map[string]*simulatedStack{}}
 	for _, v := range in.Plan {
-		p.stacks[keyOf(v)] = &played{StackView: v, outcome: NotBegun}
+		p.stacks[keyOf(v)] = &simulatedStack{StackView: v, outcome: NotBegun}
 	}
 	return p
 }
 
 // deployment simulates the top-level stacks.
-func (p *player) deployment() []*timed {
+func (p *simulator) deployment() []*timed {
 	var ops []plan.Operation
 	before := map[string][]string{}
 	for _, v := range p.Plan {
@@ -58,10 +58,12 @@ func (p *player) deployment() []*timed {
 	})
 }
 
-func (p *player) width() int { return min(cmp.Or(p.Options.Concurrency, plan.MapWidth), plan.MapWidth) }
+func (p *simulator) width() int {
+	return min(cmp.Or(p.Options.Concurrency, plan.MapWidth), plan.MapWidth)
+}
 
-// inner returns the nested stack that an operation works on, or nil for any other resource.
-func (p *player) inner(s *played, op plan.Operation) *played {
+// nestedStack returns the nested stack that an operation works on, or nil for any other resource.
+func (p *simulator) nestedStack(s *simulatedStack, op plan.Operation) *simulatedStack {
 	if op.ID != op.LogicalID && op.Undoes != op.LogicalID {
 		return nil
 	}
@@ -69,15 +71,15 @@ func (p *player) inner(s *played, op plan.Operation) *played {
 }
 
 // deploy simulates one stack, including its rollback if it fails.
-func (p *player) deploy(s *played) (took time.Duration, failed bool) {
+func (p *simulator) deploy(s *simulatedStack) (took time.Duration, failed bool) {
 	s.done = schedule(s.Outline.Operations, p.width(), func(op plan.Operation) (time.Duration, bool) {
 		if p.failing == (resource{keyOf(s.StackView), op.LogicalID}) {
-			return p.takes(s, op), true
+			return p.durationOf(s, op), true
 		}
-		if inner := p.inner(s, op); inner != nil {
+		if inner := p.nestedStack(s, op); inner != nil {
 			return p.deploy(inner)
 		}
-		return p.takes(s, op), false
+		return p.durationOf(s, op), false
 	})
 	switch at := slices.IndexFunc(s.done, func(t *timed) bool { return t.failed }); {
 	case s.Undecided != "" || s.Nested != nil && s.Nested.Undecided != "":
@@ -97,7 +99,7 @@ func (p *player) deploy(s *played) (took time.Duration, failed bool) {
 
 // rollBack simulates the rollback of a stack. A nested stack defers its cleanup until its parent has finished, so cleanup operations
 // count as not started.
-func (p *player) rollBack(s *played) time.Duration {
+func (p *simulator) rollBack(s *simulatedStack) time.Duration {
 	s.done = slices.DeleteFunc(s.done, func(t *timed) bool { return t.Phase == plan.PhaseCleanup })
 	stateful := map[string]bool{}
 	outcomes := map[string]plan.Outcome{}
@@ -105,25 +107,25 @@ func (p *player) rollBack(s *played) time.Duration {
 		stateful[c.LogicalID] = c.Stateful
 	}
 	for _, t := range s.done {
-		own := t.failed && p.inner(s, t.Operation) == nil // a nested stack that fails has already rolled itself back
+		own := t.failed && p.nestedStack(s, t.Operation) == nil // a nested stack that fails has already rolled itself back
 		outcomes[t.ID] = plan.Outcome{Succeeded: !t.failed, Touched: own, Gone: own && t.DeleteFirst, Stateful: stateful[t.LogicalID]}
 	}
 	back := plan.BuildRollback(plan.Plan{Operations: s.Outline.Operations}, outcomes)
 	s.outcome = RolledBack
 	s.irreversible = back.Irreversible
-	s.undone = schedule(back.Operations, p.width(), func(op plan.Operation) (time.Duration, bool) {
-		if inner := p.inner(s, op); inner != nil && op.Action != plan.ActionForget {
+	s.rolledBack = schedule(back.Operations, p.width(), func(op plan.Operation) (time.Duration, bool) {
+		if inner := p.nestedStack(s, op); inner != nil && op.Action != plan.ActionForget {
 			return p.rollBack(inner), false
 		}
-		return p.takes(s, op), false
+		return p.durationOf(s, op), false
 	})
-	return length(s.undone)
+	return length(s.rolledBack)
 }
 
 // calls maps each plan action to the provider operation that determines its latency. For example, a replacement takes as long as a CREATE.
 var calls = map[plan.Action]string{plan.ActionCreate: "CREATE", plan.ActionReplace: "CREATE", plan.ActionUpdate: "UPDATE", plan.ActionDelete: "DELETE"}
 
-func (p *player) takes(s *played, op plan.Operation) time.Duration {
+func (p *simulator) durationOf(s *simulatedStack, op plan.Operation) time.Duration {
 	wait := p.Options.Wait
 	if op.Await {
 		wait = provider.WaitFull
@@ -144,30 +146,30 @@ func (p *player) takes(s *played, op plan.Operation) time.Duration {
 	return one(op.Action)
 }
 
-// place sets the start times of a stack and of its nested stacks.
-func (p *player) place(s *played, start time.Duration) {
+// setStartTimes sets the start times of a stack and of its nested stacks.
+func (p *simulator) setStartTimes(s *simulatedStack, start time.Duration) {
 	s.start = start
 	for _, t := range s.done {
-		if inner := p.inner(s, t.Operation); inner != nil {
-			p.place(inner, start+t.start)
+		if inner := p.nestedStack(s, t.Operation); inner != nil {
+			p.setStartTimes(inner, start+t.start)
 		}
 	}
-	p.placeRollback(s, start+length(s.done))
+	p.setRollbackTimes(s, start+length(s.done))
 }
 
-func (p *player) placeRollback(s *played, back time.Duration) {
-	s.back = back
-	for _, t := range s.undone {
-		if inner := p.inner(s, t.Operation); inner != nil {
-			p.placeRollback(inner, back+t.start)
+func (p *simulator) setRollbackTimes(s *simulatedStack, back time.Duration) {
+	s.rollbackStart = back
+	for _, t := range s.rolledBack {
+		if inner := p.nestedStack(s, t.Operation); inner != nil {
+			p.setRollbackTimes(inner, back+t.start)
 		}
 	}
 }
 
 // path returns the critical path of a stack's deploy, including its nested stacks.
-func (p *player) path(s *played) (steps []Step) {
+func (p *simulator) path(s *simulatedStack) (steps []Step) {
 	for _, t := range slowest(s.done) {
-		if inner := p.inner(s, t.Operation); inner != nil {
+		if inner := p.nestedStack(s, t.Operation); inner != nil {
 			steps = append(steps, p.path(inner)...)
 		} else {
 			steps = append(steps, s.steps([]*timed{t}, s.start)...)
@@ -176,7 +178,7 @@ func (p *player) path(s *played) (steps []Step) {
 	return steps
 }
 
-func (s *played) steps(list []*timed, from time.Duration) (steps []Step) {
+func (s *simulatedStack) steps(list []*timed, from time.Duration) (steps []Step) {
 	for _, t := range list {
 		steps = append(steps, Step{
 			Stack: s.Stack, Account: s.Account, LogicalID: t.LogicalID, Type: t.Type, Action: t.Action, Wave: t.wave,
@@ -187,10 +189,10 @@ func (s *played) steps(list []*timed, from time.Duration) (steps []Step) {
 	return steps
 }
 
-func (s *played) result() Stack {
+func (s *simulatedStack) result() Stack {
 	out := Stack{
 		Stack: s.Stack, Account: s.Account, Region: s.Region, Outcome: s.outcome,
-		Steps: s.steps(s.done, s.start), Rollback: s.steps(s.undone, s.back), Irreversible: s.irreversible,
+		Steps: s.steps(s.done, s.start), Rollback: s.steps(s.rolledBack, s.rollbackStart), Irreversible: s.irreversible,
 	}
 	seen := map[string]bool{}
 	for _, t := range s.done {

@@ -104,11 +104,11 @@ func Play(in Input) (Rehearsal, error) {
 	if err != nil {
 		return r, err
 	}
-	r.SlowSeconds = length(newPlayer(in, at, true).deployment()).Seconds()
-	p := newPlayer(in, at, false)
+	r.SlowSeconds = length(newSimulator(in, at, true).deployment()).Seconds()
+	p := newSimulator(in, at, false)
 	stacks := p.deployment()
 	for _, t := range stacks {
-		p.place(p.stacks[t.ID], t.start)
+		p.setStartTimes(p.stacks[t.ID], t.start)
 	}
 	r.Seconds = length(stacks).Seconds()
 	r.SlowestPath = []Step{}

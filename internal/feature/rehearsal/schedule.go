@@ -25,7 +25,7 @@ type effect func(plan.Operation) (takes time.Duration, fails bool)
 // schedule simulates a plan in the order in which the engine executes it, with at most width operations in flight. It returns the
 // operations that start, ordered by their end. The cleanup phase runs only if everything else has succeeded.
 func schedule(ops []plan.Operation, width int, play effect) []*timed {
-	s := scheduler{width: width, play: play, last: &timed{}, inEffect: map[string]time.Duration{}}
+	s := scheduler{width: width, simulate: play, last: &timed{}, inEffect: map[string]time.Duration{}}
 	for _, cleanup := range []bool{false, true} {
 		s.run(slices.DeleteFunc(slices.Clone(ops), func(op plan.Operation) bool { return cleanup != (op.Phase == plan.PhaseCleanup) }))
 	}
@@ -33,9 +33,9 @@ func schedule(ops []plan.Operation, width int, play effect) []*timed {
 }
 
 type scheduler struct {
-	width int
-	play  effect
-	ended []*timed
+	width    int
+	simulate effect
+	ended    []*timed
 	// last is the operation that ended last. Once stopped is true, no more operations start.
 	last    *timed
 	stopped bool
@@ -71,7 +71,7 @@ func (s *scheduler) run(ops []plan.Operation) {
 	for {
 		for ; len(ready) > 0 && len(running) < s.width && !s.stopped; ready = ready[1:] {
 			t := &timed{Operation: ops[ready[0]], start: s.last.end, wave: s.last.wave + 1, cause: s.last}
-			takes, fails := s.play(t.Operation)
+			takes, fails := s.simulate(t.Operation)
 			s.delay(t, takes)
 			t.end = t.start + takes
 			t.failed = fails

@@ -12,8 +12,8 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/runlog"
 )
 
-// templatesAtOnce is how many templates are kept in memory while they are deleted.
-const templatesAtOnce = 4 * concurrency
+// maxTemplatesInMemory is how many templates are kept in memory while they are deleted.
+const maxTemplatesInMemory = 4 * concurrency
 
 // Delete deletes the runs and templates that Find selected.
 func (c *Collection) Delete(ctx context.Context) error {
@@ -22,7 +22,7 @@ func (c *Collection) Delete(ctx context.Context) error {
 			return err
 		}
 	}
-	for some := range slices.Chunk(c.Templates, templatesAtOnce) {
+	for some := range slices.Chunk(c.Templates, maxTemplatesInMemory) {
 		if err := c.deleteTemplates(ctx, some); err != nil {
 			return err
 		}

@@ -210,7 +210,7 @@ func (p *Pass) findReferences(ctx context.Context, c *Collection) error {
 }
 
 func (p *Pass) deleteTemplates(ctx context.Context, c *Collection) error {
-	n := min(len(p.Templates), templatesAtOnce)
+	n := min(len(p.Templates), maxTemplatesInMemory)
 	if err := c.deleteTemplates(ctx, p.Templates[:n]); err != nil {
 		return err
 	}

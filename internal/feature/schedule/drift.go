@@ -24,14 +24,14 @@ const (
 	// period is the deduplication window for drift checks. EventBridge may deliver a request more than once, so all requests within one period
 	// map to the same runs.
 	period = time.Hour
-	// mostChecks limits how many drift checks run at once. In addition, drift checks may use at most a tenth of the control plane's
+	// maxConcurrentChecks limits how many drift checks run at once. In addition, drift checks may use at most a tenth of the control plane's
 	// concurrency limit.
-	mostChecks = 20
+	maxConcurrentChecks = 20
 	// pollEvery is the interval at which unfinished drift checks are polled. The constant patience is how long to wait for any check to end.
 	// If none ends in that time, the checks are probably queued behind deploys. The invocation then stops, and the next periodic invocation
 	// starts the remaining checks.
-	pollEvery = 2 * time.Second
-	patience  = 30 * time.Second
+	pollEvery       = 2 * time.Second
+	capacityTimeout = 30 * time.Second
 )
 
 // round is the progress of one round of drift checks over all stacks.
@@ -81,7 +81,7 @@ func (r *round) startChecks(ctx context.Context, e *run.Engine, own string, unti
 		return nil, err
 	}
 	for n, stack := range stacks {
-		if n >= mostChecks && e.Clock.Now().After(until) {
+		if n >= maxConcurrentChecks && e.Clock.Now().After(until) {
 			return started, failures
 		}
 		if free, err := r.awaitCapacity(ctx, e, until); err != nil || !free {
@@ -134,13 +134,13 @@ func position(stack runlog.StackRef) string {
 
 // awaitCapacity waits until another drift check may start. It returns false if the wait times out.
 func (r *round) awaitCapacity(ctx context.Context, e *run.Engine, until time.Time) (bool, error) {
-	capacity := mostChecks
+	capacity := maxConcurrentChecks
 	if e.Limit > 0 {
 		capacity = min(capacity, max(e.Limit/10, 1))
 	}
 	began := e.Clock.Now()
 	for len(r.Open) >= capacity {
-		if now := e.Clock.Now(); !now.Before(until) || now.Sub(began) > patience {
+		if now := e.Clock.Now(); !now.Before(until) || now.Sub(began) > capacityTimeout {
 			return false, nil
 		}
 		if err := e.Clock.Sleep(ctx, pollEvery); err != nil {

@@ -20,8 +20,8 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/run"
 )
 
-// slice is how long one invocation works on a job. It is shorter than the interval between the periodic invocations.
-const slice = 4 * time.Minute
+// timeSlice is how long one invocation works on a job. It is shorter than the interval between the periodic invocations.
+const timeSlice = 4 * time.Minute
 
 // Result says what an invocation has done.
 type Result struct {
@@ -52,9 +52,9 @@ func Continue(ctx context.Context, e *run.Engine, own string, age time.Duration)
 func endOfSlice(ctx context.Context, e *run.Engine) time.Time {
 	now := e.Clock.Now()
 	if deadline, ok := ctx.Deadline(); ok {
-		return now.Add(min(slice, deadline.Sub(now)/2))
+		return now.Add(min(timeSlice, deadline.Sub(now)/2))
 	}
-	return now.Add(slice)
+	return now.Add(timeSlice)
 }
 
 var document = format.Document{Member: "version", Newest: 1}

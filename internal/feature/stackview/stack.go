@@ -80,7 +80,7 @@ func (r Reader) details(ctx context.Context, ref runlog.StackRef) (*Stack, error
 		return nil, err
 	}
 	s := &Stack{Entry: Entry{StackRef: ref}, Values: rights.Values}
-	s.readFamily(ctx, files)
+	s.readWithNestedStacks(ctx, files)
 	if index, _, err := files.LoadDeployments(ctx); s.note(err) {
 		for _, run := range index.Runs {
 			run.Extra = nil
@@ -133,7 +133,7 @@ func (s *Stack) note(err error) bool {
 	return false
 }
 
-func (s *Stack) readFamily(ctx context.Context, files stackstate.Files) {
+func (s *Stack) readWithNestedStacks(ctx context.Context, files stackstate.Files) {
 	family, err := files.Family(ctx)
 	s.note(err)
 	for _, l := range family {

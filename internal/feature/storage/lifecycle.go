@@ -43,7 +43,7 @@ func (c bucketClient) lifecycle(ctx context.Context) (*Change, error) {
 		actions = append(actions, "narrow the lifecycle rule "+overwrittenRule+" to Slipway's prefixes")
 	}
 	for i := range rules {
-		if c.keepRuns(&rules[i]) {
+		if c.extendRunExpiration(&rules[i]) {
 			problems = append(problems, "the documents of runs expire before JournalDays")
 			actions = append(actions, describe(rules[i]))
 		}
@@ -52,8 +52,8 @@ func (c bucketClient) lifecycle(ctx context.Context) (*Change, error) {
 	if !slices.ContainsFunc(rules, func(r types.LifecycleRule) bool { return strings.HasPrefix(aws.ToString(r.ID), "slipway-") }) {
 		// Expire old versions of the state only in a new bucket. In an existing bucket, they may be cdkd's state history.
 		for _, rule := range append(c.versionRules(c.isNew), c.runRules()...) {
-			if !slices.ContainsFunc(rules, func(r types.LifecycleRule) bool { return competes(r, rule) }) {
-				c.keepRuns(&rule)
+			if !slices.ContainsFunc(rules, func(r types.LifecycleRule) bool { return rulesOverlap(r, rule) }) {
+				c.extendRunExpiration(&rule)
 				rules = append(rules, rule)
 				problems = []string{"no lifecycle rule expires Slipway's old files"}
 				actions = append(actions, describe(rule))
@@ -91,15 +91,15 @@ func prefixOf(r types.LifecycleRule) string {
 	return aws.ToString(r.Filter.Prefix)
 }
 
-// competes reports whether two rules may expire the same objects or versions.
-func competes(a, b types.LifecycleRule) bool {
+// rulesOverlap reports whether two rules may expire the same objects or versions.
+func rulesOverlap(a, b types.LifecycleRule) bool {
 	overlap := strings.HasPrefix(prefixOf(a), prefixOf(b)) || strings.HasPrefix(prefixOf(b), prefixOf(a))
 	return overlap && (a.Expiration != nil && b.Expiration != nil || a.NoncurrentVersionExpiration != nil && b.NoncurrentVersionExpiration != nil)
 }
 
-// keepRuns raises the expiration of r to RunDays, if r is Slipway's lifecycle rule for the files of runs. It reports whether it changed r.
+// extendRunExpiration raises the expiration of r to RunDays, if r is Slipway's lifecycle rule for the files of runs. It reports whether it changed r.
 // It never shortens the expiration, because another control plane may share the bucket.
-func (b Bucket) keepRuns(r *types.LifecycleRule) bool {
+func (b Bucket) extendRunExpiration(r *types.LifecycleRule) bool {
 	ours := strings.HasPrefix(aws.ToString(r.ID), runsRule) && prefixOf(*r) == layout.RunFolder.Prefix()
 	switch {
 	case !ours || r.Status != types.ExpirationStatusEnabled || r.Expiration == nil || r.Expiration.Days == nil:

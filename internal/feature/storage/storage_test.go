@@ -38,7 +38,7 @@ func (e existing) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 	}
 }
 
-func TestAnExistingBucketKeepsWhatIsNotSlipways(t *testing.T) {
+func TestAnExistingBucketKeepsItsOtherSettings(t *testing.T) {
 	const deny = `{"Action":"s3:*","Condition":{"StringNotEquals":{"aws:PrincipalAccount":111122223333}},"Effect":"Deny","NotPrincipal":{"AWS":"a"},"Resource":"*"}`
 	rule := func(id, prefix string) existing {
 		return existing{"lifecycle": "<L><Rule><ID>" + id + "</ID><Status>Enabled</Status><Prefix>" + prefix + "</Prefix><Expiration><Days>90</Days></Expiration></Rule></L>"}

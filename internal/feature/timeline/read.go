@@ -31,7 +31,7 @@ const (
 type position struct {
 	seen        map[string]bool
 	wave, polls int
-	over        bool
+	closed      bool
 }
 
 func (p *position) after(closed bool) string {
@@ -67,18 +67,18 @@ func (c *Timeline) Refresh(ctx context.Context, log Log) error {
 		var reading errgroup.Group
 		reading.SetLimit(parallelReads)
 		for i, r := range round {
-			if !r.over {
+			if !r.closed {
 				reading.Go(func() error { polls[i] = r.read(ctx, log); return nil })
 			}
 		}
 		_ = reading.Wait() // the goroutines store their errors in the polls slice instead of returning them
 		for i, r := range round {
 			switch err := polls[i].err; {
-			case r.over:
+			case r.closed:
 			case err == nil:
 				c.merge(r, polls[i])
 			case r != c.Runs[0] && errors.Is(err, runlog.ErrNotFound):
-				r.over = c.Runs[0].over // a child run is announced before it is created, so keep polling until the top-level run ends
+				r.closed = c.Runs[0].closed // a child run is announced before it is created, so keep polling until the top-level run ends
 			default:
 				failure = fmt.Errorf("reading run %s: %w", r.RunID, err)
 			}
@@ -102,7 +102,7 @@ func (c *Timeline) merge(r *Run, l poll) {
 		}
 		c.add(r, e)
 	}
-	if r.over = r.Status == runlog.StatusClosed; r.over {
+	if r.closed = r.Status == runlog.StatusClosed; r.closed {
 		c.conclude(r, r.FinishedAt)
 	}
 }

@@ -202,7 +202,7 @@ func (c *Timeline) conclude(r *Run, at time.Time) {
 
 // Finished reports whether all runs have ended and have been read completely.
 func (c *Timeline) Finished() bool {
-	return !slices.ContainsFunc(c.Runs, func(r *Run) bool { return !r.over })
+	return !slices.ContainsFunc(c.Runs, func(r *Run) bool { return !r.closed })
 }
 
 // DisplayStatus returns one word for the run: its result, or its current status if it has not ended.

@@ -16,7 +16,7 @@ func described(typeName string, properties object) Described {
 	return Described{Type: t, Account: "1", Region: "eu-west-1", Properties: properties}
 }
 
-func TestTheFirstGuessIsWhatADeployRecords(t *testing.T) {
+func TestTheFirstGuessIsThePhysicalIDThatADeployStores(t *testing.T) {
 	for _, c := range []struct {
 		Described
 		route        provider.Route

@@ -68,8 +68,8 @@ func volumeTypeIs(types ...any) func(any, map[string]any) bool {
 
 const (
 	updateMeasurements = "https://github.com/go-to-k/cdkd/blob/e94d57cc/docs/_generated/cc-update-measurements.md"
-	refusedPatches     = "https://github.com/go-to-k/cdk-real-drift/blob/c00ed982/src/revert/plan.ts"
-	refusedUpdates     = "https://github.com/go-to-k/cdk-real-drift/blob/c00ed982/src/revert/writers.ts"
+	rejectedPatchesURL = "https://github.com/go-to-k/cdk-real-drift/blob/c00ed982/src/revert/plan.ts"
+	rejectedUpdatesURL = "https://github.com/go-to-k/cdk-real-drift/blob/c00ed982/src/revert/writers.ts"
 	handlerSources     = "https://github.com/aws-cloudformation/aws-cloudformation-resource-providers-"
 )
 
@@ -89,14 +89,14 @@ var handlerRules = map[string]HandlerRules{
 		NeedsSDK: true,
 	},
 	"AWS::CloudFront::Distribution": {
-		Source:  refusedUpdates,
+		Source:  rejectedUpdatesURL,
 		Refused: []RefusedValue{{"DistributionConfig/ViewerCertificate", defaultCertificate}},
 	},
-	"AWS::Config::ConfigRule": {Source: refusedUpdates, TextValues: "InputParameters"},
+	"AWS::Config::ConfigRule": {Source: rejectedUpdatesURL, TextValues: "InputParameters"},
 	"AWS::Connect::User":      {Source: updateMeasurements, Refused: []RefusedValue{{"VoiceEnhancementConfigs", lacksEnhancementMode}}},
 	"AWS::DataSync::Task":     {Source: updateMeasurements, Refused: []RefusedValue{{"Schedule", turnedOff}}},
 	"AWS::EC2::Volume": {
-		Source: refusedPatches,
+		Source: rejectedPatchesURL,
 		Refused: []RefusedValue{
 			{"Iops", volumeTypeIs("gp2", "sc1", "st1", "standard")},
 			{"Throughput", volumeTypeIs("gp2", "io1", "io2", "sc1", "st1", "standard")},
@@ -108,7 +108,7 @@ var handlerRules = map[string]HandlerRules{
 	},
 	"AWS::ElasticLoadBalancingV2::ListenerRule": {Source: updateMeasurements, Refused: []RefusedValue{{"Conditions", anyValue}}},
 	"AWS::Glue::Job": {
-		Source: refusedUpdates,
+		Source: rejectedUpdatesURL,
 		Refused: []RefusedValue{
 			{"AllocatedCapacity", anyValue}, {"MaxCapacity", anyValue},
 			{"NumberOfWorkers", alongWith("AllocatedCapacity", "MaxCapacity")}, {"WorkerType", alongWith("AllocatedCapacity", "MaxCapacity")},
@@ -116,9 +116,9 @@ var handlerRules = map[string]HandlerRules{
 	},
 	// Removing these values from an update is safe, because GuardDuty keeps the features that an update leaves out.
 	"AWS::GuardDuty::Detector":                       {Source: updateMeasurements, Refused: []RefusedValue{{"DataSources", anyValue}, {"Features", anyValue}}},
-	"AWS::ImageBuilder::DistributionConfiguration":   {Source: refusedPatches, Refused: []RefusedValue{{"Distributions", anyValue}}},
+	"AWS::ImageBuilder::DistributionConfiguration":   {Source: rejectedPatchesURL, Refused: []RefusedValue{{"Distributions", anyValue}}},
 	"AWS::ImageBuilder::InfrastructureConfiguration": {Source: updateMeasurements, Refused: []RefusedValue{{"ResourceTags", turnedOff}}},
-	"AWS::Lambda::EventSourceMapping":                {Source: refusedPatches, Refused: []RefusedValue{{"DestinationConfig/OnFailure", turnedOff}}},
+	"AWS::Lambda::EventSourceMapping":                {Source: rejectedPatchesURL, Refused: []RefusedValue{{"DestinationConfig/OnFailure", turnedOff}}},
 	"AWS::OpenSearchService::Domain": {
 		Source:  updateMeasurements,
 		Refused: []RefusedValue{{"AdvancedOptions/override_main_response_version", turnedOff}, {"AIMLOptions", turnedOff}},
@@ -137,5 +137,5 @@ var handlerRules = map[string]HandlerRules{
 		Source:  updateMeasurements,
 		Refused: []RefusedValue{{"RoutingConfiguration", alongWith("DeploymentPreference")}},
 	},
-	"AWS::VpcLattice::Rule": {Source: refusedPatches, Refused: []RefusedValue{{"Match/HttpMatch/HeaderMatches", turnedOff}}},
+	"AWS::VpcLattice::Rule": {Source: rejectedPatchesURL, Refused: []RefusedValue{{"Match/HttpMatch/HeaderMatches", turnedOff}}},
 }

@@ -110,7 +110,7 @@ func GrantReceiver(t *template.Template) (*template.Template, error) {
 	if err != nil {
 		return nil, err
 	}
-	if !regrant(granted.Document["Resources"]) {
+	if !rewriteStatements(granted.Document["Resources"]) {
 		return t, nil
 	}
 	if body, err = granted.Encode(); err != nil {
@@ -119,12 +119,12 @@ func GrantReceiver(t *template.Template) (*template.Template, error) {
 	return template.Parse(body)
 }
 
-// regrant rewrites the cfn-init and cfn-signal policy statements inside v, and reports whether it found any.
-func regrant(v any) (found bool) {
+// rewriteStatements rewrites the cfn-init and cfn-signal policy statements inside v, and reports whether it found any.
+func rewriteStatements(v any) (found bool) {
 	switch v := v.(type) {
 	case []any:
 		for _, item := range v {
-			found = regrant(item) || found
+			found = rewriteStatements(item) || found
 		}
 	case map[string]any:
 		if actions, err := json.Marshal(v["Action"]); err == nil && v["Resource"] != nil && grantsCalls(string(actions)) {
@@ -132,7 +132,7 @@ func regrant(v any) (found bool) {
 			return found
 		}
 		for _, field := range v {
-			found = regrant(field) || found
+			found = rewriteStatements(field) || found
 		}
 	}
 	return found

@@ -20,8 +20,8 @@ func (f Files) UpdateExports(ctx context.Context, commandRegion string, exports 
 	return errors.Join(err, f.store.UpdateExports(ctx, commandRegion, f.Name, f.Region, exports))
 }
 
-// searched is a store to search, together with a scope that limits which of its stacks are considered.
-type searched struct {
+// scopedStore is a store to search, together with a scope that limits which of its stacks are considered.
+type scopedStore struct {
 	*state.Store
 	scope    state.Scope
 	prefixed bool
@@ -29,16 +29,16 @@ type searched struct {
 
 // accountStores returns the stores that can hold stacks in f's account. If sameRegion is true, a search of these stores excludes other
 // regions.
-func (f Files) accountStores(sameRegion bool) []searched {
+func (f Files) accountStores(sameRegion bool) []scopedStore {
 	regionFits := func(ref state.Ref) bool { return !sameRegion || ref.Region == state.Region(f.Region) }
 	inRegion := func(_ context.Context, ref state.Ref) (bool, error) { return regionFits(ref), nil }
 	inAccount := func(ctx context.Context, ref state.Ref) (bool, error) {
-		other, err := f.bucket.heldByOtherAccount(ctx, f.Account, ref)
+		other, err := f.bucket.belongsToOtherAccount(ctx, f.Account, ref)
 		return !other, err
 	}
 	if f.bucket.isOwn(f.Account) {
 		// Nearly all stacks under the shared keys belong to this account, so check a stack's account only if the stack matches the search.
-		return []searched{{Store: f.bucket.shared, scope: state.Scope{Read: inRegion, Match: inAccount}}}
+		return []scopedStore{{Store: f.bucket.shared, scope: state.Scope{Read: inRegion, Match: inAccount}}}
 	}
 	inBoth := func(ctx context.Context, ref state.Ref) (bool, error) {
 		if !regionFits(ref) {
@@ -46,7 +46,7 @@ func (f Files) accountStores(sameRegion bool) []searched {
 		}
 		return inAccount(ctx, ref)
 	}
-	return []searched{
+	return []scopedStore{
 		{Store: f.bucket.shared.OfAccount(f.Account), scope: state.Scope{Read: inRegion}, prefixed: true},
 		{Store: f.bucket.shared, scope: state.Scope{Read: inBoth}},
 	}

@@ -56,12 +56,12 @@ func (b Bucket) Find(ctx context.Context, ref runlog.StackRef) (Files, error) {
 	if err != nil || !b.isOwn(ref.Account) {
 		return b.Of(at), err
 	}
-	at.AccountPrefix, err = b.heldByOtherAccount(ctx, ref.Account, state.Ref{Stack: ref.Name, Region: ref.Region})
+	at.AccountPrefix, err = b.belongsToOtherAccount(ctx, ref.Account, state.Ref{Stack: ref.Name, Region: ref.Region})
 	return b.Of(at), err
 }
 
-// heldByOtherAccount reports whether the state at a stack's shared (unprefixed) keys belongs to a different account than the given one.
-func (b Bucket) heldByOtherAccount(ctx context.Context, account string, ref state.Ref) (bool, error) {
+// belongsToOtherAccount reports whether the state at a stack's shared (unprefixed) keys belongs to a different account than the given one.
+func (b Bucket) belongsToOtherAccount(ctx context.Context, account string, ref state.Ref) (bool, error) {
 	owner, _, err := b.sharedAccount(ctx, ref.Stack, ref.Region)
 	return cmp.Or(owner, b.Account(), account) != account, err
 }

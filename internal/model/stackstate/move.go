@@ -57,7 +57,7 @@ func (m Mover) checkIdle(ctx context.Context, stack runlog.StackRef) error {
 	}
 	for _, h := range open {
 		if h.Status != runlog.StatusNew && h.Result == "" && !h.AccountPrefix {
-			return move{Stack: stack}.refusal("its run "+h.RunID+" has lost the lock and has not ended",
+			return move{Stack: stack}.errorDiagnostics("its run "+h.RunID+" has lost the lock and has not ended",
 				"Wait until that run has ended or has been recovered, then run the command again.")
 		}
 	}
@@ -95,7 +95,7 @@ func (m move) run(ctx context.Context) error {
 	_, to := m.ends()
 	_, err := to.Acquire(ctx, m.Owner, "move")
 	if locked := state.AsLocked(err); locked != nil && locked.Holder.Owner != m.Owner {
-		return m.refusal("its lock in that account is held by "+locked.Standing.Who(), "Wait for that run to end, then run the command again.")
+		return m.errorDiagnostics("its lock in that account is held by "+locked.Standing.Who(), "Wait for that run to end, then run the command again.")
 	} else if locked == nil && err != nil {
 		return err
 	}
@@ -152,7 +152,7 @@ func (m move) transfer(ctx context.Context) error {
 	case errors.Is(err, objectstore.ErrNotFound):
 		err = m.copy(ctx, files)
 	case err == nil && len(stacks) > 0 && (outermost.from != from.StateKey() || !bytes.Equal(outermost.Body, copied.Body)):
-		err = m.refusal(fmt.Sprintf("it has different state at %s and at %s, probably because an earlier release deployed it again", outermost.from, outermost.to),
+		err = m.errorDiagnostics(fmt.Sprintf("it has different state at %s and at %s, probably because an earlier release deployed it again", outermost.from, outermost.to),
 			"Upgrade every user of --direct. Compare both files, and remove the one that you don't need from the bucket, with its sidecar.")
 	}
 	if err != nil {
@@ -190,7 +190,7 @@ func (m move) read(ctx context.Context) (files []movedFile, stacks []string, err
 				continue
 			}
 			if parts[2] == layout.StackLock.Name() {
-				return nil, nil, m.refusal("its nested stack "+parts[0]+" is locked", "Wait for the run that holds the lock to end, then run the command again.")
+				return nil, nil, m.errorDiagnostics("its nested stack "+parts[0]+" is locked", "Wait for the run that holds the lock to end, then run the command again.")
 			}
 			object, err := from.store.Objects.Get(ctx, info.Key)
 			if errors.Is(err, objectstore.ErrNotFound) {
@@ -252,7 +252,7 @@ func (m move) delete(ctx context.Context, files []movedFile) error {
 	return nil
 }
 
-func (m move) refusal(detail, next string) diag.Diagnostics {
+func (m move) errorDiagnostics(detail, next string) diag.Diagnostics {
 	return diag.Diagnostics{{
 		Severity: diag.Error, Stack: m.Stack.Name, Detail: detail, Next: next,
 		Summary: fmt.Sprintf("stack %s of account %s uses this stack's state key and can't be moved", m.Stack.Name, m.Stack.Account),

@@ -87,7 +87,7 @@ func topic(account string) [2]string {
 	return [2]string{"AWS::SNS::Topic", "arn:aws:sns:us-east-1:" + account + ":t"}
 }
 
-func TestTheAccountOfStateUnderTheSharedKeysIsWorkedOut(t *testing.T) {
+func TestTheAccountOfStateUnderTheSharedKeysIsInferred(t *testing.T) {
 	bucket := [2]string{"AWS::S3::Bucket", "arn:aws:s3:::b"}
 	for name, c := range map[string]struct {
 		prepare func(fixture)
@@ -140,7 +140,7 @@ func TestTheAccountOfStateUnderTheSharedKeysIsWorkedOut(t *testing.T) {
 	}
 }
 
-func TestStateWithoutAnAccountIsAskedAbout(t *testing.T) {
+func TestStateWithoutAnAccountMayNeedAnExplicitAccount(t *testing.T) {
 	f := newFixture(t)
 	f.save(f.store, "web", nil)
 	rec, _, err := f.store.Load(t.Context(), "web", region)
@@ -342,7 +342,7 @@ func TestAMoveIsRefusedAndChangesNothing(t *testing.T) {
 
 // The process that moves a stack stalls before one of its store calls. Meanwhile, another process finishes the move, and the moved stack
 // changes.
-func TestAMoverThatWasHeldUpLeavesTheMovedStackAlone(t *testing.T) {
+func TestADelayedMoverDoesNotChangeTheMovedStack(t *testing.T) {
 	for name, change := range map[string]func(f fixture, key string){
 		"updated": func(f fixture, key string) {
 			_, err := f.store.Objects.Put(f.Context(), key, []byte("{}"), objectstore.Condition{})

@@ -41,7 +41,7 @@ type Snapshot struct {
 func (f Files) History(ctx context.Context) (*History, error) {
 	h := &History{files: f, bucket: objectstore.VersionsOf(f.store.Objects), read: map[string]*state.Sidecar{}}
 	if h.bucket == nil {
-		return nil, h.refusal("earlier versions of the state are not kept here", "they come from the versioning of an S3 bucket, and --local has no bucket",
+		return nil, h.errorDiagnostics("earlier versions of the state are not kept here", "they come from the versioning of an S3 bucket, and --local has no bucket",
 			"Back up the state with `slipway state pull`, and restore it with `slipway state push`.")
 	}
 	var err error
@@ -50,10 +50,10 @@ func (f Files) History(ctx context.Context) (*History, error) {
 	}
 	switch {
 	case len(h.States) == 0:
-		return nil, h.refusal(fmt.Sprintf("stack %q has no versions of its state in %s of account %s", f.Name, f.Region, f.Account),
+		return nil, h.errorDiagnostics(fmt.Sprintf("stack %q has no versions of its state in %s of account %s", f.Name, f.Region, f.Account),
 			"it was never deployed there, its versions have expired, or the state bucket has no versioning", "Check the stack's name, --region and --account.")
 	case len(h.States) == 1 && h.States[0].ID == objectstore.UnversionedID:
-		return nil, h.refusal("the state bucket has kept no earlier versions of the state", "the bucket's versioning was off when the state was last written",
+		return nil, h.errorDiagnostics("the state bucket has kept no earlier versions of the state", "the bucket's versioning was off when the state was last written",
 			"Turn it on with `aws s3api put-bucket-versioning`, so that later versions are kept. `slipway state push` restores a backup.")
 	}
 	if h.sidecars, err = h.bucket.Versions(ctx, h.sidecarKey()); err != nil {
@@ -64,7 +64,7 @@ func (f Files) History(ctx context.Context) (*History, error) {
 
 func (h *History) sidecarKey() string { return h.files.store.SidecarKey(h.files.Name, h.files.Region) }
 
-func (h *History) refusal(summary, detail, next string) diag.Diagnostics {
+func (h *History) errorDiagnostics(summary, detail, next string) diag.Diagnostics {
 	return diag.Diagnostics{{Severity: diag.Error, Stack: h.files.Name, Summary: summary, Detail: detail, Next: next}}
 }
 
@@ -74,7 +74,7 @@ func (h *History) explain(err error) error {
 	if !ok {
 		return err
 	}
-	return h.refusal("the versions of the state can't be read", denied.Action+" is denied on the state bucket",
+	return h.errorDiagnostics("the versions of the state can't be read", denied.Action+" is denied on the state bucket",
 		"With --direct, allow s3:ListBucketVersions and s3:GetObjectVersion for your role. A control plane gets them from `slipway bootstrap`.")
 }
 

@@ -45,7 +45,7 @@ type alternative struct {
 func (m *merger) property(s *specProperty, r *regSchema, hint string) *schema.Property {
 	if s == nil {
 		p := m.value(nil, r, hint)
-		m.relate(p, nil, r)
+		m.setRelation(p, nil, r)
 		return p
 	}
 	t := s.Type
@@ -53,7 +53,7 @@ func (m *merger) property(s *specProperty, r *regSchema, hint string) *schema.Pr
 		t = &specType{Type: "union", Types: append([]*specType{s.Type}, s.Previous...)}
 	}
 	p := m.value(t, r, hint)
-	m.relate(p, s, r)
+	m.setRelation(p, s, r)
 	return p
 }
 
@@ -238,7 +238,7 @@ func (m *merger) shape(a alternative, both bool, hint string) *schema.Property {
 		var items *regSchema
 		if a.reg != nil {
 			items = m.reg.element(a.reg)
-			p.MinItems, p.MaxItems = whole(a.reg.MinItems), whole(a.reg.MaxItems)
+			p.MinItems, p.MaxItems = toInt(a.reg.MinItems), toInt(a.reg.MaxItems)
 			p.Unordered = a.reg.InsertionOrder != nil && !*a.reg.InsertionOrder
 		}
 		p.Elem = m.value(element, items, a.name)
@@ -302,7 +302,7 @@ func (m *merger) limits(p *schema.Property, a alternative, both bool) {
 	if a.kind != schema.KindString {
 		return
 	}
-	p.MinLength, p.MaxLength = whole(a.reg.MinLength), whole(a.reg.MaxLength)
+	p.MinLength, p.MaxLength = toInt(a.reg.MinLength), toInt(a.reg.MaxLength)
 	if p.MinLength != nil && *p.MinLength == 0 {
 		p.MinLength = nil
 	}
@@ -326,7 +326,7 @@ func portable(pattern string) bool {
 	return err == nil
 }
 
-func (m *merger) relate(p *schema.Property, s *specProperty, r *regSchema) {
+func (m *merger) setRelation(p *schema.Property, s *specProperty, r *regSchema) {
 	if r != nil {
 		r, _ = m.reg.resolve(r)
 	}
@@ -386,7 +386,7 @@ func (m *merger) object(inSpec bool, spec map[string]*specProperty, r *regSchema
 	members := map[string]*regSchema{}
 	var required []string
 	if r != nil {
-		m.members(r, members, 0)
+		m.collectProperties(r, members, 0)
 		required = slices.Clone(r.Required)
 		for _, all := range r.AllOf {
 			if all, _ = m.reg.resolve(all); all != nil {
@@ -414,8 +414,8 @@ func (m *merger) object(inSpec bool, spec map[string]*specProperty, r *regSchema
 	return def
 }
 
-// members collects the properties of an object's schema, including the properties of the schema's alternative branches.
-func (m *merger) members(r *regSchema, into map[string]*regSchema, depth int) {
+// collectProperties collects the properties of an object's schema, including the properties of the schema's alternative branches.
+func (m *merger) collectProperties(r *regSchema, into map[string]*regSchema, depth int) {
 	if r == nil || depth > 8 {
 		return
 	}
@@ -427,11 +427,11 @@ func (m *merger) members(r *regSchema, into map[string]*regSchema, depth int) {
 	}
 	for _, branch := range branches(r) {
 		branch, _ = m.reg.resolve(branch)
-		m.members(branch, into, depth+1)
+		m.collectProperties(branch, into, depth+1)
 	}
 }
 
-func whole(f *float64) *int {
+func toInt(f *float64) *int {
 	if f == nil || *f > 1<<40 || *f < 0 {
 		return nil
 	}

@@ -64,23 +64,23 @@ type call struct {
 	action, resource string
 }
 
-// recent caches the latest policy decisions. Most calls are repeats, and evaluating the policies for every call would slow the simulation.
-var recent = struct {
+// decisionCache caches the latest policy decisions. Most calls are repeats, and evaluating the policies for every call would slow the simulation.
+var decisionCache = struct {
 	sync.Mutex
 	calls map[call]bool
 }{calls: map[call]bool{}}
 
 func (c call) allowed() (bool, error) {
-	recent.Lock()
-	defer recent.Unlock()
-	if recent.calls[c] {
+	decisionCache.Lock()
+	defer decisionCache.Unlock()
+	if decisionCache.calls[c] {
 		return true, nil
 	}
-	if len(recent.calls) >= 10_000 {
-		clear(recent.calls)
+	if len(decisionCache.calls) >= 10_000 {
+		clear(decisionCache.calls)
 	}
 	d, err := iampolicy.Evaluate(iampolicy.Call{Action: c.action, Resource: c.resource}, policies()[c.function])
-	recent.calls[c] = d.Allowed
+	decisionCache.calls[c] = d.Allowed
 	return d.Allowed, err
 }
 
@@ -120,8 +120,8 @@ func (g Guard) Engine(e *run.Engine) *run.Engine {
 	return e
 }
 
-// need checks the given actions on a resource, and reports each action that the calling function's role denies.
-func (g Guard) need(ctx context.Context, resource string, actions ...string) {
+// checkActions checks the given actions on a resource, and reports each action that the calling function's role denies.
+func (g Guard) checkActions(ctx context.Context, resource string, actions ...string) {
 	f, named := ctx.Value(functionKey{}).(Function)
 	if !named {
 		f = g.Default

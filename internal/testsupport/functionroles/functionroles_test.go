@@ -68,17 +68,17 @@ type services struct {
 }
 
 func (s services) GetItem(ctx context.Context, _ *dynamodb.GetItemInput, _ ...func(*dynamodb.Options)) (*dynamodb.GetItemOutput, error) {
-	s.need(ctx, table, getItem)
+	s.checkActions(ctx, table, getItem)
 	return &dynamodb.GetItemOutput{}, nil
 }
 
 func (s services) PutItem(ctx context.Context, _ *dynamodb.PutItemInput, _ ...func(*dynamodb.Options)) (*dynamodb.PutItemOutput, error) {
-	s.need(ctx, table, putItem)
+	s.checkActions(ctx, table, putItem)
 	return &dynamodb.PutItemOutput{}, nil
 }
 
 func (s services) BatchGetItem(ctx context.Context, _ *dynamodb.BatchGetItemInput, _ ...func(*dynamodb.Options)) (*dynamodb.BatchGetItemOutput, error) {
-	s.need(ctx, table, batchGetItem)
+	s.checkActions(ctx, table, batchGetItem)
 	return &dynamodb.BatchGetItemOutput{}, nil
 }
 
@@ -87,7 +87,7 @@ func (s services) Query(ctx context.Context, in *dynamodb.QueryInput, _ ...func(
 	if in.IndexName != nil {
 		resource += "/index/" + *in.IndexName
 	}
-	s.need(ctx, resource, query)
+	s.checkActions(ctx, resource, query)
 	return &dynamodb.QueryOutput{Items: []map[string]types.AttributeValue{{"sk": &types.AttributeValueMemberS{Value: "item"}}}}, nil
 }
 
@@ -96,13 +96,13 @@ func (s services) TransactWriteItems(ctx context.Context, in *dynamodb.TransactW
 	for _, item := range in.TransactItems {
 		switch {
 		case item.Put != nil:
-			s.need(ctx, table, putItem)
+			s.checkActions(ctx, table, putItem)
 		case item.Delete != nil:
-			s.need(ctx, table, deleteItem)
+			s.checkActions(ctx, table, deleteItem)
 		case item.Update != nil:
-			s.need(ctx, table, "dynamodb:UpdateItem")
+			s.checkActions(ctx, table, "dynamodb:UpdateItem")
 		default:
-			s.need(ctx, table, conditionCheck)
+			s.checkActions(ctx, table, conditionCheck)
 			err = &types.TransactionCanceledException{CancellationReasons: []types.CancellationReason{{Code: new("ConditionalCheckFailed")}}}
 		}
 	}
@@ -110,12 +110,12 @@ func (s services) TransactWriteItems(ctx context.Context, in *dynamodb.TransactW
 }
 
 func (s services) GenerateDataKey(ctx context.Context, _ *kms.GenerateDataKeyInput, _ ...func(*kms.Options)) (*kms.GenerateDataKeyOutput, error) {
-	s.need(ctx, vaultKey, "kms:GenerateDataKey")
+	s.checkActions(ctx, vaultKey, "kms:GenerateDataKey")
 	return &kms.GenerateDataKeyOutput{Plaintext: make([]byte, 32)}, nil
 }
 
 func (s services) Decrypt(ctx context.Context, _ *kms.DecryptInput, _ ...func(*kms.Options)) (*kms.DecryptOutput, error) {
-	s.need(ctx, vaultKey, "kms:Decrypt")
+	s.checkActions(ctx, vaultKey, "kms:Decrypt")
 	return &kms.DecryptOutput{Plaintext: make([]byte, 32)}, nil
 }
 

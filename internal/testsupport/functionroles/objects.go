@@ -20,15 +20,15 @@ type objects struct {
 // read checks the permissions for a read that returned err. S3 returns "not found" for a missing object only if the caller may list the
 // bucket. Other callers get "access denied" (https://docs.aws.amazon.com/AmazonS3/latest/API/API_GetObject.html).
 func (o objects) read(ctx context.Context, key string, err error) {
-	o.need(ctx, bucket+"/"+key, "s3:GetObject")
+	o.checkActions(ctx, bucket+"/"+key, "s3:GetObject")
 	if errors.Is(err, objectstore.ErrNotFound) {
-		o.need(ctx, bucket, "s3:ListBucket")
+		o.checkActions(ctx, bucket, "s3:ListBucket")
 	}
 }
 
 // write checks the permissions for a write. A write that is conditional on an ETag also needs read permission.
 func (o objects) write(ctx context.Context, key, action string, cond objectstore.Condition) {
-	o.need(ctx, bucket+"/"+key, action)
+	o.checkActions(ctx, bucket+"/"+key, action)
 	if cond.IfMatch != "" {
 		o.read(ctx, key, nil)
 	}
@@ -60,6 +60,6 @@ func (o objects) Delete(ctx context.Context, key string, cond objectstore.Condit
 }
 
 func (o objects) List(ctx context.Context, prefix string) ([]objectstore.Info, error) {
-	o.need(ctx, bucket, "s3:ListBucket")
+	o.checkActions(ctx, bucket, "s3:ListBucket")
 	return o.store.List(ctx, prefix)
 }

@@ -24,52 +24,52 @@ type log struct {
 	store runlog.Store
 }
 
-// to is a helper that checks the permissions for the given actions on the table, and returns the underlying store.
-func (l log) to(ctx context.Context, actions ...string) runlog.Store {
-	l.need(ctx, table, actions...)
+// authorized is a helper that checks the permissions for the given actions on the table, and returns the underlying store.
+func (l log) authorized(ctx context.Context, actions ...string) runlog.Store {
+	l.checkActions(ctx, table, actions...)
 	return l.store
 }
 
 func (l log) CreateRun(ctx context.Context, h runlog.Header) (runlog.Header, error) {
-	return l.to(ctx, putItem).CreateRun(ctx, h)
+	return l.authorized(ctx, putItem).CreateRun(ctx, h)
 }
 
 func (l log) Header(ctx context.Context, runID string) (runlog.Header, error) {
-	return l.to(ctx, getItem).Header(ctx, runID)
+	return l.authorized(ctx, getItem).Header(ctx, runID)
 }
 
 func (l log) UpdateHeader(ctx context.Context, h runlog.Header) (runlog.Header, error) {
-	return l.to(ctx, putItem).UpdateHeader(ctx, h)
+	return l.authorized(ctx, putItem).UpdateHeader(ctx, h)
 }
 
 func (l log) SetHead(ctx context.Context, stack runlog.StackRef, runID string) error {
-	return l.to(ctx, putItem).SetHead(ctx, stack, runID)
+	return l.authorized(ctx, putItem).SetHead(ctx, stack, runID)
 }
 
 func (l log) Head(ctx context.Context, stack runlog.StackRef) (string, error) {
-	return l.to(ctx, getItem).Head(ctx, stack)
+	return l.authorized(ctx, getItem).Head(ctx, stack)
 }
 
 func (l log) Op(ctx context.Context, runID, opID string) (runlog.Op, error) {
-	return l.to(ctx, getItem).Op(ctx, runID, opID)
+	return l.authorized(ctx, getItem).Op(ctx, runID, opID)
 }
 
 func (l log) Ops(ctx context.Context, runID string) ([]runlog.Op, error) {
-	return l.to(ctx, query).Ops(ctx, runID)
+	return l.authorized(ctx, query).Ops(ctx, runID)
 }
 
 func (l log) Events(ctx context.Context, runID, after string) ([]runlog.Event, error) {
-	return l.to(ctx, query).Events(ctx, runID, after)
+	return l.authorized(ctx, query).Events(ctx, runID, after)
 }
 
 func (l log) Append(ctx context.Context, events ...runlog.Event) error {
-	return l.to(ctx, putItem).Append(ctx, events...)
+	return l.authorized(ctx, putItem).Append(ctx, events...)
 }
 
 // PutOp checks the permissions for a DynamoDB transaction. It also checks GetItem, because the real store reads the run's header if a
 // condition fails.
 func (l log) PutOp(ctx context.Context, runID string, in runlog.Status, op runlog.Op) (runlog.Op, error) {
-	return l.to(ctx, conditionCheck, putItem, getItem).PutOp(ctx, runID, in, op)
+	return l.authorized(ctx, conditionCheck, putItem, getItem).PutOp(ctx, runID, in, op)
 }
 
 func (l log) ListRuns(ctx context.Context, f runlog.Filter) ([]runlog.Header, error) {
@@ -77,20 +77,20 @@ func (l log) ListRuns(ctx context.Context, f runlog.Filter) ([]runlog.Header, er
 	if f.Open {
 		index = "open"
 	}
-	l.need(ctx, table+"/index/"+index, query)
-	return l.to(ctx, batchGetItem).ListRuns(ctx, f)
+	l.checkActions(ctx, table+"/index/"+index, query)
+	return l.authorized(ctx, batchGetItem).ListRuns(ctx, f)
 }
 
 func (l log) Some(ctx context.Context, runID string, ids []string) ([]runlog.Op, error) {
-	return runlog.Some(ctx, l.to(ctx, getItem), runID, ids)
+	return runlog.Some(ctx, l.authorized(ctx, getItem), runID, ids)
 }
 
 func (l log) Standing(ctx context.Context, runID string) (runlog.Header, error) {
-	return runlog.Standing(ctx, l.to(ctx, getItem), runID)
+	return runlog.Standing(ctx, l.authorized(ctx, getItem), runID)
 }
 
 func (l log) ForgetEvents(ctx context.Context, runID string) error {
-	f, err := runlog.ForgetterOf(l.to(ctx, query, deleteItem))
+	f, err := runlog.ForgetterOf(l.authorized(ctx, query, deleteItem))
 	if err != nil {
 		return err
 	}
@@ -98,7 +98,7 @@ func (l log) ForgetEvents(ctx context.Context, runID string) error {
 }
 
 func (l log) Forget(ctx context.Context, h runlog.Header) error {
-	f, err := runlog.ForgetterOf(l.to(ctx, query, deleteItem))
+	f, err := runlog.ForgetterOf(l.authorized(ctx, query, deleteItem))
 	if err != nil {
 		return err
 	}

@@ -19,12 +19,12 @@ type sealer struct {
 }
 
 func (s sealer) Seal(ctx context.Context, plain []byte, context string) ([]byte, error) {
-	s.need(ctx, vaultKey, "kms:GenerateDataKey")
+	s.checkActions(ctx, vaultKey, "kms:GenerateDataKey")
 	return s.sealer.Seal(ctx, plain, context)
 }
 
 func (s sealer) Open(ctx context.Context, sealed []byte, context string) ([]byte, error) {
-	s.need(ctx, vaultKey, "kms:Decrypt")
+	s.checkActions(ctx, vaultKey, "kms:Decrypt")
 	return s.sealer.Open(ctx, sealed, context)
 }
 
@@ -32,7 +32,7 @@ func (s sealer) Open(ctx context.Context, sealed []byte, context string) ([]byte
 func (s sealer) Digest(ctx context.Context, context string, value []byte) (string, error) {
 	const key = "slipway/keys/digest"
 	objects{Guard: s.Guard}.read(ctx, key, objectstore.ErrNotFound)
-	s.need(ctx, bucket+"/"+key, "s3:PutObject")
-	s.need(ctx, vaultKey, "kms:GenerateDataKey", "kms:Decrypt")
+	s.checkActions(ctx, bucket+"/"+key, "s3:PutObject")
+	s.checkActions(ctx, vaultKey, "kms:GenerateDataKey", "kms:Decrypt")
 	return s.sealer.Digest(ctx, context, value)
 }

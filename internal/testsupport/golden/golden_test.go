@@ -12,7 +12,7 @@ type recorder struct {
 
 func (r *recorder) Errorf(string, ...any) { r.failed = true }
 
-func TestAFileChangesOnlyWithTheSwitch(t *testing.T) {
+func TestAGoldenFileChangesOnlyInUpdateMode(t *testing.T) {
 	file := filepath.Join(t.TempDir(), "testdata", "result.txt")
 	for i, step := range []struct {
 		update, got string

@@ -23,7 +23,7 @@ var (
 	fences    = regexp.MustCompile("(?ms)^```.*?^```")
 )
 
-func TestEveryPageThatTheSourceCitesIsThere(t *testing.T) {
+func TestEveryPageThatTheSourceCitesExists(t *testing.T) {
 	seen := 0
 	for _, path := range files(t) {
 		text := read(t, path)
@@ -37,7 +37,7 @@ func TestEveryPageThatTheSourceCitesIsThere(t *testing.T) {
 	}
 }
 
-func TestEveryLinkOfTheManualLeadsSomewhere(t *testing.T) {
+func TestEveryLinkOfTheManualResolves(t *testing.T) {
 	pages := 0
 	for _, page := range files(t) {
 		if filepath.Ext(page) != ".md" {
@@ -63,7 +63,7 @@ func TestEveryLinkOfTheManualLeadsSomewhere(t *testing.T) {
 
 // docs/architecture.md lists only the top-level directories of internal/. The packages below them have package comments instead, as
 // TestEveryPackageHasAComment checks.
-func TestTheMapNamesEveryPackageAndNothingElse(t *testing.T) {
+func TestTheArchitecturePageListsExactlyThePackages(t *testing.T) {
 	text := read(t, filepath.Join(root, "docs", "architecture.md"))
 	for _, pattern := range []string{"pkg/*", "pkg/run/internal/*", "internal/*"} {
 		paths, err := fs.Glob(os.DirFS(root), pattern)

@@ -31,7 +31,7 @@ func (m *Versioned) Put(ctx context.Context, key string, body []byte, cond objec
 	defer m.mu.Unlock()
 	etag, err := m.Store.Put(ctx, key, body, cond)
 	if err == nil {
-		m.keep(key, slices.Clone(body), false)
+		m.addVersion(key, slices.Clone(body), false)
 	}
 	return etag, err
 }
@@ -42,13 +42,13 @@ func (m *Versioned) Delete(ctx context.Context, key string, cond objectstore.Con
 	defer m.mu.Unlock()
 	err := m.Store.Delete(ctx, key, cond)
 	if err == nil {
-		m.keep(key, nil, true)
+		m.addVersion(key, nil, true)
 	}
 	return err
 }
 
-// keep adds a version. The versions of each key have the IDs v1, v2 and so on.
-func (m *Versioned) keep(key string, body []byte, deleted bool) {
+// addVersion adds a version. The versions of each key have the IDs v1, v2 and so on.
+func (m *Versioned) addVersion(key string, body []byte, deleted bool) {
 	if m.versions == nil {
 		m.versions = map[string][]version{}
 	}

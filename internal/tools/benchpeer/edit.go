@@ -17,8 +17,8 @@ import (
 	"github.com/slipway-cdk/slipway/internal/tools/figures"
 )
 
-// editAway is the network latency added in the benchmark cases that change a function's code.
-const editAway = 100 * time.Millisecond
+// editLatency is the network latency added in the benchmark cases that change a function's code.
+const editLatency = 100 * time.Millisecond
 
 // editTools returns the tools that the "edit" benchmark compares. Each tool deploys the assembly cdk.out in its own directory.
 func (b bench) editTools() []tool {
@@ -41,7 +41,7 @@ func (b bench) compareEdits(ctx context.Context, s site) error {
 	if err != nil {
 		return err
 	}
-	fmt.Printf("One changed function among 40 resources, %d ms away, medians of %d; cdk deploys with --hotswap\n", editAway.Milliseconds(), b.rounds)
+	fmt.Printf("One changed function among 40 resources, %d ms away, medians of %d; cdk deploys with --hotswap\n", editLatency.Milliseconds(), b.rounds)
 	ours := median(costs["slipway"])
 	w := tabwriter.NewWriter(os.Stdout, 0, 0, 2, ' ', 0)
 	fmt.Fprintln(w, "tool\twall time\tslipway / tool\tof that, start\tCPU\tmemory\tserial round trips\tcalls")
@@ -61,7 +61,7 @@ func (b bench) compareEdits(ctx context.Context, s site) error {
 
 // measureEdits returns the cost of each round by tool. Each tool has its own stack, and the tools take turns.
 func (b bench) measureEdits(ctx context.Context, s site, tools []tool) (map[string][]cost, error) {
-	s.proxy.setDistance(editAway)
+	s.proxy.setLatency(editLatency)
 	costs := map[string][]cost{}
 	for edit := range b.rounds + 1 { // version 0 creates the stack
 		for _, t := range tools {

@@ -25,9 +25,9 @@ const (
 // but can't split it into two.
 type lockstep struct {
 	mu sync.Mutex
-	// arrived counts the requests of the current round trip. The answered field counts how many of them the emulator has responded to.
-	arrived, answered int
-	release           chan struct{}
+	// arrived counts the requests of the current round trip. The responded field counts how many of them the emulator has responded to.
+	arrived, responded int
+	release            chan struct{}
 	// trips counts all round trips. duringApp counts the round trips that ended while the app was running.
 	trips, duringApp int
 }
@@ -42,7 +42,7 @@ func (l *lockstep) hold(ctx context.Context, forward func()) int {
 	l.mu.Unlock()
 	forward()
 	l.mu.Lock()
-	l.answered++
+	l.responded++
 	l.mu.Unlock()
 	select {
 	case <-release:
@@ -51,9 +51,9 @@ func (l *lockstep) hold(ctx context.Context, forward func()) int {
 	return trip
 }
 
-// conduct monitors a process until ctx is done. When the process is waiting for responses, conduct ends the current round trip. When the
+// monitor monitors a process until ctx is done. When the process is waiting for responses, conduct ends the current round trip. When the
 // process is waiting for its CDK app, conduct lets the app finish.
-func (l *lockstep) conduct(ctx context.Context, pid int, appFile string) {
+func (l *lockstep) monitor(ctx context.Context, pid int, appFile string) {
 	var quiet, seen int
 	for ctx.Err() == nil {
 		time.Sleep(sampleEvery)
@@ -61,7 +61,7 @@ func (l *lockstep) conduct(ctx context.Context, pid int, appFile string) {
 		l.mu.Lock()
 		quiet++
 		switch {
-		case !waits || l.arrived != seen || l.answered < l.arrived:
+		case !waits || l.arrived != seen || l.responded < l.arrived:
 			quiet = 0
 		case l.arrived > 0 && quiet >= idleSamples:
 			l.trips++
@@ -71,7 +71,7 @@ func (l *lockstep) conduct(ctx context.Context, pid int, appFile string) {
 			close(l.release)
 			l.release = make(chan struct{})
 			l.arrived = 0
-			l.answered = 0
+			l.responded = 0
 			quiet = 0
 		case quiet >= appSamples:
 			os.Remove(appFile)
@@ -110,7 +110,7 @@ func (t tool) runInLockstep(ctx context.Context, at *latencyProxy, dir string, a
 	}
 	running, stop := context.WithCancel(ctx)
 	var conducting sync.WaitGroup
-	conducting.Go(func() { steps.conduct(running, cmd.Process.Pid, filepath.Join(dir, appRuns)) })
+	conducting.Go(func() { steps.monitor(running, cmd.Process.Pid, filepath.Join(dir, appRuns)) })
 	err := cmd.Wait()
 	stop()
 	conducting.Wait()

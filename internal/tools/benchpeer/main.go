@@ -225,7 +225,7 @@ func (b bench) runRounds(ctx context.Context, s site, away time.Duration, tools 
 			return nil, err
 		}
 	}
-	s.proxy.setDistance(away)
+	s.proxy.setLatency(away)
 	costs := map[string][]cost{}
 	for round := range b.rounds {
 		for _, t := range tools {

@@ -42,9 +42,9 @@ type latencyProxy struct {
 	// applied.
 	steps atomic.Pointer[lockstep]
 
-	mu    sync.Mutex
-	away  time.Duration
-	calls []*call
+	mu      sync.Mutex
+	latency time.Duration
+	calls   []*call
 }
 
 // openedKey is the context key of the time at which a request's connection was accepted.
@@ -71,11 +71,11 @@ func startLatencyProxy(emulator string) (*latencyProxy, error) {
 	return p, nil
 }
 
-// setDistance sets the simulated round-trip time.
-func (p *latencyProxy) setDistance(away time.Duration) {
+// setLatency sets the simulated round-trip time.
+func (p *latencyProxy) setLatency(away time.Duration) {
 	p.mu.Lock()
 	defer p.mu.Unlock()
-	p.away = away
+	p.latency = away
 }
 
 func (p *latencyProxy) stop() error { return errors.Join(p.server.Close(), p.next.Close()) }
@@ -95,7 +95,7 @@ func (p *latencyProxy) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 	p.mu.Lock()
 	c.began = time.Now()
 	opened, _ := r.Context().Value(openedKey{}).(time.Time)
-	delay := p.away + max(0, handshakes*p.away-c.began.Sub(opened))
+	delay := p.latency + max(0, handshakes*p.latency-c.began.Sub(opened))
 	c.ended = c.began.Add(delay)
 	p.calls = append(p.calls, c)
 	p.mu.Unlock()

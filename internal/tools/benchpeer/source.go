@@ -56,7 +56,7 @@ func (b bench) compareFromSource(ctx context.Context, s site, command string) er
 		}
 		all = append(all, contender{tool: t, project: p, live: map[string][]float64{}})
 	}
-	s.proxy.setDistance(editAway)
+	s.proxy.setLatency(editLatency)
 	if err := b.measureWatches(ctx, s.proxy, all); err != nil {
 		return err
 	}
@@ -158,7 +158,7 @@ func (t tool) awaitDeploy(output *bufio.Scanner) error {
 }
 
 func (b bench) showFromSource(all []contender, command string) error {
-	fmt.Printf("From a saved file to a live function with `%s`, %d ms away, medians of %d; cdk hotswaps\n", command, editAway.Milliseconds(), b.rounds)
+	fmt.Printf("From a saved file to a live function with `%s`, %d ms away, medians of %d; cdk hotswaps\n", command, editLatency.Milliseconds(), b.rounds)
 	w := tabwriter.NewWriter(os.Stdout, 0, 0, 2, ' ', 0)
 	fmt.Fprintln(w, "command\ttime\tslipway / tool")
 	var results []figures.Figure

@@ -12,7 +12,7 @@ import (
 	"github.com/slipway-cdk/slipway/internal/tools/figures"
 )
 
-// standIn is a script that replaces the CDK app. It creates a marker file (see appRuns), waits until lockstep.conduct removes that file,
+// standIn is a script that replaces the CDK app. It creates a marker file (see appRuns), waits until lockstep.monitor removes that file,
 // and then copies an assembly. The script therefore runs for as long as Slipway has other work to do.
 const standIn = `touch ` + appRuns + `; while [ -e ` + appRuns + ` ]; do sleep 0.05; done; cp -R cdk.out/. "$CDK_OUTDIR"`
 

@@ -5,9 +5,9 @@ import "time"
 // These are the latencies of the model. They were chosen before the control plane was tuned, and they may be raised but never lowered.
 // docs/performance.md repeats them for readers. A figure without a source is an assumption.
 const (
-	// callerDistance is the round-trip time between the command line and the region. `make bench-peer` uses the same value, and
+	// callerLatency is the round-trip time between the command line and the region. `make bench-peer` uses the same value, and
 	// https://github.com/sirupsen/napkin-math lists this value for a transatlantic round trip.
-	callerDistance = 100 * time.Millisecond
+	callerLatency = 100 * time.Millisecond
 
 	// The figures for Step Functions are assumptions, because no benchmark of Standard workflows was found. They are based on the timestamps
 	// of two execution histories in public repositories. In those histories, the first state began 18 and 25 ms after the execution started. A

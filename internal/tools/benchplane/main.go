@@ -57,7 +57,7 @@ func main() {
 			if err == nil {
 				err = show(os.Stdout, rows, o)
 			}
-			if err == nil && o.distance == callerDistance && !o.conflicts {
+			if err == nil && o.distance == callerLatency && !o.conflicts {
 				err = figures.Check("bench-plane", figuresOf(rows))
 			}
 			return err
@@ -70,7 +70,7 @@ func parseOptions(args []string) (o options, err error) {
 	flags.IntVar(&o.rounds, "rounds", 1, "how often each scenario is deployed; medians are printed")
 	only := flags.String("only", "", "a regular expression for the names of the scenarios to deploy")
 	modes := flags.String("modes", "warm,cold,direct", "the modes to measure, separated by commas")
-	flags.DurationVar(&o.distance, "distance", callerDistance, "the round trip between the caller and the region")
+	flags.DurationVar(&o.distance, "distance", callerLatency, "the round trip between the caller and the region")
 	flags.BoolVar(&o.trace, "trace", false, "print every transition, invocation and request to standard error")
 	flags.BoolVar(&o.conflicts, "conflicts", false, "cancel DynamoDB transactions that meet on an item; the retries are random")
 	flags.BoolVar(&o.json, "json", false, "print JSON")

@@ -80,7 +80,7 @@ func measure(t *testing.T, dir string, o options) ([]row, error) {
 		for _, m := range o.modes {
 			for round := range o.rounds {
 				var results []row
-				synctest.Test(t, func(*testing.T) { results, err = play(dir, session, m, round, o) })
+				synctest.Test(t, func(*testing.T) { results, err = runSession(dir, session, m, round, o) })
 				if err != nil {
 					return nil, err
 				}
@@ -109,8 +109,8 @@ func median(rounds []row) row {
 	return benchrun.MedianBy(rounds, func(r row) float64 { return r.Time - cmp.Or(r.Goal, r.Ideal) })
 }
 
-// play deploys a session's scenarios in order to a new account, and returns the results of the selected scenarios.
-func play(dir string, session []scenario, m mode, round int, o options) (rows []row, err error) {
+// runSession deploys a session's scenarios in order to a new account, and returns the results of the selected scenarios.
+func runSession(dir string, session []scenario, m mode, round int, o options) (rows []row, err error) {
 	w, err := newWorld(dir, m, uint64(round+1), o.distance)
 	if err != nil {
 		return nil, err

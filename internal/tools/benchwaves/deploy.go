@@ -58,7 +58,7 @@ func deploy(ctx context.Context, dir string, options run.Submission, speed float
 		return m, err
 	}
 	if typical {
-		if m.rehearsed, err = rehearsed(ctx, p, asm, options); err != nil {
+		if m.rehearsed, err = estimateDuration(ctx, p, asm, options); err != nil {
 			return m, err
 		}
 	}

@@ -14,8 +14,8 @@ import (
 // maxRehearsalError is the largest relative error that a rehearsal should have for a deploy with typical latencies.
 const maxRehearsalError = 0.05
 
-// rehearsed returns the duration in seconds that `slipway rehearse` estimates for a deploy.
-func rehearsed(ctx context.Context, p *local.Plane, asm *assembly.Assembly, sub run.Submission) (float64, error) {
+// estimateDuration returns the duration in seconds that `slipway rehearse` estimates for a deploy.
+func estimateDuration(ctx context.Context, p *local.Plane, asm *assembly.Assembly, sub run.Submission) (float64, error) {
 	sub.Command, sub.Of, sub.Options.Rehearse = runlog.CommandPlan, sub.Command, true
 	id, err := p.Submit(ctx, asm, asm.Stacks, sub)
 	if err != nil {

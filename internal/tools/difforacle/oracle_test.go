@@ -90,9 +90,9 @@ func TestVerdicts(t *testing.T) {
 	}
 }
 
-// judged runs the comparison on a change to a queue's tags, with the given verdicts from the two oracles, and returns any error. It pads
+// runComparison runs the comparison on a change to a queue's tags, with the given verdicts from the two oracles, and returns any error. It pads
 // the input with 5,000 changes on which all verdicts agree, so that the sample is large enough to be accepted.
-func judged(t *testing.T, page string, cfndiff, registry string, row bool) error {
+func runComparison(t *testing.T, page string, cfndiff, registry string, row bool) error {
 	t.Helper()
 	dir := t.TempDir()
 	write := func(name, content string) string {
@@ -144,7 +144,7 @@ func TestAMissedReplacementFailsUnlessTheDocumentationExcusesIt(t *testing.T) {
 		{"excused for nothing", page, "update", "update", true, "about nothing"},
 		{"a maybe is only a disagreement", "", "maybe", "update", false, ""},
 	} {
-		err := judged(t, c.page, c.cfndiff, c.registry, c.row)
+		err := runComparison(t, c.page, c.cfndiff, c.registry, c.row)
 		if c.want == "" && err != nil || c.want != "" && (err == nil || !strings.Contains(err.Error(), c.want)) {
 			t.Errorf("%s: %v, want %q", c.name, err, c.want)
 		}

@@ -64,8 +64,8 @@ func stricter(a, b string) string {
 	return a
 }
 
-// place identifies a property on which Slipway and the oracles disagree, and holds their verdicts.
-type place struct{ typ, path, ours, cfndiff, registry string }
+// disagreement identifies a property on which Slipway and the oracles disagree, and holds their verdicts.
+type disagreement struct{ typ, path, ours, cfndiff, registry string }
 
 type report struct {
 	cfndiff, registry matrix
@@ -76,8 +76,8 @@ type report struct {
 	// schemas.
 	reordered  matrix
 	kinds      map[string]int
-	differ     map[place]int
-	lax        map[place]int // counts the changes that an oracle treats as a replacement, but Slipway as an update or no change
+	differ     map[disagreement]int
+	lax        map[disagreement]int // counts the changes that an oracle treats as a replacement, but Slipway as an update or no change
 	subjects   map[string]int
 	allowed    []exception
 	usedExcept map[exception]int
@@ -92,14 +92,14 @@ func compare(w io.Writer, docs string, least float64, files []string) error {
 	}
 	r := &report{
 		cfndiff: matrix{}, registry: matrix{}, real: matrix{}, everyType: matrix{}, reordered: matrix{},
-		kinds: map[string]int{}, differ: map[place]int{}, lax: map[place]int{}, subjects: map[string]int{},
+		kinds: map[string]int{}, differ: map[disagreement]int{}, lax: map[disagreement]int{}, subjects: map[string]int{},
 		allowed: allowed, usedExcept: map[exception]int{},
 	}
 	if err := r.read(files); err != nil {
 		return err
 	}
 	r.print(w)
-	return r.judge(least)
+	return r.checkAgreement(least)
 }
 
 func (r *report) read(files []string) error {
@@ -141,7 +141,7 @@ func (r *report) add(s subject, p pair, cfndiff, registry string) {
 		r.reordered[[2]string{p.Ours, registry}]++
 		return
 	}
-	at := place{typ: s.Type, path: p.Path, ours: p.Ours, cfndiff: cfndiff, registry: registry}
+	at := disagreement{typ: s.Type, path: p.Path, ours: p.Ours, cfndiff: cfndiff, registry: registry}
 	joint := stricter(cfndiff, registry)
 	cell := [2]string{p.Ours, joint}
 	if s.Source == "schema" {
@@ -155,7 +155,7 @@ func (r *report) add(s subject, p pair, cfndiff, registry string) {
 		r.differ[at]++
 	}
 	if joint == "replace" && rank(p.Ours) < rank("maybe") {
-		if e, ok := r.excuse(at); ok {
+		if e, ok := r.findException(at); ok {
 			r.usedExcept[e]++
 		} else {
 			r.lax[at]++
@@ -163,7 +163,7 @@ func (r *report) add(s subject, p pair, cfndiff, registry string) {
 	}
 }
 
-func (r *report) excuse(at place) (exception, bool) {
+func (r *report) findException(at disagreement) (exception, bool) {
 	for _, e := range r.allowed {
 		if e.typ == at.typ && e.covers(at.path) {
 			return e, true
@@ -180,14 +180,14 @@ func (r *report) print(w io.Writer) {
 	r.everyType.print(w, "the harder of the two, one resource of every type")
 	r.reordered.print(w, "reordered lists, registry schemas")
 	fmt.Fprintf(w, "\nwhere we differ from the harder of the two (type, path: ours; cloudformation-diff; registry; pairs):\n")
-	printPlaces(w, r.differ)
+	printDisagreements(w, r.differ)
 	fmt.Fprintf(w, "\nreplacements that an oracle sees and we do not, by decision (internal/tools/difforacle/decisions.md):\n")
 	for _, e := range r.allowed {
 		fmt.Fprintf(w, "  %s %s: %d pairs\n", e.typ, e.path, r.usedExcept[e])
 	}
 }
 
-func printPlaces(w io.Writer, places map[place]int) {
+func printDisagreements(w io.Writer, places map[disagreement]int) {
 	list := slices.Collect(maps.Keys(places))
 	sort.Slice(list, func(i, j int) bool {
 		a := list[i]
@@ -199,7 +199,7 @@ func printPlaces(w io.Writer, places map[place]int) {
 	}
 }
 
-func (r *report) judge(least float64) error {
+func (r *report) checkAgreement(least float64) error {
 	same, all := r.real.agreement()
 	if all < 5000 {
 		return fmt.Errorf("only %d changes of real resources were compared", all)
@@ -214,7 +214,7 @@ func (r *report) judge(least float64) error {
 	}
 	if len(r.lax) > 0 {
 		var b strings.Builder
-		printPlaces(&b, r.lax)
+		printDisagreements(&b, r.lax)
 		return fmt.Errorf("replacements that an oracle sees and we do not, without a decision:\n%s", b.String())
 	}
 	return nil

@@ -29,11 +29,11 @@ const (
 	unbuilt   verdict = "unbuilt"   // the mutant does not compile
 )
 
-// open reports whether the verdict is provisional, meaning that another test may still catch the mutant.
-func (v verdict) open() bool { return v == lived || v == unreached }
+// provisional reports whether the verdict is provisional, meaning that another test may still catch the mutant.
+func (v verdict) provisional() bool { return v == lived || v == unreached }
 
-// trial is a package and its subpackages, instrumented and ready for testing mutants.
-type trial struct {
+// mutationRun is a package and its subpackages, instrumented and ready for testing mutants.
+type mutationRun struct {
 	root, report     string
 	sources, planted map[string][]byte
 	// faults is the highest fault number.
@@ -45,7 +45,7 @@ type trial struct {
 }
 
 // prepare instruments the packages under a directory and lists their tests. It keeps a sample of about 1/stride of the mutants.
-func prepare(root, report string, stride uint64) (*trial, error) {
+func prepare(root, report string, stride uint64) (*mutationRun, error) {
 	loaded, err := packages.Load(&packages.Config{Dir: root, Mode: packages.LoadSyntax}, "./...")
 	if err != nil {
 		return nil, err
@@ -53,7 +53,7 @@ func prepare(root, report string, stride uint64) (*trial, error) {
 	if packages.PrintErrors(loaded) > 0 {
 		return nil, fmt.Errorf("%s does not compile", root)
 	}
-	t := &trial{root: root, report: report, sources: map[string][]byte{}, planted: map[string][]byte{}}
+	t := &mutationRun{root: root, report: report, sources: map[string][]byte{}, planted: map[string][]byte{}}
 	planted := map[string][]byte{}
 	var p planter
 	for _, pkg := range loaded {
@@ -77,9 +77,9 @@ func prepare(root, report string, stride uint64) (*trial, error) {
 	return t, err
 }
 
-// judge assigns a verdict to each mutant. Packages outside the root directory have the slowest tests, so those tests run only on the
+// testMutants assigns a verdict to each mutant. Packages outside the root directory have the slowest tests, so those tests run only on the
 // mutants that survived all other tests.
-func (t *trial) judge(mutants []*mutant) error {
+func (t *mutationRun) testMutants(mutants []*mutant) error {
 	switched, constants := partition(mutants, func(m *mutant) bool { return m.number > 0 })
 	var workers errgroup.Group
 	workers.SetLimit(setting("MUTANT_WORKERS", runtime.NumCPU()))
@@ -93,13 +93,13 @@ func (t *trial) judge(mutants []*mutant) error {
 		}
 	}
 	for _, m := range constants {
-		workers.Go(func() error { return t.judgeConstant(m) })
+		workers.Go(func() error { return t.testConstant(m) })
 	}
 	return errors.Join(workers.Wait(), t.writeReport())
 }
 
 // tryPackage runs each test of a package on the mutants that are in the package's test binary and have no final verdict yet.
-func (t *trial) tryPackage(p testPackage, mutants []*mutant) error {
+func (t *mutationRun) tryPackage(p testPackage, mutants []*mutant) error {
 	mutants, _ = partition(t.board.undecided(mutants), func(m *mutant) bool { return p.links[filepath.Dir(m.at.Filename)] })
 	if len(mutants) == 0 {
 		return nil
@@ -130,9 +130,9 @@ func (t *trial) tryPackage(p testPackage, mutants []*mutant) error {
 	return nil
 }
 
-// judgeConstant tests a mutant that must be compiled separately. Recompiling every package would take minutes, so only the tests of the
+// testConstant tests a mutant that must be compiled separately. Recompiling every package would take minutes, so only the tests of the
 // mutant's own package and of the root package are run.
-func (t *trial) judgeConstant(m *mutant) error {
+func (t *mutationRun) testConstant(m *mutant) error {
 	for _, p := range t.packages {
 		if p.dir != filepath.Dir(m.at.Filename) && p.dir != t.root || len(t.board.undecided([]*mutant{m})) == 0 {
 			continue
@@ -144,7 +144,7 @@ func (t *trial) judgeConstant(m *mutant) error {
 	return t.writeReport()
 }
 
-func (t *trial) tryConstant(p testPackage, m *mutant) error {
+func (t *mutationRun) tryConstant(p testPackage, m *mutant) error {
 	source := t.sources[m.at.Filename]
 	text := slices.Concat(source[:m.at.Offset], []byte(m.to.String()), source[m.at.Offset+len(m.from.String()):])
 	mutated, err := t.compile(p.dir, map[string][]byte{m.at.Filename: text})
@@ -186,7 +186,7 @@ func (t *trial) tryConstant(p testPackage, m *mutant) error {
 
 // compile builds the test binary of a package. Only one build runs at a time, so that two builds don't compile the same dependency. The
 // caller must remove the returned suite.
-func (t *trial) compile(dir string, files map[string][]byte) (suite, error) {
+func (t *mutationRun) compile(dir string, files map[string][]byte) (suite, error) {
 	t.compiling.Lock()
 	defer t.compiling.Unlock()
 	work, err := os.MkdirTemp("", "slipway-mutants-")
@@ -201,7 +201,7 @@ func (t *trial) compile(dir string, files map[string][]byte) (suite, error) {
 }
 
 // writeReport saves the verdicts so far.
-func (t *trial) writeReport() error {
+func (t *mutationRun) writeReport() error {
 	t.board.Lock()
 	defer t.board.Unlock()
 	var text []byte

@@ -39,7 +39,7 @@ func main() {
 	again := flag.Bool("again", false, "judge only what was not noticed the last time, or is in a declaration that has changed")
 	all := flag.Bool("all", false, "test every mutant instead of a sample")
 	flag.Parse()
-	keeps := func(_ *mutant, last verdict) bool { return *again && !last.open() && last != stalled }
+	keeps := func(_ *mutant, last verdict) bool { return *again && !last.provisional() && last != stalled }
 	if file := os.Getenv("MUTANT_ONLY"); file != "" {
 		text, err := os.ReadFile(file)
 		if err != nil {
@@ -68,7 +68,7 @@ func main() {
 		}
 		report := filepath.Join(cmp.Or(os.Getenv("MUTANT_DIR"), ".cache/mutants"), name+".txt")
 		log.Printf("mutants of %s: see %s", root, report)
-		mutants, err := judgeAll(root, report, stride, keeps)
+		mutants, err := testAllMutants(root, report, stride, keeps)
 		if err == nil {
 			err = check(root, mutants)
 		}
@@ -87,9 +87,9 @@ func setting(name string, otherwise int) int {
 	return otherwise
 }
 
-// judgeAll assigns verdicts to a sample of about 1/stride of the mutants. If the callback accepts a mutant's verdict from the last report,
+// testAllMutants assigns verdicts to a sample of about 1/stride of the mutants. If the callback accepts a mutant's verdict from the last report,
 // that verdict is reused. The other mutants are tested. The new report is written incrementally.
-func judgeAll(root, report string, stride uint64, keeps func(*mutant, verdict) bool) ([]*mutant, error) {
+func testAllMutants(root, report string, stride uint64, keeps func(*mutant, verdict) bool) ([]*mutant, error) {
 	root, err := filepath.Abs(root)
 	if err != nil {
 		return nil, err
@@ -115,7 +115,7 @@ func judgeAll(root, report string, stride uint64, keeps func(*mutant, verdict) b
 			open = append(open, m)
 		}
 	}
-	return t.mutants, t.judge(open)
+	return t.mutants, t.testMutants(open)
 }
 
 // verdictsIn returns the verdicts in a report, by mutant key.

@@ -12,7 +12,7 @@ import (
 
 func TestEachKindOfFaultGetsItsVerdict(t *testing.T) {
 	report := filepath.Join(t.TempDir(), "report.txt")
-	mutants, err := judgeAll("testdata/sample", report, 1, func(*mutant, verdict) bool { return false })
+	mutants, err := testAllMutants("testdata/sample", report, 1, func(*mutant, verdict) bool { return false })
 	if err != nil {
 		t.Fatal(err)
 	}

@@ -13,9 +13,9 @@ import (
 
 const faultPackage = "github.com/slipway-cdk/slipway/internal/tools/mutants/fault"
 
-// wrong maps an operator to its faulty replacements. For a comparison, the first replacement negates it and the second shifts its
+// operatorMutations maps an operator to its faulty replacements. For a comparison, the first replacement negates it and the second shifts its
 // boundary.
-var wrong = map[token.Token][]token.Token{
+var operatorMutations = map[token.Token][]token.Token{
 	token.EQL: {token.NEQ}, token.NEQ: {token.EQL},
 	token.LSS: {token.GEQ, token.LEQ}, token.LEQ: {token.GTR, token.LSS}, token.GTR: {token.LEQ, token.GEQ}, token.GEQ: {token.LSS, token.GTR},
 	token.ADD: {token.SUB}, token.SUB: {token.ADD}, token.MUL: {token.QUO}, token.QUO: {token.MUL}, token.REM: {token.MUL},
@@ -86,7 +86,7 @@ func (p *planter) visit(node ast.Node, around []ast.Node) {
 	case *ast.IncDecStmt:
 		n := p.add(x.TokPos, x.Tok, true)
 		op := x.Tok.String()[:1]
-		p.put(x.TokPos, 2, " = fault_.Compute(%d, %s, %q, %q, 1)", n, p.text(x.X), op, wrong[x.Tok][0].String()[:1])
+		p.put(x.TokPos, 2, " = fault_.Compute(%d, %s, %q, %q, 1)", n, p.text(x.X), op, operatorMutations[x.Tok][0].String()[:1])
 	case *ast.UnaryExpr:
 		if x.Op != token.SUB {
 			return
@@ -96,7 +96,7 @@ func (p *planter) visit(node ast.Node, around []ast.Node) {
 			p.put(x.End(), 0, ")")
 		}
 	case *ast.BinaryExpr:
-		if wrong[x.Op] != nil {
+		if operatorMutations[x.Op] != nil {
 			p.binary(x, around)
 		}
 	}
@@ -116,12 +116,12 @@ func (p *planter) binary(x *ast.BinaryExpr, around []ast.Node) {
 	case x.Op == token.EQL || x.Op == token.NEQ:
 		p.put(x.Pos(), 0, "(fault_.On(%d) != (", n)
 		p.put(x.End(), 0, ")")
-	case len(wrong[x.Op]) == 2:
+	case len(operatorMutations[x.Op]) == 2:
 		p.put(x.Pos(), 0, "fault_.Compare(%d, ", n)
 		p.put(x.OpPos, width, ", %q, ", x.Op)
 	default:
 		p.put(x.Pos(), 0, "fault_.Compute(%d, ", n)
-		p.put(x.OpPos, width, ", %q, %q, ", x.Op, wrong[x.Op][0])
+		p.put(x.OpPos, width, ", %q, %q, ", x.Op, operatorMutations[x.Op][0])
 	}
 	p.put(x.End(), 0, ")")
 }
@@ -143,10 +143,10 @@ func (p *planter) switchable(x ast.Expr, around []ast.Node) bool {
 
 // add records the mutants of an operator, and returns the fault number of the first mutant.
 func (p *planter) add(at token.Pos, op token.Token, switched bool) (first int) {
-	for _, to := range wrong[op] {
+	for _, to := range operatorMutations[op] {
 		m := &mutant{at: p.files.Position(at), from: op, to: to, decl: p.decl}
 		m.key = fmt.Sprintf("%.8x", sha256.Sum256(fmt.Append(nil, m.at.Filename, p.text(p.decl), at-p.decl.Pos(), to)))
-		m.lot = lotOf(m, p.decl, p.source)
+		m.lot = sampleHash(m, p.decl, p.source)
 		p.mutants = append(p.mutants, m)
 		if switched {
 			m.number = len(p.mutants)

@@ -24,9 +24,9 @@ func strideOf(root string) uint64 {
 	return 1
 }
 
-// lotOf hashes the text of a mutant's line and the name of the enclosing function. The sample is therefore the same in every checkout, and
+// sampleHash hashes the text of a mutant's line and the name of the enclosing function. The sample is therefore the same in every checkout, and
 // editing a file affects the sampling of the edited lines only.
-func lotOf(m *mutant, decl ast.Decl, source []byte) uint64 {
+func sampleHash(m *mutant, decl ast.Decl, source []byte) uint64 {
 	name := ""
 	if function, ok := decl.(*ast.FuncDecl); ok {
 		name = function.Name.Name

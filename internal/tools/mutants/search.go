@@ -23,14 +23,14 @@ type scoreboard struct{ sync.Mutex }
 func (b *scoreboard) undecided(mutants []*mutant) []*mutant {
 	b.Lock()
 	defer b.Unlock()
-	open, _ := partition(mutants, func(m *mutant) bool { return m.verdict.open() })
+	open, _ := partition(mutants, func(m *mutant) bool { return m.verdict.provisional() })
 	return open
 }
 
 func (b *scoreboard) record(m *mutant, v verdict, test string) {
 	b.Lock()
 	defer b.Unlock()
-	if m.verdict.open() {
+	if m.verdict.provisional() {
 		m.verdict = v
 		m.test = test
 	}

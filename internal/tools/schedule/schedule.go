@@ -77,7 +77,7 @@ func Compare(ctx context.Context, log runlog.Store, runs []runlog.Header, target
 	for id, needs := range g {
 		g[id] = slices.DeleteFunc(needs, unchanged)
 	}
-	c.Operations, c.Ideal, c.Lost = len(resources), ideal(g, takes, plan.MapWidth), lostOn(g, resources)
+	c.Operations, c.Ideal, c.Lost = len(resources), ideal(g, takes, plan.MapWidth), criticalPathOverhead(g, resources)
 	return c, nil
 }
 
@@ -107,9 +107,9 @@ type done struct {
 	sandbox.Taken
 }
 
-// lostOn adds up the overhead on the critical path. It starts at the resource that finished last, and repeatedly follows the dependency
+// criticalPathOverhead adds up the overhead on the critical path. It starts at the resource that finished last, and repeatedly follows the dependency
 // that finished last.
-func lostOn(g graph, resources map[string]done) Lost {
+func criticalPathOverhead(g graph, resources map[string]done) Lost {
 	var l Lost
 	at := done{}
 	for _, r := range resources {

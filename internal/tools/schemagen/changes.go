@@ -12,16 +12,16 @@ import (
 //go:embed changes.tsv
 var changesFile string
 
-// changing describes an attribute, such as LastModificationTime, whose value changes as a side effect of updating other properties.
-type changing struct {
+// changingAttribute describes an attribute, such as LastModificationTime, whose value changes as a side effect of updating other properties.
+type changingAttribute struct {
 	typ       string // "*" for every type
 	attribute string
 	by        []string
 }
 
 // readChanges reads the lines of changes.tsv.
-func readChanges(text string) ([]changing, error) {
-	var out []changing
+func readChanges(text string) ([]changingAttribute, error) {
+	var out []changingAttribute
 	for number, line := range strings.Split(text, "\n") {
 		if line == "" || strings.HasPrefix(line, "#") {
 			continue
@@ -31,7 +31,7 @@ func readChanges(text string) ([]changing, error) {
 			return nil, fmt.Errorf("line %d of changes.tsv is not a type, attributes and properties: %q", number+1, line)
 		}
 		for _, attribute := range strings.Fields(fields[1]) {
-			out = append(out, changing{typ: fields[0], attribute: attribute, by: strings.Fields(fields[2])})
+			out = append(out, changingAttribute{typ: fields[0], attribute: attribute, by: strings.Fields(fields[2])})
 		}
 	}
 	return out, nil
@@ -39,7 +39,7 @@ func readChanges(text string) ([]changing, error) {
 
 // changedBy maps each attribute to the properties that change its value when they are updated. "*" means any property. A primary
 // identifier never changes. Neither does the version number of a resource that represents a version, such as AWS::Lambda::Version.
-func changedBy(all []changing, t *schema.Type) map[string][]string {
+func changedBy(all []changingAttribute, t *schema.Type) map[string][]string {
 	out := map[string][]string{}
 	for _, c := range all {
 		switch {

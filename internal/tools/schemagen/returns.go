@@ -11,8 +11,8 @@ import (
 //go:embed returns.tsv
 var returnsFile string
 
-// returned describes the value of Ref for a type, according to the documentation.
-type returned struct {
+// refValue describes the value of Ref for a type, according to the documentation.
+type refValue struct {
 	// ref is a property path, several paths joined by "|", or a template that contains paths.
 	ref string
 	// page is the source for ref: a documentation page, "recorded" for a recorded AWS response, or "" if there is no source.
@@ -23,8 +23,8 @@ type returned struct {
 }
 
 // readReturns reads the lines of returns.tsv, by type.
-func readReturns(text string) (map[string]returned, error) {
-	out := map[string]returned{}
+func readReturns(text string) (map[string]refValue, error) {
+	out := map[string]refValue{}
 	for number, line := range strings.Split(text, "\n") {
 		if line == "" || strings.HasPrefix(line, "#") {
 			continue
@@ -36,7 +36,7 @@ func readReturns(text string) (map[string]returned, error) {
 		if _, twice := out[fields[0]]; twice {
 			return nil, fmt.Errorf("line %d of returns.tsv: %s is there twice", number+1, fields[0])
 		}
-		r := returned{ref: fields[1]}
+		r := refValue{ref: fields[1]}
 		if fields[2] != "no source" {
 			r.page, r.vague = strings.CutSuffix(fields[2], "?")
 		}
@@ -46,7 +46,7 @@ func readReturns(text string) (map[string]returned, error) {
 }
 
 // apply sets the fields of a type that describe its Ref.
-func (r returned) apply(t *schema.Type) {
+func (r refValue) apply(t *schema.Type) {
 	t.RefProperty = ""
 	t.RefIdentifier = nil
 	t.RefTemplate = ""

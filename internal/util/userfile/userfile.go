@@ -50,12 +50,12 @@ func duplicate(body []byte, canonical func(string) string) error {
 	return nil
 }
 
-// mostDays caps a number of days so that it does not overflow a time.Duration.
-const mostDays = 36500
+// maxDays caps a number of days so that it does not overflow a time.Duration.
+const maxDays = 36500
 
 // Days converts n days to a duration, clamped to plus or minus 100 years.
 func Days(n int64) time.Duration {
-	return time.Duration(max(-mostDays, min(n, mostDays))) * 24 * time.Hour
+	return time.Duration(max(-maxDays, min(n, maxDays))) * 24 * time.Hour
 }
 
 var errNotADuration = errors.New("must be a duration such as 30d, 12h or 10m")
@@ -72,7 +72,7 @@ func ParseDuration(text string) (time.Duration, error) {
 	}
 	n, notDays := strconv.ParseInt(number, 10, 64)
 	more, notTime := time.ParseDuration(rest)
-	if notDays != nil || notTime != nil || hasDays && (more < 0 || more > Days(mostDays)) {
+	if notDays != nil || notTime != nil || hasDays && (more < 0 || more > Days(maxDays)) {
 		return 0, errNotADuration
 	}
 	if strings.HasPrefix(number, "-") {

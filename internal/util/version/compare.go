@@ -15,16 +15,16 @@ func Older(a, b string) bool {
 	return a != "" && b != "" && semver.Compare(a, b) < 0
 }
 
-// described matches the suffix that `git describe` appends to a tag. Builds of 0.1.0 and 0.2.0 took their version strings from that
+// gitDescribeSuffix matches the suffix that `git describe` appends to a tag. Builds of 0.1.0 and 0.2.0 took their version strings from that
 // command.
-var described = lazy.Regexp(`(-[0-9]+-g[0-9a-f]+)?(-dirty)?$`)
+var gitDescribeSuffix = lazy.Regexp(`(-[0-9]+-g[0-9a-f]+)?(-dirty)?$`)
 
 // untagged maps the version strings reported by untagged builds of 0.1.0 and 0.2.0 to their version numbers.
 var untagged = map[string]string{"2baf932": "0.1.0", "f579eef": "0.2.0", "dev": "0.2.0"}
 
 // numberOf returns the semantic version in the name of a release, or "".
 func numberOf(release string) string {
-	release = described().ReplaceAllString(release, "")
+	release = gitDescribeSuffix().ReplaceAllString(release, "")
 	if number, ok := untagged[release]; ok {
 		release = number
 	}

@@ -42,15 +42,15 @@ type Call struct {
 	Unread string           `json:"unread,omitempty"`
 }
 
-// book records invocations and calls in the order in which they end.
-type book struct {
-	mu          sync.Mutex
-	invocations []Invocation
-	calls       []Call
-	unheard     int
+// callLog records invocations and calls in the order in which they end.
+type callLog struct {
+	mu                sync.Mutex
+	invocations       []Invocation
+	calls             []Call
+	consistencyErrors int
 }
 
-func (k *book) invoked(f Function, e Event, r Result) {
+func (k *callLog) recordInvocation(f Function, e Event, r Result) {
 	k.mu.Lock()
 	defer k.mu.Unlock()
 	k.invocations = append(k.invocations, Invocation{
@@ -60,17 +60,17 @@ func (k *book) invoked(f Function, e Event, r Result) {
 	})
 }
 
-func (k *book) called(c Call) {
+func (k *callLog) recordCall(c Call) {
 	k.mu.Lock()
 	defer k.mu.Unlock()
 	k.calls = append(k.calls, c)
 }
 
-// refused counts a call, from any caller, that failed because of simulated eventual consistency.
-func (k *book) refused() {
+// countConsistencyError counts a call, from any caller, that failed because of simulated eventual consistency.
+func (k *callLog) countConsistencyError() {
 	k.mu.Lock()
 	defer k.mu.Unlock()
-	k.unheard++
+	k.consistencyErrors++
 }
 
 // Book lists the invocations and AWS calls that a bridge has recorded.
@@ -83,16 +83,16 @@ type Book struct {
 
 // Book returns the invocations and AWS calls that have finished since the bridge was created, or since the last call to Forget.
 func (b *Bridge) Book() Book {
-	b.book.mu.Lock()
-	defer b.book.mu.Unlock()
-	return Book{Invocations: slices.Clone(b.book.invocations), Calls: slices.Clone(b.book.calls), Unheard: b.book.unheard}
+	b.callLog.mu.Lock()
+	defer b.callLog.mu.Unlock()
+	return Book{Invocations: slices.Clone(b.callLog.invocations), Calls: slices.Clone(b.callLog.calls), Unheard: b.callLog.consistencyErrors}
 }
 
 // Forget clears the recorded invocations and calls.
 func (b *Bridge) Forget() {
-	b.book.mu.Lock()
-	defer b.book.mu.Unlock()
-	b.book.invocations = nil
-	b.book.calls = nil
-	b.book.unheard = 0
+	b.callLog.mu.Lock()
+	defer b.callLog.mu.Unlock()
+	b.callLog.invocations = nil
+	b.callLog.calls = nil
+	b.callLog.consistencyErrors = 0
 }

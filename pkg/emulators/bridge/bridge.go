@@ -47,11 +47,11 @@ type Options struct {
 
 // Bridge runs Lambda functions as local processes. It is safe for concurrent use.
 type Bridge struct {
-	opts  Options
-	clock clock.Clock
-	codes codes
-	book  book
-	kills kills
+	opts    Options
+	clock   clock.Clock
+	codes   codeCache
+	callLog callLog
+	kills   kills
 
 	base    context.Context // cancelled when the bridge is closed
 	closing context.CancelFunc
@@ -72,7 +72,7 @@ type pool struct {
 
 // New returns a bridge without functions.
 func New(opts Options) *Bridge {
-	b := &Bridge{opts: opts, clock: opts.Clock, codes: codes{dir: opts.Dir}, pools: map[string]*pool{}}
+	b := &Bridge{opts: opts, clock: opts.Clock, codes: codeCache{dir: opts.Dir}, pools: map[string]*pool{}}
 	if b.clock == nil {
 		b.clock = clock.Real{}
 	}
@@ -166,7 +166,7 @@ func (b *Bridge) Invoke(ctx context.Context, f Function, e Event) (Result, error
 		b.running--
 		b.mu.Unlock()
 		if err == nil {
-			b.book.invoked(f, e, r)
+			b.callLog.recordInvocation(f, e, r)
 		}
 		answers <- answer{r, err}
 	}()

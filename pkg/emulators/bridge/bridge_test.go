@@ -17,8 +17,8 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/clock"
 )
 
-// trial is a test fixture: a Bridge with a fake clock, and a Lambda function that uses the test binary as its "bootstrap" executable.
-type trial struct {
+// bridgeFixture is a test fixture: a Bridge with a fake clock, and a Lambda function that uses the test binary as its "bootstrap" executable.
+type bridgeFixture struct {
 	*testing.T
 	bridge   *Bridge
 	clock    *clock.Fake
@@ -28,13 +28,13 @@ type trial struct {
 	opened  chan struct{}
 }
 
-func newTrial(t *testing.T, opts Options, environment ...string) *trial {
+func newBridgeFixture(t *testing.T, opts Options, environment ...string) *bridgeFixture {
 	t.Helper()
 	self, err := os.Executable()
 	if err != nil {
 		t.Fatal(err)
 	}
-	tr := &trial{T: t, clock: clock.NewFake(time.Now()), arrived: make(chan string, 100), opened: make(chan struct{})}
+	tr := &bridgeFixture{T: t, clock: clock.NewFake(time.Now()), arrived: make(chan string, 100), opened: make(chan struct{})}
 	gate := httptest.NewServer(http.HandlerFunc(func(_ http.ResponseWriter, r *http.Request) {
 		tr.arrived <- strings.TrimPrefix(r.URL.Path, "/")
 		select {
@@ -85,7 +85,7 @@ func archive(t *testing.T, files map[string]string) []byte {
 	return b.Bytes()
 }
 
-func (tr *trial) invoke(payload string) Result {
+func (tr *bridgeFixture) invoke(payload string) Result {
 	tr.Helper()
 	r, err := tr.bridge.Invoke(context.Background(), tr.function, Event{Payload: []byte(payload)})
 	if err != nil {
@@ -95,7 +95,7 @@ func (tr *trial) invoke(payload string) Result {
 }
 
 // begin invokes the function in the background.
-func (tr *trial) begin(payload string) <-chan Result {
+func (tr *bridgeFixture) begin(payload string) <-chan Result {
 	out := make(chan Result, 1)
 	go func() {
 		r, err := tr.bridge.Invoke(context.Background(), tr.function, Event{Payload: []byte(payload)})
@@ -108,7 +108,7 @@ func (tr *trial) begin(payload string) <-chan Result {
 }
 
 func TestAProcessIsUsedAgain(t *testing.T) {
-	tr := newTrial(t, Options{})
+	tr := newBridgeFixture(t, Options{})
 	first := tr.invoke(`{"do":"echo","word":"a"}`)
 	second := tr.invoke(`{"do":"echo","word":"b"}`)
 	if first.FunctionError != "" || !first.Cold || second.Cold {
@@ -123,8 +123,8 @@ func TestAProcessIsUsedAgain(t *testing.T) {
 	}
 }
 
-func TestInvocationsAtOnceHaveAProcessEach(t *testing.T) {
-	tr := newTrial(t, Options{})
+func TestConcurrentInvocationsHaveAProcessEach(t *testing.T) {
+	tr := newBridgeFixture(t, Options{})
 	var running []<-chan Result
 	for range 5 {
 		running = append(running, tr.begin(`{"do":"wait","word":"here"}`))
@@ -146,8 +146,8 @@ func TestInvocationsAtOnceHaveAProcessEach(t *testing.T) {
 	}
 }
 
-func TestAnInvocationIsKilledWhenItsTimeIsUp(t *testing.T) {
-	tr := newTrial(t, Options{})
+func TestAnInvocationIsKilledAtItsTimeout(t *testing.T) {
+	tr := newBridgeFixture(t, Options{})
 	before := decoded(t, tr.invoke(`{"do":"echo"}`).Payload)["pid"]
 	running := tr.begin(`{"do":"wait","word":"here"}`)
 	<-tr.arrived
@@ -174,7 +174,7 @@ func TestFailuresOfAFunction(t *testing.T) {
 		{"large", ErrorTooLarge, false}, // the Go runtime exits when its response is rejected
 	} {
 		t.Run(c.do, func(t *testing.T) {
-			tr := newTrial(t, Options{})
+			tr := newBridgeFixture(t, Options{})
 			before := decoded(t, tr.invoke(`{"do":"echo"}`).Payload)["pid"]
 			r := tr.invoke(`{"do":"` + c.do + `"}`)
 			if r.FunctionError != "Unhandled" || r.ErrorType != c.kind || decoded(t, r.Payload)["errorType"] != c.kind {
@@ -190,19 +190,19 @@ func TestFailuresOfAFunction(t *testing.T) {
 
 func TestAProcessThatDoesNotStart(t *testing.T) {
 	t.Run("because it ends", func(t *testing.T) {
-		tr := newTrial(t, Options{}, startVariable, "exit")
+		tr := newBridgeFixture(t, Options{}, startVariable, "exit")
 		if r := tr.invoke(`{}`); r.ErrorType != ErrorExit || !strings.Contains(string(r.Payload), "exit status 2") {
 			t.Errorf("it said %s", r.Payload)
 		}
 	})
 	t.Run("and says why", func(t *testing.T) {
-		tr := newTrial(t, Options{}, startVariable, "error")
+		tr := newBridgeFixture(t, Options{}, startVariable, "error")
 		if r := tr.invoke(`{}`); r.ErrorType != "Own.Init" || !strings.Contains(string(r.Payload), "no configuration") {
 			t.Errorf("it said %s", r.Payload)
 		}
 	})
 	t.Run("because there is no bootstrap", func(t *testing.T) {
-		tr := newTrial(t, Options{})
+		tr := newBridgeFixture(t, Options{})
 		var err error
 		if tr.function.Code, err = tr.bridge.AddCode(archive(t, map[string]string{"readme": ""})); err != nil {
 			t.Fatal(err)
@@ -212,7 +212,7 @@ func TestAProcessThatDoesNotStart(t *testing.T) {
 		}
 	})
 	t.Run("in time, twice", func(t *testing.T) {
-		tr := newTrial(t, Options{}, startVariable, "hang")
+		tr := newBridgeFixture(t, Options{}, startVariable, "hang")
 		running := tr.begin(`{}`)
 		<-tr.arrived
 		tr.clock.Advance(initLimit)
@@ -225,7 +225,7 @@ func TestAProcessThatDoesNotStart(t *testing.T) {
 }
 
 func TestTheRuntimeAPIRefusesWhatBreaksItsRules(t *testing.T) {
-	tr := newTrial(t, Options{}, startVariable, "protocol")
+	tr := newBridgeFixture(t, Options{}, startVariable, "protocol")
 	got := decoded(t, tr.invoke(`{}`).Payload)
 	if got["second"] != 403.0 || got["wrong"] != 400.0 || got["late"] != 403.0 {
 		t.Errorf("the answers were %v", got)
@@ -236,9 +236,9 @@ func TestTheRuntimeAPIRefusesWhatBreaksItsRules(t *testing.T) {
 	}
 }
 
-func TestAProcessSeesItsFunctionAndNothingElse(t *testing.T) {
+func TestAProcessGetsOnlyItsFunctionsEnvironment(t *testing.T) {
 	t.Setenv("BRIDGE_TEST_SECRET", "hunter2")
-	tr := newTrial(t, Options{Endpoint: func(name string) (string, error) { return "http://aws-of-" + name, nil }},
+	tr := newBridgeFixture(t, Options{Endpoint: func(name string) (string, error) { return "http://aws-of-" + name, nil }},
 		"OWN", "1", "AWS_ACCESS_KEY_ID", "AKID", "AWS_ENDPOINT_URL", "http://elsewhere")
 	var list []string
 	if err := json.Unmarshal(tr.invoke(`{"do":"environment"}`).Payload, &list); err != nil {
@@ -270,7 +270,7 @@ func TestAProcessSeesItsFunctionAndNothingElse(t *testing.T) {
 }
 
 func TestAChangedFunctionHasNewProcesses(t *testing.T) {
-	tr := newTrial(t, Options{})
+	tr := newBridgeFixture(t, Options{})
 	before := decoded(t, tr.invoke(`{"do":"echo"}`).Payload)["pid"]
 	tr.function.Environment = map[string]string{
 		binaryVariable: tr.function.Environment[binaryVariable], gateVariable: tr.function.Environment[gateVariable], "OWN": "2",
@@ -281,7 +281,7 @@ func TestAChangedFunctionHasNewProcesses(t *testing.T) {
 }
 
 func TestWhatCannotBeInvoked(t *testing.T) {
-	tr := newTrial(t, Options{Concurrency: 1})
+	tr := newBridgeFixture(t, Options{Concurrency: 1})
 	unknown := tr.function
 	unknown.Code = "no such"
 	if _, err := tr.bridge.Invoke(t.Context(), unknown, Event{}); !errors.Is(err, ErrNoCode) {
@@ -299,8 +299,8 @@ func TestWhatCannotBeInvoked(t *testing.T) {
 	}
 }
 
-func TestACallerThatLeavesDoesNotStopTheFunction(t *testing.T) {
-	tr := newTrial(t, Options{})
+func TestACallerThatDisconnectsDoesNotStopTheFunction(t *testing.T) {
+	tr := newBridgeFixture(t, Options{})
 	ctx, leave := context.WithCancel(t.Context())
 	done := make(chan error, 1)
 	go func() {
@@ -330,7 +330,7 @@ func TestACallerThatLeavesDoesNotStopTheFunction(t *testing.T) {
 }
 
 func TestCloseEndsRunningInvocations(t *testing.T) {
-	tr := newTrial(t, Options{})
+	tr := newBridgeFixture(t, Options{})
 	var wg sync.WaitGroup
 	wg.Go(func() {
 		if _, err := tr.bridge.Invoke(context.Background(), tr.function, Event{Payload: []byte(`{"do":"wait","word":"here"}`)}); !errors.Is(err, ErrClosed) {

@@ -49,7 +49,7 @@ func NewFront(b *Bridge, rest *Gateway, logger *slog.Logger) *Front {
 	f.mux.HandleFunc("GET /bridge/book", func(w http.ResponseWriter, _ *http.Request) { reply(w, http.StatusOK, b.Book()) })
 	f.mux.HandleFunc("DELETE /bridge/book", func(w http.ResponseWriter, _ *http.Request) { b.Forget(); w.WriteHeader(http.StatusNoContent) })
 	f.mux.HandleFunc("PUT /bridge/kills", f.putKills)
-	f.mux.HandleFunc("/", f.other)
+	f.mux.HandleFunc("/", f.forwardToEmulator)
 	return f
 }
 
@@ -60,7 +60,7 @@ func (f *Front) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 		f.mux.ServeHTTP(w, r)
 		return
 	}
-	f.other(w, r)
+	f.forwardToEmulator(w, r)
 }
 
 // Put registers a function under its name.
@@ -70,12 +70,12 @@ func (f *Front) Put(fn Function) {
 	f.functions[fn.Name] = fn
 }
 
-func (f *Front) other(w http.ResponseWriter, r *http.Request) {
+func (f *Front) forwardToEmulator(w http.ResponseWriter, r *http.Request) {
 	if f.rest == nil {
 		http.NotFound(w, r)
 		return
 	}
-	f.rest.pass(w, r, "")
+	f.rest.forward(w, r, "")
 }
 
 // function looks up a function by name, ARN or partial ARN, with or without a version.
@@ -106,7 +106,7 @@ const maxEvent = 1 << 20
 func (f *Front) invoke(w http.ResponseWriter, r *http.Request) {
 	fn, ok := f.function(r.PathValue("name"))
 	if !ok && f.empty() {
-		f.other(w, r) // no function is registered here, so the emulator handles all invocations
+		f.forwardToEmulator(w, r) // no function is registered here, so the emulator handles all invocations
 		return
 	}
 	if !ok {

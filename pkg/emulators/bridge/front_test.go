@@ -21,7 +21,7 @@ import (
 )
 
 // front serves the bridge and the function of tr over HTTP. Other requests go to a fake emulator, which responds with the request's path.
-func front(tr *trial) (address string, client *lambda.Client) {
+func front(tr *bridgeFixture) (address string, client *lambda.Client) {
 	tr.Helper()
 	emulator := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
 		w.Header().Set("Content-Type", "application/json")
@@ -45,7 +45,7 @@ func front(tr *trial) (address string, client *lambda.Client) {
 }
 
 func TestInvokeWorksWithTheSDK(t *testing.T) {
-	tr := newTrial(t, Options{})
+	tr := newBridgeFixture(t, Options{})
 	_, client := front(tr)
 	out, err := client.Invoke(t.Context(), &lambda.InvokeInput{
 		FunctionName: aws.String(tr.function.ARN + ":$LATEST"), Payload: []byte(`{"do":"echo","word":"hello"}`), LogType: types.LogTypeTail,
@@ -80,7 +80,7 @@ func TestInvokeWorksWithTheSDK(t *testing.T) {
 }
 
 func TestAnEventIsTriedThreeTimes(t *testing.T) {
-	tr := newTrial(t, Options{})
+	tr := newBridgeFixture(t, Options{})
 	_, client := front(tr)
 	out, err := client.Invoke(t.Context(), &lambda.InvokeInput{
 		FunctionName: aws.String("planner"), InvocationType: types.InvocationTypeEvent, Payload: []byte(`{"do":"fail"}`),
@@ -104,7 +104,7 @@ func TestAnEventIsTriedThreeTimes(t *testing.T) {
 }
 
 func TestAnEmulatorCanSendTheFunctionWithTheEvent(t *testing.T) {
-	tr := newTrial(t, Options{})
+	tr := newBridgeFixture(t, Options{})
 	address, _ := front(tr)
 	code := archive(t, map[string]string{"bootstrap": "#!/bin/sh\nexec \"$" + binaryVariable + "\"\n", "more": "x"})
 	fn := tr.function
@@ -124,7 +124,7 @@ func TestAnEmulatorCanSendTheFunctionWithTheEvent(t *testing.T) {
 }
 
 func TestEverythingElseGoesToTheEmulator(t *testing.T) {
-	tr := newTrial(t, Options{})
+	tr := newBridgeFixture(t, Options{})
 	address, _ := front(tr)
 	for _, path := range []string{"/bucket//key?x=1", "/2015-03-31/functions/planner", "/"} {
 		if _, body := send(t, http.MethodGet, address+path, nil); decoded(t, body)["emulator"] != "GET "+path {
@@ -134,7 +134,7 @@ func TestEverythingElseGoesToTheEmulator(t *testing.T) {
 }
 
 func TestCallsAreRecordedWithTheirFunction(t *testing.T) {
-	tr := newTrial(t, Options{})
+	tr := newBridgeFixture(t, Options{})
 	front(tr)
 	endpoint, err := tr.bridge.opts.Endpoint("janitor")
 	if err != nil {

@@ -46,8 +46,8 @@ func (f Function) version() string {
 	return cmp.Or(f.Version, "$LATEST")
 }
 
-// place returns the region and account of an ARN: arn:aws:lambda:REGION:ACCOUNT:function:NAME.
-func (f Function) place() (region, account string) {
+// regionAndAccount returns the region and account of an ARN: arn:aws:lambda:REGION:ACCOUNT:function:NAME.
+func (f Function) regionAndAccount() (region, account string) {
 	parts := strings.Split(f.ARN, ":")
 	if len(parts) < 6 {
 		return "us-east-1", "000000000000"
@@ -76,15 +76,15 @@ var ErrNoCode = errors.New("the function's code is not known")
 // (https://docs.aws.amazon.com/lambda/latest/dg/gettingstarted-limits.html).
 const maxUnpacked = 250 << 20
 
-// codes stores the unpacked archives, each in a subdirectory of dir that is named after its digest.
-type codes struct {
+// codeCache stores the unpacked archives, each in a subdirectory of dir that is named after its digest.
+type codeCache struct {
 	dir string
 
 	mu   sync.Mutex
 	have map[string]bool
 }
 
-func (c *codes) path(digest string) (string, error) {
+func (c *codeCache) path(digest string) (string, error) {
 	c.mu.Lock()
 	defer c.mu.Unlock()
 	if !c.have[digest] {
@@ -94,7 +94,7 @@ func (c *codes) path(digest string) (string, error) {
 }
 
 // add unpacks an archive and returns its digest.
-func (c *codes) add(archive []byte) (string, error) {
+func (c *codeCache) add(archive []byte) (string, error) {
 	digest := digestOf(archive)
 	c.mu.Lock()
 	defer c.mu.Unlock()

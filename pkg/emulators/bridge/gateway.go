@@ -29,7 +29,7 @@ type Gateway struct {
 	guard *guard
 
 	mu      sync.Mutex
-	book    *book
+	callLog *callLog
 	kills   *kills
 	servers map[string]*http.Server
 	urls    map[string]string
@@ -63,7 +63,7 @@ func (g *Gateway) Through(proxy *url.URL) { g.next.Proxy = http.ProxyURL(proxy) 
 func (g *Gateway) Record(b *Bridge) {
 	g.mu.Lock()
 	defer g.mu.Unlock()
-	g.book = &b.book
+	g.callLog = &b.callLog
 	g.kills = &b.kills
 }
 
@@ -78,7 +78,7 @@ func (g *Gateway) Endpoint(function string) (string, error) {
 	if err != nil {
 		return "", fmt.Errorf("serving the calls of function %s: %w", function, err)
 	}
-	server := &http.Server{Handler: http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) { g.pass(w, r, function) })} //nolint:gosec // no timeouts are needed, because the only clients are local tests
+	server := &http.Server{Handler: http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) { g.forward(w, r, function) })} //nolint:gosec // no timeouts are needed, because the only clients are local tests
 	go func() { _ = server.Serve(l) }()
 	g.servers[function], g.urls[function] = server, "http://"+l.Addr().String()
 	return g.urls[function], nil
@@ -95,8 +95,8 @@ func (g *Gateway) Close() error {
 	return nil
 }
 
-// pass forwards a request. It also records the request, unless function is empty.
-func (g *Gateway) pass(w http.ResponseWriter, r *http.Request, function string) {
+// forward forwards a request. It also records the request, unless function is empty.
+func (g *Gateway) forward(w http.ResponseWriter, r *http.Request, function string) {
 	sent, err := io.ReadAll(r.Body)
 	if err != nil {
 		panic(http.ErrAbortHandler) // the caller is gone
@@ -113,19 +113,19 @@ func (g *Gateway) pass(w http.ResponseWriter, r *http.Request, function string) 
 	c.Service, c.Operation = faultproxy.Name(r, sent)
 	asked := r.Clone(r.Context()) // record the original request, because the guard may rewrite the signature
 	g.mu.Lock()
-	book := g.book
+	book := g.callLog
 	kills := g.kills
 	g.mu.Unlock()
 	denied := func(int) *denial { return nil }
 	if g.guard != nil {
-		denied = g.guard.holds(r, sent, function, &c)
+		denied = g.guard.authorize(r, sent, function, &c)
 	}
 	if no := denied(0); no != nil {
-		c.Status = no.answer(w, r, sent)
+		c.Status = no.writeResponse(w, r, sent)
 	} else if unheard, err := g.send(w, r, sent, denied, &c); err != nil {
 		panic(http.ErrAbortHandler) // closes the connection without a response
 	} else if unheard && book != nil {
-		book.refused()
+		book.countConsistencyError()
 	}
 	r = asked
 	if book == nil || function == "" {
@@ -138,7 +138,7 @@ func (g *Gateway) pass(w http.ResponseWriter, r *http.Request, function string) 
 		c.Resource = table(sent)
 	}
 	c.authorize(r, sent)
-	book.called(c)
+	book.recordCall(c)
 	kills.called(function)
 }
 
@@ -186,7 +186,7 @@ func (g *Gateway) send(w http.ResponseWriter, r *http.Request, sent []byte, deni
 	}
 	defer answer.Body.Close()
 	if no := denied(answer.StatusCode); no != nil {
-		c.Status = no.answer(w, r, sent)
+		c.Status = no.writeResponse(w, r, sent)
 		return false, nil
 	}
 	var body io.Reader = answer.Body

@@ -47,7 +47,7 @@ type denial struct {
 	code, message string
 }
 
-func (d *denial) answer(w http.ResponseWriter, r *http.Request, body []byte) int {
+func (d *denial) writeResponse(w http.ResponseWriter, r *http.Request, body []byte) int {
 	if d.code == "" {
 		captured := &status{ResponseWriter: w}
 		faultproxy.Deny(captured, r, body, d.message)
@@ -100,10 +100,10 @@ func (g *guard) signer(ctx context.Context, r *http.Request, function string) (c
 	return caller{role: role, account: s.AccessKey}, err == nil, err
 }
 
-// holds authorizes a request. It returns a callback, which in turn returns a denial if the request is not allowed, and nil otherwise. The
+// authorize authorizes a request. It returns a callback, which in turn returns a denial if the request is not allowed, and nil otherwise. The
 // gateway invokes the callback twice: with status 0 before forwarding the request, and then with the status of the emulator's response. If
 // the guard can't decide, it records the reason in c. This method also rewrites the signature of a presigned request for the emulator.
-func (g *guard) holds(r *http.Request, body []byte, function string, c *Call) func(status int) *denial {
+func (g *guard) authorize(r *http.Request, body []byte, function string, c *Call) func(status int) *denial {
 	if no := g.organization(r, body); no != nil {
 		return func(int) *denial { return no }
 	}

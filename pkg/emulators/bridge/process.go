@@ -30,9 +30,9 @@ type process struct {
 	started    time.Time
 	initTook   time.Duration
 
-	asked  chan struct{}    // closed when the process requests its first event
-	events chan *invocation // read by the handler of invocation/next
-	exited chan struct{}    // closed when the process has exited
+	firstPoll chan struct{}    // closed when the process requests its first event
+	events    chan *invocation // read by the handler of invocation/next
+	exited    chan struct{}    // closed when the process has exited
 
 	mu       sync.Mutex
 	current  *invocation // the invocation that awaits a response
@@ -55,7 +55,7 @@ func (b *Bridge) start(f Function, dir, requestID string) (*process, *Result) {
 	}
 	p := &process{
 		function: f, definition: f.definition(), clock: b.clock,
-		asked: make(chan struct{}), events: make(chan *invocation), exited: make(chan struct{}),
+		firstPoll: make(chan struct{}), events: make(chan *invocation), exited: make(chan struct{}),
 	}
 	var err error
 	if p.log, err = b.newTail(f.Name); err != nil {
@@ -120,7 +120,7 @@ func startRetrying(cmd *exec.Cmd) error {
 // (https://docs.aws.amazon.com/lambda/latest/dg/configuration-envvars.html#configuration-envvars-runtime), the function's own variables and
 // its AWS endpoint. The process inherits only PATH and the temporary directory from the bridge.
 func (b *Bridge) environment(f Function, dir, api string) ([]string, error) {
-	region, account := f.place()
+	region, account := f.regionAndAccount()
 	values := map[string]string{
 		"PATH": os.Getenv("PATH"), "LANG": "en_US.UTF-8", "TZ": ":UTC", "TMPDIR": os.TempDir(),
 		"AWS_REGION": region, "AWS_DEFAULT_REGION": region,
@@ -155,7 +155,7 @@ func (p *process) ready(ctx context.Context, limit time.Duration, requestID stri
 	expired, stop := after(ctx, p.clock, limit)
 	defer stop()
 	select {
-	case <-p.asked:
+	case <-p.firstPoll:
 		p.initTook = p.clock.Now().Sub(p.started)
 		return nil
 	case <-p.exited:

@@ -12,10 +12,10 @@ func (p *process) runtimeAPI() http.Handler {
 	mux := http.NewServeMux()
 	mux.HandleFunc("GET /2018-06-01/runtime/invocation/next", p.next)
 	mux.HandleFunc("POST /2018-06-01/runtime/invocation/{id}/response", func(w http.ResponseWriter, r *http.Request) {
-		p.answer(w, r, func(body []byte) Result { return Result{Payload: body} })
+		p.completeInvocation(w, r, func(body []byte) Result { return Result{Payload: body} })
 	})
 	mux.HandleFunc("POST /2018-06-01/runtime/invocation/{id}/error", func(w http.ResponseWriter, r *http.Request) {
-		p.answer(w, r, errorResult)
+		p.completeInvocation(w, r, errorResult)
 	})
 	mux.HandleFunc("POST /2018-06-01/runtime/init/error", p.initError)
 	return mux
@@ -26,12 +26,12 @@ func (p *process) next(w http.ResponseWriter, r *http.Request) {
 	p.mu.Lock()
 	if p.current != nil {
 		p.mu.Unlock()
-		refuse(w, http.StatusForbidden, "InvalidStateTransition", "The invocation before has not been answered")
+		writeRuntimeError(w, http.StatusForbidden, "InvalidStateTransition", "The invocation before has not been answered")
 		return
 	}
 	if !p.waits {
 		p.waits = true
-		close(p.asked)
+		close(p.firstPoll)
 	}
 	p.mu.Unlock()
 	var inv *invocation
@@ -54,8 +54,8 @@ func (p *process) next(w http.ResponseWriter, r *http.Request) {
 	_, _ = w.Write(inv.Payload)
 }
 
-// answer ends the invocation in flight.
-func (p *process) answer(w http.ResponseWriter, r *http.Request, result func([]byte) Result) {
+// completeInvocation ends the invocation in flight.
+func (p *process) completeInvocation(w http.ResponseWriter, r *http.Request, result func([]byte) Result) {
 	body, err := io.ReadAll(io.LimitReader(r.Body, maxPayload+1))
 	if err != nil {
 		return // the process is gone
@@ -64,14 +64,14 @@ func (p *process) answer(w http.ResponseWriter, r *http.Request, result func([]b
 	inv := p.current
 	if inv == nil || inv.RequestID != r.PathValue("id") {
 		p.mu.Unlock()
-		refuse(w, http.StatusBadRequest, "InvalidRequestID", "Invalid request ID")
+		writeRuntimeError(w, http.StatusBadRequest, "InvalidRequestID", "Invalid request ID")
 		return
 	}
 	p.current = nil
 	p.mu.Unlock()
 	if len(body) > maxPayload {
 		inv.outcome <- failed(inv.RequestID, ErrorTooLarge, "Response payload size exceeded maximum allowed payload size (6291456 bytes).")
-		refuse(w, http.StatusRequestEntityTooLarge, "RequestEntityTooLarge", "Exceeded maximum allowed payload size (6291456 bytes).")
+		writeRuntimeError(w, http.StatusRequestEntityTooLarge, "RequestEntityTooLarge", "Exceeded maximum allowed payload size (6291456 bytes).")
 		return
 	}
 	// Store the result before acknowledging it. The process may exit after the acknowledgement, and the result must be seen before the
@@ -92,7 +92,7 @@ func (p *process) initError(w http.ResponseWriter, r *http.Request) {
 	}
 	p.mu.Unlock()
 	if late {
-		refuse(w, http.StatusForbidden, "InvalidStateTransition", "The function is initialized")
+		writeRuntimeError(w, http.StatusForbidden, "InvalidStateTransition", "The function is initialized")
 		return
 	}
 	accepted(w)
@@ -106,7 +106,7 @@ func accepted(w http.ResponseWriter) {
 	_, _ = io.WriteString(w, `{"status":"OK"}`)
 }
 
-func refuse(w http.ResponseWriter, status int, kind, message string) {
+func writeRuntimeError(w http.ResponseWriter, status int, kind, message string) {
 	w.Header().Set("Content-Type", "application/json")
 	w.WriteHeader(status)
 	_ = json.NewEncoder(w).Encode(map[string]string{"errorType": kind, "errorMessage": message})

@@ -28,8 +28,8 @@ var (
 	twoRegions    = []string{region, "eu-west-1"}
 )
 
-// estate is one app whose stacks, nested stacks and exports have the same names in three accounts and two regions.
-type estate struct {
+// multiAccountApp is one app whose stacks, nested stacks and exports have the same names in three accounts and two regions.
+type multiAccountApp struct {
 	*world
 	user user
 	// name is the prefix of the names of the stacks, the export and the SSM parameters.
@@ -38,9 +38,9 @@ type estate struct {
 	failing bool
 }
 
-func newEstate(t *testing.T) *estate {
+func newMultiAccountApp(t *testing.T) *multiAccountApp {
 	w := newWorld(t)
-	e := &estate{world: w, user: userOf(t, w.prefix), name: "e" + randomHex(4)}
+	e := &multiAccountApp{world: w, user: userOf(t, w.prefix), name: "e" + randomHex(4)}
 	for _, id := range threeAccounts {
 		client, name := iam.NewFromConfig(e.in(id, region)), aws.String("slipway-execution-"+e.name)
 		role, err := client.CreateRole(t.Context(), &iam.CreateRoleInput{RoleName: name, AssumeRolePolicyDocument: aws.String(`{"Version": "2012-10-17",
@@ -60,34 +60,34 @@ func newEstate(t *testing.T) *estate {
 	return e
 }
 
-func (e *estate) check(err error) {
+func (e *multiAccountApp) check(err error) {
 	e.Helper()
 	if err != nil {
 		e.Fatal(err)
 	}
 }
 
-func (e *estate) text(v any) string {
+func (e *multiAccountApp) text(v any) string {
 	body, err := json.Marshal(v)
 	e.check(err)
 	return string(body)
 }
 
 // in returns the configuration for an account. The emulator accepts an account ID as the access key.
-func (e *estate) in(id, region string) aws.Config {
+func (e *multiAccountApp) in(id, region string) aws.Config {
 	cfg := e.cfg.Copy()
 	cfg.Region, cfg.Credentials = region, credentials.NewStaticCredentialsProvider(id, "test", "")
 	return cfg
 }
 
-func (e *estate) write(name, text string) string {
+func (e *multiAccountApp) write(name, text string) string {
 	e.check(os.WriteFile(filepath.Join(e.user.dir, name), []byte(strings.ReplaceAll(text, "NAME", e.name)), 0o600))
 	return name
 }
 
 // synthesize writes a version of the app for the given environments. If e.failing is set, the stack "db" in the dev account's first region
 // changes a parameter and then fails.
-func (e *estate) synthesize(version string, environments ...string) {
+func (e *multiAccountApp) synthesize(version string, environments ...string) {
 	parameter := func(name, value string) string {
 		return `{"Type": "AWS::SSM::Parameter", "Properties": {"Name": "/NAME/` + name + `", "Type": "String", "Value": ` + value + `}}`
 	}
@@ -123,7 +123,7 @@ func environmentsOf(accounts ...string) (all []string) {
 
 // want checks that the given version of all three stacks is deployed in each environment. An empty version means that the stacks must not
 // exist.
-func (e *estate) want(version string, environments ...string) {
+func (e *multiAccountApp) want(version string, environments ...string) {
 	e.Helper()
 	for _, environment := range environments {
 		id, region, _ := strings.Cut(environment, "/")
@@ -139,7 +139,7 @@ func (e *estate) want(version string, environments ...string) {
 	}
 }
 
-func (e *estate) wantNoState() {
+func (e *multiAccountApp) wantNoState() {
 	e.Helper()
 	infos, err := e.plane.Engine.Objects.List(e.Context(), "")
 	e.check(err)
@@ -150,16 +150,16 @@ func (e *estate) wantNoState() {
 	}
 }
 
-func inBothModes(t *testing.T, test func(e *estate, mode []string)) {
-	t.Run("control plane", func(t *testing.T) { test(newEstate(t), nil) })
+func inBothModes(t *testing.T, test func(e *multiAccountApp, mode []string)) {
+	t.Run("control plane", func(t *testing.T) { test(newMultiAccountApp(t), nil) })
 	t.Run("direct", func(t *testing.T) {
-		e := newEstate(t)
+		e := newMultiAccountApp(t)
 		test(e, []string{"--direct", "--state-bucket", e.descriptor.StateBucket, "--role-arn", e.roles[0], "--role-arn", e.roles[1], "--role-arn", e.roles[2]})
 	})
 }
 
-func TestOneAppLivesInThreeAccountsAndTwoRegions(t *testing.T) {
-	inBothModes(t, func(e *estate, mode []string) {
+func TestOneAppIsDeployedToThreeAccountsAndTwoRegions(t *testing.T) {
+	inBothModes(t, func(e *multiAccountApp, mode []string) {
 		all := environmentsOf(threeAccounts...)
 		change := func(want runlog.Result, args ...string) {
 			e.Helper()
@@ -194,7 +194,7 @@ func TestOneAppLivesInThreeAccountsAndTwoRegions(t *testing.T) {
 }
 
 func TestARolloutTakesOneAppThroughThreeAccountsAndTwoRegions(t *testing.T) {
-	inBothModes(t, func(e *estate, mode []string) {
+	inBothModes(t, func(e *multiAccountApp, mode []string) {
 		all := environmentsOf(threeAccounts...)
 		roll := func(version, step, want string, environments ...string) {
 			e.Helper()

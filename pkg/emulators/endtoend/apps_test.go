@@ -48,7 +48,7 @@ func TestAppsAreSynthesizedAsByTheCDKAndLiveInEveryMode(t *testing.T) {
 		t.Skip("make test-apps runs this")
 	}
 	shared := newWorld(t)
-	shared.furnish()
+	shared.createPrerequisites()
 	archive, builder := savedImage(t), filepath.Join(t.TempDir(), "builder")
 	if err := os.WriteFile(builder, fmt.Appendf(nil, "#!/bin/sh\n[ $1 = save ] && cp '%s' \"$3\"\n", savedImage(t)), 0o700); err != nil {
 		t.Fatal(err)
@@ -65,7 +65,9 @@ func TestAppsAreSynthesizedAsByTheCDKAndLiveInEveryMode(t *testing.T) {
 			u := userOf(t, shared.prefix).with("CDK_DOCKER="+builder, "SLIPWAY_STATE_BUCKET="+shared.descriptor.StateBucket)
 			versions := synthesized(t, u, filepath.Join(dir, app.name), "archive="+archive)
 			for _, mode := range []string{"local", "direct", "plane"} {
-				t.Run(mode, func(t *testing.T) { app.lives(see(t, shared.cfg, shared.descriptor, shared.prefix), u, mode, versions) })
+				t.Run(mode, func(t *testing.T) {
+					app.runLifecycle(attachWorld(t, shared.cfg, shared.descriptor, shared.prefix), u, mode, versions)
+				})
 			}
 		})
 	}
@@ -121,8 +123,8 @@ func filesOf(t *testing.T, dir string) map[string]string {
 	return bodies
 }
 
-// lives deploys the app, deploys it unchanged, updates it, deploys a broken version, and destroys it.
-func (app example) lives(w *world, u user, mode string, versions map[string]string) {
+// runLifecycle deploys the app, deploys it unchanged, updates it, deploys a broken version, and destroys it.
+func (app example) runLifecycle(w *world, u user, mode string, versions map[string]string) {
 	parameter, inventory := w.parameter, func() string { return fmt.Sprint(w.inventory()) }
 	switch mode {
 	case "local":
@@ -164,7 +166,7 @@ func (app example) lives(w *world, u user, mode string, versions map[string]stri
 	}
 	before := inventory()
 	deploy(runlog.ResultSucceeded, "one", "one")
-	if c := deploy(runlog.ResultSucceeded, "one", "one").counts(); !nothing(c) {
+	if c := deploy(runlog.ResultSucceeded, "one", "one").counts(); !noChanges(c) {
 		w.Errorf("the second deploy: %+v", c)
 	}
 	deploy(runlog.ResultSucceeded, "two", "two")
@@ -210,8 +212,8 @@ func (w *world) parameter(name string) string {
 // repository is the ECR repository that bootstrap creates for a new control plane.
 const repository = "cdkd-container-assets-" + account + "-" + region
 
-// furnish creates the resources that the apps expect to find in their account.
-func (w *world) furnish() {
+// createPrerequisites creates the resources that the apps expect to find in their account.
+func (w *world) createPrerequisites() {
 	registry := ecr.NewFromConfig(w.cfg)
 	_, noTeam := ssm.NewFromConfig(w.cfg).PutParameter(w.Context(), &ssm.PutParameterInput{Name: new("/apps/team"), Value: new("platform"), Type: "String"})
 	access, err := registry.GetAuthorizationToken(w.Context(), nil)

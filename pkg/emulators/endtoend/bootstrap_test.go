@@ -26,11 +26,11 @@ import (
 // deployer is the IAM policy of the execution role.
 const deployer = "arn:aws:iam::aws:policy/PowerUserAccess"
 
-// installing returns the arguments that install a control plane with its own state bucket.
-func installing(t *testing.T, plane string) []string {
+// installArgs returns the arguments that install a control plane with its own state bucket.
+func installArgs(t *testing.T, plane string) []string {
 	t.Helper()
 	return []string{
-		"bootstrap", "--assembly", need(t, planeVariable), "--execution-policy", deployer, "--state-bucket", "slipway-" + plane,
+		"bootstrap", "--assembly", requireEnv(t, planeVariable), "--execution-policy", deployer, "--state-bucket", "slipway-" + plane,
 		"--parameter", "TableDeletionProtection=false",
 	}
 }
@@ -44,49 +44,49 @@ func bootstrap(t *testing.T, cfg aws.Config, plane string) (controlplane.Descrip
 	if _, err := s3.NewClient(cfg, "").CreateBucket(t.Context(), &sdk.CreateBucketInput{Bucket: &assets}); err != nil && !errors.As(err, &owned) {
 		return controlplane.Descriptor{}, err
 	}
-	if _, err := changes(t, plane, runlog.ResultSucceeded, installing(t, plane)...); err != nil {
+	if _, err := changes(t, plane, runlog.ResultSucceeded, installArgs(t, plane)...); err != nil {
 		return controlplane.Descriptor{}, err
 	}
 	return controlplane.ReadDescriptor(t.Context(), ssm.NewFromConfig(cfg), plane)
 }
 
-func TestAControlPlaneIsInstalledLookedAtAndRemoved(t *testing.T) {
+func TestAControlPlaneIsInstalledCheckedAndRemoved(t *testing.T) {
 	shared := newWorld(t)
 	plane := "b" + randomHex(4)
 	d, err := bootstrap(t, shared.cfg, plane)
 	if err != nil {
 		t.Fatal(err)
 	}
-	w := see(t, shared.cfg, d, plane)
+	w := attachWorld(t, shared.cfg, d, plane)
 	stacks := []string{install.StackName(plane), install.RoleStackName(plane)}
 	records := map[string]*state.Record{}
 	for _, stack := range stacks {
-		if records[stack] = w.record(stack); records[stack] == nil || len(records[stack].Resources) == 0 {
+		if records[stack] = w.stackState(stack); records[stack] == nil || len(records[stack].Resources) == 0 {
 			t.Fatalf("stack %s has no record", stack)
 		}
-		w.unlocked(stack)
+		w.wantUnlocked(stack)
 	}
 
-	again, err := changes(t, plane, runlog.ResultSucceeded, installing(t, plane)...)
+	again, err := changes(t, plane, runlog.ResultSucceeded, installArgs(t, plane)...)
 	if err != nil {
 		t.Fatal(err)
 	}
-	if c := again.counts(); !nothing(c) || c.Unchanged != len(records[stacks[0]].Resources)+len(records[stacks[1]].Resources) {
+	if c := again.counts(); !noChanges(c) || c.Unchanged != len(records[stacks[0]].Resources)+len(records[stacks[1]].Resources) {
 		t.Errorf("the second bootstrap is not without changes: %+v", c)
 	}
-	w.examined(plane)
+	w.checkDoctor(plane)
 
-	if _, err := changes(t, plane, runlog.ResultSucceeded, append(installing(t, plane), "--destroy")...); err != nil {
+	if _, err := changes(t, plane, runlog.ResultSucceeded, append(installArgs(t, plane), "--destroy")...); err != nil {
 		t.Fatal(err)
 	}
 	kept := 0
 	for _, stack := range stacks {
-		if w.record(stack) != nil {
+		if w.stackState(stack) != nil {
 			t.Errorf("the record of %s is left", stack)
 		}
-		w.unlocked(stack)
+		w.wantUnlocked(stack)
 		for id, r := range records[stack].Resources {
-			there := w.there(stack, id, r)
+			there := w.resourceExists(stack, id, r)
 			if retained := r.DeletionPolicy == "Retain" || r.DeletionPolicy == "RetainExceptOnCreate"; there != retained {
 				t.Errorf("%s of %s (%s) is there: %t, and its deletion policy is %q", id, stack, r.ResourceType, there, r.DeletionPolicy)
 			} else if retained {
@@ -131,8 +131,8 @@ func (w *world) doctor(plane string) (checks []check) {
 	return checks
 }
 
-// examined runs doctor on a newly installed control plane, and again after changing the permissions of one of its roles.
-func (w *world) examined(plane string) {
+// checkDoctor runs doctor on a newly installed control plane, and again after changing the permissions of one of its roles.
+func (w *world) checkDoctor(plane string) {
 	w.Helper()
 	seen := map[string]string{}
 	for _, c := range w.doctor(plane) {
@@ -152,7 +152,7 @@ func (w *world) examined(plane string) {
 		}
 	}
 
-	role := w.record(install.StackName(plane)).Resources["TriggerRole"].PhysicalID
+	role := w.stackState(install.StackName(plane)).Resources["TriggerRole"].PhysicalID
 	everything := `{"Version":"2012-10-17","Statement":[{"Effect":"Allow","Action":"*","Resource":"*"}]}`
 	if _, err := iam.NewFromConfig(w.cfg).PutRolePolicy(w.Context(), &iam.PutRolePolicyInput{
 		RoleName: &role, PolicyName: aws.String("own"), PolicyDocument: &everything,
@@ -166,8 +166,8 @@ func (w *world) examined(plane string) {
 	}
 }
 
-// there reports whether a resource in a stack's state exists.
-func (w *world) there(stack, id string, r *state.Resource) bool {
+// resourceExists reports whether a resource in a stack's state exists.
+func (w *world) resourceExists(stack, id string, r *state.Resource) bool {
 	w.Helper()
 	p, _, err := w.plane.Engine.Providers.For(r.ResourceType, provider.Route(r.ProvisionedBy), nil)
 	if err != nil {

@@ -23,9 +23,9 @@ import (
 // calls.jsonl there, and their unused permissions to the file "unused".
 const callsVariable = "SLIPWAY_TEST_CALLS"
 
-// made collects the AWS calls of the installed functions and the policies of the functions' roles. Calls are keyed by their JSON encoding,
+// recordedCalls collects the AWS calls of the installed functions and the policies of the functions' roles. Calls are keyed by their JSON encoding,
 // and policies by the function's short name.
-var made struct {
+var recordedCalls struct {
 	mu       sync.Mutex
 	calls    map[string]calls.Recorded
 	policies map[string][]iampolicy.Document
@@ -33,7 +33,7 @@ var made struct {
 
 func TestMain(m *testing.M) {
 	code := m.Run()
-	if dir := os.Getenv(callsVariable); dir != "" && len(made.calls) > 0 {
+	if dir := os.Getenv(callsVariable); dir != "" && len(recordedCalls.calls) > 0 {
 		if err := report(dir); err != nil {
 			fmt.Fprintln(os.Stderr, err)
 			code = 1
@@ -45,7 +45,7 @@ func TestMain(m *testing.M) {
 // policies reads the policies of the functions' roles as they were installed.
 func (w *world) policies() map[string][]iampolicy.Document {
 	w.Helper()
-	rec := w.record(install.StackName(w.prefix))
+	rec := w.stackState(install.StackName(w.prefix))
 	if rec == nil {
 		w.Fatal("the control plane has no record")
 	}
@@ -81,23 +81,23 @@ func (w *world) policies() map[string][]iampolicy.Document {
 	return out
 }
 
-// requested returns c extended with the condition keys that every request has.
-func requested(c iampolicy.Call) iampolicy.Call {
+// withRequestContext returns c extended with the condition keys that every request has.
+func withRequestContext(c iampolicy.Call) iampolicy.Call {
 	out := iampolicy.Call{Action: c.Action, Resource: c.Resource, Context: map[string][]string{"aws:SecureTransport": {"true"}}}
 	maps.Copy(out.Context, c.Context)
 	return out
 }
 
-// heldAgainstPolicies fails the test for each recorded call that the function's own role does not allow, or whose required permissions are
+// checkCallsAgainstPolicies fails the test for each recorded call that the function's own role does not allow, or whose required permissions are
 // unknown.
-func (w *world) heldAgainstPolicies() {
+func (w *world) checkCallsAgainstPolicies() {
 	w.Helper()
-	made.mu.Lock()
-	defer made.mu.Unlock()
+	recordedCalls.mu.Lock()
+	defer recordedCalls.mu.Unlock()
 	refused := map[string]bool{}
-	for _, c := range w.book().Calls {
+	for _, c := range w.bridgeLog().Calls {
 		part, own := strings.CutPrefix(c.Function, w.prefix+"-")
-		documents := made.policies[part]
+		documents := recordedCalls.policies[part]
 		switch {
 		case !own || c.Assumed:
 			continue
@@ -108,7 +108,7 @@ func (w *world) heldAgainstPolicies() {
 			refused[fmt.Sprintf("%s calls %s of %s under its own role: %s", part, c.Operation, c.Service, c.Unread)] = true
 		}
 		for _, need := range c.Needs {
-			d, err := iampolicy.Evaluate(requested(need), documents...)
+			d, err := iampolicy.Evaluate(withRequestContext(need), documents...)
 			if err != nil {
 				w.Fatal(err)
 			}
@@ -123,7 +123,7 @@ func (w *world) heldAgainstPolicies() {
 			if err != nil {
 				w.Fatal(err)
 			}
-			made.calls[string(text)] = recorded
+			recordedCalls.calls[string(text)] = recorded
 		}
 	}
 	for _, text := range slices.Sorted(maps.Keys(refused)) {
@@ -133,9 +133,9 @@ func (w *world) heldAgainstPolicies() {
 
 // called reports whether a function has made a call under its own role.
 func called(part string) bool {
-	made.mu.Lock()
-	defer made.mu.Unlock()
-	for _, c := range made.calls {
+	recordedCalls.mu.Lock()
+	defer recordedCalls.mu.Unlock()
+	for _, c := range recordedCalls.calls {
 		if c.Principal == part {
 			return true
 		}
@@ -149,8 +149,8 @@ func report(dir string) error {
 		return err
 	}
 	var list []calls.Recorded
-	for _, text := range slices.Sorted(maps.Keys(made.calls)) {
-		list = append(list, made.calls[text])
+	for _, text := range slices.Sorted(maps.Keys(recordedCalls.calls)) {
+		list = append(list, recordedCalls.calls[text])
 	}
 	f, err := os.Create(filepath.Join(dir, "calls.jsonl"))
 	if err == nil {
@@ -163,8 +163,8 @@ func report(dir string) error {
 		return err
 	}
 	var unused strings.Builder
-	for _, part := range slices.Sorted(maps.Keys(made.policies)) {
-		for _, action := range unusedActions(made.policies[part], part, list) {
+	for _, part := range slices.Sorted(maps.Keys(recordedCalls.policies)) {
+		for _, action := range unusedActions(recordedCalls.policies[part], part, list) {
 			fmt.Fprintf(&unused, "%s\t%s\n", part, action)
 		}
 	}

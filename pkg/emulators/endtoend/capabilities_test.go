@@ -19,8 +19,8 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/emulators"
 )
 
-// executing enables the execution of state machines in moto, which is off by default.
-func executing(t *testing.T, cfg aws.Config) {
+// enableExecution enables the execution of state machines in moto, which is off by default.
+func enableExecution(t *testing.T, cfg aws.Config) {
 	t.Helper()
 	if emulated.Name() != emulated.Moto {
 		return
@@ -34,7 +34,7 @@ func executing(t *testing.T, cfg aws.Config) {
 // TestWhatTheStepFunctionsOfTheEmulatorCannotDo only reports missing capabilities. Each workaround is explained in the test that uses it.
 func TestWhatTheStepFunctionsOfTheEmulatorCannotDo(t *testing.T) {
 	cfg := emulators.Config(t)
-	executing(t, cfg)
+	enableExecution(t, cfg)
 	client := sfn.NewFromConfig(cfg)
 	machine := func(ctx context.Context, definition string) (arn string, err error) {
 		name := "probe-" + randomHex(4)

@@ -71,16 +71,16 @@ func TestAFailureIsDiagnosedAndShownInBothPlanesOfAnAccount(t *testing.T) {
 	w := newWorld(t)
 	const first = `{"Resources": {"A": {"Type": "AWS::SQS::Queue"}}}`
 	second := `{"Resources": {"A": {"Type": "AWS::SQS::Queue", "Properties": {"DelaySeconds": 77}}, "B": {"Type": "AWS::SQS::Queue",
-		"DependsOn": "A", "Metadata": {"aws:cdk:path": "Shop/Jobs/Resource"}, "Properties": {"QueueName": "` + w.somebodysQueue() + `"}}}}`
+		"DependsOn": "A", "Metadata": {"aws:cdk:path": "Shop/Jobs/Resource"}, "Properties": {"QueueName": "` + w.unmanagedQueue() + `"}}}}`
 	for _, c := range []struct{ direct, run, state string }{
 		{"0", `"execution":"https://`, "The page of the stack has its state"},
 		{"1", `"over":true`, "AWS::SQS::Queue"},
 	} {
 		u, stack := userOf(t, w.prefix).with("SLIPWAY_DIRECT="+c.direct, "SLIPWAY_STATE_BUCKET="+w.descriptor.StateBucket), "Shop"+randomHex(3)
-		get, app := u.console(t), written(t, stack, first).Dir
+		get, app := u.console(t), assemblyFromTemplate(t, stack, first).Dir
 		u.must(t, "deploy", "--all", "--yes", "--app", app)
 		get("runs") // fill the cache, which must not hide later runs
-		if _, err := u.changes(t, runlog.ResultFailed, "deploy", "--disable-validation", "--all", "--app", written(t, stack, second).Dir); err != nil {
+		if _, err := u.changes(t, runlog.ResultFailed, "deploy", "--disable-validation", "--all", "--app", assemblyFromTemplate(t, stack, second).Dir); err != nil {
 			t.Fatal(err)
 		}
 		var report diagnosis.Report
@@ -112,7 +112,7 @@ func TestTheConsoleOfACaller(t *testing.T) {
 		template := fmt.Sprintf(`{"Parameters": {"Key": {"Type": "String", "NoEcho": true, "Default": "correct-horse"}},
 			"Outputs": {"Note": {"Value": "value-of-%s"}, "Key": {"Value": {"Ref": "Key"}}},
 			"Resources": {"Jobs": {"Type": "AWS::SQS::Queue", "Properties": {"DelaySeconds": %d}}%s}}`, name, delay, more)
-		return w.submit(written(t, name+suffix, template), run.Submission{Command: runlog.CommandDeploy, Commit: "4f2a9c1e7b0d5a8c"})
+		return w.submit(assemblyFromTemplate(t, name+suffix, template), run.Submission{Command: runlog.CommandDeploy, Commit: "4f2a9c1e7b0d5a8c"})
 	}
 	succeed := func(runs ...runlog.Header) {
 		for _, h := range runs {

@@ -60,7 +60,7 @@ func TestWhatADeployUses(t *testing.T) {
 		{"guestbook", guestbook(t)},
 		{"100 queues in 10 layers", wide},
 	} {
-		w.forget()
+		w.checkAndResetCalls()
 		h := w.run(c.assembly, run.Submission{Command: runlog.CommandDeploy}, runlog.ResultSucceeded)
 		counted[c.name] = w.count(h)
 		w.run(c.assembly, run.Submission{Command: runlog.CommandDestroy}, runlog.ResultSucceeded)
@@ -96,7 +96,7 @@ func (w *world) count(root runlog.Header) cost {
 		transitions, waits := w.transitions(w.descriptor.Execution(h.Execution))
 		c.Transitions, c.Waits = c.Transitions+transitions, c.Waits+waits
 	}
-	book := w.book()
+	book := w.bridgeLog()
 	functions := lambda.NewFromConfig(w.cfg)
 	for _, i := range book.Invocations {
 		name := strings.TrimPrefix(i.Function, w.prefix+"-")

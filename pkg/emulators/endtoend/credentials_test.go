@@ -140,9 +140,9 @@ os.dup2(terminal, 0)
 os.execv(sys.argv[1], sys.argv[1:])`
 
 func TestCredentialsExpireDuringADeploy(t *testing.T) {
-	c := newCompany(t, "slipway")
+	c := newLockedDownAccount(t, "slipway")
 	c.admin.must(t, "bootstrap", "--bucket-only", "--assets", costCenter, "--yes")
-	target, err := url.Parse(need(t, bridgeVariable))
+	target, err := url.Parse(requireEnv(t, bridgeVariable))
 	c.ok(nil, err)
 	for profile, renewable := range map[string]bool{"chain": true, "mfa": true, "process": true, "web": true, "sso": true, "ending": false, "temporary": false} {
 		t.Run(profile, func(t *testing.T) {

@@ -21,17 +21,17 @@ import (
 // customsVariable is the environment variable with the path of the app built from package customs.
 const customsVariable = "SLIPWAY_TEST_CUSTOMS"
 
-// TestCustomResourcesLiveOnTheControlPlane deploys, changes and destroys CDK's own custom resources. Their handlers run in the emulator's
+// TestCustomResourceLifecycleOnTheControlPlane deploys, changes and destroys CDK's own custom resources. Their handlers run in the emulator's
 // Lambda, and respond through presigned URLs, which have only their signer's permissions.
-func TestCustomResourcesLiveOnTheControlPlane(t *testing.T) {
+func TestCustomResourceLifecycleOnTheControlPlane(t *testing.T) {
 	w := newWorld(t)
 	before := w.inventory()
 	customs := func(command string, more ...string) runlog.Counts {
 		t.Helper()
-		r, err := changes(t, w.prefix, runlog.ResultSucceeded, append([]string{command, "--all", "--app", `"` + need(t, customsVariable) + `"`}, more...)...)
+		r, err := changes(t, w.prefix, runlog.ResultSucceeded, append([]string{command, "--all", "--app", `"` + requireEnv(t, customsVariable) + `"`}, more...)...)
 		if err != nil {
 			for _, one := range r.Runs {
-				tell(t, w.plane.Engine.Log, one.RunID)
+				logRuns(t, w.plane.Engine.Log, one.RunID)
 			}
 			t.Fatal(err)
 		}
@@ -39,12 +39,12 @@ func TestCustomResourcesLiveOnTheControlPlane(t *testing.T) {
 	}
 
 	customs("deploy")
-	w.greets("Welcome")
-	if c := customs("deploy"); !nothing(c) {
+	w.wantMessage("Welcome")
+	if c := customs("deploy"); !noChanges(c) {
 		t.Errorf("the same again is not without changes: %+v", c)
 	}
 	customs("deploy", "-c", "message=Hello")
-	w.greets("Hello")
+	w.wantMessage("Hello")
 	customs("destroy", "-c", "message=Hello")
 	if d := difference(before, w.inventory()); len(d) > 0 {
 		t.Errorf("the destroy leaves (-before +after):\n%s", strings.Join(d, "\n"))
@@ -58,10 +58,10 @@ func TestCustomResourcesLiveOnTheControlPlane(t *testing.T) {
 	}
 }
 
-// greets checks that every resource created by the app's custom resources shows the message.
-func (w *world) greets(message string) {
+// wantMessage checks that every resource created by the app's custom resources shows the message.
+func (w *world) wantMessage(message string) {
 	w.Helper()
-	rec := w.record("Customs")
+	rec := w.stackState("Customs")
 	if rec == nil {
 		w.Fatal("the stack has no record")
 	}

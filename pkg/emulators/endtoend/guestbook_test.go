@@ -33,7 +33,7 @@ func guestbook(t *testing.T, context ...string) *assembly.Assembly {
 		t.Fatal(err)
 	}
 	asm, err := synth.Run(t.Context(), synth.Options{
-		App: `"` + need(t, guestbookVariable) + `"`, WorkDir: t.TempDir(), Account: account, Region: region,
+		App: `"` + requireEnv(t, guestbookVariable) + `"`, WorkDir: t.TempDir(), Account: account, Region: region,
 		Context: values, Env: os.Environ(), Lookup: lookup.Local(),
 	})
 	if err != nil {
@@ -53,8 +53,8 @@ func failing(taken string) []string {
 	}
 }
 
-// somebodysQueue creates a queue that no deploy may touch, and returns its name. The queue must still exist at the end of the test.
-func (w *world) somebodysQueue() (name string) {
+// unmanagedQueue creates a queue that no deploy may touch, and returns its name. The queue must still exist at the end of the test.
+func (w *world) unmanagedQueue() (name string) {
 	w.Helper()
 	name = "inbox-" + randomHex(4)
 	queues := sqs.NewFromConfig(w.cfg)
@@ -73,25 +73,25 @@ func (w *world) somebodysQueue() (name string) {
 	return name
 }
 
-func nothing(c runlog.Counts) bool {
+func noChanges(c runlog.Counts) bool {
 	return c.Created+c.Updated+c.Replaced+c.Deleted+c.Failed+c.Skipped == 0
 }
 
 func TestTheGuestbookIsDeployedChangedRolledBackAndDestroyed(t *testing.T) {
 	w := newWorld(t)
-	taken := w.somebodysQueue()
+	taken := w.unmanagedQueue()
 	before := w.inventory()
 
 	c := w.guestbook(runlog.ResultSucceeded, "deploy").counts()
-	data, web := w.record(dataStack), w.record(webStack)
-	w.live(data)
-	w.live(web)
+	data, web := w.stackState(dataStack), w.stackState(webStack)
+	w.wantLiveMatchesState(data)
+	w.wantLiveMatchesState(web)
 	if made := len(data.Resources) + len(web.Resources); c.Created != made {
 		t.Errorf("it has created %d of %d resources", c.Created, made)
 	}
-	w.unlocked(dataStack, webStack)
+	w.wantUnlocked(dataStack, webStack)
 
-	if c := w.guestbook(runlog.ResultSucceeded, "deploy").counts(); !nothing(c) || c.Unchanged != len(data.Resources)+len(web.Resources) {
+	if c := w.guestbook(runlog.ResultSucceeded, "deploy").counts(); !noChanges(c) || c.Unchanged != len(data.Resources)+len(web.Resources) {
 		t.Errorf("the same again is not without changes: %+v", c)
 	}
 
@@ -99,8 +99,8 @@ func TestTheGuestbookIsDeployedChangedRolledBackAndDestroyed(t *testing.T) {
 	if c := w.guestbook(runlog.ResultSucceeded, "deploy", changed...).counts(); c.Updated != 2 || c.Created+c.Replaced+c.Deleted != 0 {
 		t.Errorf("the change of a message and a timeout: %+v", c)
 	}
-	web = w.record(webStack)
-	w.live(web)
+	web = w.stackState(webStack)
+	w.wantLiveMatchesState(web)
 	found := false
 	for _, r := range web.Resources {
 		if r.ResourceType == "AWS::Lambda::Function" {
@@ -120,31 +120,31 @@ func TestTheGuestbookIsDeployedChangedRolledBackAndDestroyed(t *testing.T) {
 	if !blamed {
 		t.Errorf("the queue whose name is taken is not what has failed: %+v", failed.Runs)
 	}
-	after := w.record(webStack)
+	after := w.stackState(webStack)
 	if d := gocmp.Diff(web, after, exceptUsedNames); d != "" {
 		t.Errorf("the record after the rollback (-before +after):\n%s", d)
 	}
-	w.live(after)
+	w.wantLiveMatchesState(after)
 	if d := difference(lived, w.inventory()); len(d) > 0 {
 		t.Errorf("the rollback leaves (-before +after):\n%s", strings.Join(d, "\n"))
 	}
-	w.unlocked(dataStack, webStack)
+	w.wantUnlocked(dataStack, webStack)
 
 	w.guestbook(runlog.ResultSucceeded, "destroy", changed...)
-	if w.record(dataStack) != nil || w.record(webStack) != nil {
+	if w.stackState(dataStack) != nil || w.stackState(webStack) != nil {
 		t.Error("records are left")
 	}
 	if d := difference(before, w.inventory()); len(d) > 0 {
 		t.Errorf("the destroy leaves (-before +after):\n%s", strings.Join(d, "\n"))
 	}
-	w.unlocked(dataStack, webStack)
-	w.heldAgainstPolicies()
+	w.wantUnlocked(dataStack, webStack)
+	w.checkCallsAgainstPolicies()
 	for _, part := range []string{"planner", "provisioner", "publisher"} {
 		if !called(part) {
 			t.Errorf("nothing is known of what the %s has called", part)
 		}
 	}
-	for _, i := range w.book().Invocations {
+	for _, i := range w.bridgeLog().Invocations {
 		if i.ErrorType != "" {
 			t.Logf("an invocation of %s ended with %s", i.Function, i.ErrorType)
 		}

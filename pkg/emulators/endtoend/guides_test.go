@@ -64,10 +64,10 @@ type reader struct {
 }
 
 func newReader(t *testing.T) *reader {
-	r := &reader{Reader: guidetest.NewReader(t, guidetest.AWS, need(t, programVariable)), t: t}
+	r := &reader{Reader: guidetest.NewReader(t, guidetest.AWS, requireEnv(t, programVariable)), t: t}
 	r.own = emulated.NewAccount()
 	r.prod = emulated.NewAccount()
-	r.Env = []string{"AWS_ENDPOINT_URL=" + need(t, bridgeVariable), "AWS_REGION=" + guideRegion, "AWS_DEFAULT_REGION=" + guideRegion, "USER=me"}
+	r.Env = []string{"AWS_ENDPOINT_URL=" + requireEnv(t, bridgeVariable), "AWS_REGION=" + guideRegion, "AWS_DEFAULT_REGION=" + guideRegion, "USER=me"}
 	r.Directives = map[string]func(string){"rule": r.addRule, "until": r.until}
 	// MiniStack treats a 12-digit access key as the account ID.
 	const profile = "[%s]\naws_access_key_id = %s\naws_secret_access_key = testing\n"
@@ -79,7 +79,7 @@ func newReader(t *testing.T) *reader {
 	}
 	// bootstrap finds the control plane's assembly where `make synth` writes it.
 	r.Save("infra/cdk.json", "{}")
-	if err := os.Symlink(need(t, planeVariable), filepath.Join(r.Dir, "infra", "cdk.out")); err != nil {
+	if err := os.Symlink(requireEnv(t, planeVariable), filepath.Join(r.Dir, "infra", "cdk.out")); err != nil {
 		t.Fatal(err)
 	}
 	// The other guides refer to the execution policy of installGuide.
@@ -94,7 +94,7 @@ func (r *reader) page(path string) string {
 
 // until repeats a command until it succeeds.
 func (r *reader) until(command string) {
-	for end := time.Now().Add(patience); r.Try(command) != 0; {
+	for end := time.Now().Add(runTimeout); r.Try(command) != 0; {
 		if err := (clock.Real{}).Sleep(r.t.Context(), time.Second); err != nil || time.Now().After(end) {
 			r.t.Fatalf("%s has not succeeded:\n%s", command, r.Output)
 		}

@@ -44,7 +44,7 @@ func TestTheHandlersOfTheCDK(t *testing.T) {
 
 	a.fail("Handlers")
 	a.expect("the rollback", first)
-	if counts := a.change(runlog.ResultSucceeded, "first", "deploy", "--all").counts(); !nothing(counts) {
+	if counts := a.change(runlog.ResultSucceeded, "first", "deploy", "--all").counts(); !noChanges(counts) {
 		t.Errorf("a deploy after the rollback has the changes %+v, want none", counts)
 	}
 	a.expectNoSecretVersions("the rollback")
@@ -129,10 +129,10 @@ func (a *handlersApp) assume(name, actions string) user {
 	trust := document(`"Principal": {"AWS": "arn:aws:iam::` + account + `:root"}, "Action": "sts:AssumeRole"`)
 	role := succeeds(roles.CreateRole(t.Context(), &iam.CreateRoleInput{RoleName: &name, AssumeRolePolicyDocument: trust}))(t).Role
 	succeeds(roles.PutRolePolicy(t.Context(), &iam.PutRolePolicyInput{RoleName: &name, PolicyName: &name, PolicyDocument: document(actions + `, "Resource": "*"`)}))(t)
-	bridged := sts.NewFromConfig(a.cfg, func(o *sts.Options) { o.BaseEndpoint = new(need(t, bridgeVariable)) })
+	bridged := sts.NewFromConfig(a.cfg, func(o *sts.Options) { o.BaseEndpoint = new(requireEnv(t, bridgeVariable)) })
 	session := succeeds(bridged.AssumeRole(t.Context(), &sts.AssumeRoleInput{RoleArn: role.Arn, RoleSessionName: &name}))(t).Credentials
 	u := userOf(t, "")
-	u.patience = 3 * time.Minute
+	u.timeout = 3 * time.Minute
 	return u.with("AWS_ACCESS_KEY_ID="+*session.AccessKeyId, "AWS_SECRET_ACCESS_KEY="+*session.SecretAccessKey, "AWS_SESSION_TOKEN="+*session.SessionToken)
 }
 

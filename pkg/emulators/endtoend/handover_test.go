@@ -37,7 +37,7 @@ func TestAStackComesFromCloudFormationAndGoesBackThroughThePlane(t *testing.T) {
 		"Kid":{"Type":"AWS::CloudFormation::Stack","Metadata":{"aws:asset:path":"kid.json"},
 			"Properties":{"TemplateURL":"https://s3.us-east-1.amazonaws.com/` + assets + `/kid.json","Parameters":{"Word":{"Ref":"Word"}}}}},
 		"Outputs":{"Jobs":{"Value":{"Ref":"Jobs"},"Export":{"Name":"` + stack + `"}}}}`
-	asm := written(t, stack, kid) // the real templates are written below, after this call has loaded the assembly
+	asm := assemblyFromTemplate(t, stack, kid) // the real templates are written below, after this call has loaded the assembly
 	cfn := client.Client{API: cloudformation.NewFromConfig(w.cfg), S3: s3.NewClient(w.cfg, region), Account: account}
 	err := errors.Join(
 		os.WriteFile(filepath.Join(asm.Dir, "template.json"), []byte(source), 0o600),
@@ -60,7 +60,7 @@ func TestAStackComesFromCloudFormationAndGoesBackThroughThePlane(t *testing.T) {
 	spelled := strings.NewReplacer("STACK", stack, "APP", "--app "+asm.Dir+" --parameters Word="+hush)
 	does := func(command string, want int, says string) []byte {
 		t.Helper()
-		return u.says(t, strings.Fields(spelled.Replace(command)), want, says, hush)
+		return u.wantOutput(t, strings.Fields(spelled.Replace(command)), want, says, hush)
 	}
 
 	does("import STACK APP --migrate-from-cloudformation --yes", 1, "allows migrate")
@@ -71,7 +71,7 @@ func TestAStackComesFromCloudFormationAndGoesBackThroughThePlane(t *testing.T) {
 	if s, err := cfn.Stack(ctx, stack); s != nil || err != nil {
 		t.Fatalf("CloudFormation still has %+v, %v", s, err)
 	}
-	queue := w.record(stack).Resources["Jobs"].PhysicalID
+	queue := w.stackState(stack).Resources["Jobs"].PhysicalID
 	does("diff APP --fail", 0, "")
 
 	theirs := w.runOfCdkd(stack)
@@ -92,8 +92,8 @@ func TestAStackComesFromCloudFormationAndGoesBackThroughThePlane(t *testing.T) {
 		t.Errorf("CloudFormation has %v, %v", ids, err)
 	}
 	for _, name := range []string{stack, stack + "~Kid"} {
-		w.unlocked(name)
-		if w.record(name) != nil {
+		w.wantUnlocked(name)
+		if w.stackState(name) != nil {
 			t.Errorf("the record of %s is left", name)
 		}
 	}

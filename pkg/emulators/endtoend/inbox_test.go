@@ -128,11 +128,11 @@ func TestAnAssemblyInAnInboxIsDeployedOnceDespiteDuplicateEvents(t *testing.T) {
 	})
 	h := w.wait(runs[0].Root)
 	if h.Result != runlog.ResultSucceeded || h.Counts.Created != 4 || !ids[h.RunID] {
-		tell(t, w.plane.Engine.Log, h.RunID)
+		logRuns(t, w.plane.Engine.Log, h.RunID)
 		t.Errorf("run %s ended as %s with %+v; the notice's was %v", h.RunID, h.Result, h.Counts, ids)
 	}
-	w.live(w.record(stack))
-	w.unlocked(stack)
+	w.wantLiveMatchesState(w.stackState(stack))
+	w.wantUnlocked(stack)
 	w.run(asm, run.Submission{Command: runlog.CommandDestroy}, runlog.ResultSucceeded)
 	after, err := w.plane.Engine.Log.ListRuns(t.Context(), runlog.Filter{Stack: runlog.StackRef{Account: w.descriptor.Account, Region: region, Name: stack}})
 	if err != nil || len(after) != 2 {

@@ -114,8 +114,8 @@ func difference(before, after map[string]bool) []string {
 	return out
 }
 
-// record returns the state of a stack, or nil if it has none.
-func (w *world) record(stack string) *state.Record {
+// stackState returns the state of a stack, or nil if it has none.
+func (w *world) stackState(stack string) *state.Record {
 	w.Helper()
 	rec, _, err := w.plane.Engine.States.Load(w.Context(), stack, region)
 	if state.IsNotFound(err) {
@@ -128,8 +128,8 @@ func (w *world) record(stack string) *state.Record {
 	return rec
 }
 
-// unlocked asserts that nobody holds the lock of a stack.
-func (w *world) unlocked(stacks ...string) {
+// wantUnlocked asserts that nobody holds the lock of a stack.
+func (w *world) wantUnlocked(stacks ...string) {
 	w.Helper()
 	for _, stack := range stacks {
 		if lock, err := w.plane.Engine.States.ReadLock(w.Context(), stack, region); !errors.Is(err, state.ErrNotFound) {
@@ -138,8 +138,8 @@ func (w *world) unlocked(stacks ...string) {
 	}
 }
 
-// live checks that each resource in the state exists, and that its live properties match the state.
-func (w *world) live(rec *state.Record) {
+// wantLiveMatchesState checks that each resource in the state exists, and that its live properties match the state.
+func (w *world) wantLiveMatchesState(rec *state.Record) {
 	w.Helper()
 	if rec == nil {
 		w.Fatal("there is no record")
@@ -166,17 +166,17 @@ func (w *world) live(rec *state.Record) {
 	}
 }
 
-// said is the live value of one property and its value in the state.
-type said struct {
+// propertyValues is the live value of one property and its value in the state.
+type propertyValues struct {
 	live     string
 	recorded any
 }
 
 // describe reads the properties that the scenarios change, through each service's own API.
-func (w *world) describe(r *state.Resource) map[string]said {
+func (w *world) describe(r *state.Resource) map[string]propertyValues {
 	w.Helper()
 	ctx := w.Context()
-	out := map[string]said{}
+	out := map[string]propertyValues{}
 	must := func(err error) {
 		w.Helper()
 		if err != nil {
@@ -190,13 +190,13 @@ func (w *world) describe(r *state.Resource) map[string]said {
 		})
 		must(err)
 		if want := r.Properties["VisibilityTimeout"]; err == nil && want != nil {
-			out["VisibilityTimeout"] = said{got.Attributes["VisibilityTimeout"], want}
+			out["VisibilityTimeout"] = propertyValues{got.Attributes["VisibilityTimeout"], want}
 		}
 	case "AWS::SSM::Parameter":
 		got, err := ssm.NewFromConfig(w.cfg).GetParameter(ctx, &ssm.GetParameterInput{Name: &r.PhysicalID})
 		must(err)
 		if err == nil {
-			out["Value"] = said{aws.ToString(got.Parameter.Value), r.Properties["Value"]}
+			out["Value"] = propertyValues{aws.ToString(got.Parameter.Value), r.Properties["Value"]}
 		}
 	case "AWS::Lambda::Function":
 		got, err := lambda.NewFromConfig(w.cfg).GetFunctionConfiguration(ctx, &lambda.GetFunctionConfigurationInput{FunctionName: &r.PhysicalID})
@@ -205,20 +205,20 @@ func (w *world) describe(r *state.Resource) map[string]said {
 		variables, _ := environment["Variables"].(map[string]any)
 		for name, want := range variables {
 			if err == nil && got.Environment != nil {
-				out[name] = said{got.Environment.Variables[name], want}
+				out[name] = propertyValues{got.Environment.Variables[name], want}
 			}
 		}
 	case "AWS::DynamoDB::Table":
 		got, err := dynamodb.NewFromConfig(w.cfg).DescribeTable(ctx, &dynamodb.DescribeTableInput{TableName: &r.PhysicalID})
 		must(err)
 		if err == nil {
-			out["Arn"] = said{aws.ToString(got.Table.TableArn), r.Attributes["Arn"]}
+			out["Arn"] = propertyValues{aws.ToString(got.Table.TableArn), r.Attributes["Arn"]}
 		}
 	case "AWS::ApiGatewayV2::Api":
 		got, err := apigatewayv2.NewFromConfig(w.cfg).GetApi(ctx, &apigatewayv2.GetApiInput{ApiId: &r.PhysicalID})
 		must(err)
 		if err == nil {
-			out["Name"] = said{aws.ToString(got.Name), r.Properties["Name"]}
+			out["Name"] = propertyValues{aws.ToString(got.Name), r.Properties["Name"]}
 		}
 	}
 	return out

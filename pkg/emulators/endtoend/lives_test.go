@@ -35,26 +35,26 @@ func TestAControlPlaneLives(t *testing.T) {
 	}
 	shared := newWorld(t)
 	for i := range lives {
-		t.Run(fmt.Sprint(i+1), func(t *testing.T) { live(t, shared) })
+		t.Run(fmt.Sprint(i+1), func(t *testing.T) { testLifecycle(t, shared) })
 	}
 }
 
-func live(t *testing.T, shared *world) {
-	shared.forget()
+func testLifecycle(t *testing.T, shared *world) {
+	shared.checkAndResetCalls()
 	plane := "l" + randomHex(4)
 	d, err := bootstrap(t, shared.cfg, plane)
 	if err != nil {
 		t.Fatal(err)
 	}
-	w := see(t, shared.cfg, d, plane)
+	w := attachWorld(t, shared.cfg, d, plane)
 	w.admit()
-	taken := w.somebodysQueue()
+	taken := w.unmanagedQueue()
 	before := w.inventory()
 
 	made := w.guestbook(runlog.ResultSucceeded, "deploy").counts()
-	data, web := w.record(dataStack), w.record(webStack)
-	w.live(data)
-	w.live(web)
+	data, web := w.stackState(dataStack), w.stackState(webStack)
+	w.wantLiveMatchesState(data)
+	w.wantLiveMatchesState(web)
 	if want := len(data.Resources) + len(web.Resources); made.Created != want {
 		t.Errorf("it has created %d of %d resources", made.Created, want)
 	}
@@ -66,16 +66,16 @@ func live(t *testing.T, shared *world) {
 		t.Errorf("the change of a message and a timeout: %+v", c)
 	}
 
-	web, lived := w.record(webStack), w.inventory()
+	web, lived := w.stackState(webStack), w.inventory()
 	w.guestbook(runlog.ResultFailed, "deploy", append(failing(taken), "--no-rollback")...)
 	if _, err := changes(t, plane, runlog.ResultSucceeded, "rollback", webStack); err != nil {
 		t.Fatal(err)
 	}
-	after := w.record(webStack)
+	after := w.stackState(webStack)
 	if d := gocmp.Diff(web, after, exceptUsedNames); d != "" {
 		t.Errorf("the record after the rollback (-before +after):\n%s", d)
 	}
-	w.live(after)
+	w.wantLiveMatchesState(after)
 	if d := difference(lived, w.inventory()); len(d) > 0 {
 		t.Errorf("the rollback leaves (-before +after):\n%s", strings.Join(d, "\n"))
 	}
@@ -85,8 +85,8 @@ func live(t *testing.T, shared *world) {
 	if d := difference(before, w.inventory()); len(d) > 0 {
 		t.Errorf("the destroy leaves (-before +after):\n%s", strings.Join(d, "\n"))
 	}
-	w.unlocked(dataStack, webStack)
-	book := w.book()
+	w.wantUnlocked(dataStack, webStack)
+	book := w.bridgeLog()
 	for _, c := range book.Calls {
 		if strings.HasPrefix(c.Function, plane+"-") && !c.Assumed && c.Unread != "" {
 			t.Errorf("%s calls %s of %s, and nobody can tell whether it may: %s", c.Function, c.Operation, c.Service, c.Unread)
@@ -96,7 +96,7 @@ func live(t *testing.T, shared *world) {
 	if book.Unheard == 0 {
 		t.Error("everything was known at once")
 	}
-	if _, err := changes(t, plane, runlog.ResultSucceeded, append(installing(t, plane), "--destroy")...); err != nil {
+	if _, err := changes(t, plane, runlog.ResultSucceeded, append(installArgs(t, plane), "--destroy")...); err != nil {
 		t.Fatal(err)
 	}
 }

@@ -24,8 +24,8 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/runlog"
 )
 
-// company is a new account with the guardrails of bridge/organization.go. Clients that use cfg are not subject to the guardrails.
-type company struct {
+// lockedDownAccount is a new account with the guardrails of bridge/organization.go. Clients that use cfg are not subject to the guardrails.
+type lockedDownAccount struct {
 	*testing.T
 	id    string
 	cfg   aws.Config
@@ -34,16 +34,16 @@ type company struct {
 
 const costCenter = "--tags=CostCenter=42"
 
-func newCompany(t *testing.T, plane string) company {
+func newLockedDownAccount(t *testing.T, plane string) lockedDownAccount {
 	skipWithoutFunctions(t)
-	c := company{T: t, id: fmt.Sprintf("7777%08d", rand.IntN(1e8)), cfg: emulators.Config(t)}
+	c := lockedDownAccount{T: t, id: fmt.Sprintf("7777%08d", rand.IntN(1e8)), cfg: emulators.Config(t)}
 	c.cfg.Credentials = credentials.NewStaticCredentialsProvider(c.id, "testing", "")
 	c.admin = userOf(t, plane).with("AWS_ACCESS_KEY_ID=" + c.id)
 	return c
 }
 
 // ok fails the test if a call returned an error.
-func (c company) ok(_ any, err error) {
+func (c lockedDownAccount) ok(_ any, err error) {
 	c.Helper()
 	if err != nil {
 		c.Fatal(err)
@@ -70,7 +70,7 @@ func (u user) putRules(t *testing.T, rules ...string) {
 }
 
 // app returns the --app flag for an app with a file asset and two queues. The second queue depends on the first.
-func (c company) app(stack string) string {
+func (c lockedDownAccount) app(stack string) string {
 	return "--app=" + testfiles.Dir(c.T, map[string]string{
 		"code.txt": stack,
 		"t.json":   `{"Resources": {"A": {"Type": "AWS::SQS::Queue"}, "B": {"Type": "AWS::SQS::Queue", "DependsOn": "A"}}}`,
@@ -81,7 +81,7 @@ func (c company) app(stack string) string {
 	})
 }
 
-func (c company) hasQueues(prefix string, want int) {
+func (c lockedDownAccount) hasQueues(prefix string, want int) {
 	c.Helper()
 	out, err := sqs.NewFromConfig(c.cfg).ListQueues(c.Context(), &sqs.ListQueuesInput{QueueNamePrefix: &prefix})
 	if err != nil || len(out.QueueUrls) != want {
@@ -91,7 +91,7 @@ func (c company) hasQueues(prefix string, want int) {
 
 // shareStateBucket creates the state bucket with two versions of another tool's object. The returned function fails the test if a version
 // is missing, or if a lifecycle rule or the bucket policy affects the object.
-func (c company) shareStateBucket() (check func()) {
+func (c lockedDownAccount) shareStateBucket() (check func()) {
 	const key = "terraform/prod.tfstate"
 	client := s3.NewClient(c.cfg, "")
 	bucket := &s3.Store{Client: client, Bucket: "cdkd-state-" + c.id}
@@ -126,10 +126,10 @@ func (c company) shareStateBucket() (check func()) {
 
 func TestALockedDownAccount(t *testing.T) {
 	plane := "l" + randomHex(4)
-	c := newCompany(t, plane)
-	prod := newCompany(t, plane)
+	c := newLockedDownAccount(t, plane)
+	prod := newLockedDownAccount(t, plane)
 	guardrails := []string{costCenter, "--role-path=/company/", "--permissions-boundary=" + deployer, "--execution-policy=" + deployer, "--yes"}
-	install := []string{"bootstrap", "--assembly", need(t, planeVariable), "--yes"}
+	install := []string{"bootstrap", "--assembly", requireEnv(t, planeVariable), "--yes"}
 	defer c.shareStateBucket()()
 
 	for range 2 { // Run the command twice. The repeated warnings show that the first run did not change the bucket.
@@ -140,8 +140,8 @@ func TestALockedDownAccount(t *testing.T) {
 	prod.admin.prints(t, []string{"onboard", "--assets-only", "--region=eu-north-1", costCenter, "--yes"}, 1, advice)
 
 	c.admin.must(t, slices.Concat(install, guardrails)...)
-	c.hurrySweep(plane)
-	if again, err := c.admin.changes(t, runlog.ResultSucceeded, install...); err != nil || !nothing(again.counts()) {
+	c.shortenSweepInterval(plane)
+	if again, err := c.admin.changes(t, runlog.ResultSucceeded, install...); err != nil || !noChanges(again.counts()) {
 		t.Fatalf("a bootstrap without the flags counts %+v, %v; want no changes", again.counts(), err)
 	}
 	c.admin.prints(t, append(install, "--role-path=/other/"), 1, "can't change the path")
@@ -154,7 +154,7 @@ func TestALockedDownAccount(t *testing.T) {
 
 	c.admin.prints(t, []string{"deploy", c.app("Untagged"), "--direct", "--yes"}, 1, advice)
 	for _, d := range []struct {
-		in          company
+		in          lockedDownAccount
 		stack, mode string
 	}{{c, "Directly", "--direct"}, {prod, "ThroughPlane", "--direct=false"}} {
 		app := d.in.app(d.stack)

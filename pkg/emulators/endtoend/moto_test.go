@@ -56,7 +56,7 @@ func newMotoWorld(t *testing.T) *world {
 	emulated.Require(t, emulated.Moto, "the test is about moto")
 	ctx := t.Context()
 	cfg := emulators.Config(t)
-	executing(t, cfg)
+	enableExecution(t, cfg)
 	name := "t" + randomHex(4)
 	key, err := kms.NewFromConfig(cfg).CreateKey(ctx, &kms.CreateKeyInput{})
 	if err != nil {
@@ -108,9 +108,9 @@ func TestMotoAcceptsTheDefinitionsAndRunsThemToTheSameEnd(t *testing.T) {
 		status   types.ExecutionStatus
 		last     string
 	}{
-		{"deploy", written(t, stack, good), runlog.CommandDeploy, runlog.ResultSucceeded, types.ExecutionStatusSucceeded, "Run finished"},
-		{"a deploy that fails", written(t, stack, bad), runlog.CommandDeploy, runlog.ResultFailed, types.ExecutionStatusFailed, "Run failed"},
-		{"destroy", written(t, stack, good), runlog.CommandDestroy, runlog.ResultSucceeded, types.ExecutionStatusSucceeded, "Run finished"},
+		{"deploy", assemblyFromTemplate(t, stack, good), runlog.CommandDeploy, runlog.ResultSucceeded, types.ExecutionStatusSucceeded, "Run finished"},
+		{"a deploy that fails", assemblyFromTemplate(t, stack, bad), runlog.CommandDeploy, runlog.ResultFailed, types.ExecutionStatusFailed, "Run failed"},
+		{"destroy", assemblyFromTemplate(t, stack, good), runlog.CommandDestroy, runlog.ResultSucceeded, types.ExecutionStatusSucceeded, "Run finished"},
 	} {
 		h := w.run(step.assembly, run.Submission{Command: step.command, Options: run.Options{DisableValidation: true}}, step.result)
 		arn := w.descriptor.Execution(h.Execution)
@@ -127,10 +127,10 @@ func TestMotoAcceptsTheDefinitionsAndRunsThemToTheSameEnd(t *testing.T) {
 			t.Errorf("%s: the execution ended in %q, want %q", step.name, got, step.last)
 		}
 	}
-	if rec := w.record(stack); rec != nil {
+	if rec := w.stackState(stack); rec != nil {
 		t.Errorf("a record is left: %+v", rec)
 	}
-	w.unlocked(stack)
+	w.wantUnlocked(stack)
 }
 
 func machineARN(name string) string {
@@ -140,7 +140,7 @@ func machineARN(name string) string {
 // setUp creates the template's state machines in moto and its functions in the bridge.
 func setUp(t *testing.T, machines *sfn.Client, prefix string, values map[string]string) {
 	t.Helper()
-	dir := need(t, planeVariable)
+	dir := requireEnv(t, planeVariable)
 	asm, err := assembly.Read(dir)
 	if err != nil {
 		t.Fatal(err)
@@ -171,7 +171,7 @@ func setUp(t *testing.T, machines *sfn.Client, prefix string, values map[string]
 				t.Fatal(err)
 			}
 			var added struct{ Code string }
-			_, body := send(t, http.MethodPut, need(t, bridgeVariable)+"/bridge/code", archive)
+			_, body := send(t, http.MethodPut, requireEnv(t, bridgeVariable)+"/bridge/code", archive)
 			if err := json.Unmarshal(body, &added); err != nil || added.Code == "" {
 				t.Fatalf("adding the code of %s: %s", id, body)
 			}
@@ -182,7 +182,7 @@ func setUp(t *testing.T, machines *sfn.Client, prefix string, values map[string]
 			if err != nil {
 				t.Fatal(err)
 			}
-			if status, body := send(t, http.MethodPut, need(t, bridgeVariable)+"/bridge/functions/"+prefix+"-"+id, fn); status/100 != 2 {
+			if status, body := send(t, http.MethodPut, requireEnv(t, bridgeVariable)+"/bridge/functions/"+prefix+"-"+id, fn); status/100 != 2 {
 				t.Fatalf("putting %s: %d %s", id, status, body)
 			}
 		case "AWS::StepFunctions::StateMachine":

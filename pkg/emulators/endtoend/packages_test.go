@@ -72,7 +72,7 @@ func TestAProgramFromGoInstallBuildsItsControlPlane(t *testing.T) {
 		t.Run(name, func(t *testing.T) {
 			bin, plane := t.TempDir(), "i"+randomHex(4)
 			u := userOf(t, plane)
-			u.env, u.patience = slices.Concat(settings, u.env, []string{"GOBIN=" + bin}), 45*time.Minute
+			u.env, u.timeout = slices.Concat(settings, u.env, []string{"GOBIN=" + bin}), 45*time.Minute
 			installer := u
 			installer.program, installer.dir = "sh", t.TempDir()
 			installer.must(t, "-c", script, url, commit, version.Module)

@@ -16,7 +16,7 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/runlog"
 )
 
-func TestAPlanIsRehearsedJudgedDeployedAndAnnounced(t *testing.T) {
+func TestAPlanIsRehearsedCheckedDeployedAndAnnounced(t *testing.T) {
 	w := newWorld(t)
 	u, stack := userOf(t, w.prefix), "Planned"+randomHex(3)
 	refused := func(why string, args ...string) {
@@ -37,10 +37,10 @@ func TestAPlanIsRehearsedJudgedDeployedAndAnnounced(t *testing.T) {
 	})
 	template := fmt.Sprintf(`{"Resources":{"Q":{"Type":"AWS::SQS::Queue","Properties":{"QueueName":%q,"DelaySeconds":{"Fn::ImportValue":%q},
 		"VisibilityTimeout":{"Fn::GetStackOutput":{"StackName":%[2]q,"OutputName":"N","RoleArn":"arn:aws:iam::%s:role/%[1]s"}}}}}}`, stack, old, account)
-	app := written(t, stack, template).Dir
+	app := assemblyFromTemplate(t, stack, template).Dir
 	refused("no stack exports", "plan", "--app", app, "--no-cfn-fallback")
 	refused("can't be assumed", "plan", "--app", app)
-	role := written(t, "Reader"+stack, `{"Resources":{"R":{"Type":"AWS::IAM::Role","Properties":{"RoleName":"`+stack+`",
+	role := assemblyFromTemplate(t, "Reader"+stack, `{"Resources":{"R":{"Type":"AWS::IAM::Role","Properties":{"RoleName":"`+stack+`",
 		"AssumeRolePolicyDocument":{"Version":"2012-10-17","Statement":[{"Effect":"Allow","Action":"sts:AssumeRole","Principal":{"AWS":"*"}}]},
 		"Policies":[{"PolicyName":"read","PolicyDocument":{"Version":"2012-10-17","Statement":[{"Effect":"Allow","Action":"cloudformation:DescribeStacks","Resource":"*"}]}}]}}}}`).Dir
 	u.must(t, "deploy", "--app", role, "--yes")
@@ -57,12 +57,12 @@ func TestAPlanIsRehearsedJudgedDeployedAndAnnounced(t *testing.T) {
 	if notice := take(); !bytes.Contains(notice, []byte(runlog.ResultSucceeded)) {
 		t.Errorf("EventBridge tells %s", notice)
 	}
-	if got := fmt.Sprint(w.record(stack).Resources["Q"].Properties); got != "map[DelaySeconds:7 QueueName:"+stack+" Tags:[map[Key:team Value:shop]] VisibilityTimeout:7]" {
+	if got := fmt.Sprint(w.stackState(stack).Resources["Q"].Properties); got != "map[DelaySeconds:7 QueueName:"+stack+" Tags:[map[Key:team Value:shop]] VisibilityTimeout:7]" {
 		t.Error(got)
 	}
 	refused("the plan is stale", "deploy", "--plan", "plan.json")
 	refused("the plan is stale", "deploy", "--plan", "plan.json", "--direct", "--state-bucket", w.descriptor.StateBucket)
-	refused("the name "+stack+" is taken", "rehearse", "--app", written(t, "Rival"+stack, template).Dir)
+	refused("the name "+stack+" is taken", "rehearse", "--app", assemblyFromTemplate(t, "Rival"+stack, template).Dir)
 
 	strict := bytes.Replace(policy(w.descriptor, w.prefix), []byte(`"rules"`), []byte(`"plans":[{"name":"keep","cel":"changes.filter(c, c.action == 'delete')"}],"rules"`), 1)
 	if _, err := w.plane.Engine.Objects.Put(t.Context(), admission.PolicyKey, strict, objectstore.Condition{}); err != nil {

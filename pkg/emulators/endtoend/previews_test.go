@@ -107,7 +107,7 @@ func (p previewUser) use(stack string) {
 	if p.mode == "local" {
 		return
 	}
-	resources := p.record(stack).Resources
+	resources := p.stackState(stack).Resources
 	for _, version := range []string{"one", "two"} {
 		_, err := s3.NewClient(p.cfg, "").PutObject(p.Context(), &sdk.PutObjectInput{
 			Bucket: &resources["Bucket"].PhysicalID, Key: new("file"), Body: strings.NewReader(version),

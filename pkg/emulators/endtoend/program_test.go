@@ -38,15 +38,15 @@ func slipwayIn(t *testing.T, home, plane string, args ...string) (out, errOut []
 type user struct {
 	program, dir string
 	env          []string
-	// patience overrides the default timeout of a command.
-	patience time.Duration
+	// timeout overrides the default timeout of a command.
+	timeout time.Duration
 }
 
 // userOf returns a new user of a control plane, who works in an empty home directory.
 func userOf(t *testing.T, plane string) user {
 	t.Helper()
 	home := t.TempDir()
-	u := user{program: need(t, programVariable), dir: home, env: emulated.Environment(home, need(t, bridgeVariable), "testing")}
+	u := user{program: requireEnv(t, programVariable), dir: home, env: emulated.Environment(home, requireEnv(t, bridgeVariable), "testing")}
 	return u.with("PATH="+os.Getenv("PATH"), "SLIPWAY_PLANE="+plane, "USER=me", "SLIPWAY_CALLBACK_TOKEN=token")
 }
 
@@ -68,7 +68,7 @@ func (u user) must(t *testing.T, args ...string) []byte {
 
 func (u user) run(t *testing.T, args ...string) (out, errOut []byte, code int) {
 	t.Helper()
-	ctx, cancel := context.WithTimeout(t.Context(), cmp.Or(u.patience, patience))
+	ctx, cancel := context.WithTimeout(t.Context(), cmp.Or(u.timeout, runTimeout))
 	defer cancel()
 	cmd := exec.CommandContext(ctx, u.program, args...)
 	var stdout, stderr bytes.Buffer
@@ -125,10 +125,10 @@ func (u user) changes(t *testing.T, want runlog.Result, args ...string) (result,
 // guestbook runs a command for the example's stacks.
 func (w *world) guestbook(want runlog.Result, command string, more ...string) result {
 	w.Helper()
-	r, err := changes(w.T, w.prefix, want, append([]string{command, "--all", "--app", `"` + need(w.T, guestbookVariable) + `"`}, more...)...)
+	r, err := changes(w.T, w.prefix, want, append([]string{command, "--all", "--app", `"` + requireEnv(w.T, guestbookVariable) + `"`}, more...)...)
 	if err != nil {
 		for _, one := range r.Runs {
-			tell(w.T, w.plane.Engine.Log, one.RunID)
+			logRuns(w.T, w.plane.Engine.Log, one.RunID)
 		}
 		w.Fatal(err)
 	}

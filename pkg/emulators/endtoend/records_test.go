@@ -27,15 +27,15 @@ func TestDriftAndStateCommandsWorkOnTheControlPlaneAndDirectly(t *testing.T) {
 	for mode, flags := range map[string][]string{"plane": nil, "direct": {"--direct", "--state-bucket", w.descriptor.StateBucket}} {
 		const hush = "mArKeRx7Qz"
 		stack, u := "Kept"+randomHex(3), userOf(t, w.prefix)
-		asm := written(t, stack, `{"Parameters":{"Word":{"Type":"String","NoEcho":true}},"Resources":{
+		asm := assemblyFromTemplate(t, stack, `{"Parameters":{"Word":{"Type":"String","NoEcho":true}},"Resources":{
 			"Jobs":{"Type":"AWS::SQS::Queue","Properties":{"DelaySeconds":1,"Tags":[{"Key":"word","Value":{"Ref":"Word"}}]}},
 			"Files":{"Type":"AWS::S3::Bucket"}}}`)
 		does := func(command string, want int, says string) []byte {
 			t.Helper()
-			return u.says(t, append(strings.Fields(strings.NewReplacer("STACK", stack, "APP", "--app "+asm.Dir).Replace(command)), flags...), want, says, hush)
+			return u.wantOutput(t, append(strings.Fields(strings.NewReplacer("STACK", stack, "APP", "--app "+asm.Dir).Replace(command)), flags...), want, says, hush)
 		}
 		meddle := func() {
-			in := &sqs.SetQueueAttributesInput{QueueUrl: &w.record(stack).Resources["Jobs"].PhysicalID, Attributes: map[string]string{"DelaySeconds": "7"}}
+			in := &sqs.SetQueueAttributesInput{QueueUrl: &w.stackState(stack).Resources["Jobs"].PhysicalID, Attributes: map[string]string{"DelaySeconds": "7"}}
 			if _, err := sqs.NewFromConfig(w.cfg).SetQueueAttributes(t.Context(), in); err != nil {
 				t.Fatal(err)
 			}
@@ -46,7 +46,7 @@ func TestDriftAndStateCommandsWorkOnTheControlPlaneAndDirectly(t *testing.T) {
 		if mode == "plane" {
 			does("drift STACK --revert --yes", 1, "allows drift-revert")
 			w.allowTasks()
-			w.scheduledLook(stack)
+			w.runScheduledDriftCheck(stack)
 		}
 		does("drift STACK --revert --yes", 0, "1 reverted")
 		does("events STACK --json", 0, "RESOURCE_DRIFTED")
@@ -64,12 +64,12 @@ func TestDriftAndStateCommandsWorkOnTheControlPlaneAndDirectly(t *testing.T) {
 		does("destroy APP --yes", 0, "2 deleted")
 		does("events prune STACK --keep 1 --yes", 0, "those of 1 are kept")
 		does("events prune STACK --all --dry-run", 0, "of 1 run are deleted")
-		w.unlocked(stack)
+		w.wantUnlocked(stack)
 	}
 }
 
-// says runs a command and checks its exit code. The output must contain the given text, and must not contain the given secret.
-func (u user) says(t *testing.T, args []string, want int, text, secret string) []byte {
+// wantOutput runs a command and checks its exit code. The output must contain the given text, and must not contain the given secret.
+func (u user) wantOutput(t *testing.T, args []string, want int, text, secret string) []byte {
 	t.Helper()
 	out, stderr, code := u.run(t, args...)
 	if all := string(out) + string(stderr); code != want || !strings.Contains(all, text) || strings.Contains(all, secret) {
@@ -87,9 +87,9 @@ func (w *world) allowTasks() {
 	}
 }
 
-// scheduledLook runs a scheduled drift detection, by invoking the janitor function as its schedule would. It checks that the planner's
+// runScheduledDriftCheck runs a scheduled drift detection, by invoking the janitor function as its schedule would. It checks that the planner's
 // final response reports one drifted resource.
-func (w *world) scheduledLook(stack string) {
+func (w *world) runScheduledDriftCheck(stack string) {
 	var answer struct {
 		Started []string
 		Drifted int

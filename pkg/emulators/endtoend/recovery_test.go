@@ -35,7 +35,7 @@ func TestTheRecoveryProceduresWork(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	r := &recovery{world: see(t, cfg, d, plane), admin: userOf(t, plane), stack: "App" + plane}
+	r := &recovery{world: attachWorld(t, cfg, d, plane), admin: userOf(t, plane), stack: "App" + plane}
 	r.writeApp()
 	if c := r.deploy(r.admin, "30"); c.Created != 2 {
 		t.Fatalf("the first deploy: %+v", c)
@@ -108,7 +108,7 @@ func (r *recovery) loseTableAndFunctions() {
 		r.Fatalf("doctor has ended with %d: %s", code, out)
 	}
 	r.admin.must(r.T, slices.Concat([]string{"state", "rm", install.StackName(r.prefix)}, gone, []string{"--force", "--direct", "--yes"}, bucket)...)
-	if c := r.change(r.admin, installing(r.T, r.prefix)...); c.Created != len(gone) {
+	if c := r.change(r.admin, installArgs(r.T, r.prefix)...); c.Created != len(gone) {
 		r.Errorf("bootstrap has not recreated %v: %+v", gone, c)
 	}
 	for _, c := range r.doctor(r.prefix) {
@@ -169,12 +169,12 @@ func (r *recovery) loseRegion() {
 	standby := r.prefix + "s"
 	admin := userOf(r.T, standby).with("AWS_REGION=" + otherRegion)
 	installStandby := []string{
-		"bootstrap", "--assembly", need(r.T, planeVariable), "--state-bucket", "slipway-" + standby, "--no-execution-role", "--parameter", "DriftSchedule=off",
+		"bootstrap", "--assembly", requireEnv(r.T, planeVariable), "--state-bucket", "slipway-" + standby, "--no-execution-role", "--parameter", "DriftSchedule=off",
 	}
 	r.change(admin, installStandby...)
 	admin.putRules(r.T)
-	r.change(r.admin, append(installing(r.T, r.prefix), "--standby", standby+"@"+otherRegion)...)
-	if c := r.change(r.admin, installing(r.T, r.prefix)...); !nothing(c) {
+	r.change(r.admin, append(installArgs(r.T, r.prefix), "--standby", standby+"@"+otherRegion)...)
+	if c := r.change(r.admin, installArgs(r.T, r.prefix)...); !noChanges(c) {
 		r.Errorf("a bootstrap without --standby counts %+v, want no changes", c)
 	}
 	rule := r.admin.with("AWS_ACCESS_KEY_ID="+prodID).must(r.T, "onboard", "--trust", account, "--standby", standby, "--execution-policy", deployer, "--yes")
@@ -183,7 +183,7 @@ func (r *recovery) loseRegion() {
 		r.Fatal(err)
 	}
 	r.admin.putRules(r.T, string(first.Rules[0]), string(rule))
-	prod := company{T: r.T, id: prodID}.app("Prod" + r.prefix)
+	prod := lockedDownAccount{T: r.T, id: prodID}.app("Prod" + r.prefix)
 	r.change(r.admin, "deploy", prod)
 
 	page, err := os.ReadFile("../../../docs/recovery.md")
@@ -197,11 +197,11 @@ func (r *recovery) loseRegion() {
 	r.sync(&s3.Store{Client: s3.NewClient(r.cfg, otherRegion), Bucket: "slipway-" + standby}, excluded...)
 	saved := testfiles.Dir(r.T, map[string]string{"policy.json": string(r.admin.must(r.T, "policy", "show"))})
 	admin.prints(r.T, []string{"deploy", prod, "--yes"}, 1, "the control plane does not allow this")
-	if c := r.change(admin, installStandby...); !nothing(c) {
+	if c := r.change(admin, installStandby...); !noChanges(c) {
 		r.Errorf("after the copy, an upgrade of the standby counts %+v, want no changes", c)
 	}
 
-	r.change(r.admin, "bootstrap", "--assembly", need(r.T, planeVariable), "--state-bucket", r.descriptor.StateBucket, "--destroy", "--no-execution-role")
+	r.change(r.admin, "bootstrap", "--assembly", requireEnv(r.T, planeVariable), "--state-bucket", r.descriptor.StateBucket, "--destroy", "--no-execution-role")
 	before := r.iamOf(account, prodID)
 	admin.must(r.T, "policy", "put", filepath.Join(saved, "policy.json"), "--yes")
 	// The standby control plane has a different key, so its first deploy sees the secret as changed.

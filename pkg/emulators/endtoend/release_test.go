@@ -35,8 +35,8 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/runlog/objects"
 )
 
-// releasePlaces has the account and region of each environment. The stack has the same name in all of them.
-var releasePlaces = map[string][2]string{"staging": {devAccount, region}, "us": {prodAccount, region}, "eu": {prodAccount, "eu-west-1"}}
+// releaseTargets has the account and region of each environment. The stack has the same name in all of them.
+var releaseTargets = map[string][2]string{"staging": {devAccount, region}, "us": {prodAccount, region}, "eu": {prodAccount, "eu-west-1"}}
 
 const (
 	firstFlow = `{type: com.slipway.steps.deploy, environments: [staging, us, eu]}`
@@ -59,7 +59,7 @@ const (
 // release is a test fixture that rolls out versions of an app to staging and production. Each version has its own file asset and NoEcho
 // parameter.
 type release struct {
-	*estate
+	*multiAccountApp
 	mode []string
 }
 
@@ -72,19 +72,19 @@ type rolloutOutput struct {
 }
 
 func TestAnAlarmReturnsProductionToItsPreviousVersion(t *testing.T) {
-	inBothModes(t, func(e *estate, mode []string) {
+	inBothModes(t, func(e *multiAccountApp, mode []string) {
 		r := release{e, mode}
 		r.createAssetBuckets()
 		first := r.start("v1", firstFlow, "SUCCEEDED").ID
-		for environment := range releasePlaces {
+		for environment := range releaseTargets {
 			r.setAlarm(environment, alarmtypes.StateValueOk)
 		}
 		r.expireUploads()
 
-		r.forget()
+		r.checkAndResetCalls()
 		events := r.failInProduction("v2", first)
 		if mode == nil {
-			r.repeatWithKills(len(r.book().Calls), first, events)
+			r.repeatWithKills(len(r.bridgeLog().Calls), first, events)
 		}
 
 		failed := r.start("v4", guardedFlow, "FAILED")
@@ -165,7 +165,7 @@ func (r release) start(version, steps, status string) rolloutOutput {
 		"Errors": {"Type": "AWS::CloudWatch::Alarm", "Properties": {"AlarmName": "NAME-errors", "Namespace": "NAME", "MetricName": "Errors",
 			"Statistic": "Sum", "Period": 60, "EvaluationPeriods": 1, "Threshold": 0, "ComparisonOperator": "GreaterThanThreshold"}}}}`)
 	places := map[string]any{}
-	for name, at := range releasePlaces {
+	for name, at := range releaseTargets {
 		places[name] = map[string]any{"account": at[0], "region": at[1], "parameters": map[string]string{"Token": secretPrefix + version + name}}
 	}
 	flow := r.write("flow.yaml", `{environments: {staging: &all {services: {web: {}}}, us: *all, eu: *all}, steps: [`+steps+`]}`)
@@ -192,12 +192,12 @@ func (r release) colleague() user {
 }
 
 func (r release) assetBucket(environment string) (aws.Config, string) {
-	at := releasePlaces[environment]
+	at := releaseTargets[environment]
 	return r.in(at[0], at[1]), r.name + "-" + at[0] + "-" + at[1]
 }
 
 func (r release) createAssetBuckets() {
-	for environment := range releasePlaces {
+	for environment := range releaseTargets {
 		cfg, name := r.assetBucket(environment)
 		in := &sdk.CreateBucketInput{Bucket: &name}
 		if cfg.Region != region {
@@ -210,7 +210,7 @@ func (r release) createAssetBuckets() {
 
 func (r release) setAlarm(environment string, to alarmtypes.StateValue) {
 	r.Helper()
-	at := releasePlaces[environment]
+	at := releaseTargets[environment]
 	_, err := cwprovider.NewClient(r.in(at[0], at[1])).SetAlarmState(r.Context(),
 		&cloudwatch.SetAlarmStateInput{AlarmName: aws.String(r.name + "-errors"), StateValue: to, StateReason: aws.String("set by the test")})
 	r.check(err)
@@ -289,7 +289,7 @@ func (r release) repeatWithKills(calls int, previous string, want []string) {
 	seed, err := strconv.ParseUint(cmp.Or(os.Getenv("SLIPWAY_KILL_SEED"), "0"), 10, 64)
 	r.check(err)
 	r.Logf("a release makes %d calls; SLIPWAY_KILL_SEED=%d kills at the same fractions of them", calls, seed)
-	defer r.ask(http.MethodPut, "/bridge/kills", nil)
+	defer r.bridgeRequest(http.MethodPut, "/bridge/kills", nil)
 	random, killed := rand.New(rand.NewPCG(seed, 0)), map[string]int{}
 	for round, total := 1, 0; total < kills; round++ {
 		if round > kills {
@@ -299,12 +299,12 @@ func (r release) repeatWithKills(calls int, previous string, want []string) {
 		for range kills / 2 {
 			at.Add("at", strconv.Itoa(int(random.Float64()*2*float64(calls))))
 		}
-		r.forget()
-		r.ask(http.MethodPut, "/bridge/kills?"+at.Encode(), nil)
+		r.checkAndResetCalls()
+		r.bridgeRequest(http.MethodPut, "/bridge/kills?"+at.Encode(), nil)
 		if events := r.failInProduction(fmt.Sprint("v3.", round), previous); !slices.Equal(events, want) {
 			r.Errorf("with kills the events are\n  %s, and without them\n  %s", events, want)
 		}
-		for _, i := range r.book().Invocations {
+		for _, i := range r.bridgeLog().Invocations {
 			if i.ErrorType == bridge.ErrorExit {
 				killed[strings.TrimPrefix(i.Function, r.prefix+"-")]++
 				total++

@@ -28,8 +28,8 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/remote"
 )
 
-// rolling runs the rollout commands of one user, and receives the rollout's events.
-type rolling struct {
+// rolloutFixture runs the rollout commands of one user, and receives the rollout's events.
+type rolloutFixture struct {
 	*world
 	home     string
 	where    []string
@@ -37,8 +37,8 @@ type rolling struct {
 	url      string
 }
 
-func newRolling(t *testing.T) *rolling {
-	r := &rolling{world: newWorld(t), home: t.TempDir(), receiver: callbacktest.New("7", "token")}
+func newRolloutFixture(t *testing.T) *rolloutFixture {
+	r := &rolloutFixture{world: newWorld(t), home: t.TempDir(), receiver: callbacktest.New("7", "token")}
 	server := httptest.NewServer(r.receiver)
 	t.Cleanup(server.Close)
 	r.url = server.URL
@@ -48,7 +48,7 @@ func newRolling(t *testing.T) *rolling {
 	return r
 }
 
-func (r *rolling) file(name, text string) string {
+func (r *rolloutFixture) file(name, text string) string {
 	if err := os.WriteFile(filepath.Join(r.home, name), []byte(text), 0o600); err != nil {
 		r.Fatal(err)
 	}
@@ -56,7 +56,7 @@ func (r *rolling) file(name, text string) string {
 }
 
 // rollout runs a command and then checks the rollout's status. An empty status matches any status.
-func (r *rolling) rollout(status string, args ...string) (s eventlog.Summary) {
+func (r *rolloutFixture) rollout(status string, args ...string) (s eventlog.Summary) {
 	r.Helper()
 	out, stderr, _ := slipwayIn(r.T, r.home, r.prefix, slices.Concat([]string{"rollout"}, args, r.where, []string{"--json"})...)
 	if err := json.Unmarshal(out, &s); err != nil || s.ID == "" || !strings.HasPrefix(s.Status, status) {
@@ -65,7 +65,7 @@ func (r *rolling) rollout(status string, args ...string) (s eventlog.Summary) {
 	return s
 }
 
-func (r *rolling) reported(want string) {
+func (r *rolloutFixture) wantEvents(want string) {
 	r.Helper()
 	if got := strings.Join(r.receiver.Taken(), " "); got != want {
 		r.Errorf("the receiver has\n  %s, want\n  %s", got, want)
@@ -75,7 +75,7 @@ func (r *rolling) reported(want string) {
 func TestARolloutTakesTheGuestbookToProduction(t *testing.T) {
 	for _, mode := range []string{"control plane", "direct"} {
 		t.Run(mode, func(t *testing.T) {
-			r := newRolling(t)
+			r := newRolloutFixture(t)
 			if mode == "direct" {
 				r.where = []string{"--direct", "--state-bucket", r.descriptor.StateBucket}
 			}
@@ -105,7 +105,7 @@ func TestARolloutTakesTheGuestbookToProduction(t *testing.T) {
 			deployed("true true")
 			const deploy = "step_started service_started service_started service_succeeded service_succeeded step_succeeded "
 			const verify = "step_started service_started service_succeeded service_started service_succeeded step_succeeded "
-			r.reported("stage_started " + deploy + verify + "step_started step_succeeded stage_succeeded step_started approval_requested step_succeeded " +
+			r.wantEvents("stage_started " + deploy + verify + "step_started step_succeeded stage_succeeded step_started approval_requested step_succeeded " +
 				"stage_started " + deploy + "stage_succeeded rollout_succeeded")
 
 			r.rollout("SUCCEEDED", append(run, r.file("away.yaml", `{
@@ -117,8 +117,8 @@ func TestARolloutTakesTheGuestbookToProduction(t *testing.T) {
 }
 
 func TestARolloutCallsAFunctionAndIsClosedOutWhenItsExecutionIsStopped(t *testing.T) {
-	r := newRolling(t)
-	app := written(t, "Tested", `{"Outputs":{"Test":{"Value":{"Fn::GetAtt":["Test","Arn"]}}},"Resources":{
+	r := newRolloutFixture(t)
+	app := assemblyFromTemplate(t, "Tested", `{"Outputs":{"Test":{"Value":{"Fn::GetAtt":["Test","Arn"]}}},"Resources":{
 		"Role":{"Type":"AWS::IAM::Role","Properties":{"AssumeRolePolicyDocument":{"Version":"2012-10-17",
 			"Statement":[{"Effect":"Allow","Action":"sts:AssumeRole","Principal":{"Service":"lambda.amazonaws.com"}}]}}},
 		"Test":{"Type":"AWS::Lambda::Function","Properties":{"Runtime":"python3.13","Handler":"index.test","Timeout":60,"Role":{"Fn::GetAtt":["Role","Arn"]},
@@ -144,12 +144,12 @@ func TestARolloutCallsAFunctionAndIsClosedOutWhenItsExecutionIsStopped(t *testin
 	if s := r.rollout("FAILED", "watch", id); s.Failure.Reason != "com.slipway.reason.aborted" {
 		t.Errorf("it has failed for %+v", s.Failure)
 	}
-	r.reported("stage_started step_started service_started service_succeeded step_succeeded step_started approval_requested step_failed stage_failed")
+	r.wantEvents("stage_started step_started service_started service_succeeded step_succeeded step_started approval_requested step_failed stage_failed")
 }
 
-func TestMotoCarriesARolloutThroughItsApproval(t *testing.T) {
+func TestMotoRunsARolloutThroughItsApproval(t *testing.T) {
 	w := newMotoWorld(t)
-	app := written(t, "Staged", `{"Resources":{"Jobs":{"Type":"AWS::SQS::Queue"}}}`)
+	app := assemblyFromTemplate(t, "Staged", `{"Resources":{"Jobs":{"Type":"AWS::SQS::Queue"}}}`)
 	o := &spec.Order{ID: spec.NewID(time.Now()), CreatedAt: time.Now(), Organization: "1", ApprovalTimeout: 3600, Stacks: spec.StacksOf(app)}
 	err := json.Unmarshal([]byte(`{"environments":{"staging":{},"production":{"region":"eu-west-1"}},"flow":{
 		"environments":{"staging":{"services":{"Staged":{}}},"production":{"services":{"Staged":{}}}},"steps":[

@@ -17,7 +17,7 @@ import (
 )
 
 // rule returns the name of one of a control plane's EventBridge rules.
-func (c company) rule(plane, logicalID string) *string {
+func (c lockedDownAccount) rule(plane, logicalID string) *string {
 	out, err := eventbridge.NewFromConfig(c.cfg).ListRules(c.Context(), &eventbridge.ListRulesInput{NamePrefix: new(install.StackName(plane) + "-" + logicalID)})
 	if err != nil || len(out.Rules) != 1 {
 		c.Fatalf("the rules for %s are %+v, %v; want one", logicalID, out, err)
@@ -25,12 +25,12 @@ func (c company) rule(plane, logicalID string) *string {
 	return out.Rules[0].Name
 }
 
-// hurrySweep schedules the janitor's sweep at the shortest possible interval.
-func (c company) hurrySweep(plane string) {
+// shortenSweepInterval schedules the janitor's sweep at the shortest possible interval.
+func (c lockedDownAccount) shortenSweepInterval(plane string) {
 	c.ok(eventbridge.NewFromConfig(c.cfg).PutRule(c.Context(), &eventbridge.PutRuleInput{Name: c.rule(plane, "Sweep"), ScheduleExpression: new("rate(1 minute)")}))
 }
 
-func (c company) selfTest(plane string) {
+func (c lockedDownAccount) selfTest(plane string) {
 	command := []string{"doctor", "--self-test", "--yes"}
 	var refused struct{ Checks []struct{ Next string } }
 	c.ok(nil, json.Unmarshal(c.admin.prints(c.T, append(command, "--json"), 1, "no rule lets inbox/self-test"), &refused))
@@ -60,7 +60,7 @@ func (c company) selfTest(plane string) {
 }
 
 // retryUndelivered fills the dead-letter queue as Lambda and EventBridge would, and then tests `doctor --retry-undelivered`.
-func (c company) retryUndelivered(plane string) {
+func (c lockedDownAccount) retryUndelivered(plane string) {
 	queues := sqs.NewFromConfig(c.cfg)
 	found, err := queues.ListQueues(c.Context(), &sqs.ListQueuesInput{QueueNamePrefix: new(install.StackName(plane))})
 	c.ok(nil, err)

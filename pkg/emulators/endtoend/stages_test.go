@@ -27,7 +27,7 @@ const stagesFlow = `steps:
   - {type: com.gitlab.cd.steps.stage, name: production, on_failure: revert, steps: [{type: com.slipway.steps.deploy, environment: prod, options: OPTIONS} BAKE]}`
 
 func TestAnAppWithThreeStagesIsRevertedToItsResources(t *testing.T) {
-	inBothModes(t, func(e *estate, mode []string) {
+	inBothModes(t, func(e *multiAccountApp, mode []string) {
 		r := release{e, mode}
 		rule := map[string]any{
 			"principals": []string{"*"}, "stacks": []string{"*"}, "accounts": threeAccounts, "roles": e.roles, "options": []string{"*"},

@@ -33,11 +33,11 @@ func chains(t *testing.T, stack string, length, width int) *assembly.Assembly {
 			resources = append(resources, fmt.Sprintf(`"Q%dx%d":{"Type":"AWS::SQS::Queue","Properties":{"QueueName":"%s-%d-%d"}%s}`, i, j, stack, i, j, after))
 		}
 	}
-	return written(t, stack, `{"Resources":{`+strings.Join(resources, ",")+`}}`)
+	return assemblyFromTemplate(t, stack, `{"Resources":{`+strings.Join(resources, ",")+`}}`)
 }
 
-// written returns an assembly of one stack with the given template.
-func written(t *testing.T, stack, template string) *assembly.Assembly {
+// assemblyFromTemplate returns an assembly of one stack with the given template.
+func assemblyFromTemplate(t *testing.T, stack, template string) *assembly.Assembly {
 	t.Helper()
 	asm, err := assembly.Read(assemblyDir(t, stack, template))
 	if err != nil {
@@ -96,12 +96,12 @@ func TestAnExecutionThatIsStoppedInAWaveIsRecoveredAndNothingIsLost(t *testing.T
 	if h := w.wait(root.RunID); h.Result != runlog.ResultFailed {
 		t.Errorf("the deployment ended as %s", h.Result)
 	}
-	w.unlocked(stack)
-	rec := w.record(stack)
+	w.wantUnlocked(stack)
+	rec := w.stackState(stack)
 	if rec == nil || len(rec.Resources) == 0 || len(rec.Resources) == 24 {
 		t.Fatalf("it was not stopped in a wave: %+v", rec)
 	}
-	w.live(rec)
+	w.wantLiveMatchesState(rec)
 	recorded := map[string]bool{}
 	for _, r := range rec.Resources {
 		recorded["queue "+r.PhysicalID] = true
@@ -117,7 +117,7 @@ func TestAnExecutionThatIsStoppedInAWaveIsRecoveredAndNothingIsLost(t *testing.T
 	if made := len(rec.Resources) + h.Counts.Created; made != 24 {
 		t.Errorf("%d queues were recorded and %d made after that, of 24", len(rec.Resources), h.Counts.Created)
 	}
-	w.live(w.record(stack))
+	w.wantLiveMatchesState(w.stackState(stack))
 	w.run(asm, run.Submission{Command: runlog.CommandDestroy}, runlog.ResultSucceeded)
 	if d := difference(before, w.inventory()); len(d) > 0 {
 		t.Errorf("the destroy leaves (-before +after):\n%s", strings.Join(d, "\n"))

@@ -29,14 +29,14 @@ func TestAnUpgradeFinishesTheRunsThatTheReleaseHasOpen(t *testing.T) {
 	cfg, plane := emulators.Config(t), "u"+randomHex(4)
 	old := userOf(t, plane)
 	old.program = filepath.Join(release, "slipway")
-	arguments := append(installing(t, plane), "--yes")
+	arguments := append(installArgs(t, plane), "--yes")
 	old.must(t, append(slices.Clone(arguments), "--assembly", filepath.Join(release, "plane"))...)
 	look := func() *world {
 		d, err := controlplane.ReadDescriptor(t.Context(), ssm.NewFromConfig(cfg), plane)
 		if err != nil {
 			t.Fatal(err)
 		}
-		return see(t, cfg, d, plane)
+		return attachWorld(t, cfg, d, plane)
 	}
 	w := look()
 	installed := w.descriptor.Release

@@ -49,8 +49,8 @@ const (
 	region  = "us-east-1"
 )
 
-// patience is how long a run may take on a busy machine.
-const patience = 8 * time.Minute
+// runTimeout is how long a run may take on a busy machine.
+const runTimeout = 8 * time.Minute
 
 // world is a test fixture that gives access to a control plane on the emulator.
 type world struct {
@@ -104,14 +104,14 @@ func newWorld(t *testing.T) *world {
 	if deployed.err != nil {
 		t.Fatalf("installing the control plane: %v", deployed.err)
 	}
-	w := see(t, cfg, deployed.descriptor, deployed.prefix)
+	w := attachWorld(t, cfg, deployed.descriptor, deployed.prefix)
 	w.admit()
-	made.mu.Lock()
-	if made.policies == nil {
-		made.policies, made.calls = w.policies(), map[string]calls.Recorded{}
+	recordedCalls.mu.Lock()
+	if recordedCalls.policies == nil {
+		recordedCalls.policies, recordedCalls.calls = w.policies(), map[string]calls.Recorded{}
 	}
-	made.mu.Unlock()
-	t.Cleanup(w.heldAgainstPolicies)
+	recordedCalls.mu.Unlock()
+	t.Cleanup(w.checkCallsAgainstPolicies)
 	return w
 }
 
@@ -128,8 +128,8 @@ func (w *world) setPolicy(text string) {
 	}
 }
 
-// see returns a test fixture for a control plane that is already installed.
-func see(t *testing.T, cfg aws.Config, d controlplane.Descriptor, prefix string) *world {
+// attachWorld returns a test fixture for a control plane that is already installed.
+func attachWorld(t *testing.T, cfg aws.Config, d controlplane.Descriptor, prefix string) *world {
 	t.Helper()
 	values := map[string]string{
 		controlplane.StateBucketVariable: d.StateBucket, controlplane.TableNameVariable: d.Table,
@@ -145,7 +145,7 @@ func see(t *testing.T, cfg aws.Config, d controlplane.Descriptor, prefix string)
 	}
 }
 
-func need(t *testing.T, variable string) string {
+func requireEnv(t *testing.T, variable string) string {
 	t.Helper()
 	v := os.Getenv(variable)
 	if v == "" {
@@ -209,7 +209,7 @@ func (w *world) wait(runID string) runlog.Header {
 // until polls the given function until it returns true.
 func (w *world) until(what string, ask func(context.Context) (bool, error)) {
 	w.Helper()
-	ctx, cancel := context.WithTimeout(w.Context(), patience)
+	ctx, cancel := context.WithTimeout(w.Context(), runTimeout)
 	defer cancel()
 	for {
 		ok, err := ask(ctx)
@@ -230,7 +230,7 @@ func (w *world) run(asm *assembly.Assembly, sub run.Submission, want runlog.Resu
 	w.Helper()
 	h := w.wait(w.submit(asm, sub).RunID)
 	if h.Result != want {
-		tell(w.T, w.plane.Engine.Log, h.RunID)
+		logRuns(w.T, w.plane.Engine.Log, h.RunID)
 		w.Fatalf("%s ended as %s, want %s", sub.Command, h.Result, want)
 	}
 	return h
@@ -245,8 +245,8 @@ func (w *world) runs(root string) []runlog.Header {
 	return list
 }
 
-// tell writes the logs of a run and of its stacks' runs to the test log.
-func tell(t *testing.T, log runlog.Store, root string) {
+// logRuns writes the logs of a run and of its stacks' runs to the test log.
+func logRuns(t *testing.T, log runlog.Store, root string) {
 	t.Helper()
 	list, err := log.ListRuns(t.Context(), runlog.Filter{Root: root})
 	if err != nil {
@@ -269,25 +269,25 @@ func tell(t *testing.T, log runlog.Store, root string) {
 	}
 }
 
-// book returns the invocations and calls that the bridge has recorded.
-func (w *world) book() bridge.Book {
+// bridgeLog returns the invocations and calls that the bridge has recorded.
+func (w *world) bridgeLog() bridge.Book {
 	w.Helper()
 	var b bridge.Book
-	w.ask(http.MethodGet, "/bridge/book", &b)
+	w.bridgeRequest(http.MethodGet, "/bridge/book", &b)
 	return b
 }
 
-// forget checks the recorded calls against the policies, and then clears the recording.
-func (w *world) forget() {
+// checkAndResetCalls checks the recorded calls against the policies, and then clears the recording.
+func (w *world) checkAndResetCalls() {
 	w.Helper()
-	w.heldAgainstPolicies()
-	w.ask(http.MethodDelete, "/bridge/book", nil)
+	w.checkCallsAgainstPolicies()
+	w.bridgeRequest(http.MethodDelete, "/bridge/book", nil)
 }
 
-func (w *world) ask(method, path string, into any) {
+func (w *world) bridgeRequest(method, path string, into any) {
 	w.Helper()
 	// Ignore the cancellation of the test's context, because this method is also called after the test has ended.
-	r, err := http.NewRequestWithContext(context.WithoutCancel(w.Context()), method, need(w.T, bridgeVariable)+path, nil)
+	r, err := http.NewRequestWithContext(context.WithoutCancel(w.Context()), method, requireEnv(w.T, bridgeVariable)+path, nil)
 	if err != nil {
 		w.Fatal(err)
 	}

@@ -48,35 +48,35 @@ func (p *Proxy) Steadily(usual time.Duration, clk clock.Clock) {
 type lagOf func(l eventual.Lag, service string, n eventual.News) time.Duration
 
 func newAccount(clk clock.Clock, lag lagOf) *account {
-	return &account{lag: lag, clock: clk, news: map[eventual.News]time.Time{}, roles: map[string]string{}, lists: map[string]listed{}}
+	return &account{lag: lag, clock: clk, changedAt: map[eventual.News]time.Time{}, roles: map[string]string{}, lists: map[string]listResponse{}}
 }
 
 // account holds the proxy's knowledge of the emulated account. It is guarded by the proxy's mutex.
 type account struct {
-	lag   lagOf
-	clock clock.Clock
-	news  map[eventual.News]time.Time
-	roles map[string]string // the role of each function
-	lists map[string]listed // the latest response to each list request
+	lag       lagOf
+	clock     clock.Clock
+	changedAt map[eventual.News]time.Time
+	roles     map[string]string       // the role of each function
+	lists     map[string]listResponse // the latest response to each list request
 }
 
-// listed is the latest response to a list request.
-type listed struct {
-	answer *answer
-	at     time.Time
+// listResponse is the latest response to a list request.
+type listResponse struct {
+	response *bufferedResponse
+	at       time.Time
 }
 
 // stale returns the previous response to the same list request, if a resource was created after that response and is not visible yet.
 // Otherwise it returns nil.
-func (a *account) stale(d delivery, from apiCall) *answer {
+func (a *account) stale(d delivery, from apiCall) *bufferedResponse {
 	last, ok := a.lists[requestOf(d)]
 	if !ok {
 		return nil
 	}
 	lists := eventual.ListedBy(namesOf(d, from)...)
-	for n, at := range a.news {
+	for n, at := range a.changedAt {
 		if n.Event == eventual.Made && at.After(last.at) && lists(n.Type) && a.lagging(a.lag(eventual.SeenAfter(n.Type), "reads", n), at) {
-			return last.answer
+			return last.response
 		}
 	}
 	return nil
@@ -107,7 +107,7 @@ func (a *account) propagationError(d delivery, from apiCall) (u propagationError
 	text := textOf(d)
 	makes := eventual.ReportsOf(names...)
 	for _, rule := range eventual.ForCall(names...) {
-		for n, at := range a.news {
+		for n, at := range a.changedAt {
 			if n.Type != rule.Of || !slices.Contains(rule.After, n.Event) || !a.refersTo(text, n.Name, rule) {
 				continue
 			}
@@ -146,14 +146,14 @@ func (a *account) refersTo(text, name string, rule eventual.Rule) bool {
 }
 
 // recordChanges records the changes that a successful request has made.
-func (a *account) recordChanges(d delivery, from apiCall, answer *answer) {
+func (a *account) recordChanges(d delivery, from apiCall, answer *bufferedResponse) {
 	if eventual.ListedBy(namesOf(d, from)...) != nil {
-		a.lists[requestOf(d)] = listed{answer, a.clock.Now()}
+		a.lists[requestOf(d)] = listResponse{answer, a.clock.Now()}
 	}
 	text := textOf(d) + "\n" + string(answer.body)
 	for _, r := range eventual.ReportsOf(namesOf(d, from)...) {
 		if name := eventual.NameOf(fieldOf(text, r.Member)); name != "" {
-			a.news[eventual.News{Type: r.Of, Name: name, Event: r.Event}] = a.clock.Now()
+			a.changedAt[eventual.News{Type: r.Of, Name: name, Event: r.Event}] = a.clock.Now()
 		}
 	}
 	if from.service != "lambda" { // Scanning the body of an S3 upload would block all requests for seconds.

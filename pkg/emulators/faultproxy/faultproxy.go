@@ -160,7 +160,7 @@ func (i timeoutTransport) RoundTrip(r *http.Request) (*http.Response, error) {
 	watching.Go(func() {
 		select {
 		case <-i.proxy.held:
-			cancel(errGaveUp)
+			cancel(errClientTimeout)
 		case <-answered:
 		}
 	})
@@ -175,8 +175,8 @@ func (i timeoutTransport) RoundTrip(r *http.Request) (*http.Response, error) {
 	return response, nil
 }
 
-// errGaveUp is what net/http returns for a call that took too long: a net.Error that is a timeout.
-var errGaveUp error = timeout{}
+// errClientTimeout is what net/http returns for a call that took too long: a net.Error that is a timeout.
+var errClientTimeout error = timeout{}
 
 type timeout struct{}
 
@@ -208,7 +208,7 @@ func (p *Proxy) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 	switch fault {
 	case Unheard:
 		w.Header().Set(FaultHeader, string(fault))
-		from.refuse(w, propagationError.refusal, propagationError.message)
+		from.writeError(w, propagationError.refusal, propagationError.message)
 		return
 	case Throttled:
 		from.throttle(w)
@@ -229,11 +229,11 @@ func (p *Proxy) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 		}
 		panic(http.ErrAbortHandler)
 	case Late:
-		p.later(d)
+		p.deliverLater(d)
 		panic(http.ErrAbortHandler) // closes the connection
 	}
 	if old := p.stale(d, from); old != nil && fault == None {
-		old.pass(w)
+		old.writeTo(w)
 		return
 	}
 	a, err := p.send(context.WithoutCancel(r.Context()), d)
@@ -243,7 +243,7 @@ func (p *Proxy) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 		p.mu.Unlock()
 		panic(http.ErrAbortHandler)
 	}
-	p.learn(d, from, a)
+	p.recordCall(d, from, a)
 	// Deliver pending requests after this call has taken effect, but before its caller gets the response.
 	p.Deliver()
 	switch fault {
@@ -251,12 +251,12 @@ func (p *Proxy) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 		a.discard()
 		panic(http.ErrAbortHandler)
 	case Cut:
-		a.cut(w)
+		a.writeTruncated(w)
 		panic(http.ErrAbortHandler)
 	case Twice:
-		p.later(d)
+		p.deliverLater(d)
 	}
-	a.pass(w)
+	a.writeTo(w)
 }
 
 // chooseFault records a call and chooses its fault.
@@ -279,7 +279,7 @@ func (p *Proxy) chooseFault(d delivery, from apiCall) (Fault, propagationError) 
 }
 
 // stale returns an outdated response for a list request that should not show new resources yet, or nil.
-func (p *Proxy) stale(d delivery, from apiCall) *answer {
+func (p *Proxy) stale(d delivery, from apiCall) *bufferedResponse {
 	p.mu.Lock()
 	defer p.mu.Unlock()
 	if p.account == nil {
@@ -288,8 +288,8 @@ func (p *Proxy) stale(d delivery, from apiCall) *answer {
 	return p.account.stale(d, from)
 }
 
-// learn records a successful call for the simulation of eventual consistency.
-func (p *Proxy) learn(d delivery, from apiCall, a *answer) {
+// recordCall records a successful call for the simulation of eventual consistency.
+func (p *Proxy) recordCall(d delivery, from apiCall, a *bufferedResponse) {
 	p.mu.Lock()
 	defer p.mu.Unlock()
 	if p.account != nil && a.response.StatusCode/100 == 2 {
@@ -297,14 +297,14 @@ func (p *Proxy) learn(d delivery, from apiCall, a *answer) {
 	}
 }
 
-func (p *Proxy) later(d delivery) {
+func (p *Proxy) deliverLater(d delivery) {
 	p.mu.Lock()
 	defer p.mu.Unlock()
 	p.pending = append(p.pending, d)
 }
 
 // send forwards a request.
-func (p *Proxy) send(ctx context.Context, d delivery) (*answer, error) {
+func (p *Proxy) send(ctx context.Context, d delivery) (*bufferedResponse, error) {
 	r, err := http.NewRequestWithContext(ctx, d.method, strings.TrimSuffix(p.target.String(), "/")+d.uri, bytes.NewReader(d.body))
 	if err != nil {
 		return nil, err
@@ -323,20 +323,20 @@ func (p *Proxy) send(ctx context.Context, d delivery) (*answer, error) {
 	if err != nil {
 		return nil, fmt.Errorf("reading the answer of a call: %w", err)
 	}
-	return &answer{response: response, body: content, head: d.method == http.MethodHead}, nil
+	return &bufferedResponse{response: response, body: content, head: d.method == http.MethodHead}, nil
 }
 
-// answer is the service's buffered response.
-type answer struct {
+// bufferedResponse is the service's buffered response.
+type bufferedResponse struct {
 	response *http.Response
 	body     []byte
 	head     bool
 }
 
-func (*answer) discard() {}
+func (*bufferedResponse) discard() {}
 
-// pass writes the response to the caller.
-func (a *answer) pass(w http.ResponseWriter) {
+// writeTo writes the response to the caller.
+func (a *bufferedResponse) writeTo(w http.ResponseWriter) {
 	for name, values := range a.response.Header {
 		if name != "Connection" && name != "Transfer-Encoding" {
 			w.Header()[name] = values
@@ -348,8 +348,8 @@ func (a *answer) pass(w http.ResponseWriter) {
 	}
 }
 
-// cut writes the response up to the middle of its body, or to the middle of its headers if it has no body.
-func (a *answer) cut(w http.ResponseWriter) {
+// writeTruncated writes the response up to the middle of its body, or to the middle of its headers if it has no body.
+func (a *bufferedResponse) writeTruncated(w http.ResponseWriter) {
 	hijacker, ok := w.(http.Hijacker)
 	if !ok {
 		return

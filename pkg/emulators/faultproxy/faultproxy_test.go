@@ -99,7 +99,7 @@ func nth(n int, f faultproxy.Fault) func(faultproxy.Call) faultproxy.Fault {
 	}
 }
 
-func TestEachFaultReachesTheServiceAsOftenAsItSays(t *testing.T) {
+func TestDeliveryCountOfEachFault(t *testing.T) {
 	for _, test := range []struct {
 		fault    faultproxy.Fault
 		status   int  // 0 if there is no response

@@ -4,6 +4,6 @@ import "net/http"
 
 // Name returns the service and operation of an AWS request. For a REST request, the operation is the method and path.
 func Name(r *http.Request, body []byte) (service, operation string) {
-	s := called(r, body)
+	s := identifyCall(r, body)
 	return s.service, s.operation
 }

@@ -103,7 +103,7 @@ func (s apiCall) throttle(w http.ResponseWriter) {
 	default:
 		r = refusal{"ThrottlingException", http.StatusBadRequest}
 	}
-	s.refuse(w, r, "Rate exceeded")
+	s.writeError(w, r, "Rate exceeded")
 }
 
 func (s apiCall) fail(w http.ResponseWriter) {
@@ -114,13 +114,13 @@ func (s apiCall) fail(w http.ResponseWriter) {
 	case s.service == "lambda":
 		r.code = "ServiceException"
 	}
-	s.refuse(w, r, "An internal error has occurred")
+	s.writeError(w, r, "An internal error has occurred")
 }
 
 // requestID is the request ID of every injected error.
 const requestID = "fa017000-0000-4000-8000-000000000000"
 
-func (s apiCall) refuse(w http.ResponseWriter, r refusal, message string) {
+func (s apiCall) writeError(w http.ResponseWriter, r refusal, message string) {
 	h := w.Header()
 	h.Set("X-Amzn-Requestid", requestID)
 	var text string

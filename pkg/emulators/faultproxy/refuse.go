@@ -7,13 +7,13 @@ import (
 
 // Refuse responds to an AWS request with a client error, in the wire protocol of the requested service.
 func Refuse(w http.ResponseWriter, r *http.Request, body []byte, status int, code, message string) {
-	called(r, body).refuse(w, refusal{code, status}, message)
+	identifyCall(r, body).writeError(w, refusal{code, status}, message)
 }
 
 // Deny responds with the requested service's access denied error.
 func Deny(w http.ResponseWriter, r *http.Request, body []byte, message string) {
-	s := called(r, body)
-	s.refuse(w, s.denial(), message)
+	s := identifyCall(r, body)
+	s.writeError(w, s.denial(), message)
 }
 
 // denials has the access denied errors that differ from the default of the service's protocol. SQS and CloudWatch have moved to newer
@@ -46,8 +46,8 @@ func (s apiCall) denial() refusal {
 	return refusal{"AccessDenied", http.StatusForbidden}
 }
 
-// called identifies the service of a request, including a presigned one.
-func called(r *http.Request, body []byte) apiCall {
+// identifyCall identifies the service of a request, including a presigned one.
+func identifyCall(r *http.Request, body []byte) apiCall {
 	header := r.Header
 	if credential := r.URL.Query().Get("X-Amz-Credential"); credential != "" && !strings.Contains(header.Get("Authorization"), "Credential=") {
 		header = header.Clone()

@@ -17,7 +17,7 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/state"
 )
 
-func besideCdkd(t *testing.T) *world {
+func newCdkdWorld(t *testing.T) *world {
 	if os.Getenv("CDKD") == "" {
 		t.Skip("CDKD does not name cdkd's program")
 	}
@@ -30,17 +30,17 @@ func (w *world) cdkd(line string) *exec.Cmd {
 	return w.command("node", append([]string{os.Getenv("CDKD")}, strings.Fields(line)...)...)
 }
 
-// compared is one stack in the diff output of Slipway or cdkd.
-type compared struct {
+// stackDiff is one stack in the diff output of Slipway or cdkd.
+type stackDiff struct {
 	Stack   string
 	Changes []struct{ LogicalID, Action, ChangeType string }
 	// Slipway sets Outputs. cdkd sets OutputChanges and Children.
 	Outputs, OutputChanges []struct{ Name string }
-	Children               []compared
+	Children               []stackDiff
 }
 
-// listed returns one line per change. It lists a stack's changed outputs only if none of the stack's resources change.
-func listed(stacks []compared) (lines []string) {
+// changeLines returns one line per change. It lists a stack's changed outputs only if none of the stack's resources change.
+func changeLines(stacks []stackDiff) (lines []string) {
 	for _, s := range stacks {
 		for _, c := range s.Changes {
 			lines = append(lines, s.Stack+" "+c.LogicalID+" "+c.Action+strings.ToLower(c.ChangeType))
@@ -48,7 +48,7 @@ func listed(stacks []compared) (lines []string) {
 		if outputs := append(s.Outputs, s.OutputChanges...); len(s.Changes) == 0 && len(outputs) > 0 {
 			lines = append(lines, fmt.Sprint(s.Stack, outputs))
 		}
-		lines = append(lines, listed(s.Children)...)
+		lines = append(lines, changeLines(s.Children)...)
 	}
 	slices.Sort(lines)
 	return lines
@@ -57,17 +57,17 @@ func listed(stacks []compared) (lines []string) {
 func (w *world) slipwayDiff() []string {
 	w.Helper()
 	out, _ := w.run(0, w.slipway("diff --json"))
-	var doc struct{ Stacks []compared }
+	var doc struct{ Stacks []stackDiff }
 	w.ok(json.Unmarshal([]byte(out), &doc))
-	return listed(doc.Stacks)
+	return changeLines(doc.Stacks)
 }
 
 func (w *world) cdkdDiff() []string {
 	w.Helper()
 	out, _ := w.run(0, w.cdkd("diff --all --recursive --json"))
-	var stacks []compared
+	var stacks []stackDiff
 	w.ok(json.Unmarshal([]byte(out), &stacks))
-	return listed(stacks)
+	return changeLines(stacks)
 }
 
 func (w *world) expect(got []string, want ...string) {
@@ -79,10 +79,10 @@ func (w *world) expect(got []string, want ...string) {
 
 // tool is Slipway or cdkd, with the commands and flags in which they differ.
 type tool struct {
-	command func(*world, string) *exec.Cmd
-	diff    func(*world) []string
-	orphan  string
-	ours    bool
+	command   func(*world, string) *exec.Cmd
+	diff      func(*world) []string
+	orphan    string
+	isSlipway bool
 }
 
 var tools = map[string]tool{
@@ -93,24 +93,24 @@ var tools = map[string]tool{
 func TestNeitherToolSeesChangesAfterTheOthersDeploy(t *testing.T) {
 	for _, app := range []string{"messaging", "function", "storage", "references", "exports", "nested"} {
 		for _, pair := range [][2]string{{"slipway", "cdkd"}, {"cdkd", "slipway"}} {
-			t.Run(app+"-by-"+pair[0], func(t *testing.T) { besideCdkd(t).life(app, tools[pair[0]], tools[pair[1]]) })
+			t.Run(app+"-by-"+pair[0], func(t *testing.T) { newCdkdWorld(t).runLifecycle(app, tools[pair[0]], tools[pair[1]]) })
 		}
 	}
 }
 
 func TestAnExportedReferenceIsNoChangeToEitherTool(t *testing.T) {
 	for _, pair := range [][2]string{{"slipway", "cdkd"}, {"cdkd", "slipway"}} {
-		w := besideCdkd(t)
+		w := newCdkdWorld(t)
 		w.write("published", 1, 1, nil)
 		for i, name := range pair {
 			w.run(0, tools[name].command(w, "deploy --all --yes"))
 			w.expect(tools[pair[1-i]].diff(w))
-			w.does("diff App --exclusively --fail")
+			w.mustRun("diff App --exclusively --fail")
 		}
 	}
 }
 
-func (w *world) life(app string, actor, other tool) {
+func (w *world) runLifecycle(app string, actor, other tool) {
 	step := func(line string, want ...string) {
 		w.Helper()
 		w.run(0, actor.command(w, line+" --yes"))
@@ -134,7 +134,7 @@ func (w *world) life(app string, actor, other tool) {
 		"Broken": object{"Type": "AWS::SNS::Topic", "DependsOn": []string{"Knob", "Added"}, "Properties": object{"DisplayName": "{{resolve:secretsmanager:missing}}"}},
 	})
 	w.run(1, actor.command(w, "deploy --all --no-rollback --yes"))
-	if w.record("App").Resources["Added"] == nil {
+	if w.loadState("App").Resources["Added"] == nil {
 		w.Fatal("the failed deploy has left nothing to undo")
 	}
 	w.write(app, 2, 2, nil)
@@ -142,13 +142,13 @@ func (w *world) life(app string, actor, other tool) {
 
 	w.parameter("/knob", "high")
 	step("drift App --accept")
-	w.expect([]string{fmt.Sprint(w.record("App").Resources["Knob"].ObservedProperties["Value"])}, "high")
+	w.expect([]string{fmt.Sprint(w.loadState("App").Resources["Knob"].ObservedProperties["Value"])}, "high")
 
-	subject := w.record("App").Resources["Subject"].PhysicalID
+	subject := w.loadState("App").Resources["Subject"].PhysicalID
 	step(actor.orphan, "App Subject create")
 	step("import App --resource Subject=" + subject)
-	if actor.ours {
-		w.keepsSecrets()
+	if actor.isSlipway {
+		w.checkNoSecretsStored()
 	}
 	step("destroy --all", all...)
 }
@@ -172,10 +172,10 @@ var added = map[int]struct{ record, resource string }{
 
 // This test does not need the cdkd releases that write these formats. It adds each format's fields to the state that cdkd has written.
 func TestNewerFormatsKeepTheirVersionAndTheirFields(t *testing.T) {
-	w := besideCdkd(t)
+	w := newCdkdWorld(t)
 	w.write("messaging", 1, 1, nil)
 	w.run(0, w.cdkd("deploy --all --yes"))
-	key, subject := w.states.StateKey("App", region), w.record("App").Resources["Subject"].PhysicalID
+	key, subject := w.states.StateKey("App", region), w.loadState("App").Resources["Subject"].PhysicalID
 	stored := func() (record, jobs object) {
 		w.ok(json.Unmarshal(must(w.states.Objects.Get(t.Context(), key)).Body, &record))
 		return record, record["resources"].(object)["Jobs"].(object)
@@ -189,7 +189,7 @@ func TestNewerFormatsKeepTheirVersionAndTheirFields(t *testing.T) {
 		record["version"] = float64(version)
 		must(w.states.Objects.Put(t.Context(), key, must(json.Marshal(record)), objectstore.Condition{}))
 
-		w.does("orphan App Subject --yes", "import App --yes --resource Subject="+subject)
+		w.mustRun("orphan App Subject --yes", "import App --yes --resource Subject="+subject)
 		after, jobsAfter := stored()
 		for _, member := range []string{"version", "exportNames", "stackInstanceId", "stackIdFromInstance"} {
 			w.expect([]string{fmt.Sprint(member, after[member])}, fmt.Sprint(member, record[member]))
@@ -203,10 +203,10 @@ func TestNewerFormatsKeepTheirVersionAndTheirFields(t *testing.T) {
 
 		w.write("messaging", version, version, nil)
 		w.parameter("/knob", strconv.Itoa(version))
-		w.does("deploy --all --yes --force-stateful-recreation", "drift App --accept --yes", "diff --fail")
-		if got := w.record("App").Version; got != min(version, state.DefaultVersion) {
+		w.mustRun("deploy --all --yes --force-stateful-recreation", "drift App --accept --yes", "diff --fail")
+		if got := w.loadState("App").Version; got != min(version, state.DefaultVersion) {
 			t.Errorf("format %d has become %d", version, got)
 		}
 	}
-	w.does("destroy --all --yes")
+	w.mustRun("destroy --all --yes")
 }

@@ -51,8 +51,8 @@ func (w *world) await(name string) *cfn.Stack {
 	}
 }
 
-// named returns the physical IDs of the resources in CloudFormation stacks, by logical ID.
-func (w *world) named() map[string][]string {
+// physicalIDs returns the physical IDs of the resources in CloudFormation stacks, by logical ID.
+func (w *world) physicalIDs() map[string][]string {
 	ids := map[string][]string{}
 	for _, s := range must(w.cfn.API.DescribeStacks(w.Context(), &cloudformation.DescribeStacksInput{})).Stacks {
 		if w.await(*s.StackId) == nil {
@@ -66,11 +66,11 @@ func (w *world) named() map[string][]string {
 	return ids
 }
 
-// oneOwner checks that each original resource has exactly one owner. CloudFormation owns a resource as long as a CloudFormation stack
+// checkSingleOwner checks that each original resource has exactly one owner. CloudFormation owns a resource as long as a CloudFormation stack
 // contains it. Otherwise Slipway owns it. If Slipway's state lists a resource that CloudFormation owns, Slipway must not act on that
 // state.
-func (w *world) oneOwner(first map[string][]string, after string) {
-	named, root, kid := w.named(), w.record("App"), w.record("App~Kid")
+func (w *world) checkSingleOwner(first map[string][]string, after string) {
+	named, root, kid := w.physicalIDs(), w.loadState("App"), w.loadState("App~Kid")
 	for id, was := range first {
 		recorded := cmp.Or(root.Resources[id], kid.Resources[id])
 		owners := named[id]
@@ -86,17 +86,17 @@ func (w *world) oneOwner(first map[string][]string, after string) {
 	}
 }
 
-// destroysNothing runs `destroy --dry-run` after a migration to or from CloudFormation was killed, while the stack's state is still marked
+// checkNothingDestroyed runs `destroy --dry-run` after a migration to or from CloudFormation was killed, while the stack's state is still marked
 // as migrating. The command first recovers the interrupted run. If that run was an export and only the removal of the state was left,
 // recovery completes the export. In all other cases the command must fail.
-func (w *world) destroysNothing(first map[string][]string) (over bool) {
+func (w *world) checkNothingDestroyed(first map[string][]string) (over bool) {
 	w.Helper()
 	said, err := w.slipway("destroy App --dry-run").CombinedOutput()
 	over = len(must(w.states.List(w.Context()))) == 0
 	if want := map[bool]string{true: "no changes", false: "CloudFormation"}[over]; over != (err == nil) || !strings.Contains(string(said), want) {
 		w.Fatalf("destroy --dry-run: %v, want %q\n%s", err, want, said)
 	}
-	w.oneOwner(first, "the next command")
+	w.checkSingleOwner(first, "the next command")
 	return over
 }
 
@@ -110,14 +110,14 @@ func shop(t *testing.T) *world {
 	return w
 }
 
-func TestAnExportThatIsKilledBeforeItRemovesItsRecordsIsFinishedByAnyCommand(t *testing.T) {
+func TestAnyCommandFinishesAnExportKilledBeforeItRemovesState(t *testing.T) {
 	w := shop(t)
-	first := w.named()
-	w.does(migrate + word)
+	first := w.physicalIDs()
+	w.mustRun(migrate + word)
 	w.interrupted(export+word, func(request string) bool {
 		return strings.HasPrefix(request, "DELETE") && strings.Contains(request, "/App~Kid/")
 	})
-	if w.record("App").Handover() == nil || w.record("App~Kid").Resources == nil || !w.destroysNothing(first) {
+	if w.loadState("App").Handover() == nil || w.loadState("App~Kid").Resources == nil || !w.checkNothingDestroyed(first) {
 		t.Error("the records were to stand after the kill, and to go with the next command")
 	}
 }
@@ -128,41 +128,41 @@ func (w *world) policies(role string) []string {
 
 func TestAStackMovesToSlipwayAndBackThoughItIsKilled(t *testing.T) {
 	w := shop(t)
-	w.refuses(migrate, "NoEcho parameter Word is needed")
+	w.wantFailure(migrate, "NoEcho parameter Word is needed")
 
 	seed := must(strconv.ParseUint(cmp.Or(os.Getenv("SLIPWAY_KILL_SEED"), "0"), 10, 64))
 	// The default seed is one that has made this test fail.
 	seed = cmp.Or(seed, 11441303656278392762)
 	t.Logf("SLIPWAY_KILL_SEED=%d", seed)
-	first, random, kills, looks := w.named(), rand.New(rand.NewPCG(seed, 0)), 0, 0
+	first, random, kills, looks := w.physicalIDs(), rand.New(rand.NewPCG(seed, 0)), 0, 0
 	finish := func(line string) {
 		for w.interrupted(line+word, func(request string) bool {
 			if !writes(request) || strings.HasSuffix(request, "task.json") {
 				return kills < 30 && random.IntN(400) == 0
 			}
-			w.oneOwner(first, request)
+			w.checkSingleOwner(first, request)
 			looks++
 			return kills < 30 && random.IntN(5) == 0
 		}) {
 			kills++
-			if w.record("App").Handover() != nil && len(w.named()) > 0 {
-				w.destroysNothing(first)
+			if w.loadState("App").Handover() != nil && len(w.physicalIDs()) > 0 {
+				w.checkNothingDestroyed(first)
 			}
 		}
 	}
 	for round := 0; kills < 30 && !t.Failed(); round++ {
 		finish(migrate)
-		if named := w.named(); len(named) > 0 {
+		if named := w.physicalIDs(); len(named) > 0 {
 			t.Fatalf("CloudFormation still has %v", named)
 		}
 		if round > 0 {
 			// The previous round's export to CloudFormation has changed the nested stack's TemplateURL.
-			w.does("deploy App --yes" + word)
+			w.mustRun("deploy App --yes" + word)
 		}
 		w.expect(w.slipwayDiff())
-		w.refuses(export, "NoEcho parameter Word is needed")
+		w.wantFailure(export, "NoEcho parameter Word is needed")
 		finish(export)
-		w.oneOwner(first, "the export")
+		w.checkSingleOwner(first, "the export")
 		s, body := w.await("App"), string(must(w.cfn.Template(t.Context(), "App")))
 		if left := must(w.states.List(t.Context())); len(left) > 0 || s.Parameters["Delay"] != "7" || len(s.Exports) != 1 || strings.Count(body, "Retain") != 1 {
 			t.Fatalf("the records are %v, the stack is %+v with %s", left, s, body)
@@ -172,8 +172,8 @@ func TestAStackMovesToSlipwayAndBackThoughItIsKilled(t *testing.T) {
 		}
 		t.Logf("round %d: %d kills, %d looks at the owners", round+1, kills, looks)
 	}
-	w.does(migrate + word) // this verifies that every resource still exists
-	w.keepsSecrets()
+	w.mustRun(migrate + word) // this verifies that every resource still exists
+	w.checkNoSecretsStored()
 }
 
 func TestTheFirstDiffShowsWhatTheAppHasChangedSinceCloudFormation(t *testing.T) {
@@ -181,63 +181,63 @@ func TestTheFirstDiffShowsWhatTheAppHasChangedSinceCloudFormation(t *testing.T) 
 	w.write("wide", 1, 1, nil)
 	w.create("Older", must(os.ReadFile(w.file("App.json"))))
 	w.write("wide", 2, 1, nil)
-	w.does(migrate + " --cfn-stack-name Older")
+	w.mustRun(migrate + " --cfn-stack-name Older")
 	w.expect(w.slipwayDiff(), "App Subject update")
-	w.does("drift App", "deploy App --yes", "diff --fail")
-	w.keepsSecrets()
-	w.does("destroy App --yes")
+	w.mustRun("drift App", "deploy App --yes", "diff --fail")
+	w.checkNoSecretsStored()
+	w.mustRun("destroy App --yes")
 }
 
-func TestWhatCannotBeHandedOverStaysWhereItIs(t *testing.T) {
+func TestAStackThatCannotBeMigratedIsLeftUnchanged(t *testing.T) {
 	w := newWorld(t)
 	at := func(action string) func(string) bool { return func(request string) bool { return request == action } }
 	w.write("plain", 1, 1, nil)
-	w.refuses(migrate, "CloudFormation has no stack App")
-	w.refuses(export, "no state of stack")
-	w.refuses(migrate+" --abort", "no unfinished import")
+	w.wantFailure(migrate, "CloudFormation has no stack App")
+	w.wantFailure(export, "no state of stack")
+	w.wantFailure(migrate+" --abort", "no unfinished import")
 	w.create("App", must(os.ReadFile(w.file("App.json"))))
-	w.refuses("import App --yes", "CloudFormation has it in stack App")
+	w.wantFailure("import App --yes", "CloudFormation has it in stack App")
 
 	w.create("Reader", []byte(`{"Resources": {"Other": {"Type": "AWS::SNS::Topic", "Properties": {"DisplayName": {"Fn::ImportValue": "jobs"}}}}}`))
-	w.refuses(migrate, "Reader imports jobs")
+	w.wantFailure(migrate, "Reader imports jobs")
 	w.ok(w.cfn.Delete(t.Context(), "Reader"))
 	w.await("Reader")
 	w.ok(w.cfn.Protect(t.Context(), "App"))
-	w.refuses(migrate, "against termination")
+	w.wantFailure(migrate, "against termination")
 	must(w.cfn.API.UpdateTerminationProtection(t.Context(), &cloudformation.UpdateTerminationProtectionInput{StackName: new("App"), EnableTerminationProtection: new(false)}))
 
 	w.interrupted(migrate, at("ExecuteChangeSet"))
 	for _, line := range []string{export, "deploy App --yes", "orphan App Knob --yes", "drift App --revert --yes"} {
-		w.refuses(line, "being migrated from CloudFormation")
+		w.wantFailure(line, "being migrated from CloudFormation")
 	}
-	w.does(migrate+" --abort", migrate+" --dry-run")
-	w.expect(slices.Sorted(maps.Keys(w.record("App").Resources)))
+	w.mustRun(migrate+" --abort", migrate+" --dry-run")
+	w.expect(slices.Sorted(maps.Keys(w.loadState("App").Resources)))
 	w.interrupted(migrate, at("DeleteStack"))
-	w.refuses(migrate+" --abort", "has let go of the stack")
-	w.does(migrate, migrate, "deploy App --yes")
+	w.wantFailure(migrate+" --abort", "has let go of the stack")
+	w.mustRun(migrate, migrate, "deploy App --yes")
 
 	w.write("plain", 2, 1, nil)
-	w.refuses(export, "a deploy would update Subject")
+	w.wantFailure(export, "a deploy would update Subject")
 	w.write("plain", 1, 1, nil)
 	w.create("Taken", []byte(`{"Resources": {"Other": {"Type": "AWS::SNS::Topic"}}}`))
-	w.refuses(export+" --cfn-stack-name Taken", "has a stack Taken already")
-	w.refuses(migrate+" --cfn-stack-name Taken", "already has state")
+	w.wantFailure(export+" --cfn-stack-name Taken", "has a stack Taken already")
+	w.wantFailure(migrate+" --cfn-stack-name Taken", "already has state")
 	w.interrupted(export, at("ExecuteChangeSet"))
-	w.does(export+" --abort", export+" --dry-run")
+	w.mustRun(export+" --abort", export+" --dry-run")
 	must(ssm.NewFromConfig(w.cfg).DeleteParameter(t.Context(), &ssm.DeleteParameterInput{Name: new("/knob")}))
-	w.refuses(export, "The stack stays with Slipway")
-	if s := w.await("App"); s != nil || w.record("App").Handover() != nil {
+	w.wantFailure(export, "The stack stays with Slipway")
+	if s := w.await("App"); s != nil || w.loadState("App").Handover() != nil {
 		t.Fatalf("the export has left %+v, or its mark", s)
 	}
 	w.parameter("/knob", "low")
-	w.does(export, export)
+	w.mustRun(export, export)
 }
 
 func TestAMoveOrAnImportThatIsKilledIsFinishedByTheNextCall(t *testing.T) {
 	w := newWorld(t)
 	w.write("before", 1, 1, nil)
-	w.does("deploy --all --yes")
-	topic := w.record("App").Resources["Subject"].PhysicalID
+	w.mustRun("deploy --all --yes")
+	topic := w.loadState("App").Resources["Subject"].PhysicalID
 	for n, killed := 1, true; killed; n++ {
 		killedAt := func(line string) bool {
 			left := n
@@ -250,34 +250,34 @@ func TestAMoveOrAnImportThatIsKilledIsFinishedByTheNextCall(t *testing.T) {
 		}
 		w.write("after", 1, 1, nil)
 		killed = killedAt("refactor --yes")
-		w.does("refactor --dry-run")
-		if from, to := w.record("App").Resources["Subject"], w.record("Base").Resources["Moved"]; (from == nil) == (to == nil) {
+		w.mustRun("refactor --dry-run")
+		if from, to := w.loadState("App").Resources["Subject"], w.loadState("Base").Resources["Moved"]; (from == nil) == (to == nil) {
 			t.Fatalf("killed at write %d, the stacks have %v and %v", n, from, to)
 		}
-		w.does("refactor --yes", "diff --fail", "orphan Base Moved --yes")
+		w.mustRun("refactor --yes", "diff --fail", "orphan Base Moved --yes")
 		w.write("before", 1, 1, nil)
 		killedAt("import App --yes --resource Subject=" + topic)
-		w.does("import App --yes --resource Subject="+topic, "diff --fail")
+		w.mustRun("import App --yes --resource Subject="+topic, "diff --fail")
 	}
-	w.keepsSecrets()
+	w.checkNoSecretsStored()
 }
 
-func TestTheAnswerOfACustomResourceIsAskedForAgainAndStaysSecret(t *testing.T) {
+func TestACustomResourceResponseIsRequestedAgainAndStaysSecret(t *testing.T) {
 	w := newWorld(t)
 	w.write("custom", 1, 1, nil)
 	w.create("App", must(os.ReadFile(w.file("App.json"))))
-	w.does(migrate)
-	w.keepsSecrets()
+	w.mustRun(migrate)
+	w.checkNoSecretsStored()
 	w.expect(w.slipwayDiff(), "App Subject update", "App Token update")
-	w.does("deploy App --yes", "diff --fail")
-	w.refuses(export, "--recreate-custom-resources")
-	w.refuses(export+" --recreate-custom-resources", "it derives from Token is secret")
-	w.does("orphan App Subject --yes", "import App --yes")
-	w.keepsSecrets()
+	w.mustRun("deploy App --yes", "diff --fail")
+	w.wantFailure(export, "--recreate-custom-resources")
+	w.wantFailure(export+" --recreate-custom-resources", "it derives from Token is secret")
+	w.mustRun("orphan App Subject --yes", "import App --yes")
+	w.checkNoSecretsStored()
 
 	w.write("custom", 1, 1, object{"Subject": object{"Type": "AWS::SSM::Parameter", "Properties": object{"Name": "/token", "Type": "String", "Value": object{"Ref": "Token"}}}})
-	w.does("deploy App --yes", export+" --recreate-custom-resources")
-	w.expect(w.named()["Token"], "token")
+	w.mustRun("deploy App --yes", export+" --recreate-custom-resources")
+	w.expect(w.physicalIDs()["Token"], "token")
 }
 
 func TestStacksThatShareAnExportMoveOneAfterTheOther(t *testing.T) {
@@ -286,9 +286,9 @@ func TestStacksThatShareAnExportMoveOneAfterTheOther(t *testing.T) {
 	for _, stack := range []string{"Base", "App"} {
 		w.create(stack, must(os.ReadFile(w.file(stack+".json"))))
 	}
-	w.does(migrate, "import Base --migrate-from-cloudformation --yes", "diff --fail", "deploy --all --yes")
-	w.refuses(export, "Export stack Base first")
-	w.does("export Base --yes", "diff App --exclusively --fail", export)
+	w.mustRun(migrate, "import Base --migrate-from-cloudformation --yes", "diff --fail", "deploy --all --yes")
+	w.wantFailure(export, "Export stack Base first")
+	w.mustRun("export Base --yes", "diff App --exclusively --fail", export)
 	w.expect(must(w.cfn.Importers(t.Context(), "jobs")), "App")
 }
 
@@ -313,7 +313,7 @@ func TestAMigrationKeepsTheStackIDOfHandlersAndWarnsOfAStackPolicy(t *testing.T)
 	if _, said := w.run(0, w.slipway(migrate)); !strings.Contains(said, "the stack policy of App") {
 		t.Errorf("the migration printed this, want a warning about the stack policy:\n%s", said)
 	}
-	thing := w.record("App").Resources["Thing"]
+	thing := w.loadState("App").Resources["Thing"]
 	if got := customresource.StackID(thing); got != thing.PhysicalID {
 		t.Errorf("the handler will get the stack ID %q, want %q", got, thing.PhysicalID)
 	}

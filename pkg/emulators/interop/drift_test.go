@@ -12,17 +12,17 @@ import (
 	"github.com/aws/aws-sdk-go-v2/service/iam"
 )
 
-func TestAccessThatIsGivenByHandIsDriftAndThatOfAnotherStackIsNot(t *testing.T) {
+func TestManualGrantsAreDriftButGrantsOfAnotherStackAreNot(t *testing.T) {
 	w := newWorld(t)
 	w.write("grants", 1, 1, nil)
-	w.does("deploy --all --yes", "drift --all")
+	w.mustRun("deploy --all --yes", "drift --all")
 	grant := func() {
 		must(iam.NewFromConfig(w.cfg).PutRolePolicy(t.Context(), &iam.PutRolePolicyInput{
 			RoleName: new("worker"), PolicyName: new("everything"),
 			PolicyDocument: new(`{"Version":"2012-10-17","Statement":[{"Effect":"Allow","Action":"*","Resource":"*"}]}`),
 		}))
 		must(ec2.NewFromConfig(w.cfg).AuthorizeSecurityGroupIngress(t.Context(), &ec2.AuthorizeSecurityGroupIngressInput{
-			GroupId:       &w.record("Base").Resources["Group"].PhysicalID,
+			GroupId:       &w.loadState("Base").Resources["Group"].PhysicalID,
 			IpPermissions: []types.IpPermission{{IpProtocol: new("tcp"), FromPort: new(int32(22)), ToPort: new(int32(22)), IpRanges: []types.IpRange{{CidrIp: new("0.0.0.0/0")}}}},
 		}))
 	}
@@ -33,10 +33,10 @@ func TestAccessThatIsGivenByHandIsDriftAndThatOfAnotherStackIsNot(t *testing.T) 
 			t.Errorf("%s has drifted: %t, but the report is\n%s", text, drifted, said)
 		}
 	}
-	w.does("drift Base --revert --yes", "drift --all")
+	w.mustRun("drift Base --revert --yes", "drift --all")
 	w.expect(w.policies("worker"), "jobs")
 	grant()
-	w.does("drift Base --accept --yes", "drift --all", "diff --fail")
+	w.mustRun("drift Base --accept --yes", "drift --all", "diff --fail")
 	w.expect(slices.Sorted(slices.Values(w.policies("worker"))), "everything", "jobs")
-	w.keepsSecrets()
+	w.checkNoSecretsStored()
 }

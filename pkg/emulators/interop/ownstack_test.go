@@ -104,7 +104,7 @@ func (w *world) stackIDs() (ids []string) {
 // the resource's name.
 func (s subject) check(w *world, size int) string {
 	w.Helper()
-	entry := w.record("App").Resources["Subject"]
+	entry := w.loadState("App").Resources["Subject"]
 	name, mark := physical.Last(entry.PhysicalID), ownstack.Of(entry)
 	if live := s.live(w); len(live) != 1 || live[name] != size {
 		w.Fatalf("expected only %s with the size %d, got %v", name, size, live)
@@ -157,7 +157,7 @@ func TestAResourceLivesInItsOwnStack(t *testing.T) {
 			t.Run(fmt.Sprint(name, "/killed=", killed), func(t *testing.T) {
 				t.Parallel()
 				w := newWorld(t)
-				do := func(line string) { w.does(line) }
+				do := func(line string) { w.mustRun(line) }
 				if killed {
 					do = w.killedAtEachWrite
 				}
@@ -168,16 +168,16 @@ func TestAResourceLivesInItsOwnStack(t *testing.T) {
 				s.write(w, 2, "a", "Delete", false)
 				do("deploy App --yes") // The resource keeps using the CloudFormation fallback, even without the flag.
 				s.checkKept(w, 2, first)
-				w.does("diff App --fail", "drift App")
-				w.refuses(export, "it is in the CloudFormation stack")
+				w.mustRun("diff App --fail", "drift App")
+				w.wantFailure(export, "it is in the CloudFormation stack")
 
 				for _, shape := range []string{"a", "b"} {
 					s.write(w, 3, shape, "Delete", true)
 					if killed {
-						w.refuses(deployInOwnStacks+" --disable-validation --no-rollback", "Taken")
+						w.wantFailure(deployInOwnStacks+" --disable-validation --no-rollback", "Taken")
 						do("rollback App --yes")
 					} else {
-						w.refuses(deployInOwnStacks+" --disable-validation", "Taken")
+						w.wantFailure(deployInOwnStacks+" --disable-validation", "Taken")
 					}
 					s.checkKept(w, 2, first)
 				}
@@ -192,12 +192,12 @@ func TestAResourceLivesInItsOwnStack(t *testing.T) {
 
 				// A resource that an SDK provider created is imported into a CloudFormation stack in order to be deleted or updated.
 				s.write(w, 1, "d", "Delete", false)
-				w.does("deploy App --yes")
+				w.mustRun("deploy App --yes")
 				do("destroy App --yes --cloudformation " + s.typeName)
 				s.checkCounts(w, 0, 0)
 				s.write(w, 1, "e", "Retain", false)
-				w.does("deploy App --yes")
-				existing := physical.Last(w.record("App").Resources["Subject"].PhysicalID)
+				w.mustRun("deploy App --yes")
+				existing := physical.Last(w.loadState("App").Resources["Subject"].PhysicalID)
 				s.write(w, 2, "e", "Retain", false)
 				do(deployInOwnStacks)
 				s.checkKept(w, 2, existing)
@@ -215,7 +215,7 @@ func TestAResourceLivesInItsOwnStack(t *testing.T) {
 					t.Fatalf("expected a new stack, got %v again", stale)
 				}
 
-				w.does("destroy App --yes")
+				w.mustRun("destroy App --yes")
 				w.ok(w.cfn.Delete(w.Context(), w.stackIDs()[0]))
 				s.checkCounts(w, 1, 0)
 			})

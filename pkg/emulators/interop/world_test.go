@@ -143,23 +143,23 @@ func (w *world) run(code int, cmd *exec.Cmd) (stdout, stderr string) {
 	return out.String(), errs.String()
 }
 
-// does runs Slipway commands, each of which must succeed.
-func (w *world) does(lines ...string) {
+// mustRun runs Slipway commands, each of which must succeed.
+func (w *world) mustRun(lines ...string) {
 	w.Helper()
 	for _, line := range lines {
 		w.run(0, w.slipway(line))
 	}
 }
 
-func (w *world) refuses(line, why string) {
+func (w *world) wantFailure(line, why string) {
 	w.Helper()
 	if _, said := w.run(1, w.slipway(line)); !strings.Contains(strings.Join(strings.Fields(said), " "), why) {
 		w.Errorf("%s does not say %q:\n%s", line, why, said)
 	}
 }
 
-// record returns a stack's state, or an empty one if it has none.
-func (w *world) record(stack string) *state.Record {
+// loadState returns a stack's state, or an empty one if it has none.
+func (w *world) loadState(stack string) *state.Record {
 	rec, _, err := w.states.Load(w.Context(), stack, region)
 	if state.IsNotFound(err) {
 		return &state.Record{}
@@ -167,8 +167,8 @@ func (w *world) record(stack string) *state.Record {
 	return must(rec, err)
 }
 
-// keepsSecrets checks that no object in the state bucket contains the marker that all secrets start with.
-func (w *world) keepsSecrets() {
+// checkNoSecretsStored checks that no object in the state bucket contains the marker that all secrets start with.
+func (w *world) checkNoSecretsStored() {
 	w.Helper()
 	for _, file := range must(w.states.Objects.List(w.Context(), "")) {
 		if bytes.Contains(must(w.states.Objects.Get(w.Context(), file.Key)).Body, []byte(marker)) {

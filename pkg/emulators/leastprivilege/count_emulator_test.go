@@ -13,8 +13,8 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/runlog"
 )
 
-// counting is the file from which infra/cost computes its estimates.
-const counting = "../../../infra/testdata/counts.json"
+// countsFile is the file from which infra/cost computes its estimates.
+const countsFile = "../../../infra/testdata/counts.json"
 
 // counted is the usage of one deploy.
 type counted struct {
@@ -73,10 +73,10 @@ func (w *world) count() {
 	if os.Getenv("SLIPWAY_RECORD_CALLS") != "" {
 		b, err := json.MarshalIndent(got, "", "  ")
 		w.must(err)
-		w.must(os.WriteFile(counting, append(b, '\n'), 0o644))
+		w.must(os.WriteFile(countsFile, append(b, '\n'), 0o644))
 		return
 	}
-	b, err := os.ReadFile(counting)
+	b, err := os.ReadFile(countsFile)
 	w.must(err)
 	var known []counted
 	w.must(json.Unmarshal(b, &known))

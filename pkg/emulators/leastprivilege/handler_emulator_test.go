@@ -23,14 +23,14 @@ const secretResource = "Token"
 
 func (h handler) RoundTrip(req *http.Request) (*http.Response, error) {
 	if req.Method == http.MethodGet {
-		return answer(req, http.StatusOK, `{"State":"Active","LastUpdateStatus":"Successful"}`), nil
+		return httpResponse(req, http.StatusOK, `{"State":"Active","LastUpdateStatus":"Successful"}`), nil
 	}
 	var event struct{ RequestType, RequestId, ResponseURL, StackId, LogicalResourceId string }
 	if err := json.NewDecoder(req.Body).Decode(&event); err != nil {
 		return nil, err
 	}
 	if event.ResponseURL == "" {
-		return answer(req, http.StatusOK, "null"), nil // an event without a response URL comes from a rollout's smoke test
+		return httpResponse(req, http.StatusOK, "null"), nil // an event without a response URL comes from a rollout's smoke test
 	}
 	response := map[string]any{
 		"Status": "SUCCESS", "RequestId": event.RequestId, "StackId": event.StackId, "LogicalResourceId": event.LogicalResourceId, "PhysicalResourceId": "thing",
@@ -53,14 +53,14 @@ func (h handler) RoundTrip(req *http.Request) (*http.Response, error) {
 	}
 	defer said.Body.Close()
 	if said.StatusCode != http.StatusOK {
-		failed := answer(req, http.StatusOK, fmt.Sprintf(`{"errorType":"Error","errorMessage":"the response is answered with %d"}`, said.StatusCode))
+		failed := httpResponse(req, http.StatusOK, fmt.Sprintf(`{"errorType":"Error","errorMessage":"the response is answered with %d"}`, said.StatusCode))
 		failed.Header.Set("X-Amz-Function-Error", "Unhandled")
 		return failed, nil
 	}
-	return answer(req, http.StatusOK, "null"), nil
+	return httpResponse(req, http.StatusOK, "null"), nil
 }
 
-func answer(req *http.Request, status int, body string) *http.Response {
+func httpResponse(req *http.Request, status int, body string) *http.Response {
 	return &http.Response{
 		StatusCode: status, Header: http.Header{}, Body: io.NopCloser(strings.NewReader(body)), Request: req, ProtoMajor: 1, ProtoMinor: 1,
 	}

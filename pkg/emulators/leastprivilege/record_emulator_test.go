@@ -57,8 +57,8 @@ func app(t *testing.T, shown string) map[string]string {
 	}
 }
 
-// thing returns the JSON definition of a custom resource.
-func thing(shown int) string {
+// customResourceJSON returns the JSON definition of a custom resource.
+func customResourceJSON(shown int) string {
 	return fmt.Sprintf(`{"Type":"Custom::Thing","Properties":{"ServiceToken":%q,"Shown":%d}}`, handlerFunction, shown)
 }
 
@@ -142,7 +142,7 @@ func TestEveryCallOfWholeRunsIsRecorded(t *testing.T) {
 			files := app(t, fmt.Sprint(shown+i))
 			if roles != "" {
 				// Custom resource handlers are invoked only under an execution role.
-				files["web.template.json"] = strings.Replace(files["web.template.json"], `"Resources":{`, fmt.Sprintf(`"Resources":{"Thing":%s,`, thing(shown)), 1)
+				files["web.template.json"] = strings.Replace(files["web.template.json"], `"Resources":{`, fmt.Sprintf(`"Resources":{"Thing":%s,`, customResourceJSON(shown)), 1)
 			}
 			return files
 		}
@@ -159,7 +159,7 @@ func TestEveryCallOfWholeRunsIsRecorded(t *testing.T) {
 		w.want(w.byCaller(runlog.CommandDestroy, "", second, nil), runlog.ResultSucceeded, "the destroy")
 		w.inbox(i)
 	}
-	w.upkeep()
+	w.runMaintenance()
 	w.rollout()
 	w.compare()
 	// The remaining calls are counted but not recorded.
@@ -173,7 +173,7 @@ func (w *world) secretAttribute() {
 	w.rules(`,"roles":[{"arn":"` + role + `","externalId":"acme"}]`)
 	asm := w.synthesized(map[string]string{
 		"manifest.json": `{"version":"48.0.0","artifacts":{"web":{"type":"aws:cloudformation:stack","properties":{"templateFile":"web.json"}}}}`,
-		"web.json":      `{"Resources":{"` + secretResource + `":` + thing(0) + `}}`,
+		"web.json":      `{"Resources":{"` + secretResource + `":` + customResourceJSON(0) + `}}`,
 	})
 	w.want(w.byCaller(runlog.CommandDeploy, "", asm, nil), runlog.ResultSucceeded, "the deploy of a secret attribute")
 	w.want(w.byCaller(runlog.CommandDestroy, "", asm, nil), runlog.ResultSucceeded, "the destroy of a secret attribute")
@@ -187,13 +187,13 @@ func (w *world) inbox(i int) {
 	files["slipway.json"] = `{"version":1,"stacks":["web"]}`
 	version := w.put(uploads, key, zipped(w.T, files))
 	for range 2 {
-		started, err := w.trigger.Handle(w.Context(), notice(key, version))
+		started, err := w.trigger.Handle(w.Context(), objectCreatedEvent(key, version))
 		w.must(err)
 		h, err := w.planes["planner"].Engine.Log.Header(w.Context(), started.RunID)
 		w.must(err)
 		w.want(h, runlog.ResultSucceeded, "the inbox's deployment")
 	}
-	_, err := w.trigger.Handle(w.Context(), notice(fmt.Sprintf("inbox/ci/gone-%d.zip", i), "absent"))
+	_, err := w.trigger.Handle(w.Context(), objectCreatedEvent(fmt.Sprintf("inbox/ci/gone-%d.zip", i), "absent"))
 	w.must(err)
 }
 
@@ -206,7 +206,7 @@ func (w *world) deadRuns(i int) {
 	first := `{"Type":"AWS::SQS::Queue","Properties":{"VisibilityTimeout":5}}`
 	if i == 0 {
 		stack.Role = &run.Role{ARN: role, ExternalID: "acme"}
-		first = thing(5)
+		first = customResourceJSON(5)
 	}
 	stack.TemplateKey = run.TemplateKey(fmt.Sprint("dead-", i))
 	_, err := planner.Objects.Put(w.Context(), stack.TemplateKey, []byte(`{"Resources":{"Q":`+first+`,"R":{"Type":"AWS::SQS::Queue","DependsOn":"Q"}}}`), objectstore.Condition{})
@@ -219,7 +219,7 @@ func (w *world) deadRuns(i int) {
 			Stacks: []run.StackRequest{stack},
 		})
 		w.must(err)
-		id = w.dieInTheMidst(h.RunID)
+		id = w.abandonRun(h.RunID)
 	}
 	var settled run.Settled
 	for !settled.Settled {
@@ -229,9 +229,9 @@ func (w *world) deadRuns(i int) {
 	w.call("janitor", run.SettleInput{Action: run.ActionSweep}, &swept)
 }
 
-// dieInTheMidst opens a deployment and its stack's run, drops the AWS request of the first operation, and abandons the run. It returns the
+// abandonRun opens a deployment and its stack's run, drops the AWS request of the first operation, and abandons the run. It returns the
 // ID of the stack's run.
-func (w *world) dieInTheMidst(deployment string) string {
+func (w *world) abandonRun(deployment string) string {
 	w.Helper()
 	var step run.Step
 	ask := func(action, id string, decision int) run.Step {
@@ -252,10 +252,10 @@ func (w *world) dieInTheMidst(deployment string) string {
 	if wave.Kind != run.StepWave {
 		w.Fatalf("the stack's run starts %+v", wave)
 	}
-	w.router.lost.Store(true)
+	w.router.dropCreates.Store(true)
 	var status run.OperationStatus
 	w.call("provisioner", run.ProvisionInput{RunID: child, Wave: wave.Wave, Epoch: wave.Epoch, Slice: 1, Op: wave.Items[0].Op}, &status)
-	w.router.lost.Store(false)
+	w.router.dropCreates.Store(false)
 	return child
 }
 

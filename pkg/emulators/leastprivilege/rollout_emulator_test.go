@@ -36,38 +36,38 @@ const (
 	alarm          = "job-errors"
 )
 
-// bothExecutions controls the executions of rollouts. It calls Step Functions so that the call is recorded, and then uses the in-process
+// mirroredExecutions controls the executions of rollouts. It calls Step Functions so that the call is recorded, and then uses the in-process
 // executor.
-type bothExecutions struct {
-	theirs, ours durable.Executions
-	callers      remote.Starter
+type mirroredExecutions struct {
+	stepFunctions, inProcess durable.Executions
+	callers                  remote.Starter
 }
 
-func (x bothExecutions) StartExecution(ctx context.Context, name string, input []byte) error {
+func (x mirroredExecutions) StartExecution(ctx context.Context, name string, input []byte) error {
 	_ = x.callers.StartExecution(ctx, name, input)
-	return x.ours.Start(ctx, name, input)
+	return x.inProcess.Start(ctx, name, input)
 }
 
-func (x bothExecutions) Start(ctx context.Context, name string, input []byte) error {
-	_ = x.theirs.Start(ctx, name, input)
-	return x.ours.Start(ctx, name, input)
+func (x mirroredExecutions) Start(ctx context.Context, name string, input []byte) error {
+	_ = x.stepFunctions.Start(ctx, name, input)
+	return x.inProcess.Start(ctx, name, input)
 }
 
-func (x bothExecutions) Ending(ctx context.Context, name string) (string, error) {
-	_, _ = x.theirs.Ending(ctx, "rollout") // the real name differs in every run
-	return x.ours.Ending(ctx, name)
+func (x mirroredExecutions) Ending(ctx context.Context, name string) (string, error) {
+	_, _ = x.stepFunctions.Ending(ctx, "rollout") // the real name differs in every run
+	return x.inProcess.Ending(ctx, name)
 }
 
-func (x bothExecutions) Wake(ctx context.Context, token string) error {
-	_ = x.theirs.Wake(ctx, token)
-	return x.ours.Wake(ctx, token)
+func (x mirroredExecutions) Wake(ctx context.Context, token string) error {
+	_ = x.stepFunctions.Wake(ctx, token)
+	return x.inProcess.Wake(ctx, token)
 }
 
 // rollout rolls out a stack with every kind of step, including an approval.
 func (w *world) rollout() {
 	cfg, p := w.config("rollout"), w.caller()
 	w.rollouts = hosted.New(controlplane.Stores(cfg, w.env, nil), cfg, w.env)
-	both := bothExecutions{theirs: w.rollouts.Engine.Executions, ours: durable.InProcess{Executor: w.executor, Machine: rolloutMachine}, callers: p.StartRollout}
+	both := mirroredExecutions{stepFunctions: w.rollouts.Engine.Executions, inProcess: durable.InProcess{Executor: w.executor, Machine: rolloutMachine}, callers: p.StartRollout}
 	w.rollouts.Engine.Executions, w.rollouts.Engine.Program, p.StartRollout = both, isolated.Here, both
 	p.Protocol = descriptor.Protocol
 	w.put(stateBucket, admission.PolicyKey, []byte(`{"version":1,"rules":[

@@ -17,9 +17,9 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/runlog"
 )
 
-// upkeep acts as a caller who prunes events, lists versions, and pushes a state with an additional resource. It then runs the janitor's
+// runMaintenance acts as a caller who prunes events, lists versions, and pushes a state with an additional resource. It then runs the janitor's
 // scheduled actions.
-func (w *world) upkeep() {
+func (w *world) runMaintenance() {
 	w.Helper()
 	w.put(stateBucket, admission.PolicyKey, []byte(`{"version":1,"rules":[{"principals":["*"],"stacks":["web","api"],"commands":["drift","events-prune","state-push","state-versions"],"options":["force"]}]}`))
 	all := func(s *run.Submission) {

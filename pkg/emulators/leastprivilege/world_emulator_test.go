@@ -65,8 +65,8 @@ const (
 	responses   = "arn:aws:iam::" + account + ":role/slipway-ResponsesRole"
 )
 
-// young configures an eventually consistent account.
-var young = sandbox.Options{Eventual: true, Seed: 1}
+// eventualOptions configures an eventually consistent account.
+var eventualOptions = sandbox.Options{Eventual: true, Seed: 1}
 
 // world is a control plane on an emulator. Each of its functions has its own access key. The state machines run in this process, and Cloud
 // Control creates its resources in the sandbox.
@@ -92,14 +92,14 @@ type router struct {
 	next    http.RoundTripper
 	sandbox *url.URL
 	handler http.RoundTripper
-	// lost makes the router drop the calls that create a resource.
-	lost atomic.Bool
+	// dropCreates makes the router drop the calls that create a resource.
+	dropCreates atomic.Bool
 }
 
 func (r *router) RoundTrip(req *http.Request) (*http.Response, error) {
 	s, ok := calls.SignatureOf(req)
 	if ok && s.Service == "lambda" {
-		if r.lost.Load() && req.Method == http.MethodPost {
+		if r.dropCreates.Load() && req.Method == http.MethodPost {
 			return nil, errors.New("the call was lost")
 		}
 		return r.handler.RoundTrip(req)
@@ -110,7 +110,7 @@ func (r *router) RoundTrip(req *http.Request) (*http.Response, error) {
 			return nil, err
 		}
 		if form, err := url.ParseQuery(string(body)); err == nil && form.Get("RoleArn") == responses {
-			return answer(req, http.StatusOK, sessionOf(keyOf("responses"))), nil
+			return httpResponse(req, http.StatusOK, sessionOf(keyOf("responses"))), nil
 		}
 		req = req.Clone(req.Context())
 		req.Body = io.NopCloser(bytes.NewReader(body))
@@ -122,7 +122,7 @@ func (r *router) RoundTrip(req *http.Request) (*http.Response, error) {
 		}
 		if bytes.Contains(body, []byte(`"/aws/service/`)) {
 			// These are AWS's public parameters, which can't be created in an emulator.
-			return answer(req, http.StatusOK, `{"Parameter":{"Type":"String","Value":"image-1"}}`), nil
+			return httpResponse(req, http.StatusOK, `{"Parameter":{"Type":"String","Value":"image-1"}}`), nil
 		}
 		req = req.Clone(req.Context())
 		req.Body = io.NopCloser(bytes.NewReader(body))
@@ -136,7 +136,7 @@ func (r *router) RoundTrip(req *http.Request) (*http.Response, error) {
 	if !ok || s.Service != "cloudcontrolapi" {
 		return r.next.RoundTrip(byHeader(req))
 	}
-	if r.lost.Load() && strings.HasSuffix(req.Header.Get("X-Amz-Target"), ".CreateResource") {
+	if r.dropCreates.Load() && strings.HasSuffix(req.Header.Get("X-Amz-Target"), ".CreateResource") {
 		return nil, errors.New("the call was lost")
 	}
 	req = req.Clone(req.Context())
@@ -160,7 +160,7 @@ func newWorld(t *testing.T) *world {
 	t.Helper()
 	ctx := t.Context()
 	w := &world{T: t, planes: map[string]*controlplane.Plane{}}
-	box, err := sandbox.Open(ctx, t.TempDir(), young)
+	box, err := sandbox.Open(ctx, t.TempDir(), eventualOptions)
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -181,7 +181,7 @@ func newWorld(t *testing.T) *world {
 		w.recorder.Principals[keyOf(p)] = p
 	}
 	w.setUp(admin)
-	w.connect(clock.Scaled{Speed: young.WaitSpeed()})
+	w.connect(clock.Scaled{Speed: eventualOptions.WaitSpeed()})
 	return w
 }
 
@@ -243,7 +243,7 @@ func (w *world) connect(clk clock.Clock) {
 		p.Engine.Clock = clk
 		// Create all resources through Cloud Control. Permissions for other services belong to the execution roles, and are not recorded.
 		p.Engine.Providers.(*provider.Registry).Direct = nil
-		p.Engine.Executions = askedTwice{w: w, theirs: p.Engine.Executions}
+		p.Engine.Executions = mirroredQueries{w: w, stepFunctions: p.Engine.Executions}
 		theirs := p.Engine.Wake
 		p.Engine.Wake = func(ctx context.Context, token string) error {
 			return errors.Join(theirs(ctx, token), w.executor.SendTaskSuccess(token, []byte("{}")))
@@ -255,32 +255,32 @@ func (w *world) connect(clk clock.Clock) {
 	w.executor.Holder = "test"
 	w.trigger, err = trigger.New(w.config("trigger"), get, slog.New(slog.DiscardHandler))
 	w.must(err)
-	w.trigger.Executions = startedTwice{w: w, client: sfn.NewFromConfig(w.config("trigger"))}
+	w.trigger.Executions = mirroredStarter{w: w, client: sfn.NewFromConfig(w.config("trigger"))}
 }
 
-// askedTwice sends each query to Step Functions, only so that the call is recorded. It gets the real result from the in-process executor,
+// mirroredQueries sends each query to Step Functions, only so that the call is recorded. It gets the real result from the in-process executor,
 // which runs the executions.
-type askedTwice struct {
-	w      *world
-	theirs run.Executions
+type mirroredQueries struct {
+	w             *world
+	stepFunctions run.Executions
 }
 
-func (a askedTwice) Running(ctx context.Context, name string) (bool, error) {
-	_, _ = a.theirs.Running(ctx, name)
+func (a mirroredQueries) Running(ctx context.Context, name string) (bool, error) {
+	_, _ = a.stepFunctions.Running(ctx, name)
 	return machines.Running(ctx, a.w.executor, executions+name)
 }
 
-func (a askedTwice) HolderAlive(context.Context, string) bool { return false }
+func (a mirroredQueries) HolderAlive(context.Context, string) bool { return false }
 
-// startedTwice calls Step Functions so that the call is recorded, and then starts the execution in this process.
-type startedTwice struct {
+// mirroredStarter calls Step Functions so that the call is recorded, and then starts the execution in this process.
+type mirroredStarter struct {
 	w      *world
 	client *sfn.Client
 }
 
-func (s startedTwice) StartExecution(ctx context.Context, in *sfn.StartExecutionInput, opts ...func(*sfn.Options)) (*sfn.StartExecutionOutput, error) {
+func (s mirroredStarter) StartExecution(ctx context.Context, in *sfn.StartExecutionInput, opts ...func(*sfn.Options)) (*sfn.StartExecutionOutput, error) {
 	_, _ = s.client.StartExecution(ctx, in, opts...)
-	return &sfn.StartExecutionOutput{}, s.w.begin(ctx, *in.Name, []byte(*in.Input))
+	return &sfn.StartExecutionOutput{}, s.w.runExecution(ctx, *in.Name, []byte(*in.Input))
 }
 
 // startedByCaller implements remote.Starter.
@@ -291,11 +291,11 @@ type startedByCaller struct {
 
 func (s startedByCaller) StartExecution(ctx context.Context, name string, input []byte) error {
 	_, _ = s.client.StartExecution(ctx, &sfn.StartExecutionInput{StateMachineArn: aws.String(runMachine), Name: &name, Input: aws.String(string(input))})
-	return s.w.begin(ctx, name, input)
+	return s.w.runExecution(ctx, name, input)
 }
 
-// begin starts an execution and waits until it has ended.
-func (w *world) begin(ctx context.Context, name string, input []byte) error {
+// runExecution starts an execution and waits until it has ended.
+func (w *world) runExecution(ctx context.Context, name string, input []byte) error {
 	_, err := w.executor.Start(ctx, runMachine, name, input)
 	var refused *asl.APIError
 	if errors.As(err, &refused) && refused.Code == asl.CodeExecutionAlreadyExists {
@@ -369,6 +369,6 @@ func (w *world) caller() *remote.Plane {
 	return p
 }
 
-func notice(key, version string) []byte {
+func objectCreatedEvent(key, version string) []byte {
 	return []byte(fmt.Sprintf(`{"source":"aws.s3","detail-type":"Object Created","time":"2026-11-29T21:31:24Z","detail":{"bucket":{"name":%q},"object":{"key":%q,"size":1,"version-id":%q}}}`, uploads, key, version))
 }

@@ -31,10 +31,10 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/provider/cloudwatch"
 )
 
-// nothing is a fake transport that responds to every request with a status code and an empty body.
-type nothing int
+// emptyTransport is a fake transport that responds to every request with a status code and an empty body.
+type emptyTransport int
 
-func (n nothing) RoundTrip(r *http.Request) (*http.Response, error) {
+func (n emptyTransport) RoundTrip(r *http.Request) (*http.Response, error) {
 	if r.Body != nil {
 		_, _ = io.Copy(io.Discard, r.Body)
 	}
@@ -173,7 +173,7 @@ func TestEveryRequestOfTheSDKIsKnown(t *testing.T) {
 			[]string{"lambda:InvokeFunction arn:aws:lambda:eu-west-1:111122223333:function:f"}},
 		{200, func(cfg aws.Config) { _, _ = iam.NewFromConfig(cfg).ListRoles(ctx, &iam.ListRolesInput{}) }, nil},
 	} {
-		r := &Recorder{Next: nothing(c.status), Principals: map[string]string{"AKID": "planner"}, Place: Place{Account: "111122223333"}}
+		r := &Recorder{Next: emptyTransport(c.status), Principals: map[string]string{"AKID": "planner"}, Place: Place{Account: "111122223333"}}
 		cfg := aws.Config{
 			Region: "eu-west-1", Credentials: credentials.NewStaticCredentialsProvider("AKID", "s", ""), HTTPClient: &http.Client{Transport: r},
 			Retryer: func() aws.Retryer { return aws.NopRetryer{} },
@@ -217,7 +217,7 @@ func TestRecordingsAreTheSameWhateverTheRun(t *testing.T) {
 	} {
 		c := call("s3:GetObject", "arn:aws:s3:::b/"+key)
 		c[0].Context = map[string][]string{leadingKeys: {"run#20261129T213124999Z-00000000", "run#20261129T213124236Z-9d519276"}}
-		r.note("planner", c, nil)
+		r.recordCalls("planner", c, nil)
 	}
 	got, err := r.Calls()
 	if err != nil || len(got) != 2 || len(got[0].Context[leadingKeys]) != 1 {

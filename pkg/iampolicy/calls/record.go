@@ -64,11 +64,11 @@ func (r *Recorder) RoundTrip(req *http.Request) (*http.Response, error) {
 	if answer == nil && out.StatusCode == http.StatusNotFound {
 		made = append(made, Absent(req, r.Place)...)
 	}
-	r.note(principal, made, err)
+	r.recordCalls(principal, made, err)
 	return out, answer
 }
 
-func (r *Recorder) note(principal string, made []iampolicy.Call, err error) {
+func (r *Recorder) recordCalls(principal string, made []iampolicy.Call, err error) {
 	r.mu.Lock()
 	defer r.mu.Unlock()
 	if err != nil {

@@ -17,9 +17,9 @@ import (
 )
 
 const (
-	zonesAnswer = `<DescribeAvailabilityZonesResponse><availabilityZoneInfo><item><zoneName>eu-west-1b</zoneName><zoneState>available</zoneState></item>` +
+	zonesResponse = `<DescribeAvailabilityZonesResponse><availabilityZoneInfo><item><zoneName>eu-west-1b</zoneName><zoneState>available</zoneState></item>` +
 		`<item><zoneName>eu-west-1c</zoneName><zoneState>impaired</zoneState></item><item><zoneName>eu-west-1a</zoneName><zoneState>available</zoneState></item></availabilityZoneInfo></DescribeAvailabilityZonesResponse>`
-	roleAnswer = `<AssumeRoleResponse><AssumeRoleResult><Credentials><AccessKeyId>ROLE</AccessKeyId><SecretAccessKey>s</SecretAccessKey><SessionToken>t</SessionToken>` +
+	roleResponse = `<AssumeRoleResponse><AssumeRoleResult><Credentials><AccessKeyId>ROLE</AccessKeyId><SecretAccessKey>s</SecretAccessKey><SessionToken>t</SessionToken>` +
 		`<Expiration>2999-01-01T00:00:00Z</Expiration></Credentials></AssumeRoleResult></AssumeRoleResponse>`
 	lookupRole = `"lookupRoleArn": "arn:${AWS::Partition}:iam::` + foreign + `:role/look-${AWS::AccountId}-${AWS::Region}"`
 )
@@ -39,9 +39,9 @@ func TestEveryKindHasAProvider(t *testing.T) {
 
 func TestTheCallersCredentialsAreUsedInItsOwnAccount(t *testing.T) {
 	for _, account := range []string{own, "", unknownAccount} {
-		w := newWorld(t, map[string]func(call) (string, error){"DescribeAvailabilityZones": says(zonesAnswer)})
-		got, err := w.askIn(t, account, "availability-zones", `{}`)
-		wants(t, got, err, `["eu-west-1a", "eu-west-1b"]`)
+		w := newWorld(t, map[string]func(call) (string, error){"DescribeAvailabilityZones": respondsWith(zonesResponse)})
+		got, err := w.lookupIn(t, account, "availability-zones", `{}`)
+		wantJSON(t, got, err, `["eu-west-1a", "eu-west-1b"]`)
 		if c := w.last(t, "DescribeAvailabilityZones"); c.key != "CALLER" || c.region != region {
 			t.Errorf("%s looked in %s", c.key, c.region)
 		}
@@ -50,19 +50,19 @@ func TestTheCallersCredentialsAreUsedInItsOwnAccount(t *testing.T) {
 
 func TestAnotherAccountNeedsARole(t *testing.T) {
 	w := newWorld(t, map[string]func(call) (string, error){})
-	got, err := w.askIn(t, foreign, "availability-zones", `{}`)
-	refuses(t, got, err, "is for account "+foreign, "are of account "+own)
+	got, err := w.lookupIn(t, foreign, "availability-zones", `{}`)
+	wantError(t, got, err, "is for account "+foreign, "are of account "+own)
 	if calls := w.actions(); len(calls) != 1 {
 		t.Errorf("called were %v", calls)
 	}
 }
 
 func TestTheLookupRoleIsAssumed(t *testing.T) {
-	w := newWorld(t, map[string]func(call) (string, error){"AssumeRole": says(roleAnswer), "DescribeAvailabilityZones": says(zonesAnswer)})
+	w := newWorld(t, map[string]func(call) (string, error){"AssumeRole": respondsWith(roleResponse), "DescribeAvailabilityZones": respondsWith(zonesResponse)})
 	for range 2 {
-		got, err := w.askIn(t, foreign, "availability-zones", `{`+lookupRole+`, "lookupRoleExternalId": "xid",
+		got, err := w.lookupIn(t, foreign, "availability-zones", `{`+lookupRole+`, "lookupRoleExternalId": "xid",
 			"assumeRoleAdditionalOptions": {"Tags": [{"Key": "team", "Value": "web"}], "DurationSeconds": 900, "RoleSessionName": "me"}}`)
-		wants(t, got, err, `["eu-west-1a", "eu-west-1b"]`)
+		wantJSON(t, got, err, `["eu-west-1a", "eu-west-1b"]`)
 	}
 	want := []string{"GetCallerIdentity", "AssumeRole", "DescribeAvailabilityZones", "DescribeAvailabilityZones"}
 	if calls := w.actions(); !slices.Equal(calls, want) {
@@ -86,9 +86,9 @@ func TestTheLookupRoleIsAssumed(t *testing.T) {
 }
 
 func TestDifferentRoleOptionsGetSeparateSessions(t *testing.T) {
-	w := newWorld(t, map[string]func(call) (string, error){"AssumeRole": says(roleAnswer), "DescribeAvailabilityZones": says(zonesAnswer)})
+	w := newWorld(t, map[string]func(call) (string, error){"AssumeRole": respondsWith(roleResponse), "DescribeAvailabilityZones": respondsWith(zonesResponse)})
 	for _, xid := range []string{"a", "b", "a"} {
-		if _, err := w.askIn(t, foreign, "availability-zones", `{`+lookupRole+`, "lookupRoleExternalId": "`+xid+`"}`); err != nil {
+		if _, err := w.lookupIn(t, foreign, "availability-zones", `{`+lookupRole+`, "lookupRoleExternalId": "`+xid+`"}`); err != nil {
 			t.Fatal(err)
 		}
 	}
@@ -107,10 +107,10 @@ func TestDifferentRoleOptionsGetSeparateSessions(t *testing.T) {
 }
 
 func TestTheFallbackToTheCallersCredentialsIsReportedOnce(t *testing.T) {
-	w := newWorld(t, map[string]func(call) (string, error){"AssumeRole": fails("AccessDenied"), "DescribeAvailabilityZones": says(zonesAnswer)})
+	w := newWorld(t, map[string]func(call) (string, error){"AssumeRole": fails("AccessDenied"), "DescribeAvailabilityZones": respondsWith(zonesResponse)})
 	for range 2 {
-		got, err := w.ask(t, "availability-zones", `{`+lookupRole+`}`)
-		wants(t, got, err, `["eu-west-1a", "eu-west-1b"]`)
+		got, err := w.lookup(t, "availability-zones", `{`+lookupRole+`}`)
+		wantJSON(t, got, err, `["eu-west-1a", "eu-west-1b"]`)
 	}
 	if len(w.reported) != 1 || !strings.Contains(w.reported[0], "role/look-"+own) || !strings.Contains(w.reported[0], "denied") {
 		t.Errorf("told: %v", w.reported)
@@ -128,8 +128,8 @@ func TestARoleThatCannotBeAssumedIsNamed(t *testing.T) {
 	} {
 		t.Run(name, func(t *testing.T) {
 			w := newWorld(t, map[string]func(call) (string, error){"AssumeRole": fails(c.code)})
-			got, err := w.askIn(t, c.account, "availability-zones", `{`+lookupRole+`}`)
-			refuses(t, got, err, "role/look-"+c.account, "for account "+c.account, "of account "+own, c.want)
+			got, err := w.lookupIn(t, c.account, "availability-zones", `{`+lookupRole+`}`)
+			wantError(t, got, err, "role/look-"+c.account, "for account "+c.account, "of account "+own, c.want)
 			if w.reported != nil {
 				t.Errorf("told: %v", w.reported)
 			}
@@ -144,7 +144,7 @@ func TestInvalidAssumeRoleOptionsAreRejected(t *testing.T) {
 		`{"DurationSeconds": "an age"}`: "DurationSeconds",
 	} {
 		w := newWorld(t, map[string]func(call) (string, error){})
-		_, err := w.ask(t, "availability-zones", `{`+lookupRole+`, "assumeRoleAdditionalOptions": `+options+`}`)
+		_, err := w.lookup(t, "availability-zones", `{`+lookupRole+`, "assumeRoleAdditionalOptions": `+options+`}`)
 		if err == nil || !strings.Contains(err.Error(), want) || strings.Contains(err.Error(), "an age") {
 			t.Errorf("%s: got %v, want an error containing %q without the option's value", options, err, want)
 		}
@@ -167,14 +167,14 @@ func TestWithoutCredentialsTheErrorSaysSo(t *testing.T) {
 			return aws.Config{Region: region, Credentials: c.credentials}, nil
 		}})
 		_, err := l.Lookup(t.Context(), lookup.Query{Kind: "ssm", Region: region})
-		refuses(t, nil, err, c.want)
+		wantError(t, nil, err, c.want)
 		if _, _, err := l.Identity(t.Context()); err == nil {
 			t.Error("it has an identity")
 		}
 	}
 	w := newWorld(t, map[string]func(call) (string, error){"GetCallerIdentity": fails("InvalidClientTokenId")})
-	got, err := w.ask(t, "ssm", `{}`)
-	refuses(t, got, err, "InvalidClientTokenId")
+	got, err := w.lookup(t, "ssm", `{}`)
+	wantError(t, got, err, "InvalidClientTokenId")
 }
 
 // noInstance is the instance metadata client of a machine outside EC2.
@@ -227,9 +227,9 @@ func TestAConfigurationThatCannotBeReadIsReadAgain(t *testing.T) {
 }
 
 func TestADenialNamesTheActionAndThePrincipal(t *testing.T) {
-	w := newWorld(t, map[string]func(call) (string, error){"AssumeRole": says(roleAnswer), "DescribeAvailabilityZones": fails("UnauthorizedOperation")})
-	got, err := w.askIn(t, foreign, "availability-zones", `{`+lookupRole+`}`)
-	refuses(t, got, err, "account "+foreign+", region "+region+", as arn:aws-cn:iam::"+foreign+":role/look", "ec2:DescribeAvailabilityZones is not allowed (UnauthorizedOperation)")
+	w := newWorld(t, map[string]func(call) (string, error){"AssumeRole": respondsWith(roleResponse), "DescribeAvailabilityZones": fails("UnauthorizedOperation")})
+	got, err := w.lookupIn(t, foreign, "availability-zones", `{`+lookupRole+`}`)
+	wantError(t, got, err, "account "+foreign+", region "+region+", as arn:aws-cn:iam::"+foreign+":role/look", "ec2:DescribeAvailabilityZones is not allowed (UnauthorizedOperation)")
 	var denied *DeniedError
 	if !errors.As(err, &denied) || !strings.Contains(denied.Next(), "ec2:DescribeAvailabilityZones") {
 		t.Errorf("got %v, want a DeniedError that names ec2:DescribeAvailabilityZones", err)
@@ -237,7 +237,7 @@ func TestADenialNamesTheActionAndThePrincipal(t *testing.T) {
 }
 
 func TestConcurrentLookupsShareTheirSTSCalls(t *testing.T) {
-	w := newWorld(t, map[string]func(call) (string, error){"AssumeRole": says(roleAnswer), "DescribeAvailabilityZones": says(zonesAnswer)})
+	w := newWorld(t, map[string]func(call) (string, error){"AssumeRole": respondsWith(roleResponse), "DescribeAvailabilityZones": respondsWith(zonesResponse)})
 	var asking sync.WaitGroup
 	for range 8 {
 		asking.Go(func() {
@@ -258,5 +258,5 @@ func TestConcurrentLookupsShareTheirSTSCalls(t *testing.T) {
 
 func TestPluginsAreRefused(t *testing.T) {
 	got, err := New(Options{}).Lookup(t.Context(), lookup.Query{Kind: "plugin", Props: map[string]any{"pluginName": "vault"}})
-	refuses(t, got, err, "vault", "can't be loaded")
+	wantError(t, got, err, "vault", "can't be loaded")
 }

@@ -34,7 +34,7 @@ func image(ctx context.Context, in *environment, q lookup.Query) (any, error) {
 	for pages.HasMorePages() {
 		page, err := pages.NextPage(ctx)
 		if err != nil {
-			return nil, called("ec2:DescribeImages", err)
+			return nil, wrapCallError("ec2:DescribeImages", err)
 		}
 		for _, i := range page.Images {
 			id := aws.ToString(i.ImageId)

@@ -48,7 +48,7 @@ func New(o Options) *Lookups {
 		"vpc-provider":                        vpc,
 	} {
 		l.registry.Register(kind, lookup.Func(func(ctx context.Context, q lookup.Query) (any, error) {
-			return l.ask(ctx, q, f)
+			return l.runLookup(ctx, q, f)
 		}))
 	}
 	l.registry.Register("plugin", lookup.Func(plugin))
@@ -85,7 +85,7 @@ func (l *Lookups) Identity(ctx context.Context) (account, region string, err err
 // lookupFunc performs one kind of lookup in an environment.
 type lookupFunc func(ctx context.Context, in *environment, q lookup.Query) (any, error)
 
-func (l *Lookups) ask(ctx context.Context, q lookup.Query, f lookupFunc) (any, error) {
+func (l *Lookups) runLookup(ctx context.Context, q lookup.Query, f lookupFunc) (any, error) {
 	in, err := l.access.open(ctx, q)
 	if err != nil {
 		return nil, err

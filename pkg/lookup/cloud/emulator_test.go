@@ -45,7 +45,7 @@ func emulated(t *testing.T) *account {
 	return a
 }
 
-func (a *account) look(t *testing.T, kind string, props map[string]any) (map[string]any, error) {
+func (a *account) lookupObject(t *testing.T, kind string, props map[string]any) (map[string]any, error) {
 	t.Helper()
 	v, err := a.any(t, kind, props)
 	object, _ := v.(map[string]any)
@@ -108,25 +108,25 @@ func TestEmulatorVPCsAndWhatIsInThem(t *testing.T) {
 	a := emulated(t)
 	n := a.network(t)
 	got, err := a.any(t, "vpc-provider", map[string]any{"filter": map[string]any{"tag:Name": a.name}, "returnAsymmetricSubnets": true})
-	wants(t, got, err, fmt.Sprintf(`{"vpcId": %q, "vpcCidrBlock": "10.7.0.0/16", "ownerAccountId": %q, "availabilityZones": [], "subnetGroups": [
+	wantJSON(t, got, err, fmt.Sprintf(`{"vpcId": %q, "vpcCidrBlock": "10.7.0.0/16", "ownerAccountId": %q, "availabilityZones": [], "subnetGroups": [
 		{"name": "Public", "type": "Public", "subnets": [{"subnetId": %q, "availabilityZone": "us-east-1a", "cidr": "10.7.0.0/24", "routeTableId": %q}]},
 		{"name": "Isolated", "type": "Isolated", "subnets": [{"subnetId": %q, "availabilityZone": "us-east-1b", "cidr": "10.7.1.0/24", "routeTableId": %q}]}]}`,
 		n.vpc, a.id, n.public, n.routed, n.isolated, n.main))
 	got, err = a.any(t, "vpc-provider", map[string]any{"filter": map[string]any{"tag:Name": a.name + "-other"}})
-	refuses(t, got, err, "no VPC with tag:Name="+a.name)
+	wantError(t, got, err, "no VPC with tag:Name="+a.name)
 
 	for _, by := range []map[string]any{{"securityGroupId": n.group}, {"securityGroupName": a.name, "vpcId": n.vpc}} {
 		got, err = a.any(t, "security-group", by)
-		wants(t, got, err, fmt.Sprintf(`{"securityGroupId": %q, "allowAllOutbound": false}`, n.group))
+		wantJSON(t, got, err, fmt.Sprintf(`{"securityGroupId": %q, "allowAllOutbound": false}`, n.group))
 	}
 	must[*ec2.AuthorizeSecurityGroupEgressOutput](t)(ec2.NewFromConfig(a.cfg).AuthorizeSecurityGroupEgress(t.Context(), &ec2.AuthorizeSecurityGroupEgressInput{
 		GroupId:       &n.group,
 		IpPermissions: []ec2types.IpPermission{{IpProtocol: aws.String("-1"), Ipv6Ranges: []ec2types.Ipv6Range{{CidrIpv6: aws.String("::/0")}}}},
 	}))
 	got, err = a.any(t, "security-group", map[string]any{"securityGroupId": n.group})
-	wants(t, got, err, fmt.Sprintf(`{"securityGroupId": %q, "allowAllOutbound": true}`, n.group))
+	wantJSON(t, got, err, fmt.Sprintf(`{"securityGroupId": %q, "allowAllOutbound": true}`, n.group))
 	got, err = a.any(t, "security-group", map[string]any{"securityGroupId": "sg-0123456789abcdef0"})
-	refuses(t, got, err, "no security group sg-0123456789abcdef0")
+	wantError(t, got, err, "no security group sg-0123456789abcdef0")
 }
 
 func TestEmulatorZonesAndImages(t *testing.T) {
@@ -145,7 +145,7 @@ func TestEmulatorZonesAndImages(t *testing.T) {
 		t.Errorf("the image is %v, %v", got, err)
 	}
 	got, err = a.any(t, "ami", map[string]any{"filters": map[string]any{"name": []any{a.name}}})
-	refuses(t, got, err, "no machine image (AMI) with name="+a.name)
+	wantError(t, got, err, "no machine image (AMI) with name="+a.name)
 }
 
 func TestEmulatorParametersAndKeys(t *testing.T) {
@@ -157,22 +157,22 @@ func TestEmulatorParametersAndKeys(t *testing.T) {
 		}))
 	}
 	got, err := a.any(t, "ssm", map[string]any{"parameterName": "/" + a.name + "/plain"})
-	wants(t, got, err, `"the-value"`)
+	wantJSON(t, got, err, `"the-value"`)
 	got, err = a.any(t, "ssm", map[string]any{"parameterName": "/" + a.name + "/secret"})
-	refuses(t, got, err, "is a SecureString")
+	wantError(t, got, err, "is a SecureString")
 	if strings.Contains(err.Error(), "the-value") {
 		t.Errorf("it tells the value: %v", err)
 	}
 	got, err = a.any(t, "ssm", map[string]any{"parameterName": "/" + a.name + "/none", "ignoreErrorOnMissingContext": true, "dummyValue": "d"})
-	wants(t, got, err, `"d"`)
+	wantJSON(t, got, err, `"d"`)
 
 	keys := kms.NewFromConfig(a.cfg)
 	id := *must[*kms.CreateKeyOutput](t)(keys.CreateKey(t.Context(), &kms.CreateKeyInput{})).KeyMetadata.KeyId
 	must[*kms.CreateAliasOutput](t)(keys.CreateAlias(t.Context(), &kms.CreateAliasInput{AliasName: aws.String("alias/" + a.name), TargetKeyId: &id}))
 	got, err = a.any(t, "key-provider", map[string]any{"aliasName": "alias/" + a.name})
-	wants(t, got, err, `{"keyId": "`+id+`"}`)
+	wantJSON(t, got, err, `{"keyId": "`+id+`"}`)
 	got, err = a.any(t, "key-provider", map[string]any{"aliasName": "alias/" + a.name + "-other"})
-	refuses(t, got, err, "no KMS key")
+	wantError(t, got, err, "no KMS key")
 }
 
 func TestEmulatorHostedZones(t *testing.T) {
@@ -192,11 +192,11 @@ func TestEmulatorHostedZones(t *testing.T) {
 		made[private] = *must[*route53.CreateHostedZoneOutput](t)(client.CreateHostedZone(t.Context(), in)).HostedZone.Id
 	}
 	got, err := a.any(t, "hosted-zone", map[string]any{"domainName": domain})
-	wants(t, got, err, fmt.Sprintf(`{"Id": %q, "Name": %q}`, made[false], domain+"."))
+	wantJSON(t, got, err, fmt.Sprintf(`{"Id": %q, "Name": %q}`, made[false], domain+"."))
 	got, err = a.any(t, "hosted-zone", map[string]any{"domainName": domain, "privateZone": true, "vpcId": n.vpc})
-	wants(t, got, err, fmt.Sprintf(`{"Id": %q, "Name": %q}`, made[true], domain+"."))
+	wantJSON(t, got, err, fmt.Sprintf(`{"Id": %q, "Name": %q}`, made[true], domain+"."))
 	got, err = a.any(t, "hosted-zone", map[string]any{"domainName": domain, "privateZone": true, "vpcId": "vpc-0"})
-	refuses(t, got, err, "associated with vpc-0")
+	wantError(t, got, err, "associated with vpc-0")
 }
 
 func TestEmulatorLoadBalancers(t *testing.T) {
@@ -219,7 +219,7 @@ func TestEmulatorLoadBalancers(t *testing.T) {
 		map[string]any{"key": "env", "value": "test"}, map[string]any{"key": "Name", "value": a.name},
 	}}
 	for _, by := range []map[string]any{tagged, {"loadBalancerArn": *lb.LoadBalancerArn, "loadBalancerType": "application"}} {
-		got, err := a.look(t, "load-balancer", by)
+		got, err := a.lookupObject(t, "load-balancer", by)
 		if err != nil {
 			t.Fatal(err)
 		}
@@ -231,15 +231,15 @@ func TestEmulatorLoadBalancers(t *testing.T) {
 	tagged["listenerPort"] = 8080
 	for _, by := range []map[string]any{tagged, {"listenerArn": made[8080], "loadBalancerType": "application"}} {
 		got, err := a.any(t, "load-balancer-listener", by)
-		wants(t, got, err, fmt.Sprintf(`{"listenerArn": %q, "listenerPort": 8080, "securityGroupIds": [%q]}`, made[8080], n.group))
+		wantJSON(t, got, err, fmt.Sprintf(`{"listenerArn": %q, "listenerPort": 8080, "securityGroupIds": [%q]}`, made[8080], n.group))
 	}
 	delete(tagged, "listenerPort")
 	got, err := a.any(t, "load-balancer-listener", tagged)
-	refuses(t, got, err, "2 match where one is wanted")
+	wantError(t, got, err, "2 match where one is wanted")
 	got, err = a.any(t, "load-balancer", map[string]any{"loadBalancerArn": *lb.LoadBalancerArn, "loadBalancerType": "network"})
-	refuses(t, got, err, "no network load balancer")
+	wantError(t, got, err, "no network load balancer")
 	got, err = a.any(t, "load-balancer", map[string]any{"loadBalancerArn": *lb.LoadBalancerArn + "0", "loadBalancerType": "application"})
-	refuses(t, got, err, "no application load balancer")
+	wantError(t, got, err, "no application load balancer")
 }
 
 func TestEmulatorALookupRole(t *testing.T) {

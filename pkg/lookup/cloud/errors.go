@@ -122,8 +122,8 @@ func (e *RoleError) Next() string {
 // Unwrap returns the error from STS.
 func (e *RoleError) Unwrap() error { return e.Err }
 
-// called wraps the error of an API call. An access denial becomes a *DeniedError that names the IAM action.
-func called(action string, err error) error {
+// wrapCallError wraps the error of an API call. An access denial becomes a *DeniedError that names the IAM action.
+func wrapCallError(action string, err error) error {
 	if code := awscall.Code(err); isDenial(code) {
 		return &DeniedError{Action: action, Code: code, Err: err}
 	}

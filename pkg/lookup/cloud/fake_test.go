@@ -57,7 +57,7 @@ func fails(code string) func(call) (string, error) {
 	return func(call) (string, error) { return "", failure{code} }
 }
 
-func says(body string) func(call) (string, error) {
+func respondsWith(body string) func(call) (string, error) {
 	return func(call) (string, error) { return body, nil }
 }
 
@@ -145,7 +145,7 @@ func newWorld(t *testing.T, responses map[string]func(call) (string, error)) *wo
 	t.Helper()
 	w := &world{fakeAWS: &fakeAWS{responses: responses}}
 	if responses["GetCallerIdentity"] == nil {
-		responses["GetCallerIdentity"] = says(identityResponse)
+		responses["GetCallerIdentity"] = respondsWith(identityResponse)
 	}
 	server := httptest.NewServer(w.fakeAWS)
 	t.Cleanup(server.Close)
@@ -161,13 +161,13 @@ func newWorld(t *testing.T, responses map[string]func(call) (string, error)) *wo
 	return w
 }
 
-// ask performs a lookup in the caller's own account. The query's properties are given as JSON.
-func (w *world) ask(t *testing.T, kind, props string) (any, error) {
+// lookup performs a lookup in the caller's own account. The query's properties are given as JSON.
+func (w *world) lookup(t *testing.T, kind, props string) (any, error) {
 	t.Helper()
-	return w.askIn(t, own, kind, props)
+	return w.lookupIn(t, own, kind, props)
 }
 
-func (w *world) askIn(t *testing.T, account, kind, props string) (any, error) {
+func (w *world) lookupIn(t *testing.T, account, kind, props string) (any, error) {
 	t.Helper()
 	q := lookup.Query{Kind: kind, Account: account, Region: region}
 	if err := format.Unmarshal([]byte(props), &q.Props); err != nil {
@@ -176,8 +176,8 @@ func (w *world) askIn(t *testing.T, account, kind, props string) (any, error) {
 	return w.Lookup(t.Context(), q)
 }
 
-// wants compares a result with JSON.
-func wants(t *testing.T, got any, err error, want string) {
+// wantJSON compares a result with JSON.
+func wantJSON(t *testing.T, got any, err error, want string) {
 	t.Helper()
 	if err != nil {
 		t.Fatal(err)
@@ -191,8 +191,8 @@ func wants(t *testing.T, got any, err error, want string) {
 	}
 }
 
-// refuses expects an error that contains all the texts and says what to do next.
-func refuses(t *testing.T, got any, err error, texts ...string) {
+// wantError expects an error that contains all the texts and says what to do next.
+func wantError(t *testing.T, got any, err error, texts ...string) {
 	t.Helper()
 	if err == nil {
 		t.Fatalf("it was answered: %v", got)

@@ -62,7 +62,7 @@ func zonesNamed(ctx context.Context, client *route53.Client, domain string) ([]t
 	for {
 		page, err := client.ListHostedZonesByName(ctx, query)
 		if err != nil {
-			return nil, called("route53:ListHostedZonesByName", err)
+			return nil, wrapCallError("route53:ListHostedZonesByName", err)
 		}
 		for _, z := range page.HostedZones {
 			if aws.ToString(z.Name) == name {
@@ -82,7 +82,7 @@ func associated(ctx context.Context, client *route53.Client, zones []types.Hoste
 	for _, z := range zones {
 		out, err := client.GetHostedZone(ctx, &route53.GetHostedZoneInput{Id: z.Id})
 		if err != nil {
-			return nil, fmt.Errorf("looking at hosted zone %s: %w", aws.ToString(z.Id), called("route53:GetHostedZone", err))
+			return nil, fmt.Errorf("looking at hosted zone %s: %w", aws.ToString(z.Id), wrapCallError("route53:GetHostedZone", err))
 		}
 		if slices.ContainsFunc(out.VPCs, func(v types.VPC) bool { return aws.ToString(v.VPCId) == vpc }) {
 			kept = append(kept, z)

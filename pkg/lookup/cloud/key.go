@@ -28,7 +28,7 @@ func key(ctx context.Context, in *environment, q lookup.Query) (any, error) {
 	for pages.HasMorePages() {
 		page, err := pages.NextPage(ctx)
 		if err != nil {
-			return nil, called("kms:ListAliases", err)
+			return nil, wrapCallError("kms:ListAliases", err)
 		}
 		for _, a := range page.Aliases {
 			// The alias of an AWS managed key exists before the key is created, and has no target until then.

@@ -67,7 +67,7 @@ func listener(ctx context.Context, in *environment, q lookup.Query) (any, error)
 		for pages.HasMorePages() {
 			page, err := pages.NextPage(ctx)
 			if err != nil {
-				return nil, called("elasticloadbalancing:DescribeListeners", err)
+				return nil, wrapCallError("elasticloadbalancing:DescribeListeners", err)
 			}
 			for _, l := range page.Listeners {
 				if (query.ListenerPort == 0 || aws.ToInt32(l.Port) == query.ListenerPort) && (query.ListenerProtocol == "" || l.Protocol == query.ListenerProtocol) {
@@ -90,7 +90,7 @@ func listenerByARN(ctx context.Context, client *elb.Client, query listenerQuery)
 	case errors.As(err, &none), err == nil && len(out.Listeners) == 0:
 		return nil, &NotFoundError{What: query.String()}
 	case err != nil:
-		return nil, called("elasticloadbalancing:DescribeListeners", err)
+		return nil, wrapCallError("elasticloadbalancing:DescribeListeners", err)
 	}
 	of := query.loadBalancerQuery
 	of.LoadBalancerArn = aws.ToString(out.Listeners[0].LoadBalancerArn)

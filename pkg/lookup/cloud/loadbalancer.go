@@ -81,7 +81,7 @@ func loadBalancers(ctx context.Context, client *elb.Client, q loadBalancerQuery)
 			return nil, nil
 		}
 		if err != nil {
-			return nil, called("elasticloadbalancing:DescribeLoadBalancers", err)
+			return nil, wrapCallError("elasticloadbalancing:DescribeLoadBalancers", err)
 		}
 		for _, lb := range page.LoadBalancers {
 			if q.LoadBalancerType == "" || lb.Type == q.LoadBalancerType {
@@ -109,7 +109,7 @@ func tagged(ctx context.Context, client *elb.Client, among []types.LoadBalancer,
 		}
 		out, err := client.DescribeTags(ctx, input)
 		if err != nil {
-			return nil, called("elasticloadbalancing:DescribeTags", err)
+			return nil, wrapCallError("elasticloadbalancing:DescribeTags", err)
 		}
 		for _, d := range out.TagDescriptions {
 			tags := map[loadBalancerTag]bool{}

@@ -53,23 +53,23 @@ func tagsOf(names map[string]string) func(call) (string, error) {
 }
 
 func TestALoadBalancerByARN(t *testing.T) {
-	w := newWorld(t, map[string]func(call) (string, error){"DescribeLoadBalancers": says(balancers("", balancerXML("arn:lb", "application", "dualstack-without-public-ipv4", "sg-1", "sg-2")))})
+	w := newWorld(t, map[string]func(call) (string, error){"DescribeLoadBalancers": respondsWith(balancers("", balancerXML("arn:lb", "application", "dualstack-without-public-ipv4", "sg-1", "sg-2")))})
 	const query = `{"loadBalancerArn": "arn:lb", "loadBalancerType": "application"}`
-	got, err := w.ask(t, "load-balancer", query)
-	wants(t, got, err, `{"loadBalancerArn": "arn:lb", "loadBalancerCanonicalHostedZoneId": "Z1", "loadBalancerDnsName": "lb.example", "vpcId": "vpc-1",
+	got, err := w.lookup(t, "load-balancer", query)
+	wantJSON(t, got, err, `{"loadBalancerArn": "arn:lb", "loadBalancerCanonicalHostedZoneId": "Z1", "loadBalancerDnsName": "lb.example", "vpcId": "vpc-1",
 		"securityGroupIds": ["sg-1", "sg-2"], "ipAddressType": "dualstack-without-public-ipv4"}`)
 	if arn := w.last(t, "DescribeLoadBalancers").form.Get("LoadBalancerArns.member.1"); arn != "arn:lb" {
 		t.Errorf("asked for %q", arn)
 	}
-	got, err = w.ask(t, "load-balancer", `{"loadBalancerArn": "arn:lb", "loadBalancerType": "network"}`)
-	refuses(t, got, err, "no network load balancer arn:lb")
+	got, err = w.lookup(t, "load-balancer", `{"loadBalancerArn": "arn:lb", "loadBalancerType": "network"}`)
+	wantError(t, got, err, "no network load balancer arn:lb")
 	w.responses["DescribeLoadBalancers"] = fails("LoadBalancerNotFound")
-	got, err = w.ask(t, "load-balancer", query)
-	refuses(t, got, err, "no application load balancer arn:lb")
+	got, err = w.lookup(t, "load-balancer", query)
+	wantError(t, got, err, "no application load balancer arn:lb")
 	w.responses["DescribeLoadBalancers"] = fails("AccessDenied")
-	got, err = w.ask(t, "load-balancer", query)
-	refuses(t, got, err, "elasticloadbalancing:DescribeLoadBalancers is not allowed")
-	if _, err = w.ask(t, "load-balancer", `{"loadBalancerType": "network"}`); err == nil || !strings.Contains(err.Error(), "loadBalancerArn or loadBalancerTags") {
+	got, err = w.lookup(t, "load-balancer", query)
+	wantError(t, got, err, "elasticloadbalancing:DescribeLoadBalancers is not allowed")
+	if _, err = w.lookup(t, "load-balancer", `{"loadBalancerType": "network"}`); err == nil || !strings.Contains(err.Error(), "loadBalancerArn or loadBalancerTags") {
 		t.Errorf("got %v, want an error containing %q", err, "loadBalancerArn or loadBalancerTags")
 	}
 }
@@ -90,42 +90,42 @@ func TestLoadBalancersAreMatchedByAllTagsOnAllPages(t *testing.T) {
 		},
 		"DescribeTags": tagsOf(map[string]string{"arn:3": "db", "arn:121": "web", "arn:122": "db"}),
 	})
-	got, err := w.ask(t, "load-balancer", `{"loadBalancerTags": [{"key": "Name", "value": "web"}, {"key": "env", "value": "test"}], "loadBalancerType": "network"}`)
-	wants(t, got, err, `{"loadBalancerArn": "arn:121", "loadBalancerCanonicalHostedZoneId": "Z1", "loadBalancerDnsName": "lb.example", "vpcId": "vpc-1",
+	got, err := w.lookup(t, "load-balancer", `{"loadBalancerTags": [{"key": "Name", "value": "web"}, {"key": "env", "value": "test"}], "loadBalancerType": "network"}`)
+	wantJSON(t, got, err, `{"loadBalancerArn": "arn:121", "loadBalancerCanonicalHostedZoneId": "Z1", "loadBalancerDnsName": "lb.example", "vpcId": "vpc-1",
 		"securityGroupIds": [], "ipAddressType": "ipv4"}`)
-	got, err = w.ask(t, "load-balancer", `{"loadBalancerTags": [{"key": "Name", "value": "db"}], "loadBalancerType": "network"}`)
-	refuses(t, got, err, "2 match where one is wanted: network load balancer tagged Name=db")
-	got, err = w.ask(t, "load-balancer", `{"loadBalancerTags": [{"key": "Name", "value": "web"}, {"key": "env", "value": "live"}], "loadBalancerType": "network"}`)
-	refuses(t, got, err, "no network load balancer tagged Name=web, env=live")
+	got, err = w.lookup(t, "load-balancer", `{"loadBalancerTags": [{"key": "Name", "value": "db"}], "loadBalancerType": "network"}`)
+	wantError(t, got, err, "2 match where one is wanted: network load balancer tagged Name=db")
+	got, err = w.lookup(t, "load-balancer", `{"loadBalancerTags": [{"key": "Name", "value": "web"}, {"key": "env", "value": "live"}], "loadBalancerType": "network"}`)
+	wantError(t, got, err, "no network load balancer tagged Name=web, env=live")
 	w.responses["DescribeTags"] = fails("AccessDenied")
-	got, err = w.ask(t, "load-balancer", `{"loadBalancerTags": [{"key": "a", "value": "b"}]}`)
-	refuses(t, got, err, "elasticloadbalancing:DescribeTags is not allowed")
+	got, err = w.lookup(t, "load-balancer", `{"loadBalancerTags": [{"key": "a", "value": "b"}]}`)
+	wantError(t, got, err, "elasticloadbalancing:DescribeTags is not allowed")
 }
 
 func TestAListenerByARNHasTheGroupsOfItsLoadBalancer(t *testing.T) {
 	w := newWorld(t, map[string]func(call) (string, error){
-		"DescribeListeners":     says(listeners("", listenerXML("arn:l", "arn:lb", "HTTPS", "443"))),
-		"DescribeLoadBalancers": says(balancers("", balancerXML("arn:lb", "application", "", "sg-1"))),
+		"DescribeListeners":     respondsWith(listeners("", listenerXML("arn:l", "arn:lb", "HTTPS", "443"))),
+		"DescribeLoadBalancers": respondsWith(balancers("", balancerXML("arn:lb", "application", "", "sg-1"))),
 	})
 	const query = `{"listenerArn": "arn:l", "loadBalancerType": "application"}`
-	got, err := w.ask(t, "load-balancer-listener", query)
-	wants(t, got, err, `{"listenerArn": "arn:l", "listenerPort": 443, "securityGroupIds": ["sg-1"]}`)
+	got, err := w.lookup(t, "load-balancer-listener", query)
+	wantJSON(t, got, err, `{"listenerArn": "arn:l", "listenerPort": 443, "securityGroupIds": ["sg-1"]}`)
 	if arn := w.last(t, "DescribeLoadBalancers").form.Get("LoadBalancerArns.member.1"); arn != "arn:lb" {
 		t.Errorf("asked for %q", arn)
 	}
-	got, err = w.ask(t, "load-balancer-listener", `{"listenerArn": "arn:l", "loadBalancerType": "network"}`)
-	refuses(t, got, err, "no listener arn:l of the network load balancer arn:lb")
+	got, err = w.lookup(t, "load-balancer-listener", `{"listenerArn": "arn:l", "loadBalancerType": "network"}`)
+	wantError(t, got, err, "no listener arn:l of the network load balancer arn:lb")
 	w.responses["DescribeListeners"] = fails("ListenerNotFound")
-	got, err = w.ask(t, "load-balancer-listener", query)
-	refuses(t, got, err, "no listener arn:l")
+	got, err = w.lookup(t, "load-balancer-listener", query)
+	wantError(t, got, err, "no listener arn:l")
 	w.responses["DescribeListeners"] = fails("AccessDenied")
-	got, err = w.ask(t, "load-balancer-listener", query)
-	refuses(t, got, err, "elasticloadbalancing:DescribeListeners is not allowed")
+	got, err = w.lookup(t, "load-balancer-listener", query)
+	wantError(t, got, err, "elasticloadbalancing:DescribeListeners is not allowed")
 }
 
 func TestAListenerOfLoadBalancersByPortAndProtocol(t *testing.T) {
 	w := newWorld(t, map[string]func(call) (string, error){
-		"DescribeLoadBalancers": says(balancers("", balancerXML("arn:a", "application", "", "sg-a"), balancerXML("arn:b", "application", "", "sg-b"))),
+		"DescribeLoadBalancers": respondsWith(balancers("", balancerXML("arn:a", "application", "", "sg-a"), balancerXML("arn:b", "application", "", "sg-b"))),
 		"DescribeTags":          tagsOf(nil),
 		"DescribeListeners": func(c call) (string, error) {
 			switch c.form.Get("LoadBalancerArn") + c.form.Get("Marker") {
@@ -138,16 +138,16 @@ func TestAListenerOfLoadBalancersByPortAndProtocol(t *testing.T) {
 		},
 	})
 	const tags = `"loadBalancerTags": [{"key": "env", "value": "test"}], "loadBalancerType": "application"`
-	got, err := w.ask(t, "load-balancer-listener", `{`+tags+`, "listenerPort": 443, "listenerProtocol": "HTTPS"}`)
-	wants(t, got, err, `{"listenerArn": "arn:a443", "listenerPort": 443, "securityGroupIds": ["sg-a"]}`)
-	got, err = w.ask(t, "load-balancer-listener", `{`+tags+`, "listenerPort": 443}`)
-	refuses(t, got, err, "2 match where one is wanted: listener on port 443 of the application load balancer tagged env=test")
-	got, err = w.ask(t, "load-balancer-listener", `{`+tags+`, "listenerProtocol": "TCP"}`)
-	refuses(t, got, err, "no TCP listener of the application load balancer")
-	w.responses["DescribeLoadBalancers"] = says(balancers(""))
-	got, err = w.ask(t, "load-balancer-listener", `{"loadBalancerArn": "arn:z", "loadBalancerType": "application"}`)
-	refuses(t, got, err, "no application load balancer arn:z")
-	if _, err = w.ask(t, "load-balancer-listener", `{"listenerPort": 443}`); err == nil || !strings.Contains(err.Error(), "listenerArn, loadBalancerArn or loadBalancerTags") {
+	got, err := w.lookup(t, "load-balancer-listener", `{`+tags+`, "listenerPort": 443, "listenerProtocol": "HTTPS"}`)
+	wantJSON(t, got, err, `{"listenerArn": "arn:a443", "listenerPort": 443, "securityGroupIds": ["sg-a"]}`)
+	got, err = w.lookup(t, "load-balancer-listener", `{`+tags+`, "listenerPort": 443}`)
+	wantError(t, got, err, "2 match where one is wanted: listener on port 443 of the application load balancer tagged env=test")
+	got, err = w.lookup(t, "load-balancer-listener", `{`+tags+`, "listenerProtocol": "TCP"}`)
+	wantError(t, got, err, "no TCP listener of the application load balancer")
+	w.responses["DescribeLoadBalancers"] = respondsWith(balancers(""))
+	got, err = w.lookup(t, "load-balancer-listener", `{"loadBalancerArn": "arn:z", "loadBalancerType": "application"}`)
+	wantError(t, got, err, "no application load balancer arn:z")
+	if _, err = w.lookup(t, "load-balancer-listener", `{"listenerPort": 443}`); err == nil || !strings.Contains(err.Error(), "listenerArn, loadBalancerArn or loadBalancerTags") {
 		t.Errorf("got %v, want an error containing %q", err, "listenerArn, loadBalancerArn or loadBalancerTags")
 	}
 }

@@ -14,8 +14,8 @@ func TestTheNewestImageIsTaken(t *testing.T) {
 	w := newWorld(t, map[string]func(call) (string, error){"DescribeImages": func(c call) (string, error) {
 		return "<DescribeImagesResponse>" + pages[c.form.Get("NextToken")] + "</DescribeImagesResponse>", nil
 	}})
-	got, err := w.ask(t, "ami", `{"owners": ["amazon"], "filters": {"name": ["al2023-*"], "architecture": ["arm64", "x86_64"]}}`)
-	wants(t, got, err, `"ami-new1"`)
+	got, err := w.lookup(t, "ami", `{"owners": ["amazon"], "filters": {"name": ["al2023-*"], "architecture": ["arm64", "x86_64"]}}`)
+	wantJSON(t, got, err, `"ami-new1"`)
 	c := w.last(t, "DescribeImages")
 	for name, want := range map[string]string{"Owner.1": "amazon", "Filter.1.Name": "architecture", "Filter.1.Value.2": "x86_64", "Filter.2.Name": "name"} {
 		if got := c.form.Get(name); got != want {
@@ -23,26 +23,26 @@ func TestTheNewestImageIsTaken(t *testing.T) {
 		}
 	}
 	pages[""] = ""
-	got, err = w.ask(t, "ami", `{"owners": ["self"], "filters": {"name": ["x"]}}`)
-	refuses(t, got, err, "no machine image (AMI) with name=x of self")
+	got, err = w.lookup(t, "ami", `{"owners": ["self"], "filters": {"name": ["x"]}}`)
+	wantError(t, got, err, "no machine image (AMI) with name=x of self")
 }
 
 func TestARegionWithoutZonesIsAnError(t *testing.T) {
-	w := newWorld(t, map[string]func(call) (string, error){"DescribeAvailabilityZones": says("<DescribeAvailabilityZonesResponse/>")})
-	got, err := w.ask(t, "availability-zones", `{}`)
-	refuses(t, got, err, "no availability zone")
+	w := newWorld(t, map[string]func(call) (string, error){"DescribeAvailabilityZones": respondsWith("<DescribeAvailabilityZonesResponse/>")})
+	got, err := w.lookup(t, "availability-zones", `{}`)
+	wantError(t, got, err, "no availability zone")
 }
 
 func TestTheZonesOfAnEndpointService(t *testing.T) {
 	const service = "com.amazonaws.vpce.eu-west-1.vpce-svc-1"
-	w := newWorld(t, map[string]func(call) (string, error){"DescribeVpcEndpointServices": says(
+	w := newWorld(t, map[string]func(call) (string, error){"DescribeVpcEndpointServices": respondsWith(
 		`<DescribeVpcEndpointServicesResponse><serviceDetailSet><item><serviceName>` + service + `</serviceName>` +
 			`<availabilityZoneSet><item>eu-west-1a</item><item>eu-west-1c</item></availabilityZoneSet></item></serviceDetailSet></DescribeVpcEndpointServicesResponse>`)})
-	got, err := w.ask(t, "endpoint-service-availability-zones", `{"serviceName": "`+service+`"}`)
-	wants(t, got, err, `["eu-west-1a", "eu-west-1c"]`)
+	got, err := w.lookup(t, "endpoint-service-availability-zones", `{"serviceName": "`+service+`"}`)
+	wantJSON(t, got, err, `["eu-west-1a", "eu-west-1c"]`)
 	w.responses["DescribeVpcEndpointServices"] = fails("InvalidServiceName")
-	got, err = w.ask(t, "endpoint-service-availability-zones", `{"serviceName": "`+service+`"}`)
-	refuses(t, got, err, "no VPC endpoint service "+service)
+	got, err = w.lookup(t, "endpoint-service-availability-zones", `{"serviceName": "`+service+`"}`)
+	wantError(t, got, err, "no VPC endpoint service "+service)
 }
 
 func groupXML(id, egress string) string {
@@ -57,14 +57,14 @@ func TestASecurityGroup(t *testing.T) {
 	)
 	w := newWorld(t, map[string]func(call) (string, error){})
 	for egress, all := range map[string]string{four + six: "true", four: "false", six: "false", https: "false", "": "false"} {
-		w.responses["DescribeSecurityGroups"] = says(groupXML("sg-1", egress))
-		got, err := w.ask(t, "security-group", `{"securityGroupId": "sg-1"}`)
-		wants(t, got, err, `{"securityGroupId": "sg-1", "allowAllOutbound": `+all+`}`)
+		w.responses["DescribeSecurityGroups"] = respondsWith(groupXML("sg-1", egress))
+		got, err := w.lookup(t, "security-group", `{"securityGroupId": "sg-1"}`)
+		wantJSON(t, got, err, `{"securityGroupId": "sg-1", "allowAllOutbound": `+all+`}`)
 	}
 	if c := w.last(t, "DescribeSecurityGroups"); c.form.Get("GroupId.1") != "sg-1" || c.form.Has("Filter.1.Name") {
 		t.Errorf("asked: %v", c.form)
 	}
-	if _, err := w.ask(t, "security-group", `{"securityGroupName": "web", "vpcId": "vpc-1"}`); err != nil {
+	if _, err := w.lookup(t, "security-group", `{"securityGroupName": "web", "vpcId": "vpc-1"}`); err != nil {
 		t.Error(err)
 	}
 	c := w.last(t, "DescribeSecurityGroups")
@@ -73,17 +73,17 @@ func TestASecurityGroup(t *testing.T) {
 	}
 
 	w.responses["DescribeSecurityGroups"] = fails("InvalidGroup.NotFound")
-	got, err := w.ask(t, "security-group", `{"securityGroupId": "sg-9"}`)
-	refuses(t, got, err, "no security group sg-9")
-	w.responses["DescribeSecurityGroups"] = says("<DescribeSecurityGroupsResponse/>")
-	got, err = w.ask(t, "security-group", `{"securityGroupName": "web", "vpcId": "vpc-1"}`)
-	refuses(t, got, err, "no security group web in vpc-1")
+	got, err := w.lookup(t, "security-group", `{"securityGroupId": "sg-9"}`)
+	wantError(t, got, err, "no security group sg-9")
+	w.responses["DescribeSecurityGroups"] = respondsWith("<DescribeSecurityGroupsResponse/>")
+	got, err = w.lookup(t, "security-group", `{"securityGroupName": "web", "vpcId": "vpc-1"}`)
+	wantError(t, got, err, "no security group web in vpc-1")
 	pages := map[string]string{"": strings.Replace(groupXML("sg-1", ""), "</DescribeS", "<nextToken>2</nextToken></DescribeS", 1), "2": groupXML("sg-2", "")}
 	w.responses["DescribeSecurityGroups"] = func(c call) (string, error) { return pages[c.form.Get("NextToken")], nil }
-	got, err = w.ask(t, "security-group", `{"securityGroupName": "web"}`)
-	refuses(t, got, err, "2 match where one is wanted: security group web")
+	got, err = w.lookup(t, "security-group", `{"securityGroupName": "web"}`)
+	wantError(t, got, err, "2 match where one is wanted: security group web")
 	for _, props := range []string{`{}`, `{"securityGroupId": "a", "securityGroupName": "b"}`} {
-		if _, err := w.ask(t, "security-group", props); err == nil || !strings.Contains(err.Error(), "one of securityGroupId") {
+		if _, err := w.lookup(t, "security-group", props); err == nil || !strings.Contains(err.Error(), "one of securityGroupId") {
 			t.Errorf("got %v, want an error containing %q", err, "one of securityGroupId")
 		}
 	}
@@ -112,17 +112,17 @@ func TestHostedZones(t *testing.T) {
 			return "<GetHostedZoneResponse><VPCs><VPC><VPCId>vpc-0</VPCId></VPC><VPC><VPCId>" + vpc + "</VPCId></VPC></VPCs></GetHostedZoneResponse>", nil
 		},
 	})
-	got, err := w.ask(t, "hosted-zone", `{"domainName": "example.com"}`)
-	wants(t, got, err, `{"Id": "/hostedzone/Z2", "Name": "example.com."}`)
-	got, err = w.ask(t, "hosted-zone", `{"domainName": "example.com", "privateZone": true, "vpcId": "vpc-3"}`)
-	wants(t, got, err, `{"Id": "/hostedzone/Z3", "Name": "example.com."}`)
-	got, err = w.ask(t, "hosted-zone", `{"domainName": "example.com", "privateZone": true}`)
-	refuses(t, got, err, "2 match where one is wanted: private hosted zone of example.com")
-	got, err = w.ask(t, "hosted-zone", `{"domainName": "example.com", "privateZone": true, "vpcId": "vpc-9"}`)
-	refuses(t, got, err, "no private hosted zone of example.com associated with vpc-9")
-	got, err = w.ask(t, "hosted-zone", `{"domainName": "example.org"}`)
-	refuses(t, got, err, "no public hosted zone of example.org")
+	got, err := w.lookup(t, "hosted-zone", `{"domainName": "example.com"}`)
+	wantJSON(t, got, err, `{"Id": "/hostedzone/Z2", "Name": "example.com."}`)
+	got, err = w.lookup(t, "hosted-zone", `{"domainName": "example.com", "privateZone": true, "vpcId": "vpc-3"}`)
+	wantJSON(t, got, err, `{"Id": "/hostedzone/Z3", "Name": "example.com."}`)
+	got, err = w.lookup(t, "hosted-zone", `{"domainName": "example.com", "privateZone": true}`)
+	wantError(t, got, err, "2 match where one is wanted: private hosted zone of example.com")
+	got, err = w.lookup(t, "hosted-zone", `{"domainName": "example.com", "privateZone": true, "vpcId": "vpc-9"}`)
+	wantError(t, got, err, "no private hosted zone of example.com associated with vpc-9")
+	got, err = w.lookup(t, "hosted-zone", `{"domainName": "example.org"}`)
+	wantError(t, got, err, "no public hosted zone of example.org")
 	w.responses["GetHostedZone"] = fails("AccessDenied")
-	got, err = w.ask(t, "hosted-zone", `{"domainName": "example.com", "privateZone": true, "vpcId": "vpc-3"}`)
-	refuses(t, got, err, "hosted zone /hostedzone/Z1", "route53:GetHostedZone is not allowed")
+	got, err = w.lookup(t, "hosted-zone", `{"domainName": "example.com", "privateZone": true, "vpcId": "vpc-3"}`)
+	wantError(t, got, err, "hosted zone /hostedzone/Z1", "route53:GetHostedZone is not allowed")
 }

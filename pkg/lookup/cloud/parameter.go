@@ -41,7 +41,7 @@ func parameter(ctx context.Context, in *environment, q lookup.Query) (any, error
 	case errors.As(err, &none), errors.As(err, &version):
 		return nil, &NotFoundError{What: "SSM parameter " + query.ParameterName}
 	case err != nil:
-		return nil, called("ssm:GetParameter", err)
+		return nil, wrapCallError("ssm:GetParameter", err)
 	case out.Parameter == nil || out.Parameter.Value == nil:
 		return nil, &NotFoundError{What: "value of SSM parameter " + query.ParameterName}
 	case out.Parameter.Type == types.ParameterTypeSecureString:

@@ -6,22 +6,22 @@ import (
 )
 
 func TestAParameterIsItsText(t *testing.T) {
-	w := newWorld(t, map[string]func(call) (string, error){"GetParameter": says(`{"Parameter": {"Type": "StringList", "Value": "a,b"}}`)})
-	got, err := w.ask(t, "ssm", `{"parameterName": "/web/zones"}`)
-	wants(t, got, err, `"a,b"`)
+	w := newWorld(t, map[string]func(call) (string, error){"GetParameter": respondsWith(`{"Parameter": {"Type": "StringList", "Value": "a,b"}}`)})
+	got, err := w.lookup(t, "ssm", `{"parameterName": "/web/zones"}`)
+	wantJSON(t, got, err, `"a,b"`)
 	if c := w.last(t, "GetParameter"); c.body["Name"] != "/web/zones" || c.body["WithDecryption"] != nil {
 		t.Errorf("asked: %v", c.body)
 	}
-	w.responses["GetParameter"] = says(`{}`)
-	got, err = w.ask(t, "ssm", `{"parameterName": "/p"}`)
-	refuses(t, got, err, "no value of SSM parameter /p")
+	w.responses["GetParameter"] = respondsWith(`{}`)
+	got, err = w.lookup(t, "ssm", `{"parameterName": "/p"}`)
+	wantError(t, got, err, "no value of SSM parameter /p")
 }
 
 func TestASecretParameterIsRefusedWithoutItsValue(t *testing.T) {
-	w := newWorld(t, map[string]func(call) (string, error){"GetParameter": says(`{"Parameter": {"Type": "SecureString", "Value": "ciphertext"}}`)})
+	w := newWorld(t, map[string]func(call) (string, error){"GetParameter": respondsWith(`{"Parameter": {"Type": "SecureString", "Value": "ciphertext"}}`)})
 	// The lookup must not fall back to the dummy value, because the parameter exists.
-	got, err := w.ask(t, "ssm", `{"parameterName": "/p", "ignoreErrorOnMissingContext": true, "dummyValue": "d"}`)
-	refuses(t, got, err, "/p is a SecureString")
+	got, err := w.lookup(t, "ssm", `{"parameterName": "/p", "ignoreErrorOnMissingContext": true, "dummyValue": "d"}`)
+	wantError(t, got, err, "/p is a SecureString")
 	if strings.Contains(err.Error(), "ciphertext") {
 		t.Errorf("it tells the value: %v", err)
 	}
@@ -31,16 +31,16 @@ func TestAMissingParameterIsItsDummyValueOnlyWhereTheQuerySaysSo(t *testing.T) {
 	w := newWorld(t, map[string]func(call) (string, error){})
 	for _, code := range []string{"ParameterNotFound", "ParameterVersionNotFound"} {
 		w.responses["GetParameter"] = fails(code)
-		got, err := w.ask(t, "ssm", `{"parameterName": "/p:3", "ignoreErrorOnMissingContext": true, "dummyValue": "d"}`)
-		wants(t, got, err, `"d"`)
+		got, err := w.lookup(t, "ssm", `{"parameterName": "/p:3", "ignoreErrorOnMissingContext": true, "dummyValue": "d"}`)
+		wantJSON(t, got, err, `"d"`)
 		for _, without := range []string{`"ignoreErrorOnMissingContext": true`, `"dummyValue": "d"`, `"ignoreErrorOnMissingContext": false, "dummyValue": "d"`} {
-			got, err = w.ask(t, "ssm", `{"parameterName": "/p:3", `+without+`}`)
-			refuses(t, got, err, "no SSM parameter /p:3", "account "+own, "region "+region)
+			got, err = w.lookup(t, "ssm", `{"parameterName": "/p:3", `+without+`}`)
+			wantError(t, got, err, "no SSM parameter /p:3", "account "+own, "region "+region)
 		}
 	}
 	w.responses["GetParameter"] = fails("AccessDeniedException")
-	got, err := w.ask(t, "ssm", `{"parameterName": "/p", "ignoreErrorOnMissingContext": true, "dummyValue": "d"}`)
-	refuses(t, got, err, "ssm:GetParameter is not allowed")
+	got, err := w.lookup(t, "ssm", `{"parameterName": "/p", "ignoreErrorOnMissingContext": true, "dummyValue": "d"}`)
+	wantError(t, got, err, "ssm:GetParameter is not allowed")
 }
 
 func TestAKeyByItsAlias(t *testing.T) {
@@ -49,15 +49,15 @@ func TestAKeyByItsAlias(t *testing.T) {
 		"m": `{"Aliases": [{"AliasName": "alias/data", "TargetKeyId": "k-1"}]}`,
 	}
 	w := newWorld(t, map[string]func(call) (string, error){"ListAliases": func(c call) (string, error) { return pages[c.body["Marker"]], nil }})
-	got, err := w.ask(t, "key-provider", `{"aliasName": "alias/data"}`)
-	wants(t, got, err, `{"keyId": "k-1"}`)
-	got, err = w.ask(t, "key-provider", `{"aliasName": "alias/aws/s3"}`)
-	refuses(t, got, err, "no KMS key with the alias alias/aws/s3")
-	got, err = w.ask(t, "key-provider", `{"aliasName": "data"}`)
-	refuses(t, got, err, "begin with alias/")
-	got, err = w.ask(t, "key-provider", `{"aliasName": "alias/x", "ignoreErrorOnMissingContext": true, "dummyValue": {"keyId": "dummy"}}`)
-	wants(t, got, err, `{"keyId": "dummy"}`)
+	got, err := w.lookup(t, "key-provider", `{"aliasName": "alias/data"}`)
+	wantJSON(t, got, err, `{"keyId": "k-1"}`)
+	got, err = w.lookup(t, "key-provider", `{"aliasName": "alias/aws/s3"}`)
+	wantError(t, got, err, "no KMS key with the alias alias/aws/s3")
+	got, err = w.lookup(t, "key-provider", `{"aliasName": "data"}`)
+	wantError(t, got, err, "begin with alias/")
+	got, err = w.lookup(t, "key-provider", `{"aliasName": "alias/x", "ignoreErrorOnMissingContext": true, "dummyValue": {"keyId": "dummy"}}`)
+	wantJSON(t, got, err, `{"keyId": "dummy"}`)
 	w.responses["ListAliases"] = fails("AccessDeniedException")
-	got, err = w.ask(t, "key-provider", `{"aliasName": "alias/x"}`)
-	refuses(t, got, err, "kms:ListAliases is not allowed")
+	got, err = w.lookup(t, "key-provider", `{"aliasName": "alias/x"}`)
+	wantError(t, got, err, "kms:ListAliases is not allowed")
 }

@@ -96,7 +96,7 @@ func getResource(ctx context.Context, client *cloudcontrol.Client, query resourc
 	case errors.As(err, &none), err == nil && out.ResourceDescription == nil:
 		return nil, &NotFoundError{What: query.String()}
 	case err != nil:
-		return nil, called("cloudformation:GetResource", err)
+		return nil, wrapCallError("cloudformation:GetResource", err)
 	}
 	one, err := read(query.TypeName, *out.ResourceDescription)
 	return []found{one}, err
@@ -116,7 +116,7 @@ func listResources(ctx context.Context, client *cloudcontrol.Client, query resou
 	for pages.HasMorePages() {
 		page, err := pages.NextPage(ctx)
 		if err != nil {
-			return nil, called("cloudformation:ListResources", err)
+			return nil, wrapCallError("cloudformation:ListResources", err)
 		}
 		for _, d := range page.ResourceDescriptions {
 			r, err := read(query.TypeName, d)

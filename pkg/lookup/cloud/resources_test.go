@@ -13,27 +13,27 @@ func described(id, properties string) string {
 }
 
 func TestAResourceByIdentifier(t *testing.T) {
-	w := newWorld(t, map[string]func(call) (string, error){"GetResource": says(
+	w := newWorld(t, map[string]func(call) (string, error){"GetResource": respondsWith(
 		`{"ResourceDescription": ` + described("db", `{"Endpoint": {"Address": "db.example", "Port": 5432}, "Groups": []}`) + `}`)})
-	got, err := w.ask(t, "cc-api-provider", `{"typeName": "AWS::RDS::DBInstance", "exactIdentifier": "db", "propertiesToReturn": ["Endpoint.Port", "Groups"]}`)
-	wants(t, got, err, `[{"Identifier": "db", "Endpoint.Port": 5432, "Groups": []}]`)
+	got, err := w.lookup(t, "cc-api-provider", `{"typeName": "AWS::RDS::DBInstance", "exactIdentifier": "db", "propertiesToReturn": ["Endpoint.Port", "Groups"]}`)
+	wantJSON(t, got, err, `[{"Identifier": "db", "Endpoint.Port": 5432, "Groups": []}]`)
 	if c := w.last(t, "GetResource"); c.body["TypeName"] != "AWS::RDS::DBInstance" || c.body["Identifier"] != "db" {
 		t.Errorf("asked: %v", c.body)
 	}
-	_, err = w.ask(t, "cc-api-provider", `{"typeName": "AWS::RDS::DBInstance", "exactIdentifier": "db", "propertiesToReturn": ["Endpoint.Name"]}`)
+	_, err = w.lookup(t, "cc-api-provider", `{"typeName": "AWS::RDS::DBInstance", "exactIdentifier": "db", "propertiesToReturn": ["Endpoint.Name"]}`)
 	if err == nil || !strings.Contains(err.Error(), "AWS::RDS::DBInstance db has no property Endpoint.Name") {
 		t.Errorf("got %v, want an error containing %q", err, "AWS::RDS::DBInstance db has no property Endpoint.Name")
 	}
 
 	w.responses["GetResource"] = fails("ResourceNotFoundException")
 	const missing = `"typeName": "AWS::IAM::Role", "exactIdentifier": "r", "propertiesToReturn": ["Arn"], "dummyValue": [{"Arn": "arn:dummy"}]`
-	got, err = w.ask(t, "cc-api-provider", `{`+missing+`}`)
-	refuses(t, got, err, "no AWS::IAM::Role r")
-	got, err = w.ask(t, "cc-api-provider", `{`+missing+`, "ignoreErrorOnMissingContext": true}`)
-	wants(t, got, err, `[{"Arn": "arn:dummy"}]`)
+	got, err = w.lookup(t, "cc-api-provider", `{`+missing+`}`)
+	wantError(t, got, err, "no AWS::IAM::Role r")
+	got, err = w.lookup(t, "cc-api-provider", `{`+missing+`, "ignoreErrorOnMissingContext": true}`)
+	wantJSON(t, got, err, `[{"Arn": "arn:dummy"}]`)
 	w.responses["GetResource"] = fails("AccessDeniedException")
-	got, err = w.ask(t, "cc-api-provider", `{`+missing+`, "ignoreErrorOnMissingContext": true}`)
-	refuses(t, got, err, "cloudformation:GetResource is not allowed")
+	got, err = w.lookup(t, "cc-api-provider", `{`+missing+`, "ignoreErrorOnMissingContext": true}`)
+	wantError(t, got, err, "cloudformation:GetResource is not allowed")
 }
 
 func TestResourcesByTheirProperties(t *testing.T) {
@@ -43,41 +43,41 @@ func TestResourcesByTheirProperties(t *testing.T) {
 	}
 	w := newWorld(t, map[string]func(call) (string, error){"ListResources": func(c call) (string, error) { return pages[c.body["NextToken"]], nil }})
 	const query = `"typeName": "AWS::EC2::PrefixList", "propertiesToReturn": ["Name"], `
-	got, err := w.ask(t, "cc-api-provider", `{`+query+`"propertyMatch": {"Name": "s3", "Family.Ip": 6}, "expectedMatchCount": "exactly-one", "resourceModel": {"Parent": "p"}}`)
-	wants(t, got, err, `[{"Identifier": "pl-3", "Name": "s3"}]`)
+	got, err := w.lookup(t, "cc-api-provider", `{`+query+`"propertyMatch": {"Name": "s3", "Family.Ip": 6}, "expectedMatchCount": "exactly-one", "resourceModel": {"Parent": "p"}}`)
+	wantJSON(t, got, err, `[{"Identifier": "pl-3", "Name": "s3"}]`)
 	if c := w.last(t, "ListResources"); c.body["ResourceModel"] != `{"Parent":"p"}` || c.body["NextToken"] != "2" {
 		t.Errorf("asked: %v", c.body)
 	}
 	for count, want := range map[string]string{"any": "ok", "at-least-one": "ok", "": "ok", "exactly-one": "at least 2 match", "at-most-one": "at least 2 match"} {
-		got, err = w.ask(t, "cc-api-provider", `{`+query+`"propertyMatch": {"Name": "s3"}, "expectedMatchCount": "`+count+`"}`)
+		got, err = w.lookup(t, "cc-api-provider", `{`+query+`"propertyMatch": {"Name": "s3"}, "expectedMatchCount": "`+count+`"}`)
 		if want != "ok" {
-			refuses(t, got, err, want, "AWS::EC2::PrefixList that matches by Name")
+			wantError(t, got, err, want, "AWS::EC2::PrefixList that matches by Name")
 			continue
 		}
-		wants(t, got, err, `[{"Identifier": "pl-1", "Name": "s3"}, {"Identifier": "pl-2", "Name": "s3"}, {"Identifier": "pl-3", "Name": "s3"}]`)
+		wantJSON(t, got, err, `[{"Identifier": "pl-1", "Name": "s3"}, {"Identifier": "pl-2", "Name": "s3"}, {"Identifier": "pl-3", "Name": "s3"}]`)
 	}
 	for count, want := range map[string]string{"any": "[]", "at-most-one": "[]", "at-least-one": "", "exactly-one": ""} {
 		none := `{` + query + `"propertyMatch": {"Name": "hidden"}, "expectedMatchCount": "` + count + `", "dummyValue": [{"Name": "d"}]`
-		got, err = w.ask(t, "cc-api-provider", none+`}`)
+		got, err = w.lookup(t, "cc-api-provider", none+`}`)
 		if want != "" {
-			wants(t, got, err, want)
+			wantJSON(t, got, err, want)
 			continue
 		}
-		refuses(t, got, err, "no AWS::EC2::PrefixList that matches by Name")
+		wantError(t, got, err, "no AWS::EC2::PrefixList that matches by Name")
 		if strings.Contains(err.Error(), "hidden") {
 			t.Errorf("it tells the value: %v", err)
 		}
-		got, err = w.ask(t, "cc-api-provider", none+`, "ignoreErrorOnMissingContext": true}`)
-		wants(t, got, err, `[{"Name": "d"}]`)
+		got, err = w.lookup(t, "cc-api-provider", none+`, "ignoreErrorOnMissingContext": true}`)
+		wantJSON(t, got, err, `[{"Name": "d"}]`)
 	}
-	w.responses["ListResources"] = says(`{"ResourceDescriptions": [{"Identifier": "x", "Properties": "[secret"}]}`)
-	_, err = w.ask(t, "cc-api-provider", `{`+query+`"propertyMatch": {}}`)
+	w.responses["ListResources"] = respondsWith(`{"ResourceDescriptions": [{"Identifier": "x", "Properties": "[secret"}]}`)
+	_, err = w.lookup(t, "cc-api-provider", `{`+query+`"propertyMatch": {}}`)
 	if err == nil || !strings.Contains(err.Error(), "PrefixList x") || strings.Contains(err.Error(), "secret") {
 		t.Errorf("got %v, want an error that names PrefixList x without its content", err)
 	}
-	w.responses["ListResources"] = says(`{"ResourceDescriptions": [{"Identifier": "x"}]}`)
-	got, err = w.ask(t, "cc-api-provider", `{"typeName": "A::B::C", "propertyMatch": {}, "propertiesToReturn": []}`)
-	wants(t, got, err, `[{"Identifier": "x"}]`)
+	w.responses["ListResources"] = respondsWith(`{"ResourceDescriptions": [{"Identifier": "x"}]}`)
+	got, err = w.lookup(t, "cc-api-provider", `{"typeName": "A::B::C", "propertyMatch": {}, "propertiesToReturn": []}`)
+	wantJSON(t, got, err, `[{"Identifier": "x"}]`)
 }
 
 func TestInvalidResourceQueries(t *testing.T) {
@@ -88,7 +88,7 @@ func TestInvalidResourceQueries(t *testing.T) {
 		`{"typeName": "A::B::C", "exactIdentifier": "x", "ignoreErrorOnMissingContext": true}`:                         "dummyValue must be a list",
 		`{"typeName": "A::B::C", "exactIdentifier": "x", "ignoreErrorOnMissingContext": true, "dummyValue": ["text"]}`: "dummyValue must be a list",
 	} {
-		if _, err := w.ask(t, "cc-api-provider", props); err == nil || !strings.Contains(err.Error(), want) {
+		if _, err := w.lookup(t, "cc-api-provider", props); err == nil || !strings.Contains(err.Error(), want) {
 			t.Errorf("%s: got %v, want an error containing %q", props, err, want)
 		}
 	}

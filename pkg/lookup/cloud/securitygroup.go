@@ -42,7 +42,7 @@ func securityGroup(ctx context.Context, in *environment, q lookup.Query) (any, e
 		return nil, &NotFoundError{What: what}
 	}
 	if err != nil {
-		return nil, called("ec2:DescribeSecurityGroups", err)
+		return nil, wrapCallError("ec2:DescribeSecurityGroups", err)
 	}
 	one, err := only(found, what)
 	if err != nil {

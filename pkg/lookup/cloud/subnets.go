@@ -41,12 +41,12 @@ func subnetsOf(ctx context.Context, client *ec2.Client, vpc, groupTag string) ([
 	listed, err := awscall.All(ctx, ec2.NewDescribeSubnetsPaginator(client, &ec2.DescribeSubnetsInput{Filters: of}),
 		func(page *ec2.DescribeSubnetsOutput) []types.Subnet { return page.Subnets })
 	if err != nil {
-		return nil, called("ec2:DescribeSubnets", err)
+		return nil, wrapCallError("ec2:DescribeSubnets", err)
 	}
 	tables, err := awscall.All(ctx, ec2.NewDescribeRouteTablesPaginator(client, &ec2.DescribeRouteTablesInput{Filters: of}),
 		func(page *ec2.DescribeRouteTablesOutput) []types.RouteTable { return page.RouteTables })
 	if err != nil {
-		return nil, called("ec2:DescribeRouteTables", err)
+		return nil, wrapCallError("ec2:DescribeRouteTables", err)
 	}
 	out := make([]subnet, 0, len(listed))
 	for _, s := range listed {

@@ -75,7 +75,7 @@ func findVPC(ctx context.Context, client *ec2.Client, filter map[string]string) 
 	found, err := awscall.All(ctx, ec2.NewDescribeVpcsPaginator(client, &ec2.DescribeVpcsInput{Filters: filters(by)}),
 		func(page *ec2.DescribeVpcsOutput) []types.Vpc { return page.Vpcs })
 	if err != nil {
-		return types.Vpc{}, called("ec2:DescribeVpcs", err)
+		return types.Vpc{}, wrapCallError("ec2:DescribeVpcs", err)
 	}
 	what := "VPC"
 	if len(by) > 0 {
@@ -90,7 +90,7 @@ func vpnGateway(ctx context.Context, client *ec2.Client, vpc string) (string, er
 		"attachment.vpc-id": {vpc}, "attachment.state": {"attached"}, "state": {"available"},
 	})})
 	if err != nil {
-		return "", called("ec2:DescribeVpnGateways", err)
+		return "", wrapCallError("ec2:DescribeVpnGateways", err)
 	}
 	if len(out.VpnGateways) != 1 {
 		return "", nil

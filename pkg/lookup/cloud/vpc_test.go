@@ -54,10 +54,10 @@ func inPages(response, set string, items ...string) func(call) (string, error) {
 
 func vpcWorld(t *testing.T, subnets, tables []string) *world {
 	return newWorld(t, map[string]func(call) (string, error){
-		"DescribeVpcs":        says(oneVPC),
+		"DescribeVpcs":        respondsWith(oneVPC),
 		"DescribeSubnets":     inPages("DescribeSubnetsResponse", "subnetSet", subnets...),
 		"DescribeRouteTables": inPages("DescribeRouteTablesResponse", "routeTableSet", tables...),
-		"DescribeVpnGateways": says(`<DescribeVpnGatewaysResponse><vpnGatewaySet><item><vpnGatewayId>vgw-1</vpnGatewayId></item></vpnGatewaySet></DescribeVpnGatewaysResponse>`),
+		"DescribeVpnGateways": respondsWith(`<DescribeVpnGatewaysResponse><vpnGatewaySet><item><vpnGatewayId>vgw-1</vpnGatewayId></item></vpnGatewaySet></DescribeVpnGatewaysResponse>`),
 	})
 }
 
@@ -75,8 +75,8 @@ func TestSubnetsAreClassifiedByTagAndByWhereTheirRoutesLead(t *testing.T) {
 		tableXML("rtb-main", toSelf), tableXML("rtb-igw", toInternet, "s-igw"), tableXML("rtb-nat", toNAT, "s-nat", "s-tag"),
 		tableXML("rtb-transit", toTransit, "s-transit"), tableXML("rtb-part", toNATPart, "s-part"),
 	})
-	got, err := w.ask(t, "vpc-provider", `{"filter": {"vpc-id": "vpc-1", "isDefault": "false"}, "returnAsymmetricSubnets": true}`)
-	wants(t, got, err, `{"vpcId": "vpc-1", "vpcCidrBlock": "10.0.0.0/16", "ownerAccountId": "`+own+`", "availabilityZones": [], "vpnGatewayId": "vgw-1", "subnetGroups": [
+	got, err := w.lookup(t, "vpc-provider", `{"filter": {"vpc-id": "vpc-1", "isDefault": "false"}, "returnAsymmetricSubnets": true}`)
+	wantJSON(t, got, err, `{"vpcId": "vpc-1", "vpcCidrBlock": "10.0.0.0/16", "ownerAccountId": "`+own+`", "availabilityZones": [], "vpnGatewayId": "vgw-1", "subnetGroups": [
 		{"name": "App", "type": "Private", "subnets": [
 			{"subnetId": "s-tag-a", "availabilityZone": "eu-west-1a", "cidr": "10.0.0.0/24", "routeTableId": "rtb-main"},
 			{"subnetId": "s-tag", "availabilityZone": "eu-west-1b", "cidr": "10.0.0.0/24", "routeTableId": "rtb-nat"}]},
@@ -101,8 +101,8 @@ func TestSymmetricSubnetsAreListedByType(t *testing.T) {
 		subnetXML("p-b", "eu-west-1b", true), subnetXML("p-a", "eu-west-1a", true),
 		subnetXML("i-a", "eu-west-1a", false, "team=Data"), subnetXML("i-b", "eu-west-1b", false, "team=Data"),
 	}, []string{tableXML("rtb-main", toSelf)})
-	got, err := w.ask(t, "vpc-provider", `{"filter": {}, "returnVpnGateways": false}`)
-	wants(t, got, err, `{"vpcId": "vpc-1", "vpcCidrBlock": "10.0.0.0/16", "ownerAccountId": "`+own+`", "availabilityZones": ["eu-west-1a", "eu-west-1b"],
+	got, err := w.lookup(t, "vpc-provider", `{"filter": {}, "returnVpnGateways": false}`)
+	wantJSON(t, got, err, `{"vpcId": "vpc-1", "vpcCidrBlock": "10.0.0.0/16", "ownerAccountId": "`+own+`", "availabilityZones": ["eu-west-1a", "eu-west-1b"],
 		"publicSubnetIds": ["p-a", "p-b"], "publicSubnetNames": ["Public"], "publicSubnetRouteTableIds": ["rtb-main", "rtb-main"],
 		"isolatedSubnetIds": ["i-a", "i-b"], "isolatedSubnetNames": ["Isolated"], "isolatedSubnetRouteTableIds": ["rtb-main", "rtb-main"]}`)
 	for _, a := range w.actions() {
@@ -110,21 +110,21 @@ func TestSymmetricSubnetsAreListedByType(t *testing.T) {
 			t.Error("gateways were asked for")
 		}
 	}
-	got, err = w.ask(t, "vpc-provider", `{"filter": {}, "subnetGroupNameTag": "team"}`)
+	got, err = w.lookup(t, "vpc-provider", `{"filter": {}, "subnetGroupNameTag": "team"}`)
 	if err == nil || !strings.Contains(err.Error(), "p-b of vpc-1 has no tag team") {
 		t.Errorf("got %v, %v; want an error containing %q", got, err, "p-b of vpc-1 has no tag team")
 	}
 
 	w = vpcWorld(t, []string{subnetXML("p-b", "eu-west-1b", true), subnetXML("i-a", "eu-west-1a", false)}, []string{tableXML("rtb-main", toSelf)})
-	got, err = w.ask(t, "vpc-provider", `{"filter": {}}`)
-	refuses(t, got, err, "vpc-1 are not in the same zones: eu-west-1b and eu-west-1a")
+	got, err = w.lookup(t, "vpc-provider", `{"filter": {}}`)
+	wantError(t, got, err, "vpc-1 are not in the same zones: eu-west-1b and eu-west-1a")
 }
 
 func TestAVPCWithoutSubnets(t *testing.T) {
 	w := vpcWorld(t, []string{""}, []string{""})
-	w.responses["DescribeVpnGateways"] = says(`<DescribeVpnGatewaysResponse/>`)
-	got, err := w.ask(t, "vpc-provider", `{"filter": {}}`)
-	wants(t, got, err, `{"vpcId": "vpc-1", "vpcCidrBlock": "10.0.0.0/16", "ownerAccountId": "`+own+`", "availabilityZones": []}`)
+	w.responses["DescribeVpnGateways"] = respondsWith(`<DescribeVpnGatewaysResponse/>`)
+	got, err := w.lookup(t, "vpc-provider", `{"filter": {}}`)
+	wantJSON(t, got, err, `{"vpcId": "vpc-1", "vpcCidrBlock": "10.0.0.0/16", "ownerAccountId": "`+own+`", "availabilityZones": []}`)
 }
 
 func TestSubnetsThatCannotBeClassified(t *testing.T) {
@@ -132,7 +132,7 @@ func TestSubnetsThatCannotBeClassified(t *testing.T) {
 		"the tag aws-cdk:subnet-type of subnet s-1 is Odd": {subnetXML("s-1", "a", false, "aws-cdk:subnet-type=Odd"), tableXML("rtb", toSelf)},
 		"subnet s-1 of vpc-1 has no route table":           {subnetXML("s-1", "a", false), tableXML("rtb", toSelf, "s-2")},
 	} {
-		_, err := vpcWorld(t, []string{c[0]}, []string{c[1]}).ask(t, "vpc-provider", `{"filter": {}}`)
+		_, err := vpcWorld(t, []string{c[0]}, []string{c[1]}).lookup(t, "vpc-provider", `{"filter": {}}`)
 		if err == nil || !strings.Contains(err.Error(), want) {
 			t.Errorf("%v does not say %q", err, want)
 		}
@@ -140,25 +140,25 @@ func TestSubnetsThatCannotBeClassified(t *testing.T) {
 }
 
 func TestExactlyOneVPCMustMatch(t *testing.T) {
-	w := newWorld(t, map[string]func(call) (string, error){"DescribeVpcs": says("<DescribeVpcsResponse/>")})
-	got, err := w.ask(t, "vpc-provider", `{"filter": {"tag:Name": "web", "isDefault": "true"}}`)
-	refuses(t, got, err, "no VPC with isDefault=true, tag:Name=web", "account "+own, "region "+region)
+	w := newWorld(t, map[string]func(call) (string, error){"DescribeVpcs": respondsWith("<DescribeVpcsResponse/>")})
+	got, err := w.lookup(t, "vpc-provider", `{"filter": {"tag:Name": "web", "isDefault": "true"}}`)
+	wantError(t, got, err, "no VPC with isDefault=true, tag:Name=web", "account "+own, "region "+region)
 	one := `<item><vpcId>vpc-1</vpcId></item>`
 	w.responses["DescribeVpcs"] = inPages("DescribeVpcsResponse", "vpcSet", one, one)
-	got, err = w.ask(t, "vpc-provider", `{"filter": {"tag:Name": "web"}}`)
-	refuses(t, got, err, "2 match where one is wanted: VPC with tag:Name=web")
-	w.responses["DescribeVpcs"] = says(oneVPC)
+	got, err = w.lookup(t, "vpc-provider", `{"filter": {"tag:Name": "web"}}`)
+	wantError(t, got, err, "2 match where one is wanted: VPC with tag:Name=web")
+	w.responses["DescribeVpcs"] = respondsWith(oneVPC)
 	for _, action := range []string{"DescribeSubnets", "DescribeRouteTables", "DescribeVpnGateways"} {
 		w.responses[action] = fails("UnauthorizedOperation")
-		got, err = w.ask(t, "vpc-provider", `{"filter": {}}`)
-		refuses(t, got, err, "ec2:"+action+" is not allowed")
-		w.responses[action] = says("<" + action + "Response/>")
+		got, err = w.lookup(t, "vpc-provider", `{"filter": {}}`)
+		wantError(t, got, err, "ec2:"+action+" is not allowed")
+		w.responses[action] = respondsWith("<" + action + "Response/>")
 	}
 }
 
 func TestAPropertyOfTheWrongTypeIsNamedWithoutItsValue(t *testing.T) {
 	w := newWorld(t, map[string]func(call) (string, error){})
-	_, err := w.ask(t, "vpc-provider", `{"filter": {"vpc-id": "vpc-1"}, "subnetGroupNameTag": {"very": "odd"}}`)
+	_, err := w.lookup(t, "vpc-provider", `{"filter": {"vpc-id": "vpc-1"}, "subnetGroupNameTag": {"very": "odd"}}`)
 	if err == nil || !strings.Contains(err.Error(), "subnetGroupNameTag") || strings.Contains(err.Error(), "odd") {
 		t.Errorf("got %v, want an error that names subnetGroupNameTag without its value", err)
 	}

@@ -18,7 +18,7 @@ import (
 func zones(ctx context.Context, in *environment, _ lookup.Query) (any, error) {
 	out, err := ec2.NewFromConfig(in.cfg).DescribeAvailabilityZones(ctx, &ec2.DescribeAvailabilityZonesInput{})
 	if err != nil {
-		return nil, called("ec2:DescribeAvailabilityZones", err)
+		return nil, wrapCallError("ec2:DescribeAvailabilityZones", err)
 	}
 	var names []string
 	for _, z := range out.AvailabilityZones {
@@ -50,7 +50,7 @@ func endpointServiceZones(ctx context.Context, in *environment, q lookup.Query) 
 	case awscall.Code(err) == "InvalidServiceName":
 		return nil, none
 	case err != nil:
-		return nil, called("ec2:DescribeVpcEndpointServices", err)
+		return nil, wrapCallError("ec2:DescribeVpcEndpointServices", err)
 	}
 	// The request names only one service, so the first page is enough.
 	for _, s := range out.ServiceDetails {

@@ -59,7 +59,7 @@ func (s *writer) mergeBatch() (merged []*write, closed bool) {
 		created[w.run] = created[w.run] || w.kind == Head && w.cond.IfNoneMatch
 		ended[w.run] = ended[w.run] || w.kind == Last
 	}
-	if slices.ContainsFunc(writes, func(w *write) bool { return !created[w.run] || !ended[w.run] || w.place == 0 }) {
+	if slices.ContainsFunc(writes, func(w *write) bool { return !created[w.run] || !ended[w.run] || w.seq == 0 }) {
 		return nil, false
 	}
 	byKey := map[string]*write{}

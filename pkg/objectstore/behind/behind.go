@@ -79,22 +79,22 @@ type writer struct {
 	capacity chan struct{}
 
 	mu sync.Mutex
-	// order counts the writes whose content can no longer change. The slice "open" lists those of them that are not stored yet, and the map
+	// lastSeq counts the writes whose content can no longer change. The slice "open" lists those of them that are not stored yet, and the map
 	// "latest" has the last such write for each key. The slice "heads" lists the pending writes of Head objects, into which more changes can
 	// still be merged.
-	order       int
+	lastSeq     int
 	open, heads []*write
 	latest      map[string]*write
 	// objects counts the calls of newObject.
 	objects int
-	// ours has the objects that this process created and will write again. The set "made" has the keys of the Document and Note objects that
+	// owned has the objects that this process created and will write again. The set "written" has the keys of the Document and Note objects that
 	// this process has already written.
-	ours map[string]*object
-	made map[string]bool
-	// carried has the creation time of each run whose head this process created. The set "lost" has the runs that another process has written
-	// to. The set "apart" has the runs whose writes don't block any other writes.
-	carried     map[string]time.Time
-	lost, apart map[string]bool
+	owned   map[string]*object
+	written map[string]bool
+	// runCreatedAt has the creation time of each run whose head this process created. The set "takenOver" has the runs that another process has written
+	// to. The set "independent" has the runs whose writes don't block any other writes.
+	runCreatedAt           map[string]time.Time
+	takenOver, independent map[string]bool
 	// held are the runs whose writes are kept in memory.
 	held map[string]*hold
 	// batch delays the writes of all runs that are not in the "held" map. It may be nil.
@@ -105,19 +105,19 @@ type writer struct {
 	failed error
 	// failures has the error of each run's first failed write.
 	failures map[string]error
-	// announced is the sequence number of the last write that created a Head or Own object.
-	announced int
-	// guards has the locks that this process holds, keyed by the group of files that each lock protects. The map "signs" has the time at which
+	// lastCreateSeq is the sequence number of the last write that created a Head or Own object.
+	lastCreateSeq int
+	// guards has the locks that this process holds, keyed by the group of files that each lock protects. The map "signalReadAt" has the time at which
 	// each Sign object was last read.
-	guards map[string]*guard
-	signs  map[string]time.Time
-	// glanced caches Guarded files that were read without holding their lock. The field "changed" is the time at which this process last wrote
+	guards       map[string]*guard
+	signalReadAt map[string]time.Time
+	// unlockedReads caches Guarded files that were read without holding their lock. The field "changed" is the time at which this process last wrote
 	// a Guarded file.
-	glanced map[string]known
-	changed time.Time
+	unlockedReads map[string]cachedObject
+	changed       time.Time
 	// snapshot caches the objects that were read with fresh.Snapshot (see snapshot.go). The field "wrote" is the time at which the last
 	// synchronous write ended.
-	snapshot map[string]known
+	snapshot map[string]cachedObject
 	wrote    time.Time
 }
 
@@ -140,10 +140,10 @@ func (s *writer) newObject() *object {
 func New(store objectstore.Store, clk clock.Clock, kind func(key string) (k Kind, run string)) *Store {
 	return &Store{Store: store, writer: &writer{
 		to: store, kind: kind, clock: clk, capacity: make(chan struct{}, maxConcurrentWrites),
-		latest: map[string]*write{}, ours: map[string]*object{}, made: map[string]bool{},
-		carried: map[string]time.Time{}, lost: map[string]bool{}, apart: map[string]bool{}, private: map[string]bool{},
-		held: map[string]*hold{}, guards: map[string]*guard{}, signs: map[string]time.Time{}, glanced: map[string]known{},
-		failures: map[string]error{}, snapshot: map[string]known{},
+		latest: map[string]*write{}, owned: map[string]*object{}, written: map[string]bool{},
+		runCreatedAt: map[string]time.Time{}, takenOver: map[string]bool{}, independent: map[string]bool{}, private: map[string]bool{},
+		held: map[string]*hold{}, guards: map[string]*guard{}, signalReadAt: map[string]time.Time{}, unlockedReads: map[string]cachedObject{},
+		failures: map[string]error{}, snapshot: map[string]cachedObject{},
 	}}
 }
 
@@ -161,11 +161,11 @@ func (s *Store) Put(ctx context.Context, key string, body []byte, cond objectsto
 	}
 	s.mu.Lock()
 	defer s.mu.Unlock()
-	of := s.ours[key]
+	of := s.owned[key]
 	switch {
 	case ctx.Err() != nil:
 		return "", ctx.Err()
-	case cond.IfNoneMatch && (of != nil || s.made[key]), cond.IfMatch != "" && (of == nil || of.tag != cond.IfMatch):
+	case cond.IfNoneMatch && (of != nil || s.written[key]), cond.IfMatch != "" && (of == nil || of.tag != cond.IfMatch):
 		return "", objectstore.ErrPrecondition
 	case kind == Lock && s.renewed(run, key, body):
 		return of.tag, nil
@@ -175,13 +175,13 @@ func (s *Store) Put(ctx context.Context, key string, body []byte, cond objectsto
 	case kind == Last, kind == Own && cond.IfMatch != "":
 		s.follow(w)
 	case kind == Document, kind == Note && cond.IfNoneMatch:
-		s.made[key] = true
+		s.written[key] = true
 	case kind == Own || kind == Head:
 		w.of = s.newObject()
-		s.ours[key] = w.of
-		s.announced = s.order + 1
+		s.owned[key] = w.of
+		s.lastCreateSeq = s.lastSeq + 1
 		if kind == Head {
-			s.carried[run] = s.wall()
+			s.runCreatedAt[run] = s.wall()
 		}
 	}
 	s.begin(ctx, w)
@@ -195,22 +195,22 @@ func (s *Store) Put(ctx context.Context, key string, body []byte, cond objectsto
 func (s *writer) waits(kind Kind, run, key string, cond objectstore.Condition) bool {
 	s.mu.Lock()
 	defer s.mu.Unlock()
-	ours := s.ours[key] != nil && s.ours[key].tag == cond.IfMatch
+	ours := s.owned[key] != nil && s.owned[key].tag == cond.IfMatch
 	switch kind {
 	case Private:
 		s.private[run] = true
 		return true
 	case Sign:
-		s.made[key] = true
+		s.written[key] = true
 		return true
 	case Shared, Guarded, Listed:
 		return true
 	case Lock:
 		return !ours
 	case Last:
-		return s.carried[run].IsZero() || s.lost[run]
+		return s.runCreatedAt[run].IsZero() || s.takenOver[run]
 	}
-	return cond.IfMatch != "" && !ours || s.lost[run]
+	return cond.IfMatch != "" && !ours || s.takenOver[run]
 }
 
 // putNow writes an object synchronously. It first waits for the pending writes that the object's readers could depend on.
@@ -218,7 +218,7 @@ func (s *Store) putNow(ctx context.Context, kind Kind, group, key string, body [
 	s.mu.Lock()
 	s.release(group)
 	s.mu.Unlock()
-	if err := s.before(ctx, kind, key); err != nil {
+	if err := s.awaitEarlierWrites(ctx, kind, key); err != nil {
 		return "", err
 	}
 	defer s.outdateSnapshot(kind, key)
@@ -228,23 +228,23 @@ func (s *Store) putNow(ctx context.Context, kind Kind, group, key string, body [
 	return s.Store.Put(ctx, key, body, cond)
 }
 
-// before blocks until all pending writes that must precede a synchronous write are stored.
+// awaitEarlierWrites blocks until all pending writes that must precede a synchronous write are stored.
 //
 // A process that finds a Lock or a Private file must also be able to find the corresponding run and the run's request. Readers of Lock,
 // Private and Guarded files don't need the run's latest progress, though. The run records each operation that it starts, and recovery
 // rechecks those operations.
-func (s *writer) before(ctx context.Context, kind Kind, key string) error {
+func (s *writer) awaitEarlierWrites(ctx context.Context, kind Kind, key string) error {
 	earlier := func(w *write) bool {
 		switch kind {
 		case Listed, Guarded:
 			return w.key == key
 		case Lock, Private:
-			if w.place > s.announced && w.run != "" && (w.kind == Document || w.kind == Note) {
+			if w.seq > s.lastCreateSeq && w.run != "" && (w.kind == Document || w.kind == Note) {
 				return false
 			}
-			return !w.apart && !w.trails() && (w.kind != Head || w.cond.IfNoneMatch)
+			return !w.independent && !w.trails() && (w.kind != Head || w.cond.IfNoneMatch)
 		}
-		return !w.apart && !w.trails()
+		return !w.independent && !w.trails()
 	}
 	if kind == Private {
 		_, run := s.kind(key)
@@ -267,7 +267,7 @@ func (s *writer) before(ctx context.Context, kind Kind, key string) error {
 func (s *Store) Delete(ctx context.Context, key string, cond objectstore.Condition) error {
 	kind, run := s.kind(key)
 	s.mu.Lock()
-	w := &write{key: key, run: run, kind: kind, removes: true, cond: cond, of: s.ours[key]}
+	w := &write{key: key, run: run, kind: kind, removes: true, cond: cond, of: s.owned[key]}
 	behind := false
 	switch kind {
 	case Lock:
@@ -277,7 +277,7 @@ func (s *Store) Delete(ctx context.Context, key string, cond objectstore.Conditi
 	case Guarded:
 		s.forget(key)
 	case Note, Own, Last:
-		behind = cond == (objectstore.Condition{}) && !s.lost[run] && (run == "" || !s.carried[run].IsZero())
+		behind = cond == (objectstore.Condition{}) && !s.takenOver[run] && (run == "" || !s.runCreatedAt[run].IsZero())
 	}
 	if behind {
 		defer s.mu.Unlock()
@@ -293,7 +293,7 @@ func (s *Store) Delete(ctx context.Context, key string, cond objectstore.Conditi
 	if kind == Guarded && layout.Lookup(key).DeletedAfterLog {
 		order = Shared
 	}
-	if err := s.before(ctx, order, key); err != nil {
+	if err := s.awaitEarlierWrites(ctx, order, key); err != nil {
 		return err
 	}
 	defer s.outdateSnapshot(kind, key)
@@ -307,8 +307,8 @@ func (s *writer) Amend(ctx context.Context, key string, change func() error, ren
 	_, run := s.kind(key)
 	s.mu.Lock()
 	defer s.mu.Unlock()
-	of := s.ours[key]
-	if of == nil || s.lost[run] {
+	of := s.owned[key]
+	if of == nil || s.takenOver[run] {
 		return false, nil
 	}
 	if err := ctx.Err(); err != nil {
@@ -318,21 +318,21 @@ func (s *writer) Amend(ctx context.Context, key string, change func() error, ren
 		return true, err
 	}
 	if of.next == nil {
-		of.next = &write{key: key, run: run, kind: Head, of: of, render: render, follows: true, apart: s.apart[run], hold: s.holdOf(run)}
+		of.next = &write{key: key, run: run, kind: Head, of: of, render: render, follows: true, independent: s.independent[run], hold: s.holdOf(run)}
 		of.next.due = make(chan []*write, 1)
 		of.next.done = make(chan struct{})
-		of.next.unwanted, of.next.wanted = context.WithCancel(context.WithoutCancel(ctx))
+		of.next.graceCtx, of.next.cancelGrace = context.WithCancel(context.WithoutCancel(ctx))
 		s.heads = append(s.heads, of.next)
 		go s.performHead(context.WithoutCancel(ctx), of.next)
 	}
-	of.next.after = s.order
+	of.next.after = s.lastSeq
 	return true, nil
 }
 
 // Flush waits until all earlier heads and documents are stored. It returns the error of a failed background write, whichever caller made
 // that write.
 func (s *writer) Flush(ctx context.Context) error {
-	return s.wait(ctx, func(w *write) bool { return !w.apart && !w.trails() })
+	return s.wait(ctx, func(w *write) bool { return !w.independent && !w.trails() })
 }
 
 // Failure returns the error of a run's first failed background write, or nil. Flush returns that error to only one caller, so a caller that
@@ -373,7 +373,7 @@ func (s *writer) await(ctx context.Context, which func(*write) bool) error {
 			s.endBatch()
 		}
 		s.release(w.run)
-		s.want(w)
+		s.expedite(w)
 	}
 	s.mu.Unlock()
 	for _, w := range waits {
@@ -402,7 +402,7 @@ func (s *writer) Do(do func()) {
 	go func() {
 		defer close(w.done)
 		do()
-		s.ended(w, "", nil)
+		s.recordResult(w, "", nil)
 	}()
 }
 
@@ -412,7 +412,7 @@ func (s *writer) Leave(ctx context.Context, run string) error {
 		return err
 	}
 	s.mu.Lock()
-	s.lost[run] = true
+	s.takenOver[run] = true
 	s.mu.Unlock()
 	if s.Lost != nil {
 		s.Lost(run)
@@ -425,15 +425,15 @@ func (s *writer) Leave(ctx context.Context, run string) error {
 func (s *writer) Apart(run string) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
-	s.setApart(run, true)
+	s.setIndependent(run, true)
 }
 
-// setApart sets whether later writes of other runs may be stored before this run's writes. The caller holds mu.
-func (s *writer) setApart(run string, apart bool) {
-	s.apart[run] = apart
+// setIndependent sets whether later writes of other runs may be stored before this run's writes. The caller holds mu.
+func (s *writer) setIndependent(run string, apart bool) {
+	s.independent[run] = apart
 	for _, w := range slices.Concat(s.open, s.heads) {
 		if w.run == run {
-			w.apart = apart
+			w.independent = apart
 		}
 	}
 }
@@ -441,7 +441,7 @@ func (s *writer) setApart(run string, apart bool) {
 // Get implements objectstore.Store. It returns the cached object if the cache is known to be current. Otherwise it waits for this
 // process's pending writes to the key, and then reads the store.
 func (s *Store) Get(ctx context.Context, key string) (objectstore.Object, error) {
-	age := glance
+	age := briefCacheTTL
 	if fresh.Required(ctx) {
 		age = 0
 	}
@@ -450,7 +450,7 @@ func (s *Store) Get(ctx context.Context, key string) (objectstore.Object, error)
 	}
 	asked := s.wall()
 	o, err := s.Store.Get(ctx, key)
-	s.learn(key, asked, &o, err)
+	s.cacheRead(key, asked, &o, err)
 	if fresh.IsSnapshot(ctx) {
 		s.addToSnapshot(key, asked, o, err)
 	}
@@ -472,17 +472,17 @@ func (s *Store) cachedOrWait(ctx context.Context, key string, age time.Duration)
 	if err := ctx.Err(); err != nil {
 		return o, false, err
 	}
-	k, ok := s.knows(key, age)
+	k, ok := s.readCached(key, age)
 	if !ok && !fresh.Required(ctx) {
 		k, ok = s.inSnapshot(key)
 	}
 	if ok {
-		o, err = k.answer()
+		o, err = k.result()
 		return o, true, err
 	}
 	var unsent *write
 	s.mu.Lock()
-	if of := s.ours[key]; of != nil {
+	if of := s.owned[key]; of != nil {
 		unsent = of.next
 	}
 	s.mu.Unlock()
@@ -501,7 +501,7 @@ func (s *Store) List(ctx context.Context, prefix string) ([]objectstore.Info, er
 	}
 	kind, run := s.kind(prefix)
 	s.mu.Lock()
-	if kind == Private && !s.carried[run].IsZero() && !s.lost[run] && !s.private[run] {
+	if kind == Private && !s.runCreatedAt[run].IsZero() && !s.takenOver[run] && !s.private[run] {
 		s.mu.Unlock()
 		// This process created the run and has written no Private file for it, and no other process can have written one.
 		return nil, ctx.Err()

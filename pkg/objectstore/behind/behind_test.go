@@ -37,10 +37,10 @@ func TestSharedObjectsKeepTheContract(t *testing.T) {
 	objectstoretest.Run(t, func(*testing.T) objectstore.Store { return behind.New(&memory.Objects{}, clock.Real{}, kindOf) })
 }
 
-// distant is a store with latency and injected failures. Its Objects field holds the stored data.
-type distant struct {
+// slowStore is a store with latency and injected failures. Its Objects field holds the stored data.
+type slowStore struct {
 	*memory.Objects
-	took func() time.Duration
+	latency func() time.Duration
 	// fails, if set, decides whether a call fails. If it also returns effect as true, the call is applied and only its response is lost.
 	fails func(c intercept.Call) (broken, effect bool)
 	// onStored is called after each successful write.
@@ -49,10 +49,10 @@ type distant struct {
 
 var errBroken = errors.New("broken")
 
-func (d *distant) store() *behind.Store {
+func (d *slowStore) store() *behind.Store {
 	d.Objects = &memory.Objects{}
 	return behind.New(intercept.Objects(func(c intercept.Call, do func(objectstore.Store) error) error {
-		time.Sleep(d.took())
+		time.Sleep(d.latency())
 		broken, effect := false, true
 		if d.fails != nil {
 			broken, effect = d.fails(c)
@@ -80,7 +80,7 @@ type head struct {
 	names []string
 }
 
-func (h *head) make(t *testing.T) {
+func (h *head) create(t *testing.T) {
 	t.Helper()
 	if _, err := h.store.Put(t.Context(), h.key, nil, objectstore.Condition{IfNoneMatch: true}); err != nil {
 		t.Fatal(err)
@@ -108,7 +108,7 @@ func TestAHeadRefersOnlyToStoredDocuments(t *testing.T) {
 			var mu sync.Mutex
 			rng := rand.New(rand.NewPCG(seed, 0))
 			draw := func(n int) int { mu.Lock(); defer mu.Unlock(); return rng.IntN(n) }
-			d := &distant{took: func() time.Duration { return time.Duration(1+draw(200)) * time.Millisecond }}
+			d := &slowStore{latency: func() time.Duration { return time.Duration(1+draw(200)) * time.Millisecond }}
 			d.fails = func(intercept.Call) (bool, bool) { return draw(20) == 0, draw(2) == 0 }
 			d.onStored = func(key string) {
 				if !strings.HasSuffix(key, "/head") {
@@ -128,7 +128,7 @@ func TestAHeadRefersOnlyToStoredDocuments(t *testing.T) {
 			var all sync.WaitGroup
 			for _, run := range []string{"a", "b"} {
 				h := &head{store: s, key: run + "/head"}
-				h.make(t)
+				h.create(t)
 				for caller := range 3 {
 					all.Go(func() {
 						for n := range 8 {
@@ -160,12 +160,12 @@ func TestAHeadRefersOnlyToStoredDocuments(t *testing.T) {
 	}
 }
 
-func TestManyChangesCostTwoTrips(t *testing.T) {
+func TestManyChangesCostTwoRoundTrips(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		d := &distant{took: always(time.Second)}
+		d := &slowStore{latency: always(time.Second)}
 		s := d.store()
 		h := &head{store: s, key: "r/head"}
-		h.make(t)
+		h.create(t)
 		began := time.Now()
 		for n := range 20 {
 			put(t, s, fmt.Sprint("r/doc", n))
@@ -186,14 +186,14 @@ func TestManyChangesCostTwoTrips(t *testing.T) {
 func TestTheFinalEventIsStoredBetweenTheResultAndTheClose(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		var order []string
-		d := &distant{took: always(time.Second)}
+		d := &slowStore{latency: always(time.Second)}
 		d.onStored = func(key string) {
 			o, _ := d.Get(t.Context(), key)
 			order = append(order, key+"="+string(o.Body))
 		}
 		s := d.store()
 		h := &head{store: s, key: "r/head"}
-		h.make(t)
+		h.create(t)
 		if _, err := h.add(t.Context(), "result"); err != nil {
 			t.Fatal(err)
 		}
@@ -213,14 +213,14 @@ func TestTheFinalEventIsStoredBetweenTheResultAndTheClose(t *testing.T) {
 	})
 }
 
-func TestARunThatOthersHaveTakenOverIsWrittenNoMore(t *testing.T) {
+func TestWritesStopAfterARunIsTakenOver(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		d := &distant{took: always(time.Millisecond)}
+		d := &slowStore{latency: always(time.Millisecond)}
 		s := d.store()
 		lost := ""
 		s.Lost = func(run string) { lost = run }
 		h := &head{store: s, key: "r/head"}
-		h.make(t)
+		h.create(t)
 		if err := s.Flush(t.Context()); err != nil {
 			t.Fatal(err)
 		}
@@ -251,10 +251,10 @@ func TestARunThatOthersHaveTakenOverIsWrittenNoMore(t *testing.T) {
 
 func TestListingsReflectPendingWrites(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		d := &distant{took: always(time.Second)}
+		d := &slowStore{latency: always(time.Second)}
 		s := d.store()
 		h := &head{store: s, key: "r/head"}
-		h.make(t)
+		h.create(t)
 		put(t, s, "r/note1")
 		put(t, s, "r/note2")
 		if err := s.Delete(t.Context(), "r/note1", objectstore.Condition{}); err != nil {
@@ -275,12 +275,12 @@ func TestListingsReflectPendingWrites(t *testing.T) {
 
 // A command computes its plan in a separate run, and marks that run with Store.Apart. Slow writes of the plan run must not delay the
 // deploy.
-func TestNobodyWaitsForARunApart(t *testing.T) {
+func TestAnIndependentRunBlocksNoOtherWrites(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		d := &distant{took: always(time.Second)}
+		d := &slowStore{latency: always(time.Second)}
 		s := d.store()
 		plan := &head{store: s, key: "plan/head"}
-		plan.make(t)
+		plan.create(t)
 		for range 3 {
 			if _, err := plan.add(t.Context(), "x"); err != nil {
 				t.Fatal(err)
@@ -290,7 +290,7 @@ func TestNobodyWaitsForARunApart(t *testing.T) {
 		s.Apart("plan")
 		began := time.Now()
 		h := &head{store: s, key: "r/head"}
-		h.make(t)
+		h.create(t)
 		if _, err := h.add(t.Context(), "y"); err != nil {
 			t.Fatal(err)
 		}

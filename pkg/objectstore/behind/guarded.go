@@ -12,12 +12,12 @@ import (
 )
 
 const (
-	// trusted is how long this process assumes that it still holds a lock after last reading or writing the lock object. Writes during that
+	// lockTrustPeriod is how long this process assumes that it still holds a lock after last reading or writing the lock object. Writes during that
 	// time are still conditional on the ETags that the process read.
-	trusted = 10 * time.Second
-	// glance is how long two kinds of read result stay cached: the absence of a signal to a run (a Sign object), and a file that was read
+	lockTrustPeriod = 10 * time.Second
+	// briefCacheTTL is how long two kinds of read result stay cached: the absence of a signal to a run (a Sign object), and a file that was read
 	// without holding its lock.
-	glance = 2 * time.Second
+	briefCacheTTL = 2 * time.Second
 )
 
 // guard is a lock that this process holds, with a cache of the files that the lock protects.
@@ -25,18 +25,18 @@ type guard struct {
 	// since is when the lock was acquired. A read before that time may have missed the previous holder's writes. The seen field is when the
 	// lock was last known to be held.
 	since, seen time.Time
-	lock        known
-	files       map[string]known
+	lock        cachedObject
+	files       map[string]cachedObject
 }
 
-// known is a cached object, with the time at which the request for it began.
-type known struct {
-	object objectstore.Object
-	absent bool
-	asked  time.Time
+// cachedObject is a cached object, with the time at which the request for it began.
+type cachedObject struct {
+	object      objectstore.Object
+	absent      bool
+	requestedAt time.Time
 }
 
-func (k known) answer() (objectstore.Object, error) {
+func (k cachedObject) result() (objectstore.Object, error) {
 	if k.absent {
 		return objectstore.Object{}, objectstore.ErrNotFound
 	}
@@ -69,16 +69,16 @@ func (s *writer) guardOf(group string) *guard {
 
 // forget drops every cached copy of a guarded file when this process changes the file. Several guards may each have a copy.
 func (s *writer) forget(key string) {
-	delete(s.glanced, key)
+	delete(s.unlockedReads, key)
 	s.changed = s.wall()
 	for _, g := range s.guards {
 		delete(g.files, key)
 	}
 }
 
-// knows serves a read from the cache, if possible. If this process does not hold a file's lock, the cached copy must be more recent than
+// readCached serves a read from the cache, if possible. If this process does not hold a file's lock, the cached copy must be more recent than
 // the "age" argument.
-func (s *writer) knows(key string, age time.Duration) (k known, ok bool) {
+func (s *writer) readCached(key string, age time.Duration) (k cachedObject, ok bool) {
 	kind, of := s.kind(key)
 	s.mu.Lock()
 	defer s.mu.Unlock()
@@ -86,18 +86,18 @@ func (s *writer) knows(key string, age time.Duration) (k known, ok bool) {
 	case Document:
 		// Only the process that executes a run writes its documents. If this process executes the run and has not written the document, the
 		// document does not exist.
-		return known{absent: true}, !s.carried[of].IsZero() && !s.lost[of] && !s.made[key]
+		return cachedObject{absent: true}, !s.runCreatedAt[of].IsZero() && !s.takenOver[of] && !s.written[key]
 	case Sign:
 		// No other process knows of a run that was just created, so none can have sent the run a signal yet. A recent read that found no
 		// signal is also reused.
-		return known{absent: true}, !s.made[key] && s.wall().Sub(later(s.signs[key], s.carried[of])) < glance
+		return cachedObject{absent: true}, !s.written[key] && s.wall().Sub(later(s.signalReadAt[key], s.runCreatedAt[of])) < briefCacheTTL
 	case Lock, Guarded:
 		g := s.guardOf(of)
 		switch {
 		case g == nil && kind == Guarded:
-			k, ok = s.glanced[key]
-			return k, ok && s.wall().Sub(k.asked) < age
-		case g == nil || s.wall().Sub(g.seen) >= trusted:
+			k, ok = s.unlockedReads[key]
+			return k, ok && s.wall().Sub(k.requestedAt) < age
+		case g == nil || s.wall().Sub(g.seen) >= lockTrustPeriod:
 			return k, false
 		case kind == Lock:
 			return g.lock, true
@@ -108,8 +108,8 @@ func (s *writer) knows(key string, age time.Duration) (k known, ok bool) {
 	return k, false
 }
 
-// learn caches the result of a read that began at the given time.
-func (s *writer) learn(key string, asked time.Time, o *objectstore.Object, err error) {
+// cacheRead caches the result of a read that began at the given time.
+func (s *writer) cacheRead(key string, asked time.Time, o *objectstore.Object, err error) {
 	if err != nil && !errors.Is(err, objectstore.ErrNotFound) {
 		return
 	}
@@ -119,28 +119,28 @@ func (s *writer) learn(key string, asked time.Time, o *objectstore.Object, err e
 	switch kind {
 	case Sign:
 		if err != nil {
-			s.signs[key] = asked
+			s.signalReadAt[key] = asked
 		}
 	case Lock:
 		g := s.guards[of]
 		if g == nil || asked.Before(g.since) || s.latest[key] != nil {
 			return // the result may be older than this process's last write
 		}
-		if err != nil || o.ETag != s.ours[key].etag {
+		if err != nil || o.ETag != s.owned[key].etag {
 			delete(s.guards, of) // another process holds the lock
-			delete(s.ours, key)
+			delete(s.owned, key)
 			return
 		}
 		g.seen = later(g.seen, asked)
-		o.ETag = s.ours[key].tag
+		o.ETag = s.owned[key].tag
 	case Guarded:
-		k := known{absent: err != nil, asked: asked}
+		k := cachedObject{absent: err != nil, requestedAt: asked}
 		if err == nil {
 			k.object = *o
 			k.object.Body = bytes.Clone(o.Body)
 		}
 		if g := s.guardOf(of); g == nil && !asked.Before(s.changed) {
-			s.glanced[key] = k
+			s.unlockedReads[key] = k
 		} else if g != nil && !asked.Before(g.since) {
 			g.files[key] = k
 		}
@@ -149,14 +149,14 @@ func (s *writer) learn(key string, asked time.Time, o *objectstore.Object, err e
 
 // unguard removes the guard of a lock that is being released. The files that the lock protected stay cached briefly.
 func (s *writer) unguard(group, key string) {
-	if g := s.guards[group]; g != nil && s.wall().Sub(g.seen) < trusted {
+	if g := s.guards[group]; g != nil && s.wall().Sub(g.seen) < lockTrustPeriod {
 		for file, k := range g.files {
-			k.asked = s.wall()
-			s.glanced[file] = k
+			k.requestedAt = s.wall()
+			s.unlockedReads[file] = k
 		}
 	}
 	delete(s.guards, group)
-	delete(s.ours, key)
+	delete(s.owned, key)
 }
 
 func later(a, b time.Time) time.Time {
@@ -181,21 +181,21 @@ func (s *Store) putGuarded(ctx context.Context, kind Kind, of, key string, body 
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	s.forget(key)
-	written := known{object: objectstore.Object{Info: objectstore.Info{Key: key, ETag: etag, Size: int64(len(body))}, Body: bytes.Clone(body)}}
+	written := cachedObject{object: objectstore.Object{Info: objectstore.Info{Key: key, ETag: etag, Size: int64(len(body))}, Body: bytes.Clone(body)}}
 	switch g := s.guardOf(of); {
 	case kind == Lock && err == nil:
 		lock := s.newObject()
 		lock.etag, written.object.ETag = etag, lock.tag
-		clear(s.glanced) // these files were read before the lock was taken
-		s.guards[of] = &guard{since: s.wall(), seen: asked, lock: written, files: map[string]known{}}
-		s.ours[key] = lock
+		clear(s.unlockedReads) // these files were read before the lock was taken
+		s.guards[of] = &guard{since: s.wall(), seen: asked, lock: written, files: map[string]cachedObject{}}
+		s.owned[key] = lock
 		return lock.tag, nil
 	case kind == Lock: // keep the guard, because another run of this process may hold the lock
 	case g != nil && err == nil:
 		g.files[key] = written
 	case g != nil:
 		// The write may have conflicted with another process, and that process may also have taken the lock.
-		g.files = map[string]known{}
+		g.files = map[string]cachedObject{}
 		g.seen = time.Time{}
 	}
 	return etag, err

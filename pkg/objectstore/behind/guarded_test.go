@@ -16,9 +16,9 @@ import (
 
 var onlyNew = objectstore.Condition{IfNoneMatch: true}
 
-// asking returns a store that counts its reads.
-func asking(reads *int) (*distant, *behind.Store) {
-	d := &distant{took: always(100 * time.Millisecond)}
+// newCountingStore returns a store that counts its reads.
+func newCountingStore(reads *int) (*slowStore, *behind.Store) {
+	d := &slowStore{latency: always(100 * time.Millisecond)}
 	d.fails = func(c intercept.Call) (bool, bool) {
 		if !c.Writes {
 			*reads++
@@ -37,7 +37,7 @@ func read(t *testing.T, s *behind.Store, key, want string) objectstore.Object {
 	return o
 }
 
-func take(t *testing.T, s *behind.Store, body string) (tag string) {
+func acquireLock(t *testing.T, s *behind.Store, body string) (tag string) {
 	t.Helper()
 	tag, err := s.Put(t.Context(), "App/lock", []byte(body), onlyNew)
 	if err != nil {
@@ -49,7 +49,7 @@ func take(t *testing.T, s *behind.Store, body string) (tag string) {
 func TestWhatWasReadUnderALockIsNotReadAgain(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		reads := 0
-		d, s := asking(&reads)
+		d, s := newCountingStore(&reads)
 		if _, err := d.Put(t.Context(), "App/file", []byte("old"), objectstore.Condition{}); err != nil {
 			t.Fatal(err)
 		}
@@ -57,7 +57,7 @@ func TestWhatWasReadUnderALockIsNotReadAgain(t *testing.T) {
 		if _, err := d.Put(t.Context(), "App/file", []byte("theirs"), objectstore.Condition{}); err != nil {
 			t.Fatal(err)
 		}
-		tag := take(t, s, "mine")
+		tag := acquireLock(t, s, "mine")
 		reads = 0
 		file := read(t, s, "App/file", "theirs") // a copy that was read before the lock was taken is not reused
 		for range 3 {
@@ -99,11 +99,11 @@ func TestWhatWasReadUnderALockIsNotReadAgain(t *testing.T) {
 	})
 }
 
-func TestALockThatSomebodyHasForcedIsNoticed(t *testing.T) {
+func TestAForcedUnlockIsDetected(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		reads := 0
-		d, s := asking(&reads)
-		tag := take(t, s, "mine")
+		d, s := newCountingStore(&reads)
+		tag := acquireLock(t, s, "mine")
 		if _, err := d.Put(t.Context(), "App/lock", []byte("theirs"), objectstore.Condition{}); err != nil {
 			t.Fatal(err)
 		}
@@ -127,12 +127,12 @@ func TestALockThatSomebodyHasForcedIsNoticed(t *testing.T) {
 func TestTheLockOfTheNextRunIsNotTouchedByTheLast(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		reads := 0
-		d, s := asking(&reads)
-		first := take(t, s, "first")
+		d, s := newCountingStore(&reads)
+		first := acquireLock(t, s, "first")
 		if err := s.Delete(t.Context(), "App/lock", objectstore.Condition{IfMatch: first}); err != nil {
 			t.Fatal(err)
 		}
-		second := take(t, s, "second")
+		second := acquireLock(t, s, "second")
 		if _, err := s.Put(t.Context(), "App/lock", []byte("first, late"), objectstore.Condition{IfMatch: first}); !errors.Is(err, objectstore.ErrPrecondition) {
 			t.Errorf("a late renewal: %v", err)
 		}
@@ -151,7 +151,7 @@ func TestTheLockOfTheNextRunIsNotTouchedByTheLast(t *testing.T) {
 func TestARunWithoutSecretsHasNoneToRemove(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		reads := 0
-		_, s := asking(&reads)
+		_, s := newCountingStore(&reads)
 		for _, run := range []string{"a", "b"} {
 			if _, err := s.Put(t.Context(), run+"/head", nil, onlyNew); err != nil {
 				t.Fatal(err)
@@ -169,10 +169,10 @@ func TestARunWithoutSecretsHasNoneToRemove(t *testing.T) {
 	})
 }
 
-func TestTheAbsenceOfASignIsCachedBriefly(t *testing.T) {
+func TestTheAbsenceOfASignalIsCachedBriefly(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		reads := 0
-		d, s := asking(&reads)
+		d, s := newCountingStore(&reads)
 		for range 5 {
 			read(t, s, "r/sign", "")
 		}
@@ -196,7 +196,7 @@ func TestTheAbsenceOfASignIsCachedBriefly(t *testing.T) {
 func TestALockIsReleasedAfterALostResponse(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		var order []string
-		d := &distant{took: always(time.Second)}
+		d := &slowStore{latency: always(time.Second)}
 		d.onStored = func(key string) { order = append(order, key) }
 		s := d.store()
 		tag, err := d.Put(t.Context(), "App/lock", []byte("mine"), onlyNew)
@@ -204,7 +204,7 @@ func TestALockIsReleasedAfterALostResponse(t *testing.T) {
 			t.Fatal(err)
 		}
 		h := &head{store: s, key: "r/head"}
-		h.make(t)
+		h.create(t)
 		if _, err := h.add(t.Context(), "closed"); err != nil {
 			t.Fatal(err)
 		}

@@ -16,9 +16,9 @@ type hold struct {
 func (s *writer) Hold(run string) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
-	if !s.private[run] && s.carried[run].IsZero() && s.held[run] == nil {
+	if !s.private[run] && s.runCreatedAt[run].IsZero() && s.held[run] == nil {
 		s.held[run] = &hold{over: make(chan struct{})}
-		s.apart[run] = true
+		s.independent[run] = true
 	}
 }
 
@@ -38,7 +38,7 @@ func (s *writer) release(run string) {
 	if h := s.held[run]; h != nil {
 		close(h.over)
 		delete(s.held, run)
-		s.setApart(run, false)
+		s.setIndependent(run, false)
 	}
 }
 

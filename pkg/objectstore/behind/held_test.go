@@ -16,7 +16,7 @@ func heldRun(t *testing.T, s *behind.Store) {
 	s.Hold("p")
 	h := &head{store: s, key: "p/head"}
 	put(t, s, "p/note")
-	h.make(t)
+	h.create(t)
 	put(t, s, "p/doc")
 	if _, err := h.add(t.Context(), "p/doc"); err != nil {
 		t.Fatal(err)
@@ -29,12 +29,12 @@ func heldRun(t *testing.T, s *behind.Store) {
 
 func TestAHeldRunIsNotStoredAndBlocksNothing(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		d := &distant{took: always(100 * time.Millisecond)}
+		d := &slowStore{latency: always(100 * time.Millisecond)}
 		s := d.store()
 		heldRun(t, s)
 		for _, run := range []string{"apart", "r"} {
 			h := &head{store: s, key: run + "/head"}
-			h.make(t)
+			h.create(t)
 			if _, err := h.add(t.Context(), "x"); err != nil {
 				t.Fatal(err)
 			}
@@ -65,7 +65,7 @@ func TestAHeldRunIsStoredOnceSomethingDependsOnIt(t *testing.T) {
 	} {
 		t.Run(name, func(t *testing.T) {
 			synctest.Test(t, func(t *testing.T) {
-				d := &distant{took: always(100 * time.Millisecond)}
+				d := &slowStore{latency: always(100 * time.Millisecond)}
 				d.onStored = func(key string) {
 					if _, found := d.Bodies("")["p/head"]; key == "p/private" && !found {
 						t.Error("the private file is stored before its run")
@@ -86,7 +86,7 @@ func TestAHeldRunIsStoredOnceSomethingDependsOnIt(t *testing.T) {
 
 func TestARunWithPrivateFilesIsNotHeld(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		d := &distant{took: always(100 * time.Millisecond)}
+		d := &slowStore{latency: always(100 * time.Millisecond)}
 		s := d.store()
 		put(t, s, "p/private")
 		heldRun(t, s)
@@ -100,9 +100,9 @@ func TestARunWithPrivateFilesIsNotHeld(t *testing.T) {
 func TestWritingAHeadReplacesReadingIt(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		reads := 0
-		d, s := asking(&reads)
+		d, s := newCountingStore(&reads)
 		h := &head{store: s, key: "r/head"}
-		h.make(t)
+		h.create(t)
 		_, err := h.add(t.Context(), "a")
 		read(t, s, "r/head", "a")
 		if err != nil || reads != 0 {

@@ -18,13 +18,13 @@ import (
 func TestAPrivateWriteFailsOnlyForAConflictOfItsOwnRun(t *testing.T) {
 	for _, conflicting := range []string{"mine", "other"} {
 		synctest.Test(t, func(t *testing.T) {
-			d := &distant{took: always(time.Second)}
+			d := &slowStore{latency: always(time.Second)}
 			s := d.store()
 			if _, err := d.Put(t.Context(), conflicting+"/head", []byte("of another process"), objectstore.Condition{}); err != nil {
 				t.Fatal(err)
 			}
-			(&head{store: s, key: "other/head"}).make(t)
-			(&head{store: s, key: "mine/head"}).make(t)
+			(&head{store: s, key: "other/head"}).create(t)
+			(&head{store: s, key: "mine/head"}).create(t)
 
 			began := time.Now()
 			_, err := s.Put(t.Context(), "mine/private", []byte("secret"), objectstore.Condition{IfNoneMatch: true})
@@ -69,7 +69,7 @@ func TestAHeadOvertakesOnlyDecisionsAndOnlyWithAResult(t *testing.T) {
 				return do(objects)
 			}), clock.Real{}, kind)
 			h := &head{store: s, key: "r/head"}
-			h.make(t)
+			h.create(t)
 			put(t, s, c.slow)
 			if _, err := h.add(t.Context(), "changed"); err != nil {
 				t.Fatal(err)
@@ -99,7 +99,7 @@ func TestAStateIsDeletedOnlyAfterTheRunLogIsStored(t *testing.T) {
 			return kindOf(key)
 		})
 		h := &head{store: s, key: "r/head"}
-		h.make(t)
+		h.create(t)
 		put(t, s, stateKey)
 		if _, err := h.add(t.Context(), "done"); err != nil {
 			t.Fatal(err)

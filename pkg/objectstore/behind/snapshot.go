@@ -9,7 +9,7 @@ import (
 )
 
 // A snapshot is the results of a set of concurrent reads made with fresh.Snapshot. A command takes a snapshot to compute its plan, and the
-// deploy that follows reuses the results for two seconds (the glance constant). Reusing them is as safe as if the deploy had made the
+// deploy that follows reuses the results for two seconds (briefCacheTTL). Reusing them is as safe as if the deploy had made the
 // reads itself and had then been delayed. The first synchronous write, which is normally the attempt to take a lock, discards the
 // snapshot.
 
@@ -21,29 +21,29 @@ func (s *writer) addToSnapshot(key string, asked time.Time, o objectstore.Object
 	absent := errors.Is(err, objectstore.ErrNotFound)
 	kind, _ := s.kind(key)
 	o.Body = bytes.Clone(o.Body)
-	s.setInSnapshot(key, known{object: o, absent: absent, asked: asked}, absent || err == nil && kind != Lock)
+	s.setInSnapshot(key, cachedObject{object: o, absent: absent, requestedAt: asked}, absent || err == nil && kind != Lock)
 }
 
 // addListingToSnapshot records a listing if it was empty.
 func (s *writer) addListingToSnapshot(prefix string, asked time.Time, empty bool) {
-	s.setInSnapshot(listingKey(prefix), known{absent: true, asked: asked}, empty)
+	s.setInSnapshot(listingKey(prefix), cachedObject{absent: true, requestedAt: asked}, empty)
 }
 
-func (s *writer) setInSnapshot(key string, k known, usable bool) {
+func (s *writer) setInSnapshot(key string, k cachedObject, usable bool) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	delete(s.snapshot, key)
-	if usable && k.asked.After(s.wrote) && len(s.guards) == 0 {
+	if usable && k.requestedAt.After(s.wrote) && len(s.guards) == 0 {
 		s.snapshot[key] = k
 	}
 }
 
 // inSnapshot returns the snapshot's result for a key, if that result is recent.
-func (s *writer) inSnapshot(key string) (k known, ok bool) {
+func (s *writer) inSnapshot(key string) (k cachedObject, ok bool) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	k, ok = s.snapshot[key]
-	return k, ok && s.wall().Sub(k.asked) < glance
+	return k, ok && s.wall().Sub(k.requestedAt) < briefCacheTTL
 }
 
 // outdateSnapshot discards the results that a synchronous write may have made stale, even if that write has failed.

@@ -36,29 +36,29 @@ type write struct {
 	// due signals that it is time to write the head. The value sent lists the writes that must finish first.
 	due   chan []*write
 	isDue bool
-	// unwanted is cancelled when a caller starts waiting for this write of a head. Cancelling it cuts short the delay set by the grace
+	// graceCtx is cancelled when a caller starts waiting for this write of a head. Cancelling it cuts short the delay set by the grace
 	// constant.
-	unwanted context.Context
-	wanted   context.CancelFunc
-	// place is the write's sequence number, or 0 for a head that is still collecting changes. The write waits for earlier writes whose
+	graceCtx    context.Context
+	cancelGrace context.CancelFunc
+	// seq is the write's sequence number, or 0 for a head that is still collecting changes. The write waits for earlier writes whose
 	// sequence number is at most w.after. It waits for writes to other keys only if w.follows is set.
-	place, after int
-	follows      bool
+	seq, after int
+	follows    bool
 	// hasResult is true if this write stores a run's root object (its head) with the run's result. The run's final event contains the same
 	// result.
 	hasResult bool
 	// began is when the latest attempt of the write was sent.
 	began time.Time
-	// apart is true if no other run waits for this write.
-	apart bool
+	// independent is true if no other run waits for this write.
+	independent bool
 	// hold delays the write. It is nil unless the write's run was held or batched when the write was made.
 	hold *hold
 
 	done chan struct{}
-	// answered is true once the store has responded. If it is false after done is closed, the process died during the call.
-	answered bool
-	etag     string
-	err      error
+	// responded is true once the store has responded. If it is false after done is closed, the process died during the call.
+	responded bool
+	etag      string
+	err       error
 }
 
 // trails reports whether later writes can proceed without waiting for w. There is one exception: if w is a run's final event, a later write
@@ -86,10 +86,10 @@ func (w *write) needs(o *write) bool {
 	return true
 }
 
-// want starts writing a run's head object without the usual delay, because a caller is waiting for the write. The caller holds mu.
-func (s *writer) want(w *write) {
+// expedite starts writing a run's head object without the usual delay, because a caller is waiting for the write. The caller holds mu.
+func (s *writer) expedite(w *write) {
 	if w.due != nil {
-		w.wanted()
+		w.cancelGrace()
 		s.makeDue(w)
 	}
 }
@@ -110,7 +110,7 @@ func (w *write) wait(ctx context.Context) error {
 	case <-ctx.Done():
 		return ctx.Err()
 	}
-	if !w.answered {
+	if !w.responded {
 		runtime.Goexit() // the goroutine that called the store has exited too
 	}
 	return nil
@@ -121,9 +121,9 @@ func (s *writer) follow(w *write) {
 	for _, h := range slices.Clone(s.heads) {
 		h.hasResult = h.hasResult || w.kind == Last && h.run == w.run
 		s.finalize(h)
-		s.want(h)
+		s.expedite(h)
 	}
-	w.after = s.order
+	w.after = s.lastSeq
 	w.follows = true
 }
 
@@ -134,17 +134,17 @@ func (s *writer) finalize(w *write) {
 		w.of.next = nil
 		s.heads = slices.DeleteFunc(s.heads, func(h *write) bool { return h == w })
 	}
-	s.order++
-	w.place = s.order
+	s.lastSeq++
+	w.seq = s.lastSeq
 	s.open = append(s.open, w)
 	s.latest[w.key] = w
 }
 
 // begin starts a write whose content is final.
 func (s *writer) begin(ctx context.Context, w *write) {
-	w.done, w.apart, w.hold = make(chan struct{}), s.apart[w.run], s.holdOf(w.run)
+	w.done, w.independent, w.hold = make(chan struct{}), s.independent[w.run], s.holdOf(w.run)
 	if before := s.latest[w.key]; before != nil {
-		w.after = max(w.after, before.place)
+		w.after = max(w.after, before.seq)
 	}
 	s.finalize(w)
 	go func() {
@@ -156,7 +156,7 @@ func (s *writer) begin(ctx context.Context, w *write) {
 // performHead writes a run's head object as soon as a caller waits for the write, or else after the delay set by the linger constant.
 func (s *writer) performHead(ctx context.Context, w *write) {
 	defer close(w.done)
-	defer w.wanted()
+	defer w.cancelGrace()
 	waiting, stopWaiting := context.WithCancel(ctx)
 	go func() {
 		defer func() { // this also runs if a simulated crash ends the goroutine during the sleep
@@ -173,9 +173,9 @@ func (s *writer) performHead(ctx context.Context, w *write) {
 		waitForAll(predecessors)
 	}
 	// The run may have been waiting for the same writes, and may be about to change the head again. Give it time to do so.
-	_ = s.clock.Sleep(w.unwanted, grace)
+	_ = s.clock.Sleep(w.graceCtx, grace)
 	s.mu.Lock()
-	if w.place == 0 {
+	if w.seq == 0 {
 		s.finalize(w)
 	}
 	s.mu.Unlock()
@@ -188,7 +188,7 @@ func (s *writer) predecessors(w *write) []*write {
 		return nil
 	}
 	return slices.DeleteFunc(slices.Clone(s.open), func(o *write) bool {
-		return o == w || o.place > w.after || o.apart && !w.apart || o.run != w.run && s.held[o.run] != nil || !w.needs(o)
+		return o == w || o.seq > w.after || o.independent && !w.independent || o.run != w.run && s.held[o.run] != nil || !w.needs(o)
 	})
 }
 
@@ -202,7 +202,7 @@ func waitForAll(writes []*write) {
 // perform performs a write after its predecessors, with retries.
 func (s *writer) perform(ctx context.Context, w *write) {
 	if w.hold.wait() {
-		s.ended(w, "", nil)
+		s.recordResult(w, "", nil)
 		return
 	}
 	s.mu.Lock()
@@ -213,8 +213,8 @@ func (s *writer) perform(ctx context.Context, w *write) {
 	defer func() { <-s.capacity }()
 	s.mu.Lock()
 	err := w.err
-	if err == nil && s.lost[w.run] && (w.removes || w.kind == Head || w.kind == Last) {
-		err = errLost
+	if err == nil && s.takenOver[w.run] && (w.removes || w.kind == Head || w.kind == Last) {
+		err = errTakenOver
 	}
 	s.mu.Unlock()
 	var etag string
@@ -231,11 +231,11 @@ func (s *writer) perform(ctx context.Context, w *write) {
 		}
 		pause *= 2
 	}
-	s.ended(w, etag, err)
+	s.recordResult(w, etag, err)
 }
 
-// errLost means that another process has written to the run.
-var errLost = errors.New("another process has taken the run over")
+// errTakenOver means that another process has written to the run.
+var errTakenOver = errors.New("another process has taken the run over")
 
 // try makes one attempt of a write.
 func (s *writer) try(ctx context.Context, w *write) (etag string, err error) {
@@ -265,19 +265,19 @@ func (s *writer) try(ctx context.Context, w *write) (etag string, err error) {
 	case err == nil && bytes.Equal(stored.Body, w.body):
 		return stored.ETag, nil
 	case err == nil || errors.Is(err, objectstore.ErrNotFound):
-		return "", fmt.Errorf("writing %s: %w: %w", w.key, errLost, objectstore.ErrPrecondition)
+		return "", fmt.Errorf("writing %s: %w: %w", w.key, errTakenOver, objectstore.ErrPrecondition)
 	}
 	return "", err
 }
 
-// ended records the result of a write.
-func (s *writer) ended(w *write, etag string, err error) {
+// recordResult records the result of a write.
+func (s *writer) recordResult(w *write, etag string, err error) {
 	s.mu.Lock()
 	s.open = slices.DeleteFunc(s.open, func(o *write) bool { return o == w })
 	if s.latest[w.key] == w {
 		delete(s.latest, w.key)
 	}
-	w.answered = true
+	w.responded = true
 	w.etag = etag
 	w.err = err
 	first := false
@@ -286,23 +286,23 @@ func (s *writer) ended(w *write, etag string, err error) {
 		// A failed delete needs no handling, because the next process that finds the object deletes it.
 	case err == nil && w.of != nil:
 		w.of.etag = etag
-		if g := s.guards[w.run]; g != nil && s.ours[w.key] == w.of {
+		if g := s.guards[w.run]; g != nil && s.owned[w.key] == w.of {
 			g.seen = w.began
 		}
 		if w.kind == Own && !w.cond.IfNoneMatch {
-			delete(s.ours, w.key)
+			delete(s.owned, w.key)
 		}
 	case err != nil && w.kind == Lock:
 		s.failed = err
-		if s.ours[w.key] == w.of {
+		if s.owned[w.key] == w.of {
 			delete(s.guards, w.run)
-			delete(s.ours, w.key)
+			delete(s.owned, w.key)
 		}
 	case err != nil && (w.kind == Own || w.kind == Note):
 		// Ignore the failed write, because readers can do without objects of the kinds Own and Note.
 	case err != nil:
-		first = !s.lost[w.run]
-		s.lost[w.run] = true
+		first = !s.takenOver[w.run]
+		s.takenOver[w.run] = true
 		if first {
 			s.failures[w.run] = err
 			s.failed = err

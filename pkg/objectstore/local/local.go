@@ -128,7 +128,7 @@ func (s *Store) Put(ctx context.Context, key string, body []byte, cond objectsto
 		return "", fmt.Errorf("putting object %q: %w", key, err)
 	}
 	if n == 0 {
-		return "", s.refused(ctx, "putting", key, cond)
+		return "", s.conditionError(ctx, "putting", key, cond)
 	}
 	return etag, nil
 }
@@ -152,7 +152,7 @@ func (s *Store) Delete(ctx context.Context, key string, cond objectstore.Conditi
 		return fmt.Errorf("deleting object %q: %w", key, err)
 	}
 	if n == 0 && cond.IfMatch != "" {
-		return s.refused(ctx, "deleting", key, cond)
+		return s.conditionError(ctx, "deleting", key, cond)
 	}
 	return nil
 }
@@ -192,8 +192,8 @@ func (s *Store) List(ctx context.Context, prefix string) ([]objectstore.Info, er
 	return out, nil
 }
 
-// refused returns the error for a conditional write that changed no row. The error is ErrNotFound or ErrPrecondition.
-func (s *Store) refused(ctx context.Context, doing, key string, cond objectstore.Condition) error {
+// conditionError returns the error for a conditional write that changed no row. The error is ErrNotFound or ErrPrecondition.
+func (s *Store) conditionError(ctx context.Context, doing, key string, cond objectstore.Condition) error {
 	if cond.IfMatch != "" {
 		if _, err := s.Head(ctx, key); err != nil {
 			return err

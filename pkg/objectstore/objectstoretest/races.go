@@ -12,8 +12,8 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/objectstore"
 )
 
-// ofMany has the conformance tests with concurrent callers.
-var ofMany = contract.Promises[objectstore.Store]{
+// concurrentTests has the conformance tests with concurrent callers.
+var concurrentTests = contract.Promises[objectstore.Store]{
 	"of fifty concurrent first writes one wins":                 raceCreate,
 	"of fifty concurrent updates of one version one wins":       raceUpdate,
 	"concurrent increments lose nothing":                        increments,
@@ -105,7 +105,7 @@ func ownBody(t *testing.T, s objectstore.Store) {
 	wantBody(t, s, "k", "original")
 }
 
-func ended(t *testing.T, s objectstore.Store) {
+func cancelledContext(t *testing.T, s objectstore.Store) {
 	put(t, s, "k", "x", objectstore.Condition{})
 	over, cancel := context.WithCancel(ctx())
 	cancel()

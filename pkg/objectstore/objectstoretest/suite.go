@@ -21,12 +21,12 @@ import (
 
 // Run checks every guarantee of objectstore.Store. The open function is called once per test case, and must return an empty store.
 func Run(t *testing.T, open func(t *testing.T) objectstore.Store) {
-	ofOneCaller.Check(t, open)
-	ofMany.Check(t, open)
+	sequentialTests.Check(t, open)
+	concurrentTests.Check(t, open)
 }
 
-// ofOneCaller has the conformance tests with a single caller.
-var ofOneCaller = contract.Promises[objectstore.Store]{
+// sequentialTests has the conformance tests with a single caller.
+var sequentialTests = contract.Promises[objectstore.Store]{
 	"an absent object is not found":                               absent,
 	"what is put can be read":                                     putAndRead,
 	"bodies come back byte by byte":                               bodies,
@@ -44,9 +44,9 @@ var ofOneCaller = contract.Promises[objectstore.Store]{
 	"list returns the keys with a prefix in byte order":           list,
 	"list of an empty prefix returns everything":                  listAll,
 	"list pages through more than a thousand keys":                listMany,
-	"a refused write changes nothing":                             refusedChangesNothing,
+	"a refused write changes nothing":                             failedConditionChangesNothing,
 	"a returned body is the caller's own":                         ownBody,
-	"an ended context ends the call":                              ended,
+	"an ended context ends the call":                              cancelledContext,
 }
 
 func ctx() context.Context { return context.Background() }
@@ -355,7 +355,7 @@ func listMany(t *testing.T, s objectstore.Store) {
 	wantKeys(t, s, "many/", want...)
 }
 
-func refusedChangesNothing(t *testing.T, s objectstore.Store) {
+func failedConditionChangesNothing(t *testing.T, s objectstore.Store) {
 	put(t, s, "k", "one", objectstore.Condition{})
 	before := wantBody(t, s, "k", "one")
 	_, err := s.Put(ctx(), "k", []byte("two"), objectstore.Condition{IfNoneMatch: true})

@@ -12,13 +12,13 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/objectstore/once"
 )
 
-// distant is a store that counts its reads.
-type distant struct {
+// countingStore is a store that counts its reads.
+type countingStore struct {
 	objectstore.Store
 	reads int
 }
 
-func (d *distant) Get(ctx context.Context, key string) (objectstore.Object, error) {
+func (d *countingStore) Get(ctx context.Context, key string) (objectstore.Object, error) {
 	d.reads++
 	return d.Store.Get(ctx, key)
 }
@@ -30,7 +30,7 @@ func TestACachedStoreKeepsTheContract(t *testing.T) {
 }
 
 func TestImmutableObjectsAreReadOnce(t *testing.T) {
-	far := &distant{Store: &memory.Objects{}}
+	far := &countingStore{Store: &memory.Objects{}}
 	s := once.New(far, 100, planned)
 	read := func(key, want string, reads int) {
 		t.Helper()

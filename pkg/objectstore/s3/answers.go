@@ -22,8 +22,8 @@ const (
 	firstWait = 50 * time.Millisecond
 )
 
-// repeat calls f, and retries while again(err) is true.
-func (s *Store) repeat(ctx context.Context, again func(error) bool, f func() error) error {
+// retry calls f, and retries while again(err) is true.
+func (s *Store) retry(ctx context.Context, again func(error) bool, f func() error) error {
 	clk := s.Clock
 	if clk == nil {
 		clk = clock.Real{}

@@ -62,7 +62,7 @@ func (s *Store) Get(ctx context.Context, key string) (objectstore.Object, error)
 	}
 	var o objectstore.Object
 	// The connection may break while the body is being read, and the client's own retries don't cover that stage.
-	err := s.repeat(ctx, brokenBody, func() error {
+	err := s.retry(ctx, brokenBody, func() error {
 		out, err := s.Client.GetObject(ctx, &sdk.GetObjectInput{
 			Bucket: &s.Bucket, Key: &key, ExpectedBucketOwner: s.owner(),
 		})
@@ -122,7 +122,7 @@ func (s *Store) Put(ctx context.Context, key string, body []byte, cond objectsto
 		in.IfMatch = aws.String(cond.IfMatch)
 	}
 	var etag string
-	err := s.repeat(ctx, inFlight, func() error {
+	err := s.retry(ctx, inFlight, func() error {
 		in.Body = bytes.NewReader(body)
 		out, err := s.Client.PutObject(ctx, in)
 		if err == nil {
@@ -131,7 +131,7 @@ func (s *Store) Put(ctx context.Context, key string, body []byte, cond objectsto
 		return err
 	})
 	if err != nil {
-		return "", fmt.Errorf("putting object %q: %w", key, s.refused(ctx, key, cond, translate(err)))
+		return "", fmt.Errorf("putting object %q: %w", key, s.conditionError(ctx, key, cond, translate(err)))
 	}
 	return etag, nil
 }
@@ -148,7 +148,7 @@ func (s *Store) Delete(ctx context.Context, key string, cond objectstore.Conditi
 	if cond.IfMatch != "" {
 		in.IfMatch = aws.String(cond.IfMatch)
 	}
-	err := s.repeat(ctx, inFlight, func() error {
+	err := s.retry(ctx, inFlight, func() error {
 		_, err := s.Client.DeleteObject(ctx, in)
 		return err
 	})
@@ -158,12 +158,12 @@ func (s *Store) Delete(ctx context.Context, key string, cond objectstore.Conditi
 	if err = translate(err); cond.IfMatch == "" && errors.Is(err, objectstore.ErrNotFound) {
 		return nil
 	}
-	return fmt.Errorf("deleting object %q: %w", key, s.refused(ctx, key, cond, err))
+	return fmt.Errorf("deleting object %q: %w", key, s.conditionError(ctx, key, cond, err))
 }
 
-// refused determines whether IfMatch failed because the ETag differs or because the object is missing. S3 also returns 412 if the latest
+// conditionError determines whether IfMatch failed because the ETag differs or because the object is missing. S3 also returns 412 if the latest
 // version is a delete marker, and that case must be reported as ErrNotFound.
-func (s *Store) refused(ctx context.Context, key string, cond objectstore.Condition, err error) error {
+func (s *Store) conditionError(ctx context.Context, key string, cond objectstore.Condition, err error) error {
 	if cond.IfMatch == "" || !errors.Is(err, objectstore.ErrPrecondition) {
 		return err
 	}

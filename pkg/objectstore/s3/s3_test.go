@@ -83,8 +83,8 @@ func (errReader) Read([]byte) (int, error) { return 0, io.ErrUnexpectedEOF }
 
 const owner = "111111111111"
 
-// over returns a store that receives the scripted responses. It also returns the store's transport and clock.
-func over(t *testing.T, responses ...response) (*s3.Store, *wire, *clock.Fake) {
+// newScriptedStore returns a store that receives the scripted responses. It also returns the store's transport and clock.
+func newScriptedStore(t *testing.T, responses ...response) (*s3.Store, *wire, *clock.Fake) {
 	t.Helper()
 	w := &wire{responses: responses}
 	clk := clock.NewFake(time.Date(2026, 5, 4, 3, 2, 1, 0, time.UTC))
@@ -110,7 +110,7 @@ func over(t *testing.T, responses ...response) (*s3.Store, *wire, *clock.Fake) {
 func etag(v string) http.Header { return http.Header{"Etag": {v}} }
 
 func TestConditionsAreSentAsHeaders(t *testing.T) {
-	s, w, _ := over(t,
+	s, w, _ := newScriptedStore(t,
 		response{status: 200, header: etag(`"1"`)}, response{status: 200, header: etag(`"2"`)},
 		response{status: 200, header: etag(`"3"`)}, response{status: 204}, response{status: 204})
 	ctx := t.Context()
@@ -186,7 +186,7 @@ func TestResponsesBecomeTheErrorsOfTheContract(t *testing.T) {
 		{"another conflict", put(none), []response{errorResponse(409, "InvalidBucketState")}, nil},
 	} {
 		t.Run(c.name, func(t *testing.T) {
-			s, _, _ := over(t, c.responses...)
+			s, _, _ := newScriptedStore(t, c.responses...)
 			err := c.call(t.Context(), s)
 			if err == nil || !strings.Contains(err.Error(), "k") {
 				t.Fatalf("error is %v", err)
@@ -199,7 +199,7 @@ func TestResponsesBecomeTheErrorsOfTheContract(t *testing.T) {
 		})
 	}
 	t.Run("a delete of nothing", func(t *testing.T) {
-		s, _, _ := over(t, errorResponse(404, "NoSuchKey"))
+		s, _, _ := newScriptedStore(t, errorResponse(404, "NoSuchKey"))
 		if err := s.Delete(t.Context(), "k", objectstore.Condition{}); err != nil {
 			t.Fatal(err)
 		}
@@ -208,7 +208,7 @@ func TestResponsesBecomeTheErrorsOfTheContract(t *testing.T) {
 
 func TestAConcurrentRequestConflictIsRetriedWithBackoff(t *testing.T) {
 	busy := errorResponse(409, "ConditionalRequestConflict")
-	s, w, clk := over(t, busy, busy, errorResponse(409, "OperationAborted"), response{status: 200, header: etag(`"1"`)})
+	s, w, clk := newScriptedStore(t, busy, busy, errorResponse(409, "OperationAborted"), response{status: 200, header: etag(`"1"`)})
 	start := clk.Now()
 	got, err := s.Put(t.Context(), "k", []byte("the body"), objectstore.Condition{IfNoneMatch: true})
 	if err != nil || got != `"1"` {
@@ -224,7 +224,7 @@ func TestAConcurrentRequestConflictIsRetriedWithBackoff(t *testing.T) {
 		t.Errorf("it waited %v", waited)
 	}
 
-	s, _, _ = over(t, busy, response{status: 204})
+	s, _, _ = newScriptedStore(t, busy, response{status: 204})
 	if err := s.Delete(t.Context(), "k", objectstore.Condition{IfMatch: `"1"`}); err != nil {
 		t.Fatal(err)
 	}
@@ -235,7 +235,7 @@ func TestAPersistentConflictIsAFailure(t *testing.T) {
 	for range 7 {
 		busy = append(busy, errorResponse(409, "ConditionalRequestConflict"))
 	}
-	s, _, _ := over(t, busy...)
+	s, _, _ := newScriptedStore(t, busy...)
 	_, err := s.Put(t.Context(), "k", nil, objectstore.Condition{IfNoneMatch: true})
 	if err == nil || errors.Is(err, objectstore.ErrPrecondition) || errors.Is(err, objectstore.ErrNotFound) {
 		t.Fatalf("error is %v", err)
@@ -243,7 +243,7 @@ func TestAPersistentConflictIsAFailure(t *testing.T) {
 }
 
 func TestACancelledContextStopsTheRetries(t *testing.T) {
-	s, _, _ := over(t, errorResponse(409, "ConditionalRequestConflict"))
+	s, _, _ := newScriptedStore(t, errorResponse(409, "ConditionalRequestConflict"))
 	ctx, cancel := context.WithCancel(t.Context())
 	s.Clock = cancelling{cancel}
 	_, err := s.Put(ctx, "k", nil, objectstore.Condition{IfNoneMatch: true})
@@ -262,7 +262,7 @@ func (c cancelling) Sleep(ctx context.Context, _ time.Duration) error {
 }
 
 func TestABodyThatBreaksOffIsReadAgain(t *testing.T) {
-	s, _, _ := over(t, response{status: 200, body: "hal", broken: true}, response{status: 200, body: "half", header: etag(`"1"`)})
+	s, _, _ := newScriptedStore(t, response{status: 200, body: "hal", broken: true}, response{status: 200, body: "half", header: etag(`"1"`)})
 	o, err := s.Get(t.Context(), "k")
 	if err != nil || string(o.Body) != "half" || o.Size != 4 || o.ETag != `"1"` {
 		t.Fatalf("Get = %+v, %v", o, err)
@@ -274,7 +274,7 @@ func TestAListIsPagedAndDecoded(t *testing.T) {
 		return response{status: 200, body: `<ListBucketResult>` + rest + `<Contents><Key>` + key +
 			`</Key><ETag>"e"</ETag><Size>3</Size><LastModified>2026-05-04T03:02:01.000Z</LastModified></Contents></ListBucketResult>`}
 	}
-	s, w, _ := over(t,
+	s, w, _ := newScriptedStore(t,
 		page(`<EncodingType>url</EncodingType><IsTruncated>true</IsTruncated><NextContinuationToken>next</NextContinuationToken>`, `p/%01+a%2Bb`),
 		page(`<IsTruncated>false</IsTruncated>`, `p/100%+1`))
 	infos, err := s.List(t.Context(), "p/")
@@ -290,14 +290,14 @@ func TestAListIsPagedAndDecoded(t *testing.T) {
 }
 
 func TestAListThatCannotBeContinuedIsAnError(t *testing.T) {
-	s, _, _ := over(t, response{status: 200, body: `<ListBucketResult><IsTruncated>true</IsTruncated></ListBucketResult>`})
+	s, _, _ := newScriptedStore(t, response{status: 200, body: `<ListBucketResult><IsTruncated>true</IsTruncated></ListBucketResult>`})
 	if infos, err := s.List(t.Context(), ""); err == nil {
 		t.Fatalf("List = %v", infos)
 	}
 }
 
 func TestAKeyThatS3CannotHoldIsRefusedWithoutACall(t *testing.T) {
-	s, _, _ := over(t)
+	s, _, _ := newScriptedStore(t)
 	for _, key := range []string{"", "\xff", strings.Repeat("k", 1025)} {
 		if _, err := s.Get(t.Context(), key); err == nil {
 			t.Errorf("Get(%q) was accepted", key)
@@ -311,13 +311,13 @@ func TestAKeyThatS3CannotHoldIsRefusedWithoutACall(t *testing.T) {
 func TestTheRegionOfABucketIsReadFromAnyRegion(t *testing.T) {
 	named := http.Header{"X-Amz-Bucket-Region": {"us-west-2"}}
 	for _, a := range []response{{status: 200, header: named}, {status: 301, header: named}} {
-		s, _, _ := over(t, a)
+		s, _, _ := newScriptedStore(t, a)
 		if region, err := s3.BucketRegion(t.Context(), s.Client, "b", owner); err != nil || region != "us-west-2" {
 			t.Errorf("after %d: %q, %v", a.status, region, err)
 		}
 	}
 	for _, a := range []response{{status: 404}, {status: 403, header: named}, {status: 200}} {
-		s, _, _ := over(t, a)
+		s, _, _ := newScriptedStore(t, a)
 		if region, err := s3.BucketRegion(t.Context(), s.Client, "b", owner); err == nil {
 			t.Errorf("after %d: %q", a.status, region)
 		}

@@ -67,7 +67,7 @@ func (s *Store) GetVersion(ctx context.Context, key, id string) ([]byte, error) 
 		return nil, err
 	}
 	var body []byte
-	err := s.repeat(ctx, brokenBody, func() error {
+	err := s.retry(ctx, brokenBody, func() error {
 		out, err := s.Client.GetObject(ctx, &sdk.GetObjectInput{Bucket: &s.Bucket, Key: &key, VersionId: &id, ExpectedBucketOwner: s.owner()})
 		if err != nil {
 			return err

@@ -17,7 +17,7 @@ func TestVersionsAreThoseOfOneKeyNewestFirst(t *testing.T) {
 	page := func(parts ...string) response {
 		return response{status: 200, body: "<ListVersionsResult>" + strings.Join(parts, "") + "</ListVersionsResult>"}
 	}
-	s, w, _ := over(t,
+	s, w, _ := newScriptedStore(t,
 		page("<IsTruncated>true</IsTruncated><NextKeyMarker>k</NextKeyMarker><NextVersionIdMarker>b</NextVersionIdMarker>",
 			entry("DeleteMarker", "k", "e", 5, true), entry("Version", "k", "d", 5, false), entry("DeleteMarker", "k", "c", 3, false), entry("Version", "k", "b", 2, false)),
 		page(entry("Version", "k", "a", 1, false), entry("Version", "k.bak", "x", 9, true)))
@@ -32,7 +32,7 @@ func TestVersionsAreThoseOfOneKeyNewestFirst(t *testing.T) {
 }
 
 func TestAVersionIsReadByItsIDAndADenialNamesItsAction(t *testing.T) {
-	s, w, _ := over(t, response{status: 200, body: "old"}, errorResponse(404, "NoSuchVersion"), errorResponse(403, "AccessDenied"), errorResponse(403, "AccessDenied"))
+	s, w, _ := newScriptedStore(t, response{status: 200, body: "old"}, errorResponse(404, "NoSuchVersion"), errorResponse(403, "AccessDenied"), errorResponse(403, "AccessDenied"))
 	if body, err := s.GetVersion(t.Context(), "k", "a"); err != nil || string(body) != "old" || w.requests[0].URL.Query().Get("versionId") != "a" {
 		t.Errorf("GetVersion = %q, %v", body, err)
 	}
@@ -55,7 +55,7 @@ func TestDeletedKeysLeavesOutCurrentObjects(t *testing.T) {
 	page := func(parts ...string) response {
 		return response{status: 200, body: "<ListVersionsResult>" + strings.Join(parts, "") + "</ListVersionsResult>"}
 	}
-	s, _, _ := over(t,
+	s, _, _ := newScriptedStore(t,
 		page("<IsTruncated>true</IsTruncated><NextKeyMarker>b</NextKeyMarker>", version("a", false), version("a", false), version("b", true)),
 		page(version("b", false), version("c", false), "<DeleteMarker><Key>d</Key><IsLatest>true</IsLatest></DeleteMarker>"))
 	if keys, err := s.DeletedKeys(t.Context(), ""); err != nil || strings.Join(keys, " ") != "a c" {
@@ -64,7 +64,7 @@ func TestDeletedKeysLeavesOutCurrentObjects(t *testing.T) {
 }
 
 func TestAVersionIsDeletedByItsID(t *testing.T) {
-	s, w, _ := over(t, response{status: 204}, errorResponse(403, "AccessDenied"))
+	s, w, _ := newScriptedStore(t, response{status: 204}, errorResponse(403, "AccessDenied"))
 	if err := s.DeleteVersion(t.Context(), "k", "a"); err != nil || w.requests[0].URL.Query().Get("versionId") != "a" {
 		t.Errorf("DeleteVersion requested %s and returned %v, want the version a", w.requests[0].URL, err)
 	}

@@ -14,21 +14,21 @@ import (
 
 // service responds to requests by method and path, and records them.
 type service struct {
-	answers map[string]string // the responses, keyed by request, such as "GET /v2/apis/a/routes"
-	calls   []string
+	responses map[string]string // the responses, keyed by request, such as "GET /v2/apis/a/routes"
+	calls     []string
 }
 
-func (s *service) answer(r *http.Request, _ string) (int, string) {
+func (s *service) respond(r *http.Request, _ string) (int, string) {
 	call := r.Method + " " + r.URL.Path
 	s.calls = append(s.calls, call)
-	if answer, ok := s.answers[call]; ok {
+	if answer, ok := s.responses[call]; ok {
 		return http.StatusOK, answer
 	}
 	return http.StatusConflict, `{"__type":"ConflictException","message":"Route with key GET /orders already exists for this API"}`
 }
 
 func (s *service) provider(t *testing.T, typeName string) provider.Provider {
-	return directtest.Provider(t, Service(), typeName, clock.NewFake(time.Date(2026, 3, 1, 12, 0, 0, 0, time.UTC)), s.answer)
+	return directtest.Provider(t, Service(), typeName, clock.NewFake(time.Date(2026, 3, 1, 12, 0, 0, 0, time.UTC)), s.respond)
 }
 
 func orders(repeat bool) provider.Request {
@@ -40,12 +40,12 @@ func orders(repeat bool) provider.Request {
 }
 
 // Somebody else's route may have the same key and all the same properties.
-func TestARouteOfSomebodyElseIsNeverAdopted(t *testing.T) {
+func TestAForeignRouteIsNeverAdopted(t *testing.T) {
 	theirs := &call{Request: orders(true)}
 	theirs.Operation = "another operation"
 	for _, name := range []string{"", "list", theirs.Marked("", maxOperationName)} {
 		for _, repeat := range []bool{false, true} {
-			s := &service{answers: map[string]string{
+			s := &service{responses: map[string]string{
 				"GET /v2/apis/a/routes": fmt.Sprintf(`{"items":[{"routeId":"r","routeKey":"GET /orders","target":"integrations/i","authorizationType":"NONE","operationName":%q}]}`, name),
 			}}
 			if p, err := s.provider(t, "AWS::ApiGatewayV2::Route").Create(t.Context(), orders(repeat)); !provider.IsAlreadyExists(err) {
@@ -58,7 +58,7 @@ func TestARouteOfSomebodyElseIsNeverAdopted(t *testing.T) {
 func TestARouteThatAnEarlierCallCreatedIsFound(t *testing.T) {
 	c := &call{Request: orders(true)}
 	item := fmt.Sprintf(`{"routeId":"r","routeKey":"GET /orders","target":"integrations/i","authorizationType":"NONE","operationName":%q}`, c.Marked("", maxOperationName))
-	s := &service{answers: map[string]string{"GET /v2/apis/a/routes": `{"items":[` + item + `]}`, "GET /v2/apis/a/routes/r": item}}
+	s := &service{responses: map[string]string{"GET /v2/apis/a/routes": `{"items":[` + item + `]}`, "GET /v2/apis/a/routes/r": item}}
 	p, err := s.provider(t, "AWS::ApiGatewayV2::Route").Create(t.Context(), orders(true))
 	if err != nil || !p.Done || p.PhysicalID != "r" || p.Observed["OperationName"] != nil {
 		t.Errorf("got %+v, %v; want the route r, without an operation name", p, err)
@@ -81,7 +81,7 @@ func TestOnlyTheIntegrationWithTheMarkIsOurs(t *testing.T) {
 		return fmt.Sprintf(`{"integrationId":%q,"integrationType":"AWS_PROXY","description":%q}`, id, c.Marked("orders", maxDescription))
 	}
 	const same = `{"integrationId":"same","integrationType":"AWS_PROXY","description":"orders"}`
-	s := &service{answers: map[string]string{
+	s := &service{responses: map[string]string{
 		"GET /v2/apis/a/integrations":      `{"items":[` + same + "," + item("theirs", theirs) + "," + item("ours", ours) + `]}`,
 		"GET /v2/apis/a/integrations/ours": item("ours", ours),
 	}}

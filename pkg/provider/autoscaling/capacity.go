@@ -61,16 +61,18 @@ func filter(instances []types.Instance, keep func(types.Instance) bool) []types.
 	return slices.DeleteFunc(slices.Clone(instances), func(i types.Instance) bool { return !keep(i) })
 }
 
-func serves(i types.Instance) bool {
+func isHealthyInService(i types.Instance) bool {
 	return i.LifecycleState == types.LifecycleStateInService && strings.EqualFold(aws.ToString(i.HealthStatus), "Healthy")
 }
 
 // launched reports whether an instance is running, although a lifecycle hook may still keep it out of service.
 func launched(i types.Instance) bool {
-	return serves(i) || strings.HasPrefix(string(i.LifecycleState), "Pending:")
+	return isHealthyInService(i) || strings.HasPrefix(string(i.LifecycleState), "Pending:")
 }
 
-func inService(instances []types.Instance) []types.Instance { return filter(instances, serves) }
+func inService(instances []types.Instance) []types.Instance {
+	return filter(instances, isHealthyInService)
+}
 
 func ids(instances []types.Instance) (all []string) {
 	for _, i := range instances {

@@ -119,7 +119,7 @@ func (r rolling) restore(ctx context.Context, c *call) error {
 		if err := update(ctx, c, map[string]any{"MinSize": least}); err != nil {
 			return err
 		}
-		if old, fresh := r.sides(c); len(old) > 0 {
+		if old, fresh := r.oldAndNew(c); len(old) > 0 {
 			slices.SortStableFunc(fresh, r.unhealthyFirst(ctx, c, fresh))
 			if err := terminate(ctx, c, fresh[:max(min(len(fresh), desired(r.group)-size), 0)], true); err != nil {
 				return err
@@ -151,7 +151,7 @@ func split(instances []types.Instance, list []string) (named, others []types.Ins
 	return filter(instances, func(i types.Instance) bool { return in[*i.InstanceId] }), filter(instances, func(i types.Instance) bool { return !in[*i.InstanceId] })
 }
 
-func (r rolling) sides(c *call) (old, fresh []types.Instance) {
+func (r rolling) oldAndNew(c *call) (old, fresh []types.Instance) {
 	return split(filter(r.group.Instances, counts), strings.Fields(c.Noted(noteOld)))
 }
 
@@ -183,7 +183,7 @@ func (r rolling) advance(ctx context.Context, c *call) error {
 	if batch, _ := split(r.group.Instances, strings.Fields(c.Noted(noteBatch))); len(batch) > 0 {
 		return cmp.Or(terminate(ctx, c, filter(batch, counts), false), direct.ErrWait)
 	}
-	old, fresh := r.sides(c)
+	old, fresh := r.oldAndNew(c)
 	up, err := r.up(ctx, c, slices.Concat(old, fresh))
 	if err != nil {
 		return err

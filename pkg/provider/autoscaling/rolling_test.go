@@ -14,67 +14,69 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/provider/direct/directtest"
 )
 
-type machine struct {
+type fakeInstance struct {
 	id, version string
 	age         int
-	ending      bool
+	terminating bool
 }
 
 // fleet is a fake Auto Scaling group that maintains its size. Instances launch and terminate as it is polled.
 type fleet struct {
-	least, size, launched int
-	version, broken       string
-	machines              []*machine
-	suspended             bool
+	minSize, size, launched int
+	version, broken         string
+	instances               []*fakeInstance
+	suspended               bool
 	// Statistics of the update: the lowest number of healthy instances, the highest number terminating at once, and the total number
 	// terminated.
-	fewestWell, mostEnding, ended int
+	minHealthy, maxTerminating, terminated int
 }
 
 func newFleet(size int) *fleet {
-	f := &fleet{least: 1, size: size, version: "1"}
+	f := &fleet{minSize: 1, size: size, version: "1"}
 	for range 5 {
 		f.tick()
 	}
-	f.fewestWell = size
+	f.minHealthy = size
 	return f
 }
 
-func (f *fleet) passing(m *machine) bool { return !m.ending && m.age > 2 && m.version != f.broken }
+func (f *fleet) passing(m *fakeInstance) bool {
+	return !m.terminating && m.age > 2 && m.version != f.broken
+}
 
-func (f *fleet) count(which func(*machine) bool) int {
-	return len(f.machines) - len(slices.DeleteFunc(slices.Clone(f.machines), which))
+func (f *fleet) count(which func(*fakeInstance) bool) int {
+	return len(f.instances) - len(slices.DeleteFunc(slices.Clone(f.instances), which))
 }
 
 func (f *fleet) tick() {
-	f.machines = slices.DeleteFunc(f.machines, func(m *machine) bool { m.age++; return m.ending && m.age > 2 })
-	for f.count(func(m *machine) bool { return !m.ending }) > f.size {
-		oldest := f.machines[slices.IndexFunc(f.machines, func(m *machine) bool { return !m.ending })]
-		oldest.ending = true
+	f.instances = slices.DeleteFunc(f.instances, func(m *fakeInstance) bool { m.age++; return m.terminating && m.age > 2 })
+	for f.count(func(m *fakeInstance) bool { return !m.terminating }) > f.size {
+		oldest := f.instances[slices.IndexFunc(f.instances, func(m *fakeInstance) bool { return !m.terminating })]
+		oldest.terminating = true
 		oldest.age = 0
 	}
-	for ; len(f.machines) < f.size; f.launched++ {
-		f.machines = append(f.machines, &machine{id: fmt.Sprint("i-", f.launched), version: f.version})
+	for ; len(f.instances) < f.size; f.launched++ {
+		f.instances = append(f.instances, &fakeInstance{id: fmt.Sprint("i-", f.launched), version: f.version})
 	}
-	f.fewestWell = min(f.fewestWell, f.count(f.passing))
-	f.mostEnding = max(f.mostEnding, f.count(func(m *machine) bool { return m.ending }))
+	f.minHealthy = min(f.minHealthy, f.count(f.passing))
+	f.maxTerminating = max(f.maxTerminating, f.count(func(m *fakeInstance) bool { return m.terminating }))
 }
 
 func (f *fleet) versions() (all string) {
-	for _, m := range f.machines {
-		if !m.ending {
+	for _, m := range f.instances {
+		if !m.terminating {
 			all += m.version
 		}
 	}
 	return all
 }
 
-func (f *fleet) answer(call, sent string) (int, string) {
+func (f *fleet) respond(call, sent string) (int, string) {
 	content := ""
 	switch call {
 	case "UpdateAutoScalingGroup", "CreateAutoScalingGroup":
 		f.version = cmp.Or(directtest.Field(sent, "LaunchTemplate.Version"), f.version)
-		for name, into := range map[string]*int{"MinSize": &f.least, "DesiredCapacity": &f.size} {
+		for name, into := range map[string]*int{"MinSize": &f.minSize, "DesiredCapacity": &f.size} {
 			if n, err := strconv.Atoi(directtest.Field(sent, name)); err == nil {
 				*into = n
 			}
@@ -82,15 +84,15 @@ func (f *fleet) answer(call, sent string) (int, string) {
 	case "SuspendProcesses", "ResumeProcesses":
 		f.suspended = call == "SuspendProcesses"
 	case "TerminateInstanceInAutoScalingGroup":
-		m := f.machines[slices.IndexFunc(f.machines, func(m *machine) bool { return m.id == directtest.Field(sent, "InstanceId") })]
-		m.ending = true
+		m := f.instances[slices.IndexFunc(f.instances, func(m *fakeInstance) bool { return m.id == directtest.Field(sent, "InstanceId") })]
+		m.terminating = true
 		m.age = 0
-		f.ended++
+		f.terminated++
 		if directtest.Field(sent, "ShouldDecrementDesiredCapacity") == "true" {
 			f.size--
 		}
 	case "DescribeInstanceStatus":
-		for _, m := range f.machines {
+		for _, m := range f.instances {
 			if f.passing(m) {
 				content += "<item><instanceId>" + m.id + "</instanceId><instanceStatus><status>ok</status></instanceStatus><systemStatus><status>ok</status></systemStatus></item>"
 			}
@@ -98,16 +100,16 @@ func (f *fleet) answer(call, sent string) (int, string) {
 		return http.StatusOK, "<DescribeInstanceStatusResponse><instanceStatusSet>" + content + "</instanceStatusSet></DescribeInstanceStatusResponse>"
 	case "DescribeAutoScalingGroups":
 		f.tick()
-		for _, m := range f.machines {
+		for _, m := range f.instances {
 			state := map[bool]string{true: "InService", false: "Pending"}[m.age > 2]
-			if m.ending {
+			if m.terminating {
 				state = "Terminating"
 			}
 			content += fmt.Sprintf(`<member><InstanceId>%s</InstanceId><LifecycleState>%s</LifecycleState><HealthStatus>Healthy</HealthStatus>
 				<LaunchTemplate><LaunchTemplateId>lt-1</LaunchTemplateId><Version>%s</Version></LaunchTemplate></member>`, m.id, state, m.version)
 		}
 		content = fmt.Sprintf(`<AutoScalingGroups><member><MinSize>%d</MinSize><MaxSize>6</MaxSize><DesiredCapacity>%d</DesiredCapacity>
-			<Instances>%s</Instances></member></AutoScalingGroups>`, f.least, f.size, content)
+			<Instances>%s</Instances></member></AutoScalingGroups>`, f.minSize, f.size, content)
 	}
 	return directtest.Result(call, content)
 }
@@ -117,7 +119,7 @@ func launching(version string) map[string]any {
 }
 
 func (f *fleet) update(t *testing.T, from, to, policy string, crashing bool) error {
-	return direct.Err(directtest.Operation{Types: Service(), Answer: f.answer, Crashing: crashing, Request: provider.Request{
+	return direct.Err(directtest.Operation{Types: Service(), Answer: f.respond, Crashing: crashing, Request: provider.Request{
 		Type: "AWS::AutoScaling::AutoScalingGroup", PhysicalID: "g", Previous: launching(from), Properties: launching(to), Wait: provider.WaitNone,
 		UpdatePolicy: directtest.Object(`{"AutoScalingRollingUpdate": ` + policy + `}`),
 	}}.Follow(t))
@@ -129,8 +131,8 @@ func TestARollingUpdateReplacesEveryInstanceOnceWithinItsBounds(t *testing.T) {
 			f := newFleet(c.size)
 			policy := fmt.Sprintf(`{"MaxBatchSize": "%d", "MinInstancesInService": %d, "PauseTime": "PT20S", "SuspendProcesses": ["AZRebalance"]}`, c.batch, c.inService)
 			err := f.update(t, "1", "2", policy, crashing)
-			if err != nil || f.versions() != strings.Repeat("2", c.size) || f.ended != c.size || f.mostEnding > c.batch ||
-				f.fewestWell < max(c.inService, c.size-c.batch) || f.suspended || f.least != 1 {
+			if err != nil || f.versions() != strings.Repeat("2", c.size) || f.terminated != c.size || f.maxTerminating > c.batch ||
+				f.minHealthy < max(c.inService, c.size-c.batch) || f.suspended || f.minSize != 1 {
 				t.Errorf("%+v, crashing %t: %v, versions %s, %+v", c, crashing, err, f.versions(), f)
 			}
 		}
@@ -151,7 +153,7 @@ func TestInstancesThatDoNotComeUpStopTheUpdateAndOnlyTheyAreRolledBack(t *testin
 		if err := f.update(t, "1", "2", policy, false); err == nil || !strings.Contains(err.Error(), "the rolling update has stopped") || f.suspended {
 			t.Fatalf("got %v, %+v; want a stopped rolling update and no suspended processes", err, f)
 		}
-		if err := f.update(t, "2", "1", policy, false); err != nil || f.versions() != "111" || f.fewestWell < inService || f.ended > 2 {
+		if err := f.update(t, "2", "1", policy, false); err != nil || f.versions() != "111" || f.minHealthy < inService || f.terminated > 2 {
 			t.Errorf("%v, versions %s, %+v", err, f.versions(), f)
 		}
 	}
@@ -160,7 +162,7 @@ func TestInstancesThatDoNotComeUpStopTheUpdateAndOnlyTheyAreRolledBack(t *testin
 func TestACreationPolicyFailsAGroupWhoseInstancesAreNotHealthy(t *testing.T) {
 	for broken, want := range map[string]string{"": "<nil>", "1": "0 of 2 instances are healthy"} {
 		f := &fleet{size: 2, broken: broken}
-		_, err := directtest.Operation{Types: Service(), Answer: f.answer, Request: provider.Request{
+		_, err := directtest.Operation{Types: Service(), Answer: f.respond, Request: provider.Request{
 			Type: "AWS::AutoScaling::AutoScalingGroup", Properties: launching("1"), CreationPolicy: directtest.Object(`{"ResourceSignal": {"Count": 2, "Timeout": "PT1M"}}`),
 		}}.Follow(t)
 		if !strings.Contains(fmt.Sprint(err), want) || err == nil && f.count(f.passing) < 2 {

@@ -23,7 +23,7 @@ func createToEnd(t *testing.T, s *scripted, req provider.Request) (provider.Prog
 	return progress, err
 }
 
-func TestAFailedCreateClaimsOnlyItsOwnRemnant(t *testing.T) {
+func TestAFailedCreateReportsOnlyItsOwnLeftoverResource(t *testing.T) {
 	const topic = "arn:aws:sns:eu-west-1:123456789012:t1"
 	free := exception("ResourceNotFoundException")
 	for _, c := range []struct {

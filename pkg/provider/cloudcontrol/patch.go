@@ -49,7 +49,7 @@ func Patch(t *schema.Type, previous, desired, live map[string]any) []PatchOperat
 	if !p.changed {
 		return nil
 	}
-	p.dropRefused(live)
+	p.dropRejected(live)
 	p.satisfySchema()
 	return p.operations
 }
@@ -69,7 +69,7 @@ type patcher struct {
 func (p *patcher) property(name string, was, is, live any) {
 	at := []string{name}
 	edited := !jsonvalue.Equal(was, is)
-	if edited && !p.fixed(at) && p.tags(name, was, is, live) {
+	if edited && !p.immutable(at) && p.tags(name, was, is, live) {
 		return
 	}
 	p.value(at, was, is, live, edited)
@@ -78,7 +78,7 @@ func (p *patcher) property(name string, was, is, live any) {
 // value patches one path, given its previous, desired and live values. The edited flag is true if the template has changed the enclosing
 // top-level property. The update handler must then receive that whole property, including the parts that the read handler does not return.
 func (p *patcher) value(at []string, was, is, live any, edited bool) {
-	if p.fixed(at) || p.fields(at, was, is, live, edited) || p.items(at, was, is, live, edited) {
+	if p.immutable(at) || p.fields(at, was, is, live, edited) || p.items(at, was, is, live, edited) {
 		return
 	}
 	was = livemodel.Sendable(p.t, was, at)
@@ -100,8 +100,8 @@ func (p *patcher) value(at []string, was, is, live any, edited bool) {
 	}
 }
 
-// fixed reports whether a path is read-only or create-only, and therefore must not appear in a patch.
-func (p *patcher) fixed(at []string) bool { return p.t.IsReadOnly(at) || p.createOnly(at) }
+// immutable reports whether a path is read-only or create-only, and therefore must not appear in a patch.
+func (p *patcher) immutable(at []string) bool { return p.t.IsReadOnly(at) || p.createOnly(at) }
 
 func (p *patcher) createOnly(at []string) bool { return livemodel.CreateOnly(p.t, at) }
 
@@ -118,7 +118,7 @@ func (p *patcher) fields(at []string, was, is, live any, edited bool) bool {
 	// In a retried update, the live model may already have the object that the update adds. Patch that object as a whole anyway, so that
 	// the retry sends the same patch as the first request.
 	repeated := was == nil && jsonvalue.Equal(is, live)
-	if (!structured || is == nil || repeated || p.t.IsWriteOnly(at)) && !contains(live, at, p.fixed) {
+	if (!structured || is == nil || repeated || p.t.IsWriteOnly(at)) && !contains(live, at, p.immutable) {
 		return false
 	}
 	for _, key := range collections.UnionKeys(previous, desired) {

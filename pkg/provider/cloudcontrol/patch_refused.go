@@ -9,8 +9,8 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/schema"
 )
 
-// dropRefused removes from the model any value that the type's update handler is known to reject.
-func (p *patcher) dropRefused(live map[string]any) {
+// dropRejected removes from the model any value that the type's update handler is known to reject.
+func (p *patcher) dropRejected(live map[string]any) {
 	for _, refused := range p.rules.Refused {
 		at := strings.Split(refused.Path, "/")
 		if value, _ := jsonvalue.Field(live, at...); value != nil && refused.If(value, p.desired) {
@@ -40,7 +40,7 @@ func (p *patcher) satisfySchema() {
 		}
 	})
 	for _, path := range invalid {
-		if !p.fixed(path) && path[0] != p.t.TagProperty || len(path) == 1 {
+		if !p.immutable(path) && path[0] != p.t.TagProperty || len(path) == 1 {
 			p.repair(path)
 		}
 	}
@@ -77,10 +77,10 @@ func (p *patcher) asDeclared(at []string) {
 	declared = livemodel.Sendable(p.t, declared, at)
 	current, _ := jsonvalue.Field(p.model, at...)
 	switch {
-	case p.parent(at) == nil, p.fixed(at), jsonvalue.Equal(declared, current):
+	case p.parent(at) == nil, p.immutable(at), jsonvalue.Equal(declared, current):
 	case declared != nil:
 		p.set(at, declared)
-	case !contains(current, at, p.fixed):
+	case !contains(current, at, p.immutable):
 		p.remove(at, current)
 	}
 }

@@ -69,12 +69,12 @@ func (p *Provider) finish(ctx context.Context, req provider.Request, ev *types.P
 	case updated && provider.IsNotFound(err):
 		return done, err // Cloud Control could read the resource before the update, so the resource has been deleted since.
 	case updated:
-		return unread(req, h.Identifier, attributesAfterUpdate(req), err)
+		return resultWithoutRead(req, h.Identifier, attributesAfterUpdate(req), err)
 	case provider.IsNotFound(err) && h.Repeat:
 		// Keep the NotFound error. For a reused client token, Cloud Control reports that the original request succeeded, even if the
 		// resource has since been deleted.
 	default:
-		done, err = unread(req, h.Identifier, attributesOfEvent(req.Schema(), ev), err)
+		done, err = resultWithoutRead(req, h.Identifier, attributesOfEvent(req.Schema(), ev), err)
 	}
 	if failure, ok := errors.AsType[*provider.Error](err); ok {
 		if h.Name != nameTaken {
@@ -84,9 +84,9 @@ func (p *Provider) finish(ctx context.Context, req provider.Request, ev *types.P
 	return done, err
 }
 
-// unread builds the result of an operation whose resource can't be read. The result has no drift baseline, and has only the attributes
+// resultWithoutRead builds the result of an operation whose resource can't be read. The result has no drift baseline, and has only the attributes
 // that are known without a read. If the template needs any other attribute, unread returns an error.
-func unread(req provider.Request, id string, attributes map[string]any, cause error) (provider.Progress, error) {
+func resultWithoutRead(req provider.Request, id string, attributes map[string]any, cause error) (provider.Progress, error) {
 	home := partition.Of(req.Region)
 	scope := &intrinsic.Scope{Pseudo: intrinsic.Pseudo{AccountID: req.Account, Region: req.Region, Partition: home.Name, URLSuffix: home.URLSuffix}}
 	resource := intrinsic.Resource{Type: req.Type, PhysicalID: id, Properties: req.Properties, Attributes: attributes}

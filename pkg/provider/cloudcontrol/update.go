@@ -41,7 +41,7 @@ func (p *Provider) Update(ctx context.Context, req provider.Request) (provider.P
 	case provider.IsNotFound(err):
 		return provider.Progress{}, err
 	case err != nil:
-		return unread(req, req.PhysicalID, attributesAfterUpdate(req), err)
+		return resultWithoutRead(req, req.PhysicalID, attributesAfterUpdate(req), err)
 	}
 	live.Warning = notReverted(req)
 	return live, nil

@@ -77,10 +77,10 @@ func lifeOnAccount(t *testing.T, s *realaccount.Session, c Case) error {
 			err = k.run(l)
 		}
 		if err == nil {
-			err = l.clear()
+			err = l.deleteDependencies()
 		}
 		if err != nil {
-			l.leave()
+			l.cleanUpAfterFailure()
 			failures = append(failures, fmt.Errorf("%s: %w", k.name, err))
 		}
 	}

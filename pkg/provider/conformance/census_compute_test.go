@@ -23,9 +23,9 @@ import (
 	"github.com/aws/aws-sdk-go-v2/service/route53"
 )
 
-// living returns a function that extracts IDs from a list response, for use with chosen(). The function skips resources whose state shows
+// undeletedIDs returns a function that extracts IDs from a list response, for use with chosen(). The function skips resources whose state shows
 // that they are deleted.
-func living[Out any](ids, states string) func(*Out) []string {
+func undeletedIDs[Out any](ids, states string) func(*Out) []string {
 	return func(out *Out) (alive []string) {
 		state := textsAt(out, states)
 		for i, id := range textsAt(out, ids) {
@@ -38,21 +38,21 @@ func living[Out any](ids, states string) func(*Out) []string {
 }
 
 // computeTypes returns the resource counters for compute, database and load balancing types.
-func computeTypes() map[string]counting {
+func computeTypes() map[string]resourceCounter {
 	const balancing = "AWS::ElasticLoadBalancingV2::"
 	front := cloudfront.NewFromConfig
 	machines := ec2.NewFromConfig
 	balancers := elb.NewFromConfig
 	databases := rds.NewFromConfig
 	caches := elasticache.NewFromConfig
-	return map[string]counting{
+	return map[string]resourceCounter{
 		"AWS::ApplicationAutoScaling::ScalableTarget": documents("application-autoscaling", "DescribeScalableTargets", "ScalableTargets/*/ResourceId", "ServiceNamespace=dynamodb"),
 		"AWS::ApplicationAutoScaling::ScalingPolicy":  documents("application-autoscaling", "DescribeScalingPolicies", "ScalingPolicies/*/PolicyName", "ServiceNamespace=dynamodb"),
 		"AWS::AutoScaling::AutoScalingGroup":          listed("DescribeAutoScalingGroups", autoscaling.NewFromConfig, (*autoscaling.Client).DescribeAutoScalingGroups, "AutoScalingGroups/*/AutoScalingGroupName"),
 		"AWS::CertificateManager::Certificate":        documents("acm", "ListCertificates", "CertificateSummaryList/*/CertificateArn"),
 		"AWS::CloudFormation::WaitCondition":          listed("DescribeStacks", cloudformation.NewFromConfig, (*cloudformation.Client).DescribeStacks, "Stacks/*/Outputs/*/OutputKey"),
 		"AWS::CloudFormation::WaitConditionHandle": chosen("DescribeStacks", cloudformation.NewFromConfig, (*cloudformation.Client).DescribeStacks,
-			living[cloudformation.DescribeStacksOutput]("Stacks/*/StackName", "Stacks/*/StackStatus")).only("slipway-wait-"),
+			undeletedIDs[cloudformation.DescribeStacksOutput]("Stacks/*/StackName", "Stacks/*/StackStatus")).only("slipway-wait-"),
 		"AWS::CloudFront::CachePolicy":         listed("ListCachePolicies", front, (*cloudfront.Client).ListCachePolicies, "CachePolicyList/Items/*/CachePolicy/Id"),
 		"AWS::CloudFront::Distribution":        listed("ListDistributions", front, (*cloudfront.Client).ListDistributions, "DistributionList/Items/*/Id"),
 		"AWS::CloudFront::Function":            listed("ListFunctions", front, (*cloudfront.Client).ListFunctions, "FunctionList/Items/*/Name"),
@@ -65,7 +65,7 @@ func computeTypes() map[string]counting {
 		"AWS::EC2::NetworkAcl":      listed("DescribeNetworkAcls", machines, (*ec2.Client).DescribeNetworkAcls, "NetworkAcls/*/NetworkAclId"),
 		"AWS::EC2::NetworkAclEntry": within("DescribeNetworkAcls", "AWS::EC2::NetworkAcl", machines, (*ec2.Client).DescribeNetworkAcls, "NetworkAclIds", "NetworkAcls/*/Entries/*/RuleAction"),
 		"AWS::EC2::VPCEndpoint": chosen("DescribeVpcEndpoints", machines, (*ec2.Client).DescribeVpcEndpoints,
-			living[ec2.DescribeVpcEndpointsOutput]("VpcEndpoints/*/VpcEndpointId", "VpcEndpoints/*/State")),
+			undeletedIDs[ec2.DescribeVpcEndpointsOutput]("VpcEndpoints/*/VpcEndpointId", "VpcEndpoints/*/State")),
 		"AWS::EC2::Volume":                   listed("DescribeVolumes", machines, (*ec2.Client).DescribeVolumes, "Volumes/*/VolumeId"),
 		"AWS::ECS::Cluster":                  documents("ecs", "ListClusters", "clusterArns/*"),
 		"AWS::ECS::Service":                  documents("ecs", "ListServices", "serviceArns/*", "cluster=Cluster"),
@@ -92,8 +92,8 @@ func computeTypes() map[string]counting {
 }
 
 // only returns a counter that counts just the resources whose ID contains the given text.
-func (k counting) only(text string) counting {
-	return counting{by: k.by, list: func(ctx context.Context, cfg aws.Config, l *life) (map[string]bool, error) {
+func (k resourceCounter) only(text string) resourceCounter {
+	return resourceCounter{by: k.by, list: func(ctx context.Context, cfg aws.Config, l *life) (map[string]bool, error) {
 		all, err := k.list(ctx, cfg, l)
 		maps.DeleteFunc(all, func(id string, _ bool) bool { return !strings.Contains(id, text) })
 		return all, err

@@ -16,8 +16,8 @@ import (
 
 // documents builds a resource counter from an API call that uses a JSON protocol. Each trailing argument sets an input field. Its form is
 // "field=Property" for a property of the case, or "field=value" for a literal.
-func documents(service, operation, path string, given ...string) counting {
-	return counting{by: operation, list: func(ctx context.Context, cfg aws.Config, l *life) (map[string]bool, error) {
+func documents(service, operation, path string, given ...string) resourceCounter {
+	return resourceCounter{by: operation, list: func(ctx context.Context, cfg aws.Config, l *life) (map[string]bool, error) {
 		in := jsonapi.Doc{}
 		for _, pair := range given {
 			member, value, _ := strings.Cut(pair, "=")
@@ -33,9 +33,9 @@ func documents(service, operation, path string, given ...string) counting {
 }
 
 // mappedTypes returns the resource counters for the types that are implemented with the "mapped" package.
-func mappedTypes() map[string]counting {
+func mappedTypes() map[string]resourceCounter {
 	const rest, graph, ids = "restApiId=RestApiId", "apiId=ApiId", "item/*/id"
-	return map[string]counting{
+	return map[string]resourceCounter{
 		"AWS::ApiGateway::RestApi":                 documents("apigateway", "GetRestApis", ids, "limit=500"),
 		"AWS::ApiGateway::Resource":                documents("apigateway", "GetResources", ids, rest),
 		"AWS::ApiGateway::Method":                  documents("apigateway", "GetMethod", "httpMethod", rest, "resourceId=ResourceId", "httpMethod=HttpMethod"),

@@ -11,8 +11,8 @@ import (
 )
 
 // network returns the resource counters for EC2's networking types.
-func network() map[string]counting {
-	rules := func(egress bool) counting {
+func network() map[string]resourceCounter {
+	rules := func(egress bool) resourceCounter {
 		return chosen("DescribeSecurityGroupRules", ec2.NewFromConfig, (*ec2.Client).DescribeSecurityGroupRules,
 			func(out *ec2.DescribeSecurityGroupRulesOutput) (ids []string) {
 				for _, r := range out.SecurityGroupRules {
@@ -23,7 +23,7 @@ func network() map[string]counting {
 				return ids
 			})
 	}
-	return map[string]counting{
+	return map[string]resourceCounter{
 		"AWS::EC2::VPC":             listed("DescribeVpcs", ec2.NewFromConfig, (*ec2.Client).DescribeVpcs, "Vpcs/*/VpcId"),
 		"AWS::EC2::FlowLog":         listed("DescribeFlowLogs", ec2.NewFromConfig, (*ec2.Client).DescribeFlowLogs, "FlowLogs/*/FlowLogId"),
 		"AWS::EC2::Subnet":          listed("DescribeSubnets", ec2.NewFromConfig, (*ec2.Client).DescribeSubnets, "Subnets/*/SubnetId"),

@@ -34,8 +34,8 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/provider/direct"
 )
 
-// counting is a resource counter. It counts the resources of a type with the service's own list call.
-type counting struct {
+// resourceCounter is a resource counter. It counts the resources of a type with the service's own list call.
+type resourceCounter struct {
 	by   string
 	list func(ctx context.Context, cfg aws.Config, l *life) (map[string]bool, error)
 }
@@ -45,8 +45,8 @@ type dial[C, O any] = func(aws.Config, ...func(*O)) C
 
 // chosen builds a resource counter from one API call. It does not paginate, because the emulator holds few resources other than this
 // test's. The ids function extracts the IDs to count from the response.
-func chosen[C, In, Out, O any](by string, client dial[C, O], list direct.Operation[C, In, Out, O], ids func(*Out) []string, prepare ...func(*life, *In)) counting {
-	return counting{by: by, list: func(ctx context.Context, cfg aws.Config, l *life) (map[string]bool, error) {
+func chosen[C, In, Out, O any](by string, client dial[C, O], list direct.Operation[C, In, Out, O], ids func(*Out) []string, prepare ...func(*life, *In)) resourceCounter {
+	return resourceCounter{by: by, list: func(ctx context.Context, cfg aws.Config, l *life) (map[string]bool, error) {
 		in := new(In)
 		for _, p := range prepare {
 			p(l, in)
@@ -64,14 +64,14 @@ func chosen[C, In, Out, O any](by string, client dial[C, O], list direct.Operati
 }
 
 // listed is like chosen(), but takes the IDs from a path in the response, such as "Roles/*/Arn".
-func listed[C, In, Out, O any](by string, client dial[C, O], list direct.Operation[C, In, Out, O], path string, prepare ...func(*life, *In)) counting {
+func listed[C, In, Out, O any](by string, client dial[C, O], list direct.Operation[C, In, Out, O], path string, prepare ...func(*life, *In)) resourceCounter {
 	return chosen(by, client, list, func(out *Out) []string { return textsAt(out, path) }, prepare...)
 }
 
 // within builds a counter for child resources. The parents are the case's dependencies of the given type. The counter makes one call per
 // parent, passing the parent's ID in the named input field. The service may return an error instead of an empty list.
-func within[C, In, Out, O any](by, typeName string, client dial[C, O], list direct.Operation[C, In, Out, O], field, path string, prepare ...func(*In)) counting {
-	return counting{by: by, list: func(ctx context.Context, cfg aws.Config, l *life) (map[string]bool, error) {
+func within[C, In, Out, O any](by, typeName string, client dial[C, O], list direct.Operation[C, In, Out, O], field, path string, prepare ...func(*In)) resourceCounter {
+	return resourceCounter{by: by, list: func(ctx context.Context, cfg aws.Config, l *life) (map[string]bool, error) {
 		all := map[string]bool{}
 		asked := 0
 		for _, n := range l.order {
@@ -110,8 +110,8 @@ func within[C, In, Out, O any](by, typeName string, client dial[C, O], list dire
 var nothing = direct.Errors{"NoSuchBucketPolicy": provider.KindNotFound, "404": provider.KindNotFound}
 
 // without returns a counter that skips resources whose ID contains the given text.
-func (k counting) without(text string) counting {
-	return counting{by: k.by, list: func(ctx context.Context, cfg aws.Config, l *life) (map[string]bool, error) {
+func (k resourceCounter) without(text string) resourceCounter {
+	return resourceCounter{by: k.by, list: func(ctx context.Context, cfg aws.Config, l *life) (map[string]bool, error) {
 		all, err := k.list(ctx, cfg, l)
 		maps.DeleteFunc(all, func(id string, _ bool) bool { return strings.Contains(id, text) })
 		return all, err
@@ -147,7 +147,7 @@ func textsAt(answer any, path string) []string {
 }
 
 // census returns a resource counter for every type.
-func census() map[string]counting {
+func census() map[string]resourceCounter {
 	all := network()
 	maps.Copy(all, mappedTypes())
 	maps.Copy(all, computeTypes())
@@ -157,12 +157,12 @@ func census() map[string]counting {
 }
 
 // others returns the resource counters for the remaining types.
-func others() map[string]counting {
+func others() map[string]resourceCounter {
 	const queue, topic, role, bucket, function, api = "AWS::SQS::Queue", "AWS::SNS::Topic", "AWS::IAM::Role", "AWS::S3::Bucket", "AWS::Lambda::Function", "AWS::ApiGatewayV2::Api"
 	alarms := func(cfg aws.Config, _ ...func(*cloudwatch.Options)) *cloudwatch.Client {
 		return monitoring.NewClient(cfg)
 	}
-	return map[string]counting{
+	return map[string]resourceCounter{
 		queue: listed("ListQueues", sqs.NewFromConfig, (*sqs.Client).ListQueues, "QueueUrls/*"),
 		"AWS::SQS::QueuePolicy": within("GetQueueAttributes of the queue", queue, sqs.NewFromConfig, (*sqs.Client).GetQueueAttributes, "QueueUrl", "Attributes/Policy",
 			func(in *sqs.GetQueueAttributesInput) {

@@ -25,8 +25,8 @@ import (
 )
 
 // withoutCloudControl returns the resource counters for types that an emulator supports but Cloud Control does not.
-func withoutCloudControl() map[string]counting {
-	return map[string]counting{
+func withoutCloudControl() map[string]resourceCounter {
+	return map[string]resourceCounter{
 		"AWS::DAX::Cluster": listed("DescribeClusters", dax.NewFromConfig, (*dax.Client).DescribeClusters, "Clusters/*/ClusterName"),
 		"AWS::DMS::ReplicationInstance": listed("DescribeReplicationInstances", databasemigrationservice.NewFromConfig,
 			(*databasemigrationservice.Client).DescribeReplicationInstances, "ReplicationInstances/*/ReplicationInstanceArn"),
@@ -58,9 +58,9 @@ func withoutCloudControl() map[string]counting {
 
 // groupsOf builds a counter for a type whose test resource consists of n items. It considers only items added since its first listing.
 // Exactly n new items count as one resource. Any other nonzero number counts as two resources, so that the fault injection test fails.
-func groupsOf(n int, items counting) counting {
+func groupsOf(n int, items resourceCounter) resourceCounter {
 	first := map[*life]map[string]bool{}
-	return counting{by: items.by, list: func(ctx context.Context, cfg aws.Config, l *life) (map[string]bool, error) {
+	return resourceCounter{by: items.by, list: func(ctx context.Context, cfg aws.Config, l *life) (map[string]bool, error) {
 		all, err := items.list(ctx, cfg, l)
 		if first[l] == nil {
 			first[l] = maps.Clone(all)
@@ -83,8 +83,8 @@ func groupsOf(n int, items counting) counting {
 }
 
 // plainFlink creates the Flink applications that the logging option cases depend on. The applications are discarded with the emulator.
-func plainFlink(t *testing.T, cfg aws.Config) map[string]maker {
-	return map[string]maker{"AWS::KinesisAnalyticsV2::Application": func(properties map[string]any) (string, func() error, error) {
+func plainFlink(t *testing.T, cfg aws.Config) map[string]createFunc {
+	return map[string]createFunc{"AWS::KinesisAnalyticsV2::Application": func(properties map[string]any) (string, func() error, error) {
 		_, err := direct.Submit(t.Context(), flink.NewFromConfig(cfg).CreateApplication, &flink.CreateApplicationInput{}, properties, nil)
 		return direct.Text(properties["ApplicationName"]), func() error { return nil }, err
 	}}

@@ -30,8 +30,8 @@ type check struct {
 // checks lists all checks, in the order in which the table of results shows them. Each check creates and deletes its own resource.
 var checks = []check{
 	{"create", (*life).checkCreate},
-	{"create again", (*life).checkAgain},
-	{"another", (*life).checkAnother},
+	{"create again", (*life).checkRetriedCreate},
+	{"another", (*life).checkSecondCreate},
 	{"change", (*life).checkChange},
 	{"remove", (*life).checkRemove},
 	{"delete", (*life).checkDelete},
@@ -45,7 +45,7 @@ var checks = []check{
 // checkCreate checks that a new resource has the desired properties and its attributes, that an empty update writes nothing, and that the
 // resource can be replaced.
 func (l *life) checkCreate() error {
-	r, err := l.make(l.request(l.c.Type, "Resource", l.c.Properties))
+	r, err := l.createResource(l.request(l.c.Type, "Resource", l.c.Properties))
 	if err != nil {
 		return err
 	}
@@ -63,18 +63,18 @@ func (l *life) checkCreate() error {
 	return l.replace(r)
 }
 
-// checkAgain checks that a retried create returns the same resource, whether the retry reuses the token or is a new attempt.
-func (l *life) checkAgain() error {
+// checkRetriedCreate checks that a retried create returns the same resource, whether the retry reuses the token or is a new attempt.
+func (l *life) checkRetriedCreate() error {
 	if l.c.Once != "" {
 		return l.checkOnce()
 	}
 	req := l.request(l.c.Type, "Resource", l.c.Properties)
-	r, err := l.make(req)
+	r, err := l.createResource(req)
 	if err != nil {
 		return err
 	}
 	req.Repeat = true
-	again, err := l.make(req)
+	again, err := l.createResource(req)
 	if err != nil {
 		return err
 	}
@@ -84,7 +84,7 @@ func (l *life) checkAgain() error {
 	next := req
 	next.Token = l.token()
 	next.Attempt = 2
-	if again, err = l.make(next); err != nil {
+	if again, err = l.createResource(next); err != nil {
 		return fmt.Errorf("the next attempt: %w", err)
 	}
 	if again.id != r.id {
@@ -93,9 +93,9 @@ func (l *life) checkAgain() error {
 	return l.remove(r)
 }
 
-// checkAnother checks that another operation's create either creates a second resource or fails because the name is taken.
-func (l *life) checkAnother() error {
-	r, err := l.make(l.request(l.c.Type, "Resource", l.c.Properties))
+// checkSecondCreate checks that another operation's create either creates a second resource or fails because the name is taken.
+func (l *life) checkSecondCreate() error {
+	r, err := l.createResource(l.request(l.c.Type, "Resource", l.c.Properties))
 	if err != nil {
 		return err
 	}
@@ -103,7 +103,7 @@ func (l *life) checkAnother() error {
 	if err != nil {
 		return err
 	}
-	other, err := l.make(l.request(l.c.Type, "Resource", l.c.Properties))
+	other, err := l.createResource(l.request(l.c.Type, "Resource", l.c.Properties))
 	var failure *provider.Error
 	switch {
 	case l.c.Named && !provider.IsAlreadyExists(err):
@@ -142,7 +142,7 @@ func orFine(err error) error {
 
 // checkChange changes and reverts every mutable property, first alone and then all together.
 func (l *life) checkChange() error {
-	r, err := l.make(l.request(l.c.Type, "Resource", l.c.Properties))
+	r, err := l.createResource(l.request(l.c.Type, "Resource", l.c.Properties))
 	if err != nil {
 		return err
 	}
@@ -176,7 +176,7 @@ func (l *life) checkRemove() error {
 			full[name] = value
 		}
 	}
-	r, err := l.make(l.request(l.c.Type, "Resource", full))
+	r, err := l.createResource(l.request(l.c.Type, "Resource", full))
 	if err != nil {
 		return err
 	}
@@ -216,7 +216,7 @@ func (c Case) has(name string) bool {
 
 // checkDelete checks that a deleted resource is gone, that a second delete succeeds, and that the name can be reused.
 func (l *life) checkDelete() error {
-	r, err := l.make(l.request(l.c.Type, "Resource", l.c.Properties))
+	r, err := l.createResource(l.request(l.c.Type, "Resource", l.c.Properties))
 	if err != nil {
 		return err
 	}
@@ -242,7 +242,7 @@ func (l *life) checkDelete() error {
 			return fmt.Errorf("changing what is gone: %w", orFine(err))
 		}
 	}
-	if r, err = l.make(l.request(l.c.Type, "Resource", l.c.Properties)); err != nil {
+	if r, err = l.createResource(l.request(l.c.Type, "Resource", l.c.Properties)); err != nil {
 		return fmt.Errorf("after the deletion: %w", err)
 	}
 	return l.remove(r)
@@ -286,9 +286,9 @@ func (l *life) eachCall(f fault) error {
 			}
 			return err
 		}
-		var r made
+		var r createdResource
 		err := during(func() (err error) {
-			r, err = l.make(l.request(l.c.Type, "Resource", l.c.Properties))
+			r, err = l.createResource(l.request(l.c.Type, "Resource", l.c.Properties))
 			return err
 		})
 		if err == nil {
@@ -378,7 +378,7 @@ func (l *life) checkCrash() error {
 		crash()
 		l.wire.Lose = nil
 		req.Repeat = true
-		r, err := l.make(req)
+		r, err := l.createResource(req)
 		if err == nil {
 			err = l.onlyOne()
 		}
@@ -414,7 +414,7 @@ func (l *life) checkCalls() error {
 		}
 		return nil
 	}
-	r, err := l.make(l.request(l.c.Type, "Resource", l.c.Properties))
+	r, err := l.createResource(l.request(l.c.Type, "Resource", l.c.Properties))
 	if err != nil {
 		return err
 	}

@@ -70,7 +70,7 @@ func (l *life) drive(do action, req provider.Request) (provider.Progress, error)
 		if failures[failure.Kind] >= most {
 			return p, err
 		}
-		l.pass(max(failure.RetryAfter, time.Duration(min(failures[failure.Kind], 8))*time.Second))
+		l.advanceClock(max(failure.RetryAfter, time.Duration(min(failures[failure.Kind], 8))*time.Second))
 	}
 }
 
@@ -94,7 +94,7 @@ func (l *life) once(do action, req provider.Request, repeat *bool) (p provider.P
 		switch {
 		case err != nil && provider.IsUndecided(err) && unknownOutcomes < maxUnknownOutcomes:
 			unknownOutcomes++
-			l.pass(time.Duration(min(1<<unknownOutcomes, 30)) * time.Second)
+			l.advanceClock(time.Duration(min(1<<unknownOutcomes, 30)) * time.Second)
 			continue
 		case err != nil || next.Done:
 			return next, err
@@ -105,8 +105,8 @@ func (l *life) once(do action, req provider.Request, repeat *bool) (p provider.P
 	return p, errors.New("the operation does not end")
 }
 
-// pass advances the clock and gives the emulator time to work.
-func (l *lab) pass(d time.Duration) {
+// advanceClock advances the clock and gives the emulator time to work.
+func (l *lab) advanceClock(d time.Duration) {
 	l.clock.Advance(d)
 	l.yield(d)
 }

@@ -136,7 +136,7 @@ func once(t *testing.T, c Case, k check) (missing string, broken bool, err error
 	defer func() {
 		if err != nil {
 			l.wire.Lose = nil
-			l.leave()
+			l.cleanUpAfterFailure()
 		}
 	}()
 	if err = l.prepare(); err == nil {
@@ -149,7 +149,7 @@ func once(t *testing.T, c Case, k check) (missing string, broken bool, err error
 	missing = missingCall(l.wire.Calls())
 	broken = l.broken
 	if err == nil {
-		err = l.clear()
+		err = l.deleteDependencies()
 	}
 	return missing, broken, err
 }

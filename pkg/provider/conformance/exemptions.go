@@ -51,10 +51,10 @@ var exemptions = []exemption{
 	{onlyWhatChanged, "DocDB::DBCluster", "ManageMasterUserPassword", "A cluster can't have both a password from the template and a managed one."},
 	{onlyWhatChanged, "EC2::VPNGatewayRoutePropagation IAM::UserToGroupAddition", everything, "Another gateway or group gets all of the template's route tables or users."},
 
-	{itArrived, "StepFunctions::StateMachine", "DefinitionS3Location", "A read does not download the object to compare the definition with it."},
+	{changesApplied, "StepFunctions::StateMachine", "DefinitionS3Location", "A read does not download the object to compare the definition with it."},
 
 	{
-		notOurs, "Lambda::LayerVersion Lambda::Version", "create",
+		foreignUntouched, "Lambda::LayerVersion Lambda::Version", "create",
 		"A version has no tags. After an unknown outcome, an equal version that was there before is taken for the one that was published.",
 	},
 

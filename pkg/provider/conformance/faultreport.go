@@ -14,9 +14,9 @@ import (
 type faultColumn struct {
 	name  string
 	fault faultproxy.Fault
-	// again is a second fault, injected into the next call.
-	again faultproxy.Fault
-	says  string
+	// secondFault is a second fault, injected into the next call.
+	secondFault faultproxy.Fault
+	description string
 }
 
 // faultColumns lists the faults that are injected into each call, in the order of the report.
@@ -87,12 +87,12 @@ func faultCases(cases []Case) []Case {
 	return slices.SortedFunc(maps.Values(of), func(a, b Case) int { return strings.Compare(a.Type, b.Type) })
 }
 
-// better returns the emulator on which a case passes the most checks. It skips emulators that are unsuitable for fault injection, for
+// bestEmulator returns the emulator on which a case passes the most checks. It skips emulators that are unsuitable for fault injection, for
 // example because they accept duplicate resources where AWS does not.
-func (c Case) better(r results) string {
+func (c Case) bestEmulator(r results) string {
 	best := ""
 	most := -1
-	for _, emulator := range tried {
+	for _, emulator := range emulatorNames {
 		n := 0
 		for _, result := range r[emulator] {
 			if result == pass {
@@ -117,9 +117,9 @@ func (c Case) faultsDiffer(emulator string) string {
 	return ""
 }
 
-// spared returns the API call to exclude from fault injection, and the reason. A call is excluded if the emulator handles it differently
+// excludedCall returns the API call to exclude from fault injection, and the reason. A call is excluded if the emulator handles it differently
 // from AWS.
-func (c Case) spared(emulator, column string) (call, because string) {
+func (c Case) excludedCall(emulator, column string) (call, because string) {
 	for _, d := range c.Differs {
 		if d.Emulator == emulator && d.Check == column && d.Call != "" {
 			return d.Call, d.Because
@@ -147,7 +147,7 @@ none more. This file is generated (` + "`SLIPWAY_TEST_UPDATE=1 go test ./pkg/pro
 |---|---|
 `)
 	for _, f := range faultColumns {
-		fmt.Fprintf(&b, "| %s | %s |\n", f.name, f.says)
+		fmt.Fprintf(&b, "| %s | %s |\n", f.name, f.description)
 	}
 	b.WriteString(`
 A call that makes a new resource each time is never sent *twice*: TLS keeps a network from doing that, and no caller could tell. Nor could a
@@ -173,7 +173,7 @@ is not in the table has not been run.
 			continue
 		}
 		types++
-		for _, emulator := range tried {
+		for _, emulator := range emulatorNames {
 			if why := c.faultsDiffer(emulator); why != "" {
 				notes = append(notes, fmt.Sprintf("%s does not run on %s: %s", c.Type, emulator, why))
 			}
@@ -188,7 +188,7 @@ is not in the table has not been run.
 				continue
 			}
 			fmt.Fprintf(&b, " %d+%d+%d", cell.Create, cell.Update, cell.Delete)
-			if call, because := c.spared(r.Emulator, f.name); call != "" {
+			if call, because := c.excludedCall(r.Emulator, f.name); call != "" {
 				notes = append(notes, fmt.Sprintf("%s, %s: not on %s, of which %s has it wrong: %s. The expected error is `%s`",
 					r.Type, f.name, call, r.Emulator, because, cell.Expected))
 				fmt.Fprintf(&b, " (%d)", len(notes))

@@ -23,7 +23,7 @@ func TestFaultReport(t *testing.T) {
 }
 
 // Every failure in the recorded fault injection results must be fixed, or explained as a bug in the emulator.
-func TestNoFaultLeavesAFailureOnRecord(t *testing.T) {
+func TestTheFaultReportHasNoFailures(t *testing.T) {
 	cases, err := Cases()
 	if err != nil {
 		t.Fatal(err)

@@ -44,7 +44,7 @@ func TestFaults(t *testing.T) {
 			}
 			on := known.Emulator
 			if on == "" || c.faultsDiffer(on) != "" {
-				on = c.better(checked)
+				on = c.bestEmulator(checked)
 			}
 			if on != emulator {
 				t.Logf("%s runs on %s", c.Type, on)
@@ -90,14 +90,14 @@ func faultRun(t *testing.T, c Case, emulator string) faultResults {
 			l, proxy, cfg := faultLab(t, c.less(r.Without))
 			cell, err := l.everyCall(t, proxy, f, spared, func() (map[string]bool, error) { return count.list(t.Context(), cfg, l) })
 			if err == nil {
-				err = l.clear()
+				err = l.deleteDependencies()
 			} else {
-				l.leave()
+				l.cleanUpAfterFailure()
 			}
 			return cell, cmp.Or(err, proxy.Err())
 		}
 		cell, err := column("")
-		if spared, because := c.spared(emulator, f.name); spared != "" {
+		if spared, because := c.excludedCall(emulator, f.name); spared != "" {
 			if err == nil {
 				t.Errorf("%s, %s: it passes with %s too, of which the case says: %s", c.Type, f.name, spared, because)
 				continue
@@ -170,7 +170,7 @@ func (l *life) everyCall(t *testing.T, proxy *faultproxy.Proxy, f faultColumn, s
 				case c.N == n:
 					return f.fault
 				case c.N == n+1:
-					return f.again
+					return f.secondFault
 				}
 				return faultproxy.None
 			})
@@ -190,7 +190,7 @@ func (l *life) everyCall(t *testing.T, proxy *faultproxy.Proxy, f faultColumn, s
 		if err != nil {
 			return cell, fmt.Errorf("call %d: %w", n, err)
 		}
-		if l.gone(r) != nil {
+		if l.checkGone(r) != nil {
 			return cell, fmt.Errorf("call %d: it can still be read", n)
 		}
 		if !reached {
@@ -201,9 +201,9 @@ func (l *life) everyCall(t *testing.T, proxy *faultproxy.Proxy, f faultColumn, s
 }
 
 // faultLife creates, updates and deletes a resource, and checks the number of resources.
-func (l *life) faultLife(during func(*int, func() error) error, cell *faultCell, before map[string]bool, list func() (map[string]bool, error)) (made, error) {
+func (l *life) faultLife(during func(*int, func() error) error, cell *faultCell, before map[string]bool, list func() (map[string]bool, error)) (createdResource, error) {
 	req := l.request(l.c.Type, "Resource", l.c.Properties)
-	r := made{properties: l.c.Properties}
+	r := createdResource{properties: l.c.Properties}
 	err := during(&cell.Create, func() error {
 		p, err := l.drive(creating, req)
 		r.id = p.PhysicalID
@@ -219,7 +219,7 @@ func (l *life) faultLife(during func(*int, func() error) error, cell *faultCell,
 	if err := l.expect(r.id, l.c.Properties); err != nil {
 		return r, fmt.Errorf("after the creation: %w", err)
 	}
-	if to := l.other(); to != nil {
+	if to := l.changedProperties(); to != nil {
 		change := l.change(r, to)
 		err := during(&cell.Update, func() error {
 			p, err := l.drive(updating, change)
@@ -252,8 +252,8 @@ func (l *life) faultLife(during func(*int, func() error) error, cell *faultCell,
 	return r, nil
 }
 
-// other returns the case's properties with one property changed, or nil if no property can be changed.
-func (l *life) other() map[string]any {
+// changedProperties returns the case's properties with one property changed, or nil if no property can be changed.
+func (l *life) changedProperties() map[string]any {
 	names := slices.DeleteFunc(slices.Sorted(maps.Keys(l.c.Change)), func(n string) bool { return slices.Contains(l.c.Together, n) })
 	if l.c.Faults != "" && l.c.Change[l.c.Faults] != nil {
 		names = []string{l.c.Faults}
@@ -264,8 +264,8 @@ func (l *life) other() map[string]any {
 	return with(l.c.Properties, names[0], l.c.Change[names[0]])
 }
 
-// gone checks that a deleted resource can no longer be read.
-func (l *life) gone(r made) error {
+// checkGone checks that a deleted resource can no longer be read.
+func (l *life) checkGone(r createdResource) error {
 	if err := l.expectGone(r); err != nil {
 		return err
 	}

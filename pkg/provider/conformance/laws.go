@@ -19,12 +19,12 @@ type law string
 
 const (
 	onlyWhatChanged     law = "Only what changed"
-	itArrived           law = "It arrived"
-	notOurs             law = "Not ours, not touched"
+	changesApplied      law = "It arrived"
+	foreignUntouched    law = "Not ours, not touched"
 	noHiddenDestruction law = "No hidden destruction"
 	grantBeforeRevoke   law = "Grant before revoke"
-	goneMeansGone       law = "Gone means gone"
-	quietAfterwards     law = "Quiet afterwards"
+	deletionConfirmed   law = "Gone means gone"
+	noDiffAfterwards    law = "Quiet afterwards"
 )
 
 // violation records that a provider broke one of the rules that all providers must obey.
@@ -51,8 +51,8 @@ func (a *audit) violates(l law, subject, detail string, args ...any) {
 	}
 }
 
-func (a *audit) resource() made {
-	return made{id: a.entry.PhysicalID, attributes: a.entry.Attributes, properties: a.entry.Properties}
+func (a *audit) resource() createdResource {
+	return createdResource{id: a.entry.PhysicalID, attributes: a.entry.Attributes, properties: a.entry.Properties}
 }
 
 // checkLaws checks the provider rules in this file, and returns the violations for which the type has no exemption.
@@ -63,7 +63,7 @@ func (l *life) checkLaws() error {
 		err = errors.Join(err, v)
 	}
 	// Clean up and ignore errors. The checks make out-of-band changes, which may prevent deleting the case's dependencies.
-	l.leave()
+	l.cleanUpAfterFailure()
 	l.all = nil
 	l.order = nil
 	return err
@@ -73,7 +73,7 @@ func (a *audit) run() error {
 	if err := a.create(); err != nil {
 		return err
 	}
-	if err := a.checkNamesake(); err != nil {
+	if err := a.checkNameCollision(); err != nil {
 		return err
 	}
 	if err := a.checkUpdates(); err != nil {
@@ -90,7 +90,7 @@ func (a *audit) run() error {
 // emulator handles incorrectly. The emulator is "" if none can create the resource.
 func (c Case) forLaws(known results) (emulator string, lawful Case) {
 	for _, needed := range [][]string{{"create", "change", "delete"}, {"create", "delete"}} {
-		for _, emulator := range tried {
+		for _, emulator := range emulatorNames {
 			if slices.ContainsFunc(needed, func(check string) bool { return !strings.HasPrefix(known[emulator][check], pass) }) {
 				continue
 			}
@@ -108,8 +108,8 @@ func (c Case) forLaws(known results) (emulator string, lawful Case) {
 	return "", c
 }
 
-// alone lists the properties that the case can change one at a time.
-func (c Case) alone() []string {
+// singlyChangeable lists the properties that the case can change one at a time.
+func (c Case) singlyChangeable() []string {
 	return slices.DeleteFunc(slices.Sorted(maps.Keys(c.Change)), func(name string) bool { return slices.Contains(c.Together, name) })
 }
 
@@ -121,11 +121,11 @@ func (a *audit) create() error {
 	a.entry = a.entryOf(p, a.c.Properties)
 	a.all = append(a.all, a.resource())
 	drift.AfterCreate(a.entry, p.Unread)
-	return a.checkQuiet("the create", p)
+	return a.checkNoDiff("the create", p)
 }
 
-// record updates the state after an update, as the engine does.
-func (a *audit) record(p provider.Progress, to map[string]any) {
+// updateState updates the state after an update, as the engine does.
+func (a *audit) updateState(p provider.Progress, to map[string]any) {
 	before := a.entry
 	a.entry = a.entryOf(p, to)
 	var drifted []string
@@ -148,10 +148,10 @@ func asStored(model map[string]any) map[string]any {
 	return stored
 }
 
-// checkQuiet checks the law "Quiet afterwards": after an operation, neither a diff nor a drift check reports a difference.
-func (a *audit) checkQuiet(after string, p provider.Progress) error {
+// checkNoDiff checks the law "Quiet afterwards": after an operation, neither a diff nor a drift check reports a difference.
+func (a *audit) checkNoDiff(after string, p provider.Progress) error {
 	if p.Effective != nil && !direct.Same("", "", p.Effective, a.entry.Properties) {
-		a.violates(quietAfterwards, "diff", "after %s, the state has other properties than the template", after)
+		a.violates(noDiffAfterwards, "diff", "after %s, the state has other properties than the template", after)
 	}
 	subject := drift.Subject{Resource: a.entry, Unread: map[string]string{}}
 	req := a.removal(a.c.Type, a.resource())
@@ -161,10 +161,10 @@ func (a *audit) checkQuiet(after string, p provider.Progress) error {
 		maps.DeleteFunc(req.Previous, func(name string, _ any) bool { return !slices.Contains(req.Schema().CreateOnly, name) })
 	}
 	req.AlsoRead = subject.AlsoRead()
-	live, err := a.look(req)
+	live, err := a.readWithRetry(req)
 	if err != nil {
 		req.AlsoRead = nil // Retry without AlsoRead, because the emulator may not implement the extra calls that it requires.
-		if live, err = a.look(req); err != nil {
+		if live, err = a.readWithRetry(req); err != nil {
 			return fmt.Errorf("reading after %s: %w", after, err)
 		}
 	}
@@ -173,7 +173,7 @@ func (a *audit) checkQuiet(after string, p provider.Progress) error {
 	}
 	found, _ := subject.Compare(asStored(live.Properties))
 	for _, name := range drift.Properties(found) {
-		a.violates(quietAfterwards, name, "after %s, drift reports %s", after, text(found))
+		a.violates(noDiffAfterwards, name, "after %s, drift reports %s", after, text(found))
 	}
 	return nil
 }

@@ -26,10 +26,10 @@ func (l *lab) withoutDelays(step func()) {
 	l.yield = yield
 }
 
-// checkNamesake checks the law "Not ours, not touched" for a create. A second operation tries to create a resource that already exists,
+// checkNameCollision checks the law "Not ours, not touched" for a create. A second operation tries to create a resource that already exists,
 // and its first write fails with an unknown outcome. Whether that operation succeeds or fails, it must not adopt or change the existing
 // resource.
-func (a *audit) checkNamesake() error {
+func (a *audit) checkNameCollision() error {
 	if a.c.Shared {
 		return nil
 	}
@@ -53,23 +53,23 @@ func (a *audit) checkNamesake() error {
 		p.PhysicalID = failure.PhysicalID
 	}
 	if p.PhysicalID == r.id {
-		a.violates(notOurs, "create", "after a server error, another operation claims the resource")
+		a.violates(foreignUntouched, "create", "after a server error, another operation claims the resource")
 		return nil
 	}
 	if err == nil {
-		if _, err := a.runStep(a.provider().Delete, a.removal(a.c.Type, made{id: p.PhysicalID, attributes: p.Attributes, properties: r.properties})); err != nil {
+		if _, err := a.runStep(a.provider().Delete, a.removal(a.c.Type, createdResource{id: p.PhysicalID, attributes: p.Attributes, properties: r.properties})); err != nil {
 			return fmt.Errorf("deleting the second resource: %w", err)
 		}
 	}
 	if after, err := a.read(r.id, r.properties); err != nil || text(after) != text(before) {
-		a.violates(notOurs, "create", "another operation has changed the resource: %v", err)
+		a.violates(foreignUntouched, "create", "another operation has changed the resource: %v", err)
 	}
 	return nil
 }
 
 // checkForeignAttachments checks the law "Not ours, not touched" for a delete. The resource's list properties have items that are not in
 // the template. The delete may fail because of those items, but no request may refer to any of them.
-func (a *audit) checkForeignAttachments(declared made) {
+func (a *audit) checkForeignAttachments(declared createdResource) {
 	writes := a.tap.during(nil, func() {
 		a.withoutDelays(func() { _, _ = a.runStep(a.provider().Delete, a.removal(a.c.Type, declared)) })
 	})
@@ -80,7 +80,7 @@ func (a *audit) checkForeignAttachments(declared made) {
 			word := regexp.MustCompile(`["=/>]` + regexp.QuoteMeta(foreign) + `($|["&/< ])`)
 			for _, w := range writes {
 				if detaching.MatchString(w.operation) && !strings.Contains(known, foreign) && word.MatchString(w.request) {
-					a.violates(notOurs, w.operation, "the delete removes %s of %s, which somebody else has added", foreign, name)
+					a.violates(foreignUntouched, w.operation, "the delete removes %s of %s, which somebody else has added", foreign, name)
 				}
 			}
 		}
@@ -93,7 +93,7 @@ func (a *audit) checkFalseNotFound() error {
 	if a.c.Stays {
 		return nil
 	}
-	r, err := a.make(a.request(a.c.Type, "Resource", a.c.Properties))
+	r, err := a.createResource(a.request(a.c.Type, "Resource", a.c.Properties))
 	if err != nil {
 		return err
 	}
@@ -108,7 +108,7 @@ func (a *audit) checkFalseNotFound() error {
 	_, err = a.runStep(a.provider().Delete, a.removal(a.c.Type, r))
 	a.wire.Lose = nil
 	if err == nil && a.expectGone(r) != nil {
-		a.violates(goneMeansGone, "delete", "it succeeds after a NotFound of %s, and the resource still exists", strings.Join(slices.Sorted(maps.Keys(hit)), ", "))
+		a.violates(deletionConfirmed, "delete", "it succeeds after a NotFound of %s, and the resource still exists", strings.Join(slices.Sorted(maps.Keys(hit)), ", "))
 	}
 	return nil
 }

@@ -28,7 +28,7 @@ import (
 // fakeSQS keeps queues in memory. A queue's URL is its name.
 type fakeSQS map[string]*struct{ attributes, tags map[string]any }
 
-func (f fakeSQS) answer(r *http.Request, sent string) (int, string) {
+func (f fakeSQS) respond(r *http.Request, sent string) (int, string) {
 	in := directtest.Object(sent)
 	operation := awsmiddleware.GetOperationName(r.Context())
 	name := direct.Text(in["QueueName"]) + direct.Text(in["QueueUrl"])
@@ -64,7 +64,7 @@ func auditOfQueue(t *testing.T, plant func(*queueKind)) error {
 	service := queues.Service().(direct.Service[*sqs.Client])
 	plant(&service.Kinds[0])
 	l := &lab{
-		clock: clock.NewFake(time.Unix(1e9, 0)), wire: new(direct.Recorder), tap: &tap{next: directtest.Service(fakeSQS{}.answer)},
+		clock: clock.NewFake(time.Unix(1e9, 0)), wire: new(direct.Recorder), tap: &tap{next: directtest.Service(fakeSQS{}.respond)},
 		account: "123456789012", region: "eu-west-1", yield: func(time.Duration) {},
 	}
 	providers := service.Providers(direct.Env{Clock: l.clock, Config: func(_, region string) aws.Config {
@@ -102,7 +102,7 @@ func TestEachLawCatchesAPlantedFault(t *testing.T) {
 		{onlyWhatChanged, "an update sends the unchanged properties too", func(k *queueKind) {
 			before(k, func(_ context.Context, c *queueCall) error { c.Previous = nil; return nil })
 		}},
-		{itArrived, "the read after an update returns what was sent", func(k *queueKind) {
+		{changesApplied, "the read after an update returns what was sent", func(k *queueKind) {
 			read := k.Read
 			k.Read = func(ctx context.Context, c *queueCall) (direct.Live, error) {
 				live, err := read(ctx, c)
@@ -110,7 +110,7 @@ func TestEachLawCatchesAPlantedFault(t *testing.T) {
 				return live, err
 			}
 		}},
-		{notOurs, "a create in doubt adopts whatever has the name", func(k *queueKind) {
+		{foreignUntouched, "a create in doubt adopts whatever has the name", func(k *queueKind) {
 			find := k.Find
 			k.LookFirst = false
 			k.Find = func(ctx context.Context, c *queueCall) (direct.Found, error) {
@@ -119,7 +119,7 @@ func TestEachLawCatchesAPlantedFault(t *testing.T) {
 				return found, err
 			}
 		}},
-		{notOurs, "a delete strips what others have added", func(k *queueKind) {
+		{foreignUntouched, "a delete strips what others have added", func(k *queueKind) {
 			k.Prepare = func(ctx context.Context, c *queueCall) error {
 				out, err := c.Client.ListQueueTags(ctx, &sqs.ListQueueTagsInput{QueueUrl: &c.PhysicalID})
 				if err != nil {
@@ -147,13 +147,13 @@ func TestEachLawCatchesAPlantedFault(t *testing.T) {
 				return direct.Err(c.Client.SetQueueAttributes(ctx, &sqs.SetQueueAttributesInput{QueueUrl: &c.PhysicalID, Attributes: map[string]string{"RedriveAllowPolicy": ""}}))
 			})
 		}},
-		{goneMeansGone, "a delete takes any NotFound for success", func(k *queueKind) {
+		{deletionConfirmed, "a delete takes any NotFound for success", func(k *queueKind) {
 			remove := k.Delete
 			k.Delete = func(ctx context.Context, c *queueCall) error {
 				return direct.Errors{}.Unless(remove(ctx, c), provider.KindNotFound)
 			}
 		}},
-		{quietAfterwards, "drift detection reads a default that the deploy does not", func(k *queueKind) {
+		{noDiffAfterwards, "drift detection reads a default that the deploy does not", func(k *queueKind) {
 			read := k.Read
 			k.Read = func(ctx context.Context, c *queueCall) (direct.Live, error) {
 				live, err := read(ctx, c)

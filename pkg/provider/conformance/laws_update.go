@@ -26,7 +26,7 @@ var (
 func (a *audit) checkUpdates() error {
 	var undetected []string
 	detected := false
-	for _, name := range a.c.alone() {
+	for _, name := range a.c.singlyChangeable() {
 		to := with(a.c.Properties, name, a.c.Change[name])
 		writes, err := a.watch(name, to)
 		if err != nil {
@@ -47,7 +47,7 @@ func (a *audit) checkUpdates() error {
 	}
 	for _, name := range undetected {
 		if !detected {
-			a.violates(itArrived, name, "the update succeeds although the service has dropped it")
+			a.violates(changesApplied, name, "the update succeeds although the service has dropped it")
 		}
 	}
 	return nil
@@ -99,13 +99,13 @@ func (a *audit) watch(name string, to map[string]any) (writes []write, err error
 		return nil, err
 	}
 	a.checkDestruction(name, r.properties[name], to[name], writes)
-	a.record(p, to)
-	return writes, a.checkQuiet("a change of "+name, p)
+	a.updateState(p, to)
+	return writes, a.checkNoDiff("a change of "+name, p)
 }
 
 // checkAccess checks the rule "Grant before revoke". It runs between two write requests of an update. Every grant that is in both the old
 // and the new template must exist at that moment. If both templates set a property that grants access, its live value must not be empty.
-func (a *audit) checkAccess(changed string, r made, to map[string]any, next string) {
+func (a *audit) checkAccess(changed string, r createdResource, to map[string]any, next string) {
 	if !granting.MatchString(changed) || r.properties[changed] == nil || to[changed] == nil {
 		return
 	}
@@ -182,7 +182,7 @@ func (a *audit) checkOutsideChanges() error {
 		return fmt.Errorf("changing everything: %w", err)
 	}
 	a.all = append(a.all, outside)
-	for _, name := range a.c.alone() {
+	for _, name := range a.c.singlyChangeable() {
 		if len(a.c.Change) < 2 || exempt(onlyWhatChanged, a.c.Type, everything) {
 			break
 		}

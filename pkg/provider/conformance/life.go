@@ -43,13 +43,13 @@ type life struct {
 	*lab
 	c Case
 	// needs are the resources that the case refers to.
-	needs map[string]made
+	needs map[string]createdResource
 	order []Need
-	// all lists every resource of the case's type that life.make has created, including leftovers of failed creates.
-	all []made
+	// all lists every resource of the case's type that createResource has created, including leftovers of failed creates.
+	all []createdResource
 }
 
-type made struct {
+type createdResource struct {
 	id         string
 	attributes map[string]any
 	properties map[string]any
@@ -70,7 +70,7 @@ func (l *life) request(typeName, logicalID string, properties map[string]any) pr
 	}
 }
 
-func (l *life) change(r made, to map[string]any) provider.Request {
+func (l *life) change(r createdResource, to map[string]any) provider.Request {
 	req := l.request(l.c.Type, "Resource", to)
 	req.PhysicalID = r.id
 	req.Attributes = r.attributes
@@ -88,7 +88,7 @@ func (l *life) change(r made, to map[string]any) provider.Request {
 	return req
 }
 
-func (l *life) removal(typeName string, r made) provider.Request {
+func (l *life) removal(typeName string, r createdResource) provider.Request {
 	req := l.request(typeName, "Resource", nil)
 	req.PhysicalID = r.id
 	req.Attributes = r.attributes
@@ -126,23 +126,23 @@ func (l *lab) poll(req provider.Request, p provider.Progress) (provider.Progress
 	l.yield(p.RetryAfter)
 	before := len(l.wire.Calls())
 	next, err := l.open(req.Type).Poll(context.Background(), req, h)
-	if calls := l.wire.Calls(); before > 0 && len(calls) > before && looksAgain(calls[before-1], calls[before]) {
+	if calls := l.wire.Calls(); before > 0 && len(calls) > before && repeatsLastCall(calls[before-1], calls[before]) {
 		l.waits++
 	}
 	return next, err
 }
 
-// looksAgain reports whether a call repeats the previous one, and both succeeded.
-func looksAgain(last, call direct.WireCall) bool {
+// repeatsLastCall reports whether a call repeats the previous one, and both succeeded.
+func repeatsLastCall(last, call direct.WireCall) bool {
 	return last.Operation == call.Operation && last.Err == nil && call.Err == nil
 }
 
 // provider returns a fresh provider for the case's type, as if in a new process.
 func (l *life) provider() provider.Provider { return l.open(l.c.Type) }
 
-func (l *life) make(req provider.Request) (made, error) {
+func (l *life) createResource(req provider.Request) (createdResource, error) {
 	p, err := l.runStep(l.open(req.Type).Create, req)
-	r := made{id: p.PhysicalID, attributes: p.Attributes, properties: req.Properties}
+	r := createdResource{id: p.PhysicalID, attributes: p.Attributes, properties: req.Properties}
 	if failure := new(provider.Error); errors.As(err, &failure) {
 		r.id = failure.PhysicalID
 	}
@@ -150,13 +150,13 @@ func (l *life) make(req provider.Request) (made, error) {
 		l.all = append(l.all, r)
 	}
 	if err != nil {
-		return made{}, fmt.Errorf("creating %s: %w", req.Type, err)
+		return createdResource{}, fmt.Errorf("creating %s: %w", req.Type, err)
 	}
 	return r, nil
 }
 
 // update updates a resource and checks its live properties. It then repeats the update and the check.
-func (l *life) update(r made, to map[string]any) (made, error) {
+func (l *life) update(r createdResource, to map[string]any) (createdResource, error) {
 	req := l.change(r, to)
 	for _, when := range []string{"", " again"} {
 		p, err := l.runStep(l.provider().Update, req)
@@ -170,20 +170,20 @@ func (l *life) update(r made, to map[string]any) (made, error) {
 			return r, fmt.Errorf("updating%s: %w", when, err)
 		}
 	}
-	return made{id: r.id, attributes: r.attributes, properties: to}, nil
+	return createdResource{id: r.id, attributes: r.attributes, properties: to}, nil
 }
 
 // remove deletes a resource and checks that it is gone.
-func (l *life) remove(r made) error {
+func (l *life) remove(r createdResource) error {
 	if _, err := l.runStep(l.provider().Delete, l.removal(l.c.Type, r)); err != nil {
 		return fmt.Errorf("deleting: %w", err)
 	}
 	return l.expectGone(r)
 }
 
-func (l *life) expectGone(r made) error {
+func (l *life) expectGone(r createdResource) error {
 	req := l.removal(l.c.Type, r)
-	snap, err := l.look(req)
+	snap, err := l.readWithRetry(req)
 	if provider.IsNotFound(err) || l.c.Stays && err == nil {
 		return nil
 	}
@@ -217,7 +217,7 @@ func (l *life) read(id string, recorded map[string]any) (map[string]any, error) 
 	req := l.request(l.c.Type, "Resource", nil)
 	req.PhysicalID = id
 	req.Previous = recorded
-	snap, err := l.look(req)
+	snap, err := l.readWithRetry(req)
 	if err != nil {
 		return nil, fmt.Errorf("reading: %w", err)
 	}
@@ -227,8 +227,8 @@ func (l *life) read(id string, recorded map[string]any) (map[string]any, error) 
 	return snap.Properties, nil
 }
 
-// look reads the resource, and retries if the emulator drops the connection.
-func (l *life) look(req provider.Request) (provider.Snapshot, error) {
+// readWithRetry reads the resource, and retries if the emulator drops the connection.
+func (l *life) readWithRetry(req provider.Request) (provider.Snapshot, error) {
 	snap, err := l.provider().Read(context.Background(), req)
 	for range 3 {
 		if !provider.IsUnavailable(err) {
@@ -241,7 +241,7 @@ func (l *life) look(req provider.Request) (provider.Snapshot, error) {
 
 // prepare creates the case's dependencies and resolves its references to them.
 func (l *life) prepare() error {
-	l.needs = map[string]made{}
+	l.needs = map[string]createdResource{}
 	for _, n := range l.c.Needs {
 		v, err := resolve(n.Properties, l.ref)
 		if err != nil {
@@ -259,11 +259,11 @@ func (l *life) prepare() error {
 			if err != nil {
 				return fmt.Errorf("making what it needs: %w", err)
 			}
-			l.needs[n.ID] = made{id: id, remove: remove}
+			l.needs[n.ID] = createdResource{id: id, remove: remove}
 			l.order = append(l.order, n)
 			continue
 		}
-		r, err := l.make(l.request(n.Type, n.ID, properties))
+		r, err := l.createResource(l.request(n.Type, n.ID, properties))
 		if err != nil {
 			return fmt.Errorf("making what it needs: %w", err)
 		}
@@ -291,17 +291,17 @@ func (l *life) prepare() error {
 	return nil
 }
 
-// leave cleans up after a failed check, because other checks count the emulator's resources. It ignores errors, since the
+// cleanUpAfterFailure cleans up after a failed check, because other checks count the emulator's resources. It ignores errors, since the
 // check's failure is already reported.
-func (l *life) leave() {
+func (l *life) cleanUpAfterFailure() {
 	for _, r := range slices.Backward(l.all) {
 		_, _ = l.runStep(l.provider().Delete, l.removal(l.c.Type, r))
 	}
-	_ = l.clear()
+	_ = l.deleteDependencies()
 }
 
-// clear deletes the case's dependencies.
-func (l *life) clear() error {
+// deleteDependencies deletes the case's dependencies.
+func (l *life) deleteDependencies() error {
 	var first error
 	for i := len(l.order) - 1; i >= 0; i-- {
 		n := l.order[i]

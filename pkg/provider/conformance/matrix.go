@@ -8,8 +8,8 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/provider/internal/measured"
 )
 
-// tried lists the emulators against which the cases run.
-var tried = []string{"ministack", "moto"}
+// emulatorNames lists the emulators against which the cases run.
+var emulatorNames = []string{"ministack", "moto"}
 
 // pass is the result of a check that succeeded. Any other result is the reason why it did not: "lacks X" if the emulator does not implement
 // the call X, or "differs: …" if it behaves differently from AWS.
@@ -54,7 +54,7 @@ measured: ✓ it ran and passed; a number refers to the notes below; – it has 
 		if err != nil {
 			return "", fmt.Errorf("the results of %s: %w", c.Name, err)
 		}
-		for _, emulator := range tried {
+		for _, emulator := range emulatorNames {
 			fmt.Fprintf(&b, "| %s | %s | %s |", c.Type, c.Name, emulator)
 			for _, check := range checks {
 				switch result := r[emulator][check.name]; result {

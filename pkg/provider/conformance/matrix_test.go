@@ -124,7 +124,7 @@ func TestEveryCaseHasRunOnBothEmulators(t *testing.T) {
 		if err != nil {
 			t.Fatal(err)
 		}
-		for _, emulator := range tried {
+		for _, emulator := range emulatorNames {
 			for _, k := range checks {
 				got := r[emulator][k.name]
 				if got == "" || got == "fails" {
@@ -135,7 +135,7 @@ func TestEveryCaseHasRunOnBothEmulators(t *testing.T) {
 				}
 			}
 		}
-		updates := slices.ContainsFunc(tried, func(emulator string) bool { return strings.HasPrefix(r[emulator]["change"], pass) })
+		updates := slices.ContainsFunc(emulatorNames, func(emulator string) bool { return strings.HasPrefix(r[emulator]["change"], pass) })
 		if _, hasStandIn := standInCases[c.Name]; !updates && !hasStandIn {
 			t.Errorf("the updates of %s pass on no emulator, so it needs a stand-in", c.Name)
 		}

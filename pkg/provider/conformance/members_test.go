@@ -54,15 +54,15 @@ func TestEveryFieldOfAPropertyIsSentOrRouted(t *testing.T) {
 	unhandled := services.Unhandled()
 	counts := map[string]int{}
 	for _, set := range services.All() {
-		l := listenTo(set)
+		l := recordWrites(set)
 		for _, covered := range set.Coverage() {
 			typ, _ := schema.Lookup(covered.Type)
-			p := provider.Named{Provider: directtest.Provider(t, set, typ.Name, clock.NewFake(time.Unix(1e9, 0)), l.hear)}
+			p := provider.Named{Provider: directtest.Provider(t, set, typ.Name, clock.NewFake(time.Unix(1e9, 0)), l.respond)}
 			for _, path := range nestedFields(typ, covered.Handled) {
 				name := strings.TrimPrefix(typ.Name, "AWS::") + " " + strings.Join(path, ".")
 				alone := map[string]any{path[0]: sample{Type: typ}.value(typ.Properties[path[0]], nil, path[1:])}
 				routed := len(unhandled(typ.Name, provider.Given(typ.Name, alone))) > 0
-				sent := slices.ContainsFunc(surroundings(cases, typ.Name, path[0]), func(base any) bool { return l.sends(t, p, typ, base, path) })
+				sent := slices.ContainsFunc(baseProperties(cases, typ.Name, path[0]), func(base any) bool { return l.sends(t, p, typ, base, path) })
 				switch {
 				case sent && routed:
 					t.Errorf("%s is sent, and need not go to Cloud Control: take it out of Unsent in package resourcetype", name)
@@ -73,7 +73,7 @@ func TestEveryFieldOfAPropertyIsSentOrRouted(t *testing.T) {
 				case slices.ContainsFunc(excused, func(e string) bool { return strings.HasPrefix(name+".", e+".") }):
 					counts["unheard"]++
 				default:
-					t.Errorf("%s is not sent: send it, or name it in Unsent in package resourcetype (%v)", name, l.refusals)
+					t.Errorf("%s is not sent: send it, or name it in Unsent in package resourcetype (%v)", name, l.rejections)
 				}
 			}
 		}
@@ -81,9 +81,9 @@ func TestEveryFieldOfAPropertyIsSentOrRouted(t *testing.T) {
 	t.Log(counts)
 }
 
-// surroundings returns base properties to which the test can add a field. Each case of the type contributes three sets: its initial
+// baseProperties returns base properties to which the test can add a field. Each case of the type contributes three sets: its initial
 // properties, its changed properties, and its properties without the given one.
-func surroundings(cases []Case, typeName, property string) (all []any) {
+func baseProperties(cases []Case, typeName, property string) (all []any) {
 	for _, c := range cases {
 		if c.Type != typeName {
 			continue
@@ -98,16 +98,16 @@ func surroundings(cases []Case, typeName, property string) (all []any) {
 	return all
 }
 
-// listener is a fake service that records every request and returns an empty response.
-type listener struct {
-	calls    []string
-	refusals error
+// recordingService is a fake service that records every request and returns an empty response.
+type recordingService struct {
+	calls      []string
+	rejections error
 }
 
 // anyUUID matches the UUIDs that differ between two calls with the same input.
 var anyUUID = regexp.MustCompile(`[0-9a-f]{8}(-[0-9a-f]{4}){3}-[0-9a-f]{12}`)
 
-func (l *listener) hear(r *http.Request, sent string) (int, string) {
+func (l *recordingService) respond(r *http.Request, sent string) (int, string) {
 	headers := r.Header.Clone()
 	for _, name := range []string{"Authorization", "X-Amz-Date", "Amz-Sdk-Request", "X-Amz-Content-Sha256"} {
 		headers.Del(name)
@@ -119,10 +119,10 @@ func (l *listener) hear(r *http.Request, sent string) (int, string) {
 	return http.StatusOK, ""
 }
 
-// listenTo modifies a service's providers so that they skip all reads and only write. Each write step reports success, even if the fake
+// recordWrites modifies a service's providers so that they skip all reads and only write. Each write step reports success, even if the fake
 // service's empty response causes an error or a panic.
-func listenTo(set direct.Set) *listener {
-	l := new(listener)
+func recordWrites(set direct.Set) *recordingService {
+	l := new(recordingService)
 	replace := func(step reflect.Value, call bool) {
 		was := reflect.ValueOf(step.Interface())
 		step.Set(reflect.MakeFunc(step.Type(), func(in []reflect.Value) (out []reflect.Value) {
@@ -135,7 +135,7 @@ func listenTo(set direct.Set) *listener {
 			if call {
 				defer func() { _ = recover() }()
 				err, _ := was.Call(in)[len(out)-1].Interface().(error)
-				l.refusals = errors.Join(l.refusals, err)
+				l.rejections = errors.Join(l.rejections, err)
 			}
 			return out
 		}))
@@ -157,13 +157,13 @@ func listenTo(set direct.Set) *listener {
 var missing = regexp.MustCompile(`(\w+) is missing|missing required field, \S*\.(\w+)\.`)
 
 // sends reports whether a nested field reaches the service when it is added to the base properties.
-func (l *listener) sends(t *testing.T, p provider.Provider, typ *schema.Type, base any, path []string) bool {
+func (l *recordingService) sends(t *testing.T, p provider.Provider, typ *schema.Type, base any, path []string) bool {
 	with := sample{Type: typ, required: map[string]bool{}}
 	for known := -1; known < len(with.required); {
 		known = len(with.required)
 		var received [2][]string
 		for with.nth = range 2 {
-			*l = listener{}
+			*l = recordingService{}
 			req := provider.Request{Type: typ.Name, Account: "123456789012", Region: "us-east-1", Stack: "S", LogicalID: "R", Token: "token"}
 			req.Properties = with.object(&typ.Definition, base, path)
 			if _, err := p.Create(t.Context(), req); err != nil {
@@ -174,7 +174,7 @@ func (l *listener) sends(t *testing.T, p provider.Provider, typ *schema.Type, ba
 		if !slices.Equal(received[0], received[1]) {
 			return true
 		}
-		for _, found := range missing.FindAllStringSubmatch(fmt.Sprint(l.refusals), -1) {
+		for _, found := range missing.FindAllStringSubmatch(fmt.Sprint(l.rejections), -1) {
 			with.required[strings.ToLower(found[1]+found[2])] = true
 		}
 	}

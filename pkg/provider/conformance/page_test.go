@@ -146,12 +146,12 @@ var laws = []struct {
 	means string
 }{
 	{onlyWhatChanged, "An update of one property leaves the others as they are in AWS, even if they have drifted."},
-	{itArrived, "An update is read back. It fails with `" + direct.CodeNotApplied + "` if a changed property still has its previous value after five minutes."},
-	{notOurs, "A create never adopts or changes a resource that existed before. A delete does not detach what others have attached."},
+	{changesApplied, "An update is read back. It fails with `" + direct.CodeNotApplied + "` if a changed property still has its previous value after five minutes."},
+	{foreignUntouched, "A create never adopts or changes a resource that existed before. A delete does not detach what others have attached."},
 	{noHiddenDestruction, "An update deletes or disables only what the plan shows. A lower retention is a [destructive change](plan-reference.md#destructive-changes)."},
 	{grantBeforeRevoke, "Access that both templates allow does not lapse between two calls."},
-	{goneMeansGone, "A delete that gets a NotFound reads the resource, and is repeated while the resource exists."},
-	{quietAfterwards, "After a create or an update, `diff` and `drift` report nothing."},
+	{deletionConfirmed, "A delete that gets a NotFound reads the resource, and is repeated while the resource exists."},
+	{noDiffAfterwards, "After a create or an update, `diff` and `drift` report nothing."},
 }
 
 func writeLaws(b *strings.Builder, coverage []direct.Coverage, cases []Case) error {
@@ -182,8 +182,8 @@ func writeLaws(b *strings.Builder, coverage []direct.Coverage, cases []Case) err
 		}
 	}
 	all := append(slices.Clone(exemptions),
-		exemption{notOurs, strings.Join(shared, " "), "create", "The create writes a setting of another resource, and replaces what is there."},
-		exemption{goneMeansGone, strings.Join(stays, " "), "delete", "It is a setting of another resource, and can still be read after its delete."},
+		exemption{foreignUntouched, strings.Join(shared, " "), "create", "The create writes a setting of another resource, and replaces what is there."},
+		exemption{deletionConfirmed, strings.Join(stays, " "), "delete", "It is a setting of another resource, and can still be read after its delete."},
 	)
 	for _, l := range laws {
 		for _, e := range all {

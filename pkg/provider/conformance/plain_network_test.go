@@ -17,11 +17,11 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/provider/direct"
 )
 
-type maker = func(map[string]any) (string, func() error, error)
+type createFunc = func(map[string]any) (string, func() error, error)
 
 // plainNetwork creates the targets of routes and Elastic IP addresses, and the S3 objects that hold state machine definitions. These
 // resources are cleaned up only if they would block a delete, because the emulator is discarded after the run.
-func plainNetwork(t *testing.T, cfg aws.Config) map[string]maker {
+func plainNetwork(t *testing.T, cfg aws.Config) map[string]createFunc {
 	client := ec2.NewFromConfig(cfg)
 	ctx := t.Context()
 	left := func() error { return nil }
@@ -29,7 +29,7 @@ func plainNetwork(t *testing.T, cfg aws.Config) map[string]maker {
 		v := direct.Text(properties[name])
 		return &v
 	}
-	return map[string]maker{
+	return map[string]createFunc{
 		"Definition": func(properties map[string]any) (string, func() error, error) {
 			return definition(t, cfg, properties)
 		},

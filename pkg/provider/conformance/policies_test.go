@@ -32,8 +32,8 @@ func TestARollingUpdateTerminatesEveryInstanceOnce(t *testing.T) {
 		return
 	}
 	l := lifeOf(t, "autoscaling-group")
-	defer l.leave()
-	r, err := l.make(l.request(l.c.Type, "Resource", with(l.c.Properties, "DesiredCapacity", "2")))
+	defer l.cleanUpAfterFailure()
+	r, err := l.createResource(l.request(l.c.Type, "Resource", with(l.c.Properties, "DesiredCapacity", "2")))
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -52,8 +52,8 @@ func TestAWaitConditionWithTooFewSignalsFails(t *testing.T) {
 		return
 	}
 	l := lifeOf(t, "waitcondition")
-	defer l.leave()
-	if _, err := l.make(l.request(l.c.Type, "Resource", with(l.c.Properties, "Count", "2"))); !strings.Contains(fmt.Sprint(err), "timed out") {
+	defer l.cleanUpAfterFailure()
+	if _, err := l.createResource(l.request(l.c.Type, "Resource", with(l.c.Properties, "Count", "2"))); !strings.Contains(fmt.Sprint(err), "timed out") {
 		t.Errorf("it ends with %v", err)
 	}
 }

@@ -11,7 +11,7 @@ import (
 )
 
 // checkUnchanged checks that an update without changes only reads.
-func (l *life) checkUnchanged(r made) error {
+func (l *life) checkUnchanged(r createdResource) error {
 	before := len(l.wire.Calls())
 	if _, err := l.runStep(l.provider().Update, l.change(r, r.properties)); err != nil {
 		return fmt.Errorf("changing nothing: %w", err)
@@ -28,7 +28,7 @@ var reading = regexp.MustCompile(`^(Get|BatchGet|Describe|List|Head)`)
 
 // replace deletes the old resource. If the case defines a replacement, it creates the replacement first, and checks that the replacement
 // still exists after the delete.
-func (l *life) replace(old made) error {
+func (l *life) replace(old createdResource) error {
 	if len(l.c.Replace) == 0 {
 		return l.remove(old)
 	}
@@ -39,7 +39,7 @@ func (l *life) replace(old made) error {
 	}
 	req := l.request(l.c.Type, "Resource", to)
 	req.NameSuffix = "new"
-	next, err := l.make(req)
+	next, err := l.createResource(req)
 	if err == nil {
 		err = cmp.Or(l.remove(old), l.expect(next.id, to), l.remove(next))
 	}
@@ -60,9 +60,9 @@ func (l *life) checkOnce() error {
 		return nil, true
 	}
 	req := l.request(l.c.Type, "Resource", l.c.Properties)
-	left := made{properties: l.c.Properties}
+	left := createdResource{properties: l.c.Properties}
 	for _, req.Repeat = range []bool{false, true} {
-		_, err := l.make(req)
+		_, err := l.createResource(req)
 		if left.id = regexp.MustCompile(l.c.Once).FindString(orFine(err).Error()); left.id == "" {
 			return fmt.Errorf("a create without an answer does not name what it has left: %w", orFine(err))
 		}

@@ -63,7 +63,7 @@ func (s shapes) write() error {
 
 // shapeOf creates the case's resource and deletes it again. It returns the format of the resource's ID and attributes.
 func (l *life) shapeOf(endpoint string) (shape, error) {
-	r, err := l.make(l.request(l.c.Type, "Resource", l.c.Properties))
+	r, err := l.createResource(l.request(l.c.Type, "Resource", l.c.Properties))
 	if err != nil {
 		return shape{}, err
 	}

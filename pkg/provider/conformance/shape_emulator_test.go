@@ -46,7 +46,7 @@ func TestShapes(t *testing.T) {
 			if err != nil {
 				t.Fatal(err)
 			}
-			if err := l.clear(); err != nil {
+			if err := l.deleteDependencies(); err != nil {
 				t.Error(err)
 			}
 			if golden.Update() {

@@ -59,7 +59,7 @@ func sandboxLab(t *testing.T) *lab {
 		},
 		"NextVersion": func(properties map[string]any) (string, func() error, error) {
 			one := &life{lab: l}
-			r, err := one.make(one.request("AWS::Lambda::Version", "Next", properties))
+			r, err := one.createResource(one.request("AWS::Lambda::Version", "Next", properties))
 			if err != nil {
 				return "", nil, err
 			}
@@ -115,7 +115,7 @@ func TestTheSandboxMatchesTheSDKProviders(t *testing.T) {
 			if err != nil {
 				t.Fatal(err)
 			}
-			if err := one.clear(); err != nil {
+			if err := one.deleteDependencies(); err != nil {
 				t.Error(err)
 			}
 			found := s.differences(recorded[c.Name])

@@ -48,7 +48,7 @@ func TestCasesThatNoEmulatorHas(t *testing.T) {
 				if err := k.run(l); err != nil {
 					t.Fatal(err)
 				}
-				if err := l.clear(); err != nil || service.Count() > 0 {
+				if err := l.deleteDependencies(); err != nil || service.Count() > 0 {
 					t.Errorf("%d resources are left: %v", service.Count(), err)
 				}
 			})

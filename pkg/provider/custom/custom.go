@@ -79,9 +79,9 @@ const (
 	defaultTimeout = time.Hour
 	// readyTimeout is how long the function may take to become ready.
 	readyTimeout = 10 * time.Minute
-	// defaultAttend is the default of Provider.Attend. Most handlers finish within this time. The wait does not delay a wave, because a
+	// defaultInvokeWait is the default of Provider.Attend. Most handlers finish within this time. The wait does not delay a wave, because a
 	// wave always gives its operations at least this much time.
-	defaultAttend = 5 * time.Second
+	defaultInvokeWait = 5 * time.Second
 )
 
 // phase says what the operation is waiting for.

@@ -376,15 +376,15 @@ func TestASkippedDeleteKeepsTheResourceInTheState(t *testing.T) {
 		t.Errorf("no handler in the record: %+v, %v", done, err)
 	}
 	h = newHandlers(inline)
-	h.refuses = &smithy.GenericAPIError{Code: "ResourceNotFoundException", Message: "Function not found"}
+	h.callErr = &smithy.GenericAPIError{Code: "ResourceNotFoundException", Message: "Function not found"}
 	if done, err := runStep(t, h, removal(known), remove); err != nil || done.Skipped != "" || !done.Done {
 		t.Errorf("a handler that is gone: %+v, %v", done, err)
 	}
-	h.refuses = &smithy.GenericAPIError{Code: "AccessDeniedException", Message: "no"}
+	h.callErr = &smithy.GenericAPIError{Code: "AccessDeniedException", Message: "no"}
 	if done, err := runStep(t, h, removal(known), remove); err != nil || done.Skipped == "" {
 		t.Errorf("a handler that may not be asked: %+v, %v", done, err)
 	}
-	h.refuses = &smithy.GenericAPIError{Code: "TooManyRequestsException", Message: "slow down"}
+	h.callErr = &smithy.GenericAPIError{Code: "TooManyRequestsException", Message: "slow down"}
 	if _, err := runStep(t, h, removal(known), remove); !provider.IsUndecided(err) {
 		t.Errorf("a busy service: %v", err)
 	}

@@ -60,7 +60,7 @@ func (p *Provider) invoke(ctx context.Context, req provider.Request, at handle, 
 	}
 	attend := p.Attend
 	if attend <= 0 {
-		attend = defaultAttend
+		attend = defaultInvokeWait
 	}
 	attended, cancel := context.WithTimeout(ctx, attend)
 	defer cancel()

@@ -39,7 +39,7 @@ type fixture struct {
 
 func newFixture(t *testing.T) *fixture {
 	t.Helper()
-	e := &fixture{cfg: emulators.Config(t), clk: &hasty{}}
+	e := &fixture{cfg: emulators.Config(t), clk: &fastClock{}}
 	// The emulator verifies the credentials of a presigned URL, although it accepts any credentials for other requests.
 	e.cfg.Credentials = credentials.NewStaticCredentialsProvider("test", "test", "")
 	client := s3.NewFromConfig(e.cfg, func(o *s3.Options) { o.UsePathStyle = true })
@@ -52,19 +52,19 @@ func newFixture(t *testing.T) *fixture {
 	return e
 }
 
-// hasty is a real clock that shortens each wait to a tenth. The handlers still run in real time.
-type hasty struct {
+// fastClock is a real clock that shortens each wait to a tenth. The handlers still run in real time.
+type fastClock struct {
 	mu   sync.Mutex
 	skip time.Duration
 }
 
-func (h *hasty) Now() time.Time {
+func (h *fastClock) Now() time.Time {
 	h.mu.Lock()
 	defer h.mu.Unlock()
 	return time.Now().Add(h.skip)
 }
 
-func (h *hasty) Sleep(ctx context.Context, d time.Duration) error {
+func (h *fastClock) Sleep(ctx context.Context, d time.Duration) error {
 	h.mu.Lock()
 	h.skip += d - d/10
 	h.mu.Unlock()

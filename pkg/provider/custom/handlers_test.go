@@ -38,16 +38,16 @@ type handlers struct {
 	responses map[string][]byte
 	events    []event
 	busy      int   // the number of polls until the function is ready
-	refuses   error // the error that calls to the service return
+	callErr   error // the error that calls to the service return
 	due       time.Time
 	then      func()
 
-	// answer returns the function's result. It can call h.respond to upload a response.
-	answer func(h *handlers, e event) (payload string, functionError bool)
+	// result returns the function's result. It can call h.respond to upload a response.
+	result func(h *handlers, e event) (payload string, functionError bool)
 }
 
 func newHandlers(answer func(h *handlers, e event) (string, bool)) *handlers {
-	return &handlers{clk: clock.NewFake(time.Date(2026, 11, 30, 12, 0, 0, 0, time.UTC)), responses: map[string][]byte{}, answer: answer}
+	return &handlers{clk: clock.NewFake(time.Date(2026, 11, 30, 12, 0, 0, 0, time.UTC)), responses: map[string][]byte{}, result: answer}
 }
 
 func (h *handlers) provider() *Provider {
@@ -60,8 +60,8 @@ func (h *handlers) provider() *Provider {
 func (h *handlers) GetFunctionConfiguration(context.Context, *lambda.GetFunctionConfigurationInput, ...func(*lambda.Options)) (*lambda.GetFunctionConfigurationOutput, error) {
 	h.mu.Lock()
 	defer h.mu.Unlock()
-	if h.refuses != nil {
-		return nil, h.refuses
+	if h.callErr != nil {
+		return nil, h.callErr
 	}
 	out := &lambda.GetFunctionConfigurationOutput{State: lambdatypes.StateActive, LastUpdateStatus: lambdatypes.LastUpdateStatusSuccessful}
 	if h.busy > 0 {
@@ -99,7 +99,7 @@ func (h *handlers) receive(payload []byte) (string, bool) {
 	h.mu.Lock()
 	h.events = append(h.events, e)
 	h.mu.Unlock()
-	return h.answer(h, e)
+	return h.result(h, e)
 }
 
 func (h *handlers) URL(_ context.Context, key string) (string, error) {

@@ -8,8 +8,8 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/provider"
 )
 
-// shelf is a client that records the inputs of its operations.
-type shelf struct{ sent []any }
+// recordingClient is a client that records the inputs of its operations.
+type recordingClient struct{ sent []any }
 
 type (
 	listTag struct{ Key, Value *string }
@@ -26,12 +26,12 @@ type (
 		BookArn *string
 		TagKeys []string
 	}
-	answer struct{}
+	emptyOutput struct{}
 )
 
-func keep[In any](s *shelf, _ context.Context, in *In, _ ...func(*answer)) (*answer, error) {
+func recordInput[In any](s *recordingClient, _ context.Context, in *In, _ ...func(*emptyOutput)) (*emptyOutput, error) {
 	s.sent = append(s.sent, *in)
-	return new(answer), nil
+	return new(emptyOutput), nil
 }
 
 func TestStepsOfOneCall(t *testing.T) {
@@ -40,32 +40,32 @@ func TestStepsOfOneCall(t *testing.T) {
 	place := "top"
 	key := "k"
 	value := "v"
-	byARN := func(*Call[*shelf]) *string { return &arn }
-	move := PutByID(keep[moveIn], "BookId", Renames{"Position": "Place"}, "Position")
+	byARN := func(*Call[*recordingClient]) *string { return &arn }
+	move := PutByID(recordInput[moveIn], "BookId", Renames{"Position": "Place"}, "Position")
 	tags := func(from, to string) map[string]any {
 		tagged := func(v string) any { return []any{map[string]any{"Key": v, "Value": value}} }
 		return map[string]any{"Tags": tagged(to), "Previous": tagged(from)}
 	}
 	for name, c := range map[string]struct {
-		step       func(context.Context, *Call[*shelf]) error
+		step       func(context.Context, *Call[*recordingClient]) error
 		properties map[string]any
 		want       []any
 	}{
-		"a call by id":          {CallByID(keep[moveIn], "BookId"), nil, []any{moveIn{BookId: &id}}},
+		"a call by id":          {CallByID(recordInput[moveIn], "BookId"), nil, []any{moveIn{BookId: &id}}},
 		"properties":            {move, map[string]any{"Position": place, "Colour": "red"}, []any{moveIn{&id, &place}}},
-		"a property that is":    {PutOrRemove("Position", move, CallByID(keep[unmarkIn], "BookArn")), map[string]any{"Position": place}, []any{moveIn{&id, &place}}},
-		"a property that isn't": {PutOrRemove("Position", move, CallByID(keep[unmarkIn], "BookArn")), nil, []any{unmarkIn{BookArn: &id}}},
+		"a property that is":    {PutOrRemove("Position", move, CallByID(recordInput[unmarkIn], "BookArn")), map[string]any{"Position": place}, []any{moveIn{&id, &place}}},
+		"a property that isn't": {PutOrRemove("Position", move, CallByID(recordInput[unmarkIn], "BookArn")), nil, []any{unmarkIn{BookArn: &id}}},
 		"tags as a list": {
-			TagsBy(keep[markIn], keep[unmarkIn], "BookArn", byARN).Put, tags("old", key),
+			TagsBy(recordInput[markIn], recordInput[unmarkIn], "BookArn", byARN).Put, tags("old", key),
 			[]any{unmarkIn{&arn, []string{"old"}}, markIn{&arn, []listTag{{&key, &value}}}},
 		},
 		"tags as a map": {
-			TagsBy(keep[labelIn], keep[unmarkIn], "BookArn", ID).Put, tags("old", key),
+			TagsBy(recordInput[labelIn], recordInput[unmarkIn], "BookArn", ID).Put, tags("old", key),
 			[]any{unmarkIn{&id, []string{"old"}}, labelIn{&id, map[string]string{key: value}}},
 		},
 	} {
-		s := new(shelf)
-		call := Call[*shelf]{Client: s, Request: provider.Request{Type: "Custom::Book", PhysicalID: id, Properties: c.properties}}
+		s := new(recordingClient)
+		call := Call[*recordingClient]{Client: s, Request: provider.Request{Type: "Custom::Book", PhysicalID: id, Properties: c.properties}}
 		if before := c.properties["Previous"]; before != nil {
 			call.Previous = map[string]any{"Tags": before}
 		}
@@ -76,11 +76,11 @@ func TestStepsOfOneCall(t *testing.T) {
 }
 
 func TestACreateOfANamedType(t *testing.T) {
-	s := new(shelf)
+	s := new(recordingClient)
 	id := "b1"
 	place := "top"
-	call := Call[*shelf]{Client: s, Request: provider.Request{Type: "Custom::Book", Token: "t", Properties: map[string]any{"BookArn": id, "Colour": "red"}}}
-	if made, err := CreateNamed(keep[labelIn], "BookArn")(t.Context(), &call); made != id || err != nil {
+	call := Call[*recordingClient]{Client: s, Request: provider.Request{Type: "Custom::Book", Token: "t", Properties: map[string]any{"BookArn": id, "Colour": "red"}}}
+	if made, err := CreateNamed(recordInput[labelIn], "BookArn")(t.Context(), &call); made != id || err != nil {
 		t.Errorf("made %q: %v", made, err)
 	}
 	if want := (labelIn{&id, map[string]string{MarkKey: call.Mark()}}); !reflect.DeepEqual(s.sent, []any{want}) {
@@ -88,7 +88,7 @@ func TestACreateOfANamedType(t *testing.T) {
 	}
 	call.Properties["Size"] = place
 	call.unmarked = true
-	if _, err := CreateNamed(keep[markIn], "BookArn")(t.Context(), &call); err != nil || !reflect.DeepEqual(s.sent[1], markIn{BookArn: &id}) {
+	if _, err := CreateNamed(recordInput[markIn], "BookArn")(t.Context(), &call); err != nil || !reflect.DeepEqual(s.sent[1], markIn{BookArn: &id}) {
 		t.Errorf("without tags: sent %+v: %v", s.sent[1], err)
 	}
 }
@@ -99,5 +99,5 @@ func TestAStepNeedsAFieldForTheID(t *testing.T) {
 			t.Error("a field that the input does not have is taken")
 		}
 	}()
-	CallByID(keep[moveIn], "BookID")
+	CallByID(recordInput[moveIn], "BookID")
 }

@@ -63,14 +63,14 @@ func (m *machine[C]) ours(c *Call[C], found Found) bool {
 	case found.Tags != nil:
 		return found.Tags[markKey] == c.Mark()
 	case m.kind.Identity == ByName:
-		wasFree := m.looksFirst() && !c.pos.Unchecked
+		wasFree := m.checksNameFirst() && !c.pos.Unchecked
 		return wasFree && c.Doubt && found.Properties != nil && asDesired(c, found.Properties)
 	}
 	return true
 }
 
-// looksFirst reports whether a create begins by checking that the name is free.
-func (m *machine[C]) looksFirst() bool {
+// checksNameFirst reports whether a create begins by checking that the name is free.
+func (m *machine[C]) checksNameFirst() bool {
 	return m.kind.Identity == ByName && (m.kind.LookFirst || m.kind.Unmarkable)
 }
 

@@ -74,8 +74,8 @@ func TestAResourceWithoutTagsIsRecoveredAfterALostResponse(t *testing.T) {
 		lookup := failing("Find", throttled, coded("ThrottlingException"))
 		create := once("Create", true, errLost)
 		b.store.fail = func(call string, after bool) error { return errors.Join(lookup(call, after), create(call, after)) }
-		if p, err := b.createWithRetries(); err != nil || p.PhysicalID != "q" || b.store.made != 1 {
-			t.Errorf("after %d throttled lookups: %d resources, %+v, %v", throttled, b.store.made, p, err)
+		if p, err := b.createWithRetries(); err != nil || p.PhysicalID != "q" || b.store.created != 1 {
+			t.Errorf("after %d throttled lookups: %d resources, %+v, %v", throttled, b.store.created, p, err)
 		}
 	}
 }
@@ -88,13 +88,13 @@ func TestAHandleThatSaysNothingWasSentIsReplacedBeforeTheCreate(t *testing.T) {
 	if err == nil {
 		progress, err = b.p.Poll(t.Context(), req, *progress.Handle)
 	}
-	if err != nil || progress.Done || b.store.made != 0 {
-		t.Fatalf("after the lookup: %d resources, %+v, %v", b.store.made, progress, err)
+	if err != nil || progress.Done || b.store.created != 0 {
+		t.Fatalf("after the lookup: %d resources, %+v, %v", b.store.created, progress, err)
 	}
 	// The process dies after the create, and the next one polls the same handle.
 	for _, req.Repeat = range []bool{false, true} {
-		if p, err := b.p.Poll(t.Context(), req, *progress.Handle); err != nil || p.PhysicalID != "q" || b.store.made != 1 {
-			t.Errorf("repeated %t: %d resources, %+v, %v", req.Repeat, b.store.made, p, err)
+		if p, err := b.p.Poll(t.Context(), req, *progress.Handle); err != nil || p.PhysicalID != "q" || b.store.created != 1 {
+			t.Errorf("repeated %t: %d resources, %+v, %v", req.Repeat, b.store.created, p, err)
 		}
 	}
 }

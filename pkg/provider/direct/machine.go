@@ -38,8 +38,8 @@ var _ provider.Provider = (*machine[int])(nil)
 // Create implements provider.Provider.
 func (m *machine[C]) Create(ctx context.Context, req provider.Request) (provider.Progress, error) {
 	pos := position{Operation: opCreate, Phase: phaseCreate}
-	if m.kind.Find != nil && (m.looksFirst() || req.Repeat) {
-		pos.Phase = phaseDoubt
+	if m.kind.Find != nil && (m.checksNameFirst() || req.Repeat) {
+		pos.Phase = phaseUnknownOutcome
 		pos.Unsent = !req.Repeat
 	}
 	return m.run(ctx, req, pos)
@@ -194,7 +194,7 @@ func (m *machine[C]) step(ctx context.Context, c *Call[C], pos *position) (live 
 			return live, 0, err
 		}
 		pos.created(id)
-	case phaseDoubt:
+	case phaseUnknownOutcome:
 		wait, err = m.findCreated(ctx, c, pos)
 	case phaseUnmark:
 		wait, err = m.unmark(ctx, c, pos)
@@ -347,12 +347,12 @@ func (m *machine[C]) afterFailure(ctx context.Context, c *Call[C], pos *position
 	case phaseCreate:
 		switch {
 		case failure.Kind == provider.KindAlreadyExists && m.kind.Identity == ByName && m.kind.Find != nil && !pos.Taken:
-			pos.Phase = phaseDoubt
+			pos.Phase = phaseUnknownOutcome
 			pos.Taken = true
 			return 0, nil
 		case failure.Kind == provider.KindUnavailable && pos.UnknownCreates < maxUnknownCreates:
 			// The service may have created the resource.
-			pos.Phase = phaseDoubt
+			pos.Phase = phaseUnknownOutcome
 			pos.UnknownSince = m.clock.Now()
 			pos.UnknownCreates++
 			return wait, nil
@@ -374,7 +374,7 @@ func (m *machine[C]) afterFailure(ctx context.Context, c *Call[C], pos *position
 			}
 			return 0, nil
 		}
-	case phaseDoubt, phaseUnmark, phaseDelete:
+	case phaseUnknownOutcome, phaseUnmark, phaseDelete:
 	default:
 		// A new resource may not be visible yet, because of eventual consistency.
 		denied := m.kind.DeniedAtFirst && failure.Kind == provider.KindAccessDenied && provider.MayPass(failure)

@@ -20,13 +20,13 @@ import (
 
 // store is a fake service whose resources have names or generated IDs.
 type store struct {
-	things map[string]*thing
-	made   int
-	calls  []string
+	things  map[string]*thing
+	created int
+	calls   []string
 	// fail can inject an error before and after each call takes effect.
 	fail func(call string, after bool) error
-	// looks is the number of polls that a resource takes to reach the next stability Level.
-	looks int
+	// pollsPerLevel is the number of polls that a resource takes to reach the next stability Level.
+	pollsPerLevel int
 }
 
 type thing struct {
@@ -84,12 +84,12 @@ func kind(identity Identity) Kind[*store] {
 			err = c.Client.call("Create", func() error {
 				id = c.Text("QueueName")
 				if identity == ByMark {
-					id = fmt.Sprint("id-", c.Client.made)
+					id = fmt.Sprint("id-", c.Client.created)
 				}
 				if c.Client.things[id] != nil {
 					return coded("AlreadyExistsException")
 				}
-				c.Client.made++
+				c.Client.created++
 				c.Client.things[id] = &thing{tags: c.Tags(), properties: maps.Clone(c.Properties)}
 				return nil
 			})
@@ -110,7 +110,7 @@ func kind(identity Identity) Kind[*store] {
 			err = c.Client.with("Stable", c.PhysicalID, func(t *thing) {
 				t.seen++
 				level = Settled
-				if n := c.Client.looks; n > 0 {
+				if n := c.Client.pollsPerLevel; n > 0 {
 					level = min(Level(t.seen/n), Settled)
 				}
 			})
@@ -190,8 +190,8 @@ func TestALostResponseCreatesNoSecondResource(t *testing.T) {
 			b.store.fail = once("Create", after, errLost)
 			begun := b.clock.Now()
 			p, err := b.runStep(b.p.Create, request(map[string]any{"QueueName": "q"}))
-			if err != nil || b.store.made != 1 || b.store.things[p.PhysicalID] == nil {
-				t.Errorf("identity %d, made %t: %d things, %+v, %v", identity, after, b.store.made, p, err)
+			if err != nil || b.store.created != 1 || b.store.things[p.PhysicalID] == nil {
+				t.Errorf("identity %d, made %t: %d things, %+v, %v", identity, after, b.store.created, p, err)
 			}
 			if waited := b.clock.Now().Sub(begun); identity == ByMark && !after && waited < defaultWindow {
 				t.Errorf("the create was made again after %s", waited)
@@ -212,7 +212,7 @@ func TestTheCreateOfAnEarlierProcessIsFound(t *testing.T) {
 		req.Token = "t2"
 		req.Repeat = true
 		again, err := b.runStep(b.p.Create, req)
-		if err != nil || again.PhysicalID != first.PhysicalID || b.store.made != 1 {
+		if err != nil || again.PhysicalID != first.PhysicalID || b.store.created != 1 {
 			t.Errorf("identity %d: %+v, %v", identity, again, err)
 		}
 	}
@@ -264,7 +264,7 @@ func TestAnUntaggedResourceIsAdoptedOnlyIfAnEarlierCallMayHaveCreatedIt(t *testi
 func TestWaitModesStopAtTheirLevels(t *testing.T) {
 	for mode, looks := range map[provider.WaitMode]int{provider.WaitNone: 3, provider.WaitDefault: 6, provider.WaitFull: 9} {
 		b := newBench(t, kind(ByName))
-		b.store.looks = 3
+		b.store.pollsPerLevel = 3
 		req := request(map[string]any{"QueueName": "q"})
 		req.Wait = mode
 		if _, err := b.runStep(b.p.Create, req); err != nil {
@@ -278,7 +278,7 @@ func TestWaitModesStopAtTheirLevels(t *testing.T) {
 
 func TestWaitsDoNotUseUpRetries(t *testing.T) {
 	b := newBench(t, kind(ByName))
-	b.store.looks = 3 * maxTries
+	b.store.pollsPerLevel = 3 * maxTries
 	looked := 0
 	b.store.fail = func(call string, after bool) error {
 		if call != "Stable" || after {
@@ -343,7 +343,7 @@ func TestAFacetIsRetriedInPlaceAndItsFailureNamesTheResource(t *testing.T) {
 	}
 	b = newBench(t, kind(ByName))
 	b.store.fail = once("Put RedrivePolicy", false, coded("ThrottlingException"))
-	if _, err := b.runStep(b.p.Create, req); err != nil || b.store.made != 1 {
+	if _, err := b.runStep(b.p.Create, req); err != nil || b.store.created != 1 {
 		t.Errorf("throttled once: %v", err)
 	}
 	b = newBench(t, kind(ByName))
@@ -375,7 +375,7 @@ func TestAnOutcomeThatStaysUnknownIsReportedAsUndecided(t *testing.T) {
 
 func TestAResourceThatNeverStabilizesTimesOut(t *testing.T) {
 	b := newBench(t, kind(ByName))
-	b.store.looks = 1 << 20
+	b.store.pollsPerLevel = 1 << 20
 	_, err := b.runStep(b.p.Create, request(map[string]any{"QueueName": "q"}))
 	var failure *provider.Error
 	if !errors.As(err, &failure) || failure.Kind != provider.KindTimeout || failure.PhysicalID != "q" {
@@ -452,7 +452,7 @@ func TestAFacetOfSeveralCallsWaitsBetweenThem(t *testing.T) {
 		return ErrAgain
 	}
 	b := newBench(t, k)
-	b.store.looks = 2
+	b.store.pollsPerLevel = 2
 	if _, err := b.runStep(b.p.Create, request(map[string]any{"QueueName": "q", "RedrivePolicy": "r"})); err != nil {
 		t.Fatal(err)
 	}
@@ -469,9 +469,9 @@ func TestAFacetOfSeveralCallsWaitsBetweenThem(t *testing.T) {
 	}
 }
 
-func TestAPeekOnlyChecksTheResourceAndKeepsTheHandleUntilThatHasMoved(t *testing.T) {
+func TestPeekOnlyReadsAndKeepsTheHandleWhileInProgress(t *testing.T) {
 	b := newBench(t, kind(ByName))
-	b.store.looks = 5
+	b.store.pollsPerLevel = 5
 	req := request(map[string]any{"QueueName": "q", "RedrivePolicy": `{"a":1}`})
 	begun, err := b.p.Create(t.Context(), req)
 	if err != nil || begun.Handle == nil || !begun.Handle.Passive {

@@ -19,10 +19,10 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/provider"
 )
 
-// silent is an HTTP client that never responds.
-type silent struct{ calls int }
+// hangingClient is an HTTP client that never responds.
+type hangingClient struct{ calls int }
 
-func (s *silent) Do(r *http.Request) (*http.Response, error) {
+func (s *hangingClient) Do(r *http.Request) (*http.Response, error) {
 	s.calls++
 	<-r.Context().Done()
 	return nil, r.Context().Err()
@@ -30,7 +30,7 @@ func (s *silent) Do(r *http.Request) (*http.Response, error) {
 
 func TestACallWithoutAResponseTimesOutAndIsRetried(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		network := new(silent)
+		network := new(hangingClient)
 		service := Service[*sqs.Client]{
 			New: func(cfg aws.Config) *sqs.Client { return sqs.NewFromConfig(cfg) },
 			Kinds: []Kind[*sqs.Client]{{

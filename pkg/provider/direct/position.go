@@ -19,17 +19,17 @@ const (
 	opUpdate = "update"
 	opDelete = "delete"
 
-	phaseCreate  = "create"
-	phaseDoubt   = "doubt"
-	phaseUnmark  = "unmark" // checking that the name is unused, before a create that omits the ownership mark
-	phaseStable  = "stable" // waiting until the next facet can be applied
-	phaseFacets  = "facets"
-	phaseAwait   = "await" // waiting until the resource is as stable as the wait mode (such as --full-wait) requires
-	phaseRead    = "read"
-	phasePrepare = "prepare"
-	phaseDelete  = "delete"
-	phaseGone    = "gone"
-	phaseDone    = "done"
+	phaseCreate         = "create"
+	phaseUnknownOutcome = "doubt"
+	phaseUnmark         = "unmark" // checking that the name is unused, before a create that omits the ownership mark
+	phaseStable         = "stable" // waiting until the next facet can be applied
+	phaseFacets         = "facets"
+	phaseAwait          = "await" // waiting until the resource is as stable as the wait mode (such as --full-wait) requires
+	phaseRead           = "read"
+	phasePrepare        = "prepare"
+	phaseDelete         = "delete"
+	phaseGone           = "gone"
+	phaseDone           = "done"
 )
 
 // position is the progress of an operation. It is stored in the handle.

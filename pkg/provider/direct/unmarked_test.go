@@ -30,8 +30,8 @@ func TestAResourceIsCreatedWithoutTheMarkIfTaggingIsDenied(t *testing.T) {
 		b := newBench(t, untagged(ByName))
 		b.store.fail = fail
 		p, err := b.runStep(b.p.Create, request(map[string]any{"QueueName": "q"}))
-		if err != nil || !p.Done || b.store.made != 1 || b.store.things["q"].tags != nil {
-			t.Errorf("%s: %d made, %+v, %v", name, b.store.made, p, err)
+		if err != nil || !p.Done || b.store.created != 1 || b.store.things["q"].tags != nil {
+			t.Errorf("%s: %d made, %+v, %v", name, b.store.created, p, err)
 		}
 	}
 }
@@ -40,18 +40,18 @@ func TestAResourceWithoutTheMarkIsFoundByTheNextProcess(t *testing.T) {
 	b := newBench(t, untagged(ByName))
 	req := request(map[string]any{"QueueName": "q"})
 	before, err := b.p.Create(t.Context(), req)
-	if err != nil || before.Handle == nil || b.store.made != 0 {
+	if err != nil || before.Handle == nil || b.store.created != 0 {
 		t.Fatalf("what follows is not known before it is done: %+v, %v", before, err)
 	}
-	if _, err := b.p.Poll(t.Context(), req, *before.Handle); err != nil || b.store.made != 1 {
-		t.Fatalf("got %v and %d resources, want no error and 1", err, b.store.made)
+	if _, err := b.p.Poll(t.Context(), req, *before.Handle); err != nil || b.store.created != 1 {
+		t.Fatalf("got %v and %d resources, want no error and 1", err, b.store.created)
 	}
 	req.Repeat = true
 	p, err := b.runStep(func(ctx context.Context, r provider.Request) (provider.Progress, error) {
 		return b.p.Poll(ctx, r, *before.Handle)
 	}, req)
-	if err != nil || p.PhysicalID != "q" || b.store.made != 1 {
-		t.Errorf("%d made, %+v, %v", b.store.made, p, err)
+	if err != nil || p.PhysicalID != "q" || b.store.created != 1 {
+		t.Errorf("%d made, %+v, %v", b.store.created, p, err)
 	}
 }
 
@@ -77,8 +77,8 @@ func TestTheDenialOfRequiredTagsIsReported(t *testing.T) {
 	} {
 		b := newBench(t, c.kind)
 		_, err := b.runStep(b.p.Create, request(c.properties))
-		if !provider.IsAccessDenied(err) || !strings.Contains(err.Error(), "needs sqs:TagQueue, because") || !strings.HasSuffix(err.Error(), c.why) || b.store.made != 0 {
-			t.Errorf("%s: %d made, %v", name, b.store.made, err)
+		if !provider.IsAccessDenied(err) || !strings.Contains(err.Error(), "needs sqs:TagQueue, because") || !strings.HasSuffix(err.Error(), c.why) || b.store.created != 0 {
+			t.Errorf("%s: %d made, %v", name, b.store.created, err)
 		}
 	}
 }

@@ -39,8 +39,8 @@ func closeDefaultEgress(ctx context.Context, c *call) error {
 	return revokeEgress(ctx, c, slices.DeleteFunc(live, func(r rule) bool { return !r.isDefault() || r.id == c.PhysicalID }))
 }
 
-// makeRoomFor revokes a default rule if the template's allow-all rule would be a duplicate of it.
-func makeRoomFor(ctx context.Context, c *call, want rule) error {
+// revokeDuplicateDefault revokes a default rule if the template's allow-all rule would be a duplicate of it.
+func revokeDuplicateDefault(ctx context.Context, c *call, want rule) error {
 	if !want.allowsAll() {
 		return nil
 	}

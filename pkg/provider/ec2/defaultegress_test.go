@@ -40,7 +40,7 @@ func (g *outbound) index(id string) int {
 	return slices.IndexFunc(g.rules, func(r outboundRule) bool { return r.id() == id })
 }
 
-func (g *outbound) answer(call, sent string) (int, string) {
+func (g *outbound) respond(call, sent string) (int, string) {
 	field := func(name string) string { return directtest.Field(sent, name) }
 	refuse := func(code string) (int, string) {
 		return http.StatusBadRequest, "<Response><Errors><Error><Code>" + code + "</Code></Error></Errors></Response>"
@@ -80,7 +80,7 @@ func (g *outbound) answer(call, sent string) (int, string) {
 
 func (g *outbound) run(t *testing.T, req provider.Request) provider.Progress {
 	t.Helper()
-	progress, err := directtest.Operation{Types: Service(), Request: req, Answer: g.answer}.Follow(t)
+	progress, err := directtest.Operation{Types: Service(), Request: req, Answer: g.respond}.Follow(t)
 	if err != nil {
 		t.Fatal(err)
 	}

@@ -123,11 +123,11 @@ func instanceLevel(ctx context.Context, c *call) (direct.Level, error) {
 			return direct.NotYet, err
 		}
 	}
-	return checked(ctx, c)
+	return statusChecksLevel(ctx, c)
 }
 
-// checked implements a CreationPolicy by waiting for the instance's status checks instead of a resource signal.
-func checked(ctx context.Context, c *call) (direct.Level, error) {
+// statusChecksLevel implements a CreationPolicy by waiting for the instance's status checks instead of a resource signal.
+func statusChecksLevel(ctx context.Context, c *call) (direct.Level, error) {
 	signals, err := resourcepolicy.SignalsOf(c.CreationPolicy)
 	if err != nil {
 		return direct.NotYet, direct.Invalid(err.Error())

@@ -20,7 +20,7 @@ type group struct {
 	out map[string]bool
 }
 
-func (g *group) answer(_ *http.Request, sent string) (int, string) {
+func (g *group) respond(_ *http.Request, sent string) (int, string) {
 	form, _ := url.ParseQuery(sent)
 	inner := ""
 	to := form.Get("IpPermissions.1.IpRanges.1.CidrIp") + form.Get("IpPermissions.1.Ipv6Ranges.1.CidrIpv6")
@@ -63,7 +63,7 @@ func TestANewGroupLosesItsDefaultEgressEvenIfRulesAreListedLate(t *testing.T) {
 		{"listed late, and everything may go out", []any{rule("0.0.0.0/0")}, 1, "map[0.0.0.0/0:true]"},
 	} {
 		g := &group{unlisted: c.unlisted, out: map[string]bool{"0.0.0.0/0": true}}
-		p := directtest.Provider(t, Service(), "AWS::EC2::SecurityGroup", clock.NewFake(time.Unix(0, 0)), g.answer)
+		p := directtest.Provider(t, Service(), "AWS::EC2::SecurityGroup", clock.NewFake(time.Unix(0, 0)), g.respond)
 		_, err := p.Create(t.Context(), provider.Request{
 			Type: "AWS::EC2::SecurityGroup", LogicalID: "Group", Token: "t", Operation: "o",
 			Properties: map[string]any{"GroupName": "g", "GroupDescription": "d", "VpcId": "vpc-1", "SecurityGroupEgress": c.egress},

@@ -28,7 +28,7 @@ func ruleKind(typeName string, egress bool, createOnly []string, unhandled map[s
 			permissions := []types.IpPermission{r.permission()}
 			var created []types.SecurityGroupRule
 			if egress {
-				if err := makeRoomFor(ctx, c, r); err != nil {
+				if err := revokeDuplicateDefault(ctx, c, r); err != nil {
 					return "", err
 				}
 				out, err := c.Client.AuthorizeSecurityGroupEgress(ctx, &ec2.AuthorizeSecurityGroupEgressInput{GroupId: &group, IpPermissions: permissions, TagSpecifications: marked})

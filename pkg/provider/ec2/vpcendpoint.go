@@ -25,7 +25,7 @@ func vpcEndpoint() direct.Kind[*ec2.Client] {
 			if c.Text("VpcEndpointType") == string(types.VpcEndpointTypeInterface) {
 				in.PrivateDnsEnabled = new(false) // use CloudFormation's default, which differs from EC2's
 			}
-			out, err := direct.Submit(ctx, c.Client.CreateVpcEndpoint, &in, stated(c.Given(slices.Concat(fixed, mutable)...)), nil)
+			out, err := direct.Submit(ctx, c.Client.CreateVpcEndpoint, &in, toAPIEnums(c.Given(slices.Concat(fixed, mutable)...)), nil)
 			if err != nil {
 				return "", err
 			}
@@ -68,8 +68,8 @@ var (
 // inboundOnly is the path of a property that is a boolean in the API but an enum in templates.
 const inboundOnly = "DnsOptions/PrivateDnsOnlyForInboundResolverEndpoint"
 
-// stated converts a template's enum values to the API's form, and drops the values that mean "not specified".
-func stated(values map[string]any) map[string]any {
+// toAPIEnums converts a template's enum values to the API's form, and drops the values that mean "not specified".
+func toAPIEnums(values map[string]any) map[string]any {
 	words := map[string]any{"not-specified": nil, "NotSpecified": nil, "OnlyInboundResolver": true, "AllResolvers": false}
 	for _, at := range []string{"IpAddressType", "DnsOptions/DnsRecordIpType", inboundOnly} {
 		values = direct.Rewrite(values, at, func(v any) any {
@@ -132,7 +132,7 @@ func putEndpoint(ctx context.Context, c *call) error {
 		c.Properties["SecurityGroupIds"] = direct.Models(groups)
 	}
 	live := endpointView.Of(c.Type, e).Properties
-	values := stated(c.Changes(endpointSettings...))
+	values := toAPIEnums(c.Changes(endpointSettings...))
 	for _, name := range endpointLists {
 		add, drop := c.Members(name, direct.Texts(live[name]))
 		if name == "SecurityGroupIds" && direct.Dig(c.Properties[name], "0") != nil && direct.Dig(c.Previous[name], "0") == nil {

@@ -17,7 +17,7 @@ type cache struct {
 	typeName, resource string
 	// name and groups identify the properties that hold the cache's name and its security groups.
 	name, groups string
-	fixed        []string
+	createOnly   []string
 	// changes lists sets of properties. Each set is sent in its own modification call, because ElastiCache accepts only one set at a time.
 	changes   [][]string
 	unhandled map[string]string
@@ -62,9 +62,9 @@ func (k cache) kind() kind {
 		})})
 	}
 	return kind{
-		Type: k.typeName, Identity: direct.ByName, CreateOnly: k.fixed, Unhandled: k.unhandled, Facets: facets, Deadline: 4 * time.Hour,
+		Type: k.typeName, Identity: direct.ByName, CreateOnly: k.createOnly, Unhandled: k.unhandled, Facets: facets, Deadline: 4 * time.Hour,
 		Create: func(ctx context.Context, c *call) (string, error) {
-			return strings.ToLower(c.Text(k.name)), k.create(ctx, c, c.Given(append(slices.Concat(k.changes...), k.fixed...)...))
+			return strings.ToLower(c.Text(k.name)), k.create(ctx, c, c.Given(append(slices.Concat(k.changes...), k.createOnly...)...))
 		},
 		Find: func(ctx context.Context, c *call) (direct.Found, error) {
 			return direct.FoundAt(ctx, c, strings.ToLower(c.Text(k.name)), func(ctx context.Context, c *call) (direct.Live, error) {

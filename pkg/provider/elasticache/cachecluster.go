@@ -15,7 +15,7 @@ func cacheCluster() kind {
 	renames := direct.Renames{"ClusterName": "CacheClusterId", "VpcSecurityGroupIds": "SecurityGroupIds"}
 	return cache{
 		typeName: "AWS::ElastiCache::CacheCluster", resource: "cluster", name: "ClusterName", groups: "VpcSecurityGroupIds",
-		fixed: strings.Fields(`AZMode CacheSubnetGroupName ClusterName Engine IpDiscovery LogDeliveryConfigurations NetworkType NumCacheNodes Port
+		createOnly: strings.Fields(`AZMode CacheSubnetGroupName ClusterName Engine IpDiscovery LogDeliveryConfigurations NetworkType NumCacheNodes Port
 			PreferredAvailabilityZone PreferredAvailabilityZones SnapshotArns SnapshotName TransitEncryptionEnabled`),
 		changes:   [][]string{append([]string{"VpcSecurityGroupIds"}, sharedSettings...), {"CacheParameterGroupName", "EngineVersion"}, {"CacheNodeType"}},
 		unhandled: map[string]string{"CacheSecurityGroupNames": "legacy"},

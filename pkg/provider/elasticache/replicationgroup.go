@@ -17,7 +17,7 @@ import (
 func replicationGroup() kind {
 	return cache{
 		typeName: "AWS::ElastiCache::ReplicationGroup", resource: "replicationgroup", name: "ReplicationGroupId", groups: "SecurityGroupIds",
-		fixed: strings.Fields(`AtRestEncryptionEnabled AuthToken CacheSubnetGroupName ClusterMode DataTieringEnabled Durability Engine IpDiscovery KmsKeyId
+		createOnly: strings.Fields(`AtRestEncryptionEnabled AuthToken CacheSubnetGroupName ClusterMode DataTieringEnabled Durability Engine IpDiscovery KmsKeyId
 			LogDeliveryConfigurations NetworkType NodeGroupConfiguration NumCacheClusters NumNodeGroups Port PreferredCacheClusterAZs ReplicasPerNodeGroup
 			ReplicationGroupId SnapshotArns SnapshotName TransitEncryptionEnabled TransitEncryptionMode UserGroupIds`),
 		changes: [][]string{
@@ -77,14 +77,14 @@ func describeGroup(ctx context.Context, c *call) (string, direct.Live, error) {
 	return aws.ToString(g.Status), groupModel(c, g), nil
 }
 
-// ofMembers lists the properties of a replication group that can be read only from its member clusters. Each value is the property's path
+// memberClusterProperties lists the properties of a replication group that can be read only from its member clusters. Each value is the property's path
 // in a cluster's Describe response.
-var ofMembers = map[string]string{
+var memberClusterProperties = map[string]string{
 	"CacheParameterGroupName": "CacheParameterGroup/CacheParameterGroupName", "EngineVersion": "EngineVersion",
 	"SecurityGroupIds": "SecurityGroups/*/SecurityGroupId",
 }
 
-// readGroup also reads the properties in ofMembers that the template sets. It omits them if the role may not describe clusters.
+// readGroup also reads the properties in memberClusterProperties that the template sets. It omits them if the role may not describe clusters.
 func readGroup(ctx context.Context, c *call) (string, direct.Live, error) {
 	g, err := getGroup(ctx, c)
 	if err != nil {
@@ -92,7 +92,7 @@ func readGroup(ctx context.Context, c *call) (string, direct.Live, error) {
 	}
 	status := aws.ToString(g.Status)
 	live := groupModel(c, g)
-	names := slices.Collect(maps.Keys(ofMembers))
+	names := slices.Collect(maps.Keys(memberClusterProperties))
 	c.Skips(names...) // Mark these properties as unread. Any of them that gets a value below still counts as read.
 	if len(g.MemberClusters) == 0 || !c.AsksAny(names...) {
 		return status, live, nil
@@ -101,7 +101,7 @@ func readGroup(ctx context.Context, c *call) (string, direct.Live, error) {
 	if err != nil {
 		return status, live, errorKinds.Unless(errorKinds.Unless(err, provider.KindAccessDenied), provider.KindNotFound)
 	}
-	for name, path := range ofMembers {
+	for name, path := range memberClusterProperties {
 		if value := direct.Dig(direct.Tree(out), "CacheClusters/0/"+path); value != nil && value != "" && (c.Known(name) != nil || c.AsksAll(name)) {
 			live.Properties[name] = value
 		}

@@ -14,7 +14,7 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/provider/direct"
 )
 
-var listening = strings.Fields("AlpnPolicy Certificates DefaultActions MutualAuthentication Port Protocol SslPolicy")
+var listenerProperties = strings.Fields("AlpnPolicy Certificates DefaultActions MutualAuthentication Port Protocol SslPolicy")
 
 // listener returns the provider for listeners. It looks a listener up by port, which is unique in a load balancer.
 func listener() kind {
@@ -22,7 +22,7 @@ func listener() kind {
 		Type: "AWS::ElasticLoadBalancingV2::Listener", Identity: direct.ByName, LookFirst: true, CreateOnly: []string{"LoadBalancerArn"},
 		Create: func(ctx context.Context, c *call) (string, error) {
 			in := elb.CreateListenerInput{LoadBalancerArn: new(c.Text("LoadBalancerArn")), Tags: tagList(c.Tags())}
-			out, err := direct.Submit(ctx, c.Client.CreateListener, &in, c.Given(listening...), nil)
+			out, err := direct.Submit(ctx, c.Client.CreateListener, &in, c.Given(listenerProperties...), nil)
 			if err != nil {
 				return "", err
 			}
@@ -39,7 +39,7 @@ func listener() kind {
 			return direct.Found{}, err
 		},
 		Facets: []facet{
-			{Properties: listening, Created: true, Put: putListener},
+			{Properties: listenerProperties, Created: true, Put: putListener},
 			attributes("ListenerAttributes", func(ctx context.Context, c *call, values map[string]any) error {
 				return direct.Err(direct.Submit(ctx, c.Client.ModifyListenerAttributes, &elb.ModifyListenerAttributesInput{ListenerArn: &c.PhysicalID}, values, nil))
 			}),
@@ -52,7 +52,7 @@ func listener() kind {
 // putListener sends only the changes, to avoid overwriting actions that a blue/green deployment has switched. When the protocol changes,
 // the TLS settings are either resent or removed, depending on the new protocol. A rollback resets any TLS setting that the update added.
 func putListener(ctx context.Context, c *call) error {
-	values := c.Changes(listening...)
+	values := c.Changes(listenerProperties...)
 	if c.Changed("Protocol") {
 		maps.Copy(values, c.Given("AlpnPolicy", "Certificates", "MutualAuthentication", "SslPolicy"))
 	}

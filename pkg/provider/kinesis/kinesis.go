@@ -86,7 +86,7 @@ func stream() mapped.Kind {
 	k.Gone = r.Gone
 	k.Deadline = 4 * time.Hour
 	k.Stable = func(ctx context.Context, c *mapped.Call) (direct.Level, error) {
-		if s, err := r.Describe(ctx, c); s["StreamStatus"] != "ACTIVE" || lags(c, s) {
+		if s, err := r.Describe(ctx, c); s["StreamStatus"] != "ACTIVE" || isStale(c, s) {
 			return direct.NotYet, err
 		}
 		return direct.Settled, nil
@@ -103,9 +103,9 @@ type change struct {
 
 func (c change) String() string { return c.operation + direct.Text(c.in) }
 
-// lags reports whether the live settings are stale. After a change, Kinesis briefly keeps reporting the stream as active, with its old
+// isStale reports whether the live settings are stale. After a change, Kinesis briefly keeps reporting the stream as active, with its old
 // settings.
-func lags(c *mapped.Call, live doc) bool {
+func isStale(c *mapped.Call, live doc) bool {
 	for _, next := range []func(want, live doc) change{capacity, retention, encryption, monitoring} {
 		if next(c.Properties, live).String() == c.Noted("sent") {
 			return c.Since("unseen") < 30*time.Second

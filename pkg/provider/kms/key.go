@@ -15,9 +15,9 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/provider/direct"
 )
 
-// fixed lists the immutable properties of a key, with their defaults.
+// immutableDefaults lists the immutable properties of a key, with their defaults.
 // https://docs.aws.amazon.com/kms/latest/APIReference/API_CreateKey.html
-var fixed = map[string]any{"KeySpec": "SYMMETRIC_DEFAULT", "KeyUsage": "ENCRYPT_DECRYPT", "MultiRegion": false, "Origin": "AWS_KMS"}
+var immutableDefaults = map[string]any{"KeySpec": "SYMMETRIC_DEFAULT", "KeyUsage": "ENCRYPT_DECRYPT", "MultiRegion": false, "Origin": "AWS_KMS"}
 
 func key() direct.Kind[*kms.Client] {
 	return direct.Kind[*kms.Client]{
@@ -29,9 +29,9 @@ func key() direct.Kind[*kms.Client] {
 		// The rotation of a disabled key can't be changed, so a key is enabled before the rotation facet runs, or disabled after it has run.
 		Facets: []direct.Facet[*kms.Client]{
 			{
-				Properties: []string{"KeySpec", "KeyUsage", "MultiRegion", "Origin"}, Created: true, Defaults: fixed,
+				Properties: []string{"KeySpec", "KeyUsage", "MultiRegion", "Origin"}, Created: true, Defaults: immutableDefaults,
 				Put: func(_ context.Context, c *call) error {
-					for name, defaultValue := range fixed {
+					for name, defaultValue := range immutableDefaults {
 						if was, is := orElse(c.Previous[name], defaultValue), orElse(c.Properties[name], defaultValue); was != is {
 							return &provider.Error{Kind: provider.KindImmutable, Code: "NotUpdatable", Message: name + " of a key can't be changed"}
 						}
@@ -39,24 +39,24 @@ func key() direct.Kind[*kms.Client] {
 					return nil
 				},
 			},
-			{Properties: []string{"Description"}, Created: true, Put: living(func(ctx context.Context, c *call) error {
+			{Properties: []string{"Description"}, Created: true, Put: withDeletionCheck(func(ctx context.Context, c *call) error {
 				_, err := c.Client.UpdateKeyDescription(ctx, &kms.UpdateKeyDescriptionInput{KeyId: &c.PhysicalID, Description: aws.String(c.Text("Description"))})
 				return err
 			})},
-			{Properties: []string{"KeyPolicy", "BypassPolicyLockoutSafetyCheck"}, Created: true, Put: living(putPolicy)},
-			{Properties: []string{"Enabled"}, Defaults: map[string]any{"Enabled": true}, Put: living(enable)},
-			{Properties: []string{"EnableKeyRotation", "RotationPeriodInDays"}, Put: living(putRotation)},
-			{Properties: []string{"Enabled"}, Defaults: map[string]any{"Enabled": true}, Put: living(disable)},
+			{Properties: []string{"KeyPolicy", "BypassPolicyLockoutSafetyCheck"}, Created: true, Put: withDeletionCheck(putPolicy)},
+			{Properties: []string{"Enabled"}, Defaults: map[string]any{"Enabled": true}, Put: withDeletionCheck(enable)},
+			{Properties: []string{"EnableKeyRotation", "RotationPeriodInDays"}, Put: withDeletionCheck(putRotation)},
+			{Properties: []string{"Enabled"}, Defaults: map[string]any{"Enabled": true}, Put: withDeletionCheck(disable)},
 			// PendingWindowInDays needs no API call. It is stored in the state and used when the key is deleted.
 			{Properties: []string{"PendingWindowInDays"}, Created: true, Put: func(context.Context, *call) error { return nil }},
 			direct.Tags("Tags",
 				func(ctx context.Context, c *call, tags map[string]string) error {
 					_, err := c.Client.TagResource(ctx, &kms.TagResourceInput{KeyId: &c.PhysicalID, Tags: direct.TagList(tags, tag)})
-					return alive(ctx, c, err)
+					return notFoundIfPendingDeletion(ctx, c, err)
 				},
 				func(ctx context.Context, c *call, keys []string) error {
 					_, err := c.Client.UntagResource(ctx, &kms.UntagResourceInput{KeyId: &c.PhysicalID, TagKeys: keys})
-					return alive(ctx, c, err)
+					return notFoundIfPendingDeletion(ctx, c, err)
 				}),
 		},
 	}
@@ -146,8 +146,8 @@ func describeKey(ctx context.Context, c *call, id string) (*types.KeyMetadata, e
 	return out.KeyMetadata, nil
 }
 
-// alive converts an invalid state error to NotFound if the key is pending deletion. It returns other errors unchanged.
-func alive(ctx context.Context, c *call, err error) error {
+// notFoundIfPendingDeletion converts an invalid state error to NotFound if the key is pending deletion. It returns other errors unchanged.
+func notFoundIfPendingDeletion(ctx context.Context, c *call, err error) error {
 	if awscall.Code(err) == "KMSInvalidStateException" {
 		if _, gone := describeKey(ctx, c, c.PhysicalID); gone != nil {
 			return gone
@@ -156,8 +156,8 @@ func alive(ctx context.Context, c *call, err error) error {
 	return err
 }
 
-func living(put func(ctx context.Context, c *call) error) func(ctx context.Context, c *call) error {
-	return func(ctx context.Context, c *call) error { return alive(ctx, c, put(ctx, c)) }
+func withDeletionCheck(put func(ctx context.Context, c *call) error) func(ctx context.Context, c *call) error {
+	return func(ctx context.Context, c *call) error { return notFoundIfPendingDeletion(ctx, c, put(ctx, c)) }
 }
 
 // stableKey implements Kind.Stable. A key that is waiting for imported key material counts as stable.
@@ -300,5 +300,5 @@ func deleteKey(ctx context.Context, c *call) error {
 		return err
 	}
 	_, err := c.Client.ScheduleKeyDeletion(ctx, &in)
-	return alive(ctx, c, err)
+	return notFoundIfPendingDeletion(ctx, c, err)
 }

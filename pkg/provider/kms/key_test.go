@@ -11,18 +11,18 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/provider/direct/directtest"
 )
 
-// vault is a fake KMS with one key. It denies the first calls on that key.
-type vault struct {
+// fakeKeyService is a fake KMS with one key. It denies the first calls on that key.
+type fakeKeyService struct {
 	denials int
 	why     string
-	made    int
+	creates int
 }
 
-func (v *vault) answer(r *http.Request, _ string) (int, string) {
+func (v *fakeKeyService) respond(r *http.Request, _ string) (int, string) {
 	const key = `{"KeyMetadata":{"KeyId":"k","Arn":"arn:aws:kms:eu-west-1:1:key/k","KeyState":"Enabled"},"Tags":[],"Policy":"{}"}`
 	switch _, action, _ := strings.Cut(r.Header.Get("X-Amz-Target"), "."); {
 	case action == "CreateKey":
-		v.made++
+		v.creates++
 	case v.denials > 0:
 		v.denials--
 		return http.StatusBadRequest, `{"__type":"AccessDeniedException","Message":"` + v.why + `"}`
@@ -41,16 +41,16 @@ func TestANewKeyThatIsDeniedAtFirstIsWaitedFor(t *testing.T) {
 		{"to a caller without the permission", "User: u is not authorized to perform: kms:DescribeKey because no identity-based policy allows the kms:DescribeKey action", 1, provider.KindAccessDenied},
 	} {
 		clk := clock.NewFake(time.Unix(0, 0))
-		v := &vault{denials: c.denials, why: c.why}
-		p := directtest.Provider(t, Service(), "AWS::KMS::Key", clk, v.answer)
+		v := &fakeKeyService{denials: c.denials, why: c.why}
+		p := directtest.Provider(t, Service(), "AWS::KMS::Key", clk, v.respond)
 		req := provider.Request{Type: "AWS::KMS::Key", LogicalID: "Key", Token: "t", Operation: "o", Properties: map[string]any{"EnableKeyRotation": true}}
 		progress, err := p.Create(t.Context(), req)
 		for err == nil && !progress.Done {
 			clk.Advance(progress.RetryAfter)
 			progress, err = p.Poll(t.Context(), req, *progress.Handle)
 		}
-		if took := clk.Now().Sub(time.Unix(0, 0)); provider.KindOf(err) != c.kind || v.made != 1 || took > 2*time.Minute {
-			t.Errorf("%s: %d keys after %s: %v", c.name, v.made, took, err)
+		if took := clk.Now().Sub(time.Unix(0, 0)); provider.KindOf(err) != c.kind || v.creates != 1 || took > 2*time.Minute {
+			t.Errorf("%s: %d keys after %s: %v", c.name, v.creates, took, err)
 		}
 	}
 }

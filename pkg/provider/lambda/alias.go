@@ -23,7 +23,7 @@ func alias() direct.Kind[*client] {
 			}
 			out, err := c.Client.CreateAlias(ctx, &in)
 			if err != nil {
-				return "", taken(ctx, c, err, findAlias)
+				return "", classifyConflict(ctx, c, err, findAlias)
 			}
 			return aws.ToString(out.AliasArn), nil
 		},

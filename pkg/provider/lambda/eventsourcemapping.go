@@ -54,7 +54,7 @@ func eventSourceMapping() direct.Kind[*client] {
 			}
 			out, err := c.Client.CreateEventSourceMapping(ctx, &in)
 			if err != nil {
-				return "", taken(ctx, c, err, otherMapping)
+				return "", classifyConflict(ctx, c, err, otherMapping)
 			}
 			return aws.ToString(out.UUID), nil
 		},

@@ -39,8 +39,8 @@ var (
 	}
 )
 
-// afterwards lists the properties that need separate calls, which Lambda accepts only once the function is active.
-var afterwards = []string{"ReservedConcurrentExecutions", "RuntimeManagementConfig", "RecursiveLoop"}
+// postCreateProperties lists the properties that need separate calls, which Lambda accepts only once the function is active.
+var postCreateProperties = []string{"ReservedConcurrentExecutions", "RuntimeManagementConfig", "RecursiveLoop"}
 
 func function() direct.Kind[*client] {
 	return direct.Kind[*client]{
@@ -102,7 +102,7 @@ func createFunction(ctx context.Context, c *call) (string, error) {
 		return "", err
 	}
 	if _, err := c.Client.CreateFunction(ctx, &in); err != nil {
-		return "", taken(ctx, c, err, findFunction)
+		return "", classifyConflict(ctx, c, err, findFunction)
 	}
 	return c.Text("FunctionName"), nil
 }
@@ -139,7 +139,7 @@ func findFunction(ctx context.Context, c *call) (direct.Found, error) {
 func functionLevel(ctx context.Context, c *call) (direct.Level, error) {
 	created := c.Previous == nil
 	replaces := c.NameSuffix != "" && c.Wait != provider.WaitNone // A replacement must be active before it gets the old function's traffic.
-	active := c.Wait == provider.WaitFull || replaces || slices.ContainsFunc(afterwards, c.Has)
+	active := c.Wait == provider.WaitFull || replaces || slices.ContainsFunc(postCreateProperties, c.Has)
 	if created && !active {
 		return direct.Ready, nil
 	}

@@ -53,13 +53,13 @@ func readFunction(ctx context.Context, c *call) (direct.Live, error) {
 	if f.SnapStart != nil {
 		attributes["SnapStartResponse"] = map[string]any{"ApplyOn": string(f.SnapStart.ApplyOn), "OptimizationStatus": string(f.SnapStart.OptimizationStatus)}
 	}
-	if err := readAfterwards(ctx, c, properties); err != nil {
+	if err := readPostCreateProperties(ctx, c, properties); err != nil {
 		return direct.Live{}, err
 	}
 	return direct.Live{Properties: properties, Attributes: attributes}, nil
 }
 
-func readAfterwards(ctx context.Context, c *call, properties map[string]any) error {
+func readPostCreateProperties(ctx context.Context, c *call, properties map[string]any) error {
 	if c.Asks("RuntimeManagementConfig") {
 		out, err := c.Client.GetRuntimeManagementConfig(ctx, &lambda.GetRuntimeManagementConfigInput{FunctionName: &c.PhysicalID})
 		if err != nil {

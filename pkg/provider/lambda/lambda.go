@@ -40,7 +40,7 @@ func Service() direct.Set {
 }
 
 // errorKinds classifies Lambda's error codes. ResourceConflictException means either that a name is in use or that another operation is in
-// progress. The function `taken` distinguishes the two cases.
+// progress. classifyConflict distinguishes the two cases.
 // https://docs.aws.amazon.com/lambda/latest/api/API_CreateFunction.html#API_CreateFunction_Errors
 var errorKinds = direct.Codes(map[provider.Kind]string{
 	provider.KindConflict: "ResourceConflictException ResourceInUseException ResourceNotReadyException PreconditionFailedException",
@@ -52,8 +52,8 @@ var errorKinds = direct.Codes(map[provider.Kind]string{
 	provider.KindPropagation: "EC2AccessDeniedException KMSAccessDeniedException",
 })
 
-// taken converts a create's conflict error to KindAlreadyExists if the find callback reports that the resource exists.
-func taken(ctx context.Context, c *call, err error, find func(context.Context, *call) (direct.Found, error)) error {
+// classifyConflict converts a create's conflict error to KindAlreadyExists if the find callback reports that the resource exists.
+func classifyConflict(ctx context.Context, c *call, err error, find func(context.Context, *call) (direct.Found, error)) error {
 	if !errorKinds.IsKind(err, provider.KindConflict) {
 		return err
 	}

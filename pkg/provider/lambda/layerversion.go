@@ -98,15 +98,15 @@ func findLayerVersion(ctx context.Context, c *call) (direct.Found, error) {
 	if err != nil || out.Content == nil {
 		return direct.Found{}, err
 	}
-	same, err := madeFrom(ctx, c, aws.ToString(out.Content.CodeSha256), out.Content.CodeSize)
+	same, err := matchesArchive(ctx, c, aws.ToString(out.Content.CodeSha256), out.Content.CodeSize)
 	if err != nil || !same {
 		return direct.Found{}, err
 	}
 	return direct.Found{ID: aws.ToString(out.LayerVersionArn)}, nil
 }
 
-// madeFrom reports whether the S3 object in the template has the digest and size of a layer version's archive.
-func madeFrom(ctx context.Context, c *call, digest string, size int64) (bool, error) {
+// matchesArchive reports whether the S3 object in the template has the digest and size of a layer version's archive.
+func matchesArchive(ctx context.Context, c *call, digest string, size int64) (bool, error) {
 	var in s3.GetObjectInput
 	content, _ := c.Properties["Content"].(map[string]any)
 	if err := direct.Into(content, &in, direct.Renames{"S3Bucket": "Bucket", "S3Key": "Key", "S3ObjectVersion": "VersionId"}, "S3Bucket", "S3Key", "S3ObjectVersion"); err != nil {

@@ -27,7 +27,7 @@ func permission() direct.Kind[*client] {
 				return "", err
 			}
 			if _, err := c.Client.AddPermission(ctx, &in); err != nil {
-				return "", taken(ctx, c, err, findPermission)
+				return "", classifyConflict(ctx, c, err, findPermission)
 			}
 			return id, nil
 		},

@@ -16,8 +16,8 @@ import (
 
 // The states of a deployment that has not succeeded.
 var (
-	underWay = []string{"Created", "Queued", "InProgress", "Baking", "Ready"}
-	givenUp  = []string{"Failed", "Stopped"}
+	inProgressStatuses = []string{"Created", "Queued", "InProgress", "Baking", "Ready"}
+	failedStatuses     = []string{"Failed", "Stopped"}
 )
 
 // latestShifts is how many deployments findShift checks. CodeDeploy lists the newest first.
@@ -42,7 +42,7 @@ func shiftTraffic(ctx context.Context, c *call) error {
 	switch status := direct.Text(jsonapi.At(out, "deploymentInfo/status")); {
 	case err != nil || status == "Succeeded":
 		return err
-	case slices.Contains(givenUp, status):
+	case slices.Contains(failedStatuses, status):
 		reason := direct.Text(jsonapi.At(out, "deploymentInfo/errorInformation/message"))
 		return direct.Broken("CodeDeploy's deployment "+c.Noted("deployment")+" has "+strings.ToLower(status), &reason)
 	}
@@ -55,9 +55,9 @@ func shiftTraffic(ctx context.Context, c *call) error {
 // shift, the alias may still point to the new version.
 func findShift(ctx context.Context, c *call, group jsonapi.Doc) (string, error) {
 	api := c.Client.deployments()
-	statuses := underWay
+	statuses := inProgressStatuses
 	if c.Doubt || c.Attempt > 1 || c.Noted("asked") != "" {
-		statuses = slices.Concat(underWay, givenUp)
+		statuses = slices.Concat(inProgressStatuses, failedStatuses)
 	}
 	listed, err := api.All(ctx, "ListDeployments", direct.Filled(group, jsonapi.Doc{"includeOnlyStatuses": direct.Models(statuses)}), "deployments")
 	if err != nil {
@@ -70,7 +70,7 @@ func findShift(ctx context.Context, c *call, group jsonapi.Doc) (string, error) 
 		if err != nil || info["description"] == c.Marked("", 0) && info["creator"] != "codeDeployRollback" {
 			return id, err
 		}
-		if slices.Contains(underWay, direct.Text(info["status"])) {
+		if slices.Contains(inProgressStatuses, direct.Text(info["status"])) {
 			busy = direct.ErrWait
 		}
 	}

@@ -22,7 +22,7 @@ func url() direct.Kind[*client] {
 			}
 			out, err := c.Client.CreateFunctionUrlConfig(ctx, &in)
 			if err != nil {
-				return "", taken(ctx, c, err, findURL)
+				return "", classifyConflict(ctx, c, err, findURL)
 			}
 			return aws.ToString(out.FunctionArn), nil
 		},

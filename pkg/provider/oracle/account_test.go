@@ -59,7 +59,7 @@ func TestOnAnAccount(t *testing.T) {
 }
 
 func compareOnAccount(t *testing.T, s *realaccount.Session, trial Trial, explanations []Explanation) error {
-	theirs := &formation{
+	theirs := &cfnStack{
 		client: cloudformation.NewFromConfig(s.Config), name: "theirs-" + trial.Name + "-" + strings.ToLower(rand.Text()[:8]), pause: s.Clock.Wall(5 * time.Second),
 	}
 	if err := s.Ledger.AddStack(theirs.name); err != nil {

@@ -48,8 +48,8 @@ type Difference struct {
 // Compare returns the number of values compared, and the differences. It first replaces generated names and IDs with placeholders that are
 // based on logical IDs.
 func Compare(stage string, ours, theirs Stack) (values int, out []Difference) {
-	a := ours.plain()
-	b := theirs.plain()
+	a := ours.normalized()
+	b := theirs.normalized()
 	for _, id := range collections.UnionKeys(a.Resources, b.Resources) {
 		x := a.Resources[id]
 		y := b.Resources[id]
@@ -178,8 +178,8 @@ func (s Stack) atoms() Atoms {
 	return a
 }
 
-// plain returns the stack with placeholders instead of generated values.
-func (s Stack) plain() Stack {
+// normalized returns the stack with placeholders instead of generated values.
+func (s Stack) normalized() Stack {
 	a := s.atoms()
 	clean := func(v any) any {
 		return mapped(a.Plain(v), func(s string) string {

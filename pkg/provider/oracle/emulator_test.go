@@ -52,7 +52,7 @@ func TestBothWays(t *testing.T) {
 			if trial.Archive != "" {
 				archive(t, trial.Archive)
 			}
-			m, err := measure(t, trial, newEngine(t), newFormation(t, trial.Name))
+			m, err := measure(t, trial, newEngine(t), newCFNStack(t, trial.Name))
 			if err != nil {
 				t.Fatal(err)
 			}
@@ -95,8 +95,8 @@ func TestTypesThatCloudFormationDoesNotHave(t *testing.T) {
 		t.Log("only MiniStack's CloudFormation is compared with")
 		return
 	}
-	for _, typeName := range elsewhere {
-		f := newFormation(t, "without-"+strings.ToLower(typeName[strings.LastIndex(typeName, ":")+1:]))
+	for _, typeName := range unsupportedByEmulator {
+		f := newCFNStack(t, "without-"+strings.ToLower(typeName[strings.LastIndex(typeName, ":")+1:]))
 		err := f.deploy(t, stageCreate, map[string]any{"Resources": map[string]any{"One": map[string]any{"Type": typeName}}})
 		if err == nil || !strings.Contains(err.Error(), "Unrecognized resource types") {
 			t.Errorf("%s: got %v, want an error about unrecognized resource types", typeName, err)
@@ -133,18 +133,18 @@ func filtered() bool {
 }
 
 // measure runs the trial with both Slipway and CloudFormation.
-func measure(t *testing.T, trial Trial, ours *engine, theirs *formation) (Measured, error) {
+func measure(t *testing.T, trial Trial, ours *engine, theirs *cfnStack) (Measured, error) {
 	t.Helper()
 	stages := []string{stageCreate, stageUpdate}
 	templates := map[string]map[string]any{stageCreate: trial.Template, stageUpdate: trial.Changed()}
 	stacks := map[string]Stack{}
-	records := map[string]recorded{}
+	records := map[string]stackState{}
 	for _, stage := range stages {
 		var err error
 		if records[stage], err = ours.deploy(t, trial.Name, templates[stage]); err != nil {
 			return Measured{}, fmt.Errorf("our %s: %w", stage, err)
 		}
-		if stacks[stage], err = ours.look(t, records[stage]); err != nil {
+		if stacks[stage], err = ours.readStack(t, records[stage]); err != nil {
 			return Measured{}, fmt.Errorf("reading what our %s has left: %w", stage, err)
 		}
 	}
@@ -158,7 +158,7 @@ func measure(t *testing.T, trial Trial, ours *engine, theirs *formation) (Measur
 		if err := theirs.deploy(t, stage, templates[stage]); err != nil {
 			return Measured{}, fmt.Errorf("CloudFormation's %s: %w", stage, err)
 		}
-		their, err := theirs.look(t, ours, records[stage], stacks[stage])
+		their, err := theirs.readStack(t, ours, records[stage], stacks[stage])
 		if err != nil {
 			return Measured{}, fmt.Errorf("reading what CloudFormation's %s has left: %w", stage, err)
 		}
@@ -174,6 +174,6 @@ func measure(t *testing.T, trial Trial, ours *engine, theirs *formation) (Measur
 	if err := theirs.delete(t); err != nil {
 		return Measured{}, fmt.Errorf("CloudFormation's deletion: %w", err)
 	}
-	m.Left = ours.left(t, last, stacks[stageUpdate], records[stageUpdate])
+	m.Left = ours.leftovers(t, last, stacks[stageUpdate], records[stageUpdate])
 	return m, nil
 }

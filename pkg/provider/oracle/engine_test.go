@@ -40,9 +40,9 @@ const (
 	// speed is the factor by which the engine's waits are shortened, because the emulator is fast.
 	speed = 50
 
-	runMachine    = "arn:aws:states:us-east-1:" + account + ":stateMachine:slipway-run"
-	settleMachine = "arn:aws:states:us-east-1:" + account + ":stateMachine:slipway-settle"
-	executionName = "arn:aws:states:us-east-1:" + account + ":execution:slipway-run:"
+	runMachine      = "arn:aws:states:us-east-1:" + account + ":stateMachine:slipway-run"
+	recoveryMachine = "arn:aws:states:us-east-1:" + account + ":stateMachine:slipway-settle"
+	executionName   = "arn:aws:states:us-east-1:" + account + ":execution:slipway-run:"
 )
 
 // engine runs Slipway's engine, state machines and stores in this process. Its SDK providers call the emulator.
@@ -92,7 +92,7 @@ func engineIn(t *testing.T, account string, clk clock.Clock, providers map[strin
 		Objects: store, Log: log, Clock: clk, Outside: clock.Real{}, Holder: "oracle", States: &state.Store{Objects: store, Clock: clk},
 		Providers: onlyDirect(e.providers), Facts: zones{}, Executions: e,
 	}
-	e.executor = machines.New(t, machines.ARNs{Run: runMachine, Settle: settleMachine}, machines.Handlers{Engine: e.Engine}, clk)
+	e.executor = machines.New(t, machines.ARNs{Run: runMachine, Settle: recoveryMachine}, machines.Handlers{Engine: e.Engine}, clk)
 	e.executor.Holder = "oracle"
 	return e
 }
@@ -116,28 +116,28 @@ func (zones) SSMParameter(context.Context, string, string, string) (string, erro
 	return "", errors.New("no template has such a parameter")
 }
 
-// recorded is the engine's state of a stack.
-type recorded struct {
+// stackState is the engine's state of a stack.
+type stackState struct {
 	resources map[string]*state.Resource
 	outputs   map[string]string
 	template  string
 }
 
 // deploy runs a deploy to completion and returns the state.
-func (e *engine) deploy(t *testing.T, stack string, template map[string]any) (recorded, error) {
+func (e *engine) deploy(t *testing.T, stack string, template map[string]any) (stackState, error) {
 	t.Helper()
 	key := run.TemplateKey(fmt.Sprint(time.Now().UnixNano()))
 	if _, err := e.Objects.Put(t.Context(), key, []byte(text(template)), objectstore.Condition{IfNoneMatch: true}); err != nil {
-		return recorded{}, err
+		return stackState{}, err
 	}
-	if err := e.carry(t, runlog.CommandDeploy, stack, key); err != nil {
-		return recorded{}, err
+	if err := e.runCommand(t, runlog.CommandDeploy, stack, key); err != nil {
+		return stackState{}, err
 	}
 	s, _, err := e.States.Load(t.Context(), stack, region)
 	if err != nil {
-		return recorded{}, err
+		return stackState{}, err
 	}
-	out := recorded{resources: map[string]*state.Resource{}, outputs: map[string]string{}, template: text(template)}
+	out := stackState{resources: map[string]*state.Resource{}, outputs: map[string]string{}, template: text(template)}
 	for id, r := range s.Resources {
 		out.resources[id] = r
 	}
@@ -149,10 +149,10 @@ func (e *engine) deploy(t *testing.T, stack string, template map[string]any) (re
 
 func (e *engine) destroy(t *testing.T, stack string) error {
 	t.Helper()
-	return e.carry(t, runlog.CommandDestroy, stack, "")
+	return e.runCommand(t, runlog.CommandDestroy, stack, "")
 }
 
-func (e *engine) carry(t *testing.T, command runlog.Command, stack, templateKey string) error {
+func (e *engine) runCommand(t *testing.T, command runlog.Command, stack, templateKey string) error {
 	t.Helper()
 	ctx := t.Context()
 	now := time.Now().UTC()
@@ -192,8 +192,8 @@ func (e *engine) carry(t *testing.T, command runlog.Command, stack, templateKey 
 	return fmt.Errorf("the run ended as %s, %s: %+v %s", h.Status, h.Result, h.Failure, strings.Join(said, "; "))
 }
 
-// look reads the resources in the engine's state from their services.
-func (e *engine) look(t *testing.T, r recorded) (Stack, error) {
+// readStack reads the resources in the engine's state from their services.
+func (e *engine) readStack(t *testing.T, r stackState) (Stack, error) {
 	t.Helper()
 	s := Stack{Resources: map[string]Resource{}, Outputs: r.outputs, Order: ordered(r), Given: r.template}
 	for id, have := range r.resources {
@@ -243,9 +243,9 @@ func (e *engine) read(t *testing.T, typeName, id string, properties map[string]a
 	return Resource{Type: typeName, ID: id, Properties: snap.Properties, Attributes: snap.Attributes}, nil
 }
 
-// left returns a sorted list of the resources that can still be read after stack s was deleted. The reads need the resources' properties,
+// leftovers returns a sorted list of the resources that can still be read after stack s was deleted. The reads need the resources' properties,
 // which come from Slipway's stack (the `ours` argument) and its state r.
-func (e *engine) left(t *testing.T, s, ours Stack, r recorded) []string {
+func (e *engine) leftovers(t *testing.T, s, ours Stack, r stackState) []string {
 	t.Helper()
 	var out []string
 	own := s.atoms()
@@ -265,9 +265,9 @@ func (e *engine) left(t *testing.T, s, ours Stack, r recorded) []string {
 	return out
 }
 
-func (e *engine) expectNone(t *testing.T, s Stack, r recorded) error {
+func (e *engine) expectNone(t *testing.T, s Stack, r stackState) error {
 	t.Helper()
-	if left := e.left(t, s, s, r); len(left) > 0 {
+	if left := e.leftovers(t, s, s, r); len(left) > 0 {
 		return fmt.Errorf("these are left: %s", strings.Join(left, ", "))
 	}
 	return nil

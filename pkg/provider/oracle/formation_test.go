@@ -17,8 +17,8 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/provider/direct"
 )
 
-// formation is a CloudFormation stack.
-type formation struct {
+// cfnStack is a CloudFormation stack.
+type cfnStack struct {
 	client *cloudformation.Client
 	name   string
 	id     string
@@ -26,13 +26,13 @@ type formation struct {
 	pause time.Duration
 }
 
-func newFormation(t *testing.T, name string) *formation {
+func newCFNStack(t *testing.T, name string) *cfnStack {
 	t.Helper()
-	return &formation{client: cloudformation.NewFromConfig(clients(t)), name: "theirs-" + name, pause: 50 * time.Millisecond}
+	return &cfnStack{client: cloudformation.NewFromConfig(clients(t)), name: "theirs-" + name, pause: 50 * time.Millisecond}
 }
 
 // deploy creates or updates the stack and waits for the operation to finish.
-func (f *formation) deploy(t *testing.T, stage string, template map[string]any) error {
+func (f *cfnStack) deploy(t *testing.T, stage string, template map[string]any) error {
 	t.Helper()
 	body := text(template)
 	capabilities := []types.Capability{types.CapabilityCapabilityNamedIam, types.CapabilityCapabilityAutoExpand}
@@ -50,7 +50,7 @@ func (f *formation) deploy(t *testing.T, stage string, template map[string]any) 
 	return f.waitFor(t, types.StackStatusCreateComplete)
 }
 
-func (f *formation) delete(t *testing.T) error {
+func (f *cfnStack) delete(t *testing.T) error {
 	t.Helper()
 	if _, err := f.client.DeleteStack(t.Context(), &cloudformation.DeleteStackInput{StackName: &f.id}); err != nil {
 		return err
@@ -59,7 +59,7 @@ func (f *formation) delete(t *testing.T) error {
 }
 
 // waitFor polls until the stack has the wanted status or another terminal one.
-func (f *formation) waitFor(t *testing.T, want types.StackStatus) error {
+func (f *cfnStack) waitFor(t *testing.T, want types.StackStatus) error {
 	t.Helper()
 	for range 600 {
 		out, err := f.client.DescribeStacks(t.Context(), &cloudformation.DescribeStacksInput{StackName: &f.id})
@@ -79,7 +79,7 @@ func (f *formation) waitFor(t *testing.T, want types.StackStatus) error {
 }
 
 // reasons returns the failure reasons of the stack's resources.
-func (f *formation) reasons(t *testing.T) string {
+func (f *cfnStack) reasons(t *testing.T) string {
 	t.Helper()
 	out, err := f.client.DescribeStackEvents(t.Context(), &cloudformation.DescribeStackEventsInput{StackName: &f.id})
 	if err != nil {
@@ -94,9 +94,9 @@ func (f *formation) reasons(t *testing.T) string {
 	return strings.Join(said, "; ")
 }
 
-// look reads the resources of the CloudFormation stack with the same SDK providers that read Slipway's stack. A read needs the resource's
+// readStack reads the resources of the CloudFormation stack with the same SDK providers that read Slipway's stack. A read needs the resource's
 // properties. They are taken from Slipway's state, and Slipway's generated names are replaced with CloudFormation's.
-func (f *formation) look(t *testing.T, e *engine, record recorded, ours Stack) (Stack, error) {
+func (f *cfnStack) readStack(t *testing.T, e *engine, record stackState, ours Stack) (Stack, error) {
 	t.Helper()
 	described, err := f.client.DescribeStackResources(t.Context(), &cloudformation.DescribeStackResourcesInput{StackName: &f.id})
 	if err != nil {
@@ -116,7 +116,7 @@ func (f *formation) look(t *testing.T, e *engine, record recorded, ours Stack) (
 			continue // The comparison reports the resource as missing.
 		}
 		properties, _ := own.Own(plain.Plain(have.Properties)).(map[string]any)
-		r, err := e.read(t, have.ResourceType, addressed(e.account, have.ResourceType, id, properties), properties)
+		r, err := e.read(t, have.ResourceType, readableID(e.account, have.ResourceType, id, properties), properties)
 		if err != nil {
 			return s, fmt.Errorf("%s (%s): %w", logicalID, id, err)
 		}
@@ -138,9 +138,9 @@ func (f *formation) look(t *testing.T, e *engine, record recorded, ours Stack) (
 	return s, nil
 }
 
-// addressed returns the ID that a provider needs to read a resource. For some types, the emulator's CloudFormation reports a different
+// readableID returns the ID that a provider needs to read a resource. For some types, the emulator's CloudFormation reports a different
 // physical ID than AWS does. The comparison still reports that difference.
-func addressed(account, typeName, id string, properties map[string]any) string {
+func readableID(account, typeName, id string, properties map[string]any) string {
 	of := func(names ...string) (parts string) {
 		for _, name := range names {
 			parts += "|" + direct.Text(properties[name])
@@ -188,7 +188,7 @@ func addressed(account, typeName, id string, properties map[string]any) string {
 }
 
 // ordered lists the resources of a state in dependency order.
-func ordered(r recorded) []string {
+func ordered(r stackState) []string {
 	var out []string
 	var visit func(id string)
 	visit = func(id string) {

@@ -47,13 +47,13 @@ func TestProviderFramework(t *testing.T) {
 	// Each of the app's two CDK Provider constructs creates its custom resource. The stack's outputs come from the handlers' responses.
 	f.deploy(t, one)
 	f.expect(t, map[string]string{"/things/quick/one": "red 0", "/things/slow/one": "red 3"})
-	f.says(t, map[string]string{
+	f.expectOutputs(t, map[string]string{
 		"QuickId": "/things/quick/one", "QuickColor": "red", "QuickRequest": "Create",
 		"SlowId": "/things/slow/one", "SlowColor": "red", "SlowRequest": "Create",
 	})
 	f.deploy(t, object{"Name": "one", "Color": "blue"})
 	f.expect(t, map[string]string{"/things/quick/one": "blue 0", "/things/slow/one": "blue 3"})
-	f.says(t, map[string]string{"QuickColor": "blue", "QuickRequest": "Update", "SlowColor": "blue", "SlowRequest": "Update"})
+	f.expectOutputs(t, map[string]string{"QuickColor": "blue", "QuickRequest": "Update", "SlowColor": "blue", "SlowRequest": "Update"})
 
 	// The user sees the reason for a handler's failure. After a failed create, the CDK's provider framework accepts the Delete request even
 	// though the resource never existed.
@@ -68,11 +68,11 @@ func TestProviderFramework(t *testing.T) {
 	// A response with a new physical ID means a replacement, so the framework gets a Delete request for the old resource.
 	f.deploy(t, two)
 	f.expect(t, map[string]string{"/things/quick/two": "blue 0", "/things/slow/two": "blue 3"})
-	f.says(t, map[string]string{"QuickId": "/things/quick/two", "SlowId": "/things/slow/two"})
+	f.expectOutputs(t, map[string]string{"QuickId": "/things/quick/two", "SlowId": "/things/slow/two"})
 	// With NoEcho, the state does not have the attributes' values.
 	f.deploy(t, object{"Name": "two", "Color": "hidden", "Secret": "true"})
 	for _, id := range []string{"Quick", "Slow"} {
-		if got := text(f.record.resources[id].Attributes); strings.Contains(got, "hidden") || !strings.Contains(got, "***") {
+		if got := text(f.state.resources[id].Attributes); strings.Contains(got, "hidden") || !strings.Contains(got, "***") {
 			t.Errorf("the record of %s shows what was concealed: %s", id, got)
 		}
 	}
@@ -90,7 +90,7 @@ type framework struct {
 	stack    string
 	template []byte
 	ssm      *ssm.Client
-	record   recorded
+	state    stackState
 }
 
 func newFramework(t *testing.T) *framework {
@@ -162,7 +162,7 @@ func (f *framework) with(t *testing.T, properties object) object {
 func (f *framework) deploy(t *testing.T, properties object) {
 	t.Helper()
 	var err error
-	if f.record, err = f.engine.deploy(t, f.stack, f.with(t, properties)); err != nil {
+	if f.state, err = f.engine.deploy(t, f.stack, f.with(t, properties)); err != nil {
 		t.Fatalf("deploying %s: %v", text(properties), err)
 	}
 }
@@ -176,10 +176,10 @@ func (f *framework) fails(t *testing.T, properties object, reason string) {
 	}
 }
 
-func (f *framework) says(t *testing.T, want map[string]string) {
+func (f *framework) expectOutputs(t *testing.T, want map[string]string) {
 	t.Helper()
 	for name, value := range want {
-		if got := f.record.outputs[name]; got != value {
+		if got := f.state.outputs[name]; got != value {
 			t.Errorf("output %s is %q, want %q", name, got, value)
 		}
 	}

@@ -74,9 +74,9 @@ func (t Trial) Types() []string {
 	return slices.Sorted(maps.Keys(seen))
 }
 
-// elsewhere lists the types with an SDK provider that MiniStack's CloudFormation rejects ("Unrecognized resource types"). No trial can use
+// unsupportedByEmulator lists the types with an SDK provider that MiniStack's CloudFormation rejects ("Unrecognized resource types"). No trial can use
 // them, but the conformance suite covers them.
-var elsewhere = []string{
+var unsupportedByEmulator = []string{
 	"AWS::EC2::EIP", "AWS::EC2::NatGateway", "AWS::EC2::SecurityGroupEgress", "AWS::EC2::SecurityGroupIngress",
 	"AWS::EC2::FlowLog", "AWS::IAM::AccessKey", "AWS::IAM::Group", "AWS::WAFv2::WebACLAssociation",
 	"AWS::EC2::Instance", "AWS::EC2::NetworkAcl", "AWS::EC2::NetworkAclEntry", "AWS::EC2::Volume",

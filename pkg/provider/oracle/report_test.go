@@ -45,7 +45,7 @@ func TestTrialsUseSDKProvidersAndHaveAChange(t *testing.T) {
 	for _, c := range services.Coverage() {
 		direct = append(direct, c.Type)
 	}
-	tried := slices.Concat(elsewhere, viaCloudFormation)
+	tried := slices.Concat(unsupportedByEmulator, viaCloudFormation)
 	for _, trial := range trials {
 		tried = append(tried, trial.Types()...)
 		for _, typeName := range trial.Types() {
@@ -68,7 +68,7 @@ func TestTrialsUseSDKProvidersAndHaveAChange(t *testing.T) {
 	}
 }
 
-func TestEveryExplanationNamesAPageThatDecides(t *testing.T) {
+func TestEveryExplanationCitesDocumentation(t *testing.T) {
 	explanations, err := Explanations()
 	if err != nil {
 		t.Fatal(err)

@@ -24,11 +24,11 @@ import (
 const (
 	maxRate = 40
 	minRate = 0.5
-	// firstShrunk is the rate after the first throttling error, when the service's limit is still unknown.
-	firstShrunk = 5
-	// reaction is how long a bucket ignores throttling errors after it has lowered its rate. Those errors come from calls that were sent at
+	// firstThrottledRate is the rate after the first throttling error, when the service's limit is still unknown.
+	firstThrottledRate = 5
+	// throttleCooldown is how long a bucket ignores throttling errors after it has lowered its rate. Those errors come from calls that were sent at
 	// the old rate.
-	reaction = time.Second
+	throttleCooldown = time.Second
 	// MaxWait is the longest that a call waits for a token. It is well below the safety margin of the lease that a provisioner holds on the
 	// operation.
 	MaxWait = 10 * time.Second
@@ -44,18 +44,18 @@ type Buckets struct {
 	Clock clock.Clock
 
 	mu      sync.Mutex
-	buckets map[lane]*bucket
+	buckets map[bucketKey]*bucket
 }
 
-// lane identifies a bucket. AWS limits calls by account, region and service, and counts reads and writes separately.
-type lane struct {
+// bucketKey identifies a bucket. AWS limits calls by account, region and service, and counts reads and writes separately.
+type bucketKey struct {
 	account, region, service string
 	reads                    bool
 }
 
 type bucket struct {
-	limiter *rate.Limiter
-	shrunk  time.Time // when the rate was last lowered, or zero
+	limiter   *rate.Limiter
+	loweredAt time.Time // when the rate was last lowered, or zero
 }
 
 // Wrap returns a provider whose calls are rate-limited by the buckets.
@@ -65,7 +65,7 @@ func (b *Buckets) Wrap(p provider.Provider) provider.Provider { return &paced{ne
 func (b *Buckets) Rate(account, region, service string) float64 {
 	b.mu.Lock()
 	defer b.mu.Unlock()
-	return float64(b.bucket(lane{account: account, region: region, service: service}).limiter.Limit())
+	return float64(b.bucket(bucketKey{account: account, region: region, service: service}).limiter.Limit())
 }
 
 // Service returns the service part of a resource type, such as "SQS" for "AWS::SQS::Queue".
@@ -78,9 +78,9 @@ func Service(typeName string) string {
 }
 
 // bucket returns the bucket of a lane. The caller holds the mutex.
-func (b *Buckets) bucket(l lane) *bucket {
+func (b *Buckets) bucket(l bucketKey) *bucket {
 	if b.buckets == nil {
-		b.buckets = map[lane]*bucket{}
+		b.buckets = map[bucketKey]*bucket{}
 	}
 	if b.buckets[l] == nil {
 		b.buckets[l] = &bucket{limiter: rate.NewLimiter(rate.Inf, 1)}
@@ -89,7 +89,7 @@ func (b *Buckets) bucket(l lane) *bucket {
 }
 
 // wait reserves a token and waits for it. If that would take longer than MaxWait, it fails without reserving one.
-func (b *Buckets) wait(ctx context.Context, l lane) error {
+func (b *Buckets) wait(ctx context.Context, l bucketKey) error {
 	b.mu.Lock()
 	now := b.Clock.Now()
 	turn := b.bucket(l).limiter.ReserveN(now, 1)
@@ -110,8 +110,8 @@ func (b *Buckets) wait(ctx context.Context, l lane) error {
 	return b.Clock.Sleep(ctx, delay)
 }
 
-// learn adjusts the bucket's rate to the result of a call.
-func (b *Buckets) learn(l lane, err error) {
+// adjustRate adjusts the bucket's rate to the result of a call.
+func (b *Buckets) adjustRate(l bucketKey, err error) {
 	b.mu.Lock()
 	defer b.mu.Unlock()
 	k := b.bucket(l)
@@ -119,11 +119,11 @@ func (b *Buckets) learn(l lane, err error) {
 	at := float64(k.limiter.Limit())
 	switch {
 	case provider.IsThrottled(err):
-		if !k.shrunk.IsZero() && now.Sub(k.shrunk) < reaction {
+		if !k.loweredAt.IsZero() && now.Sub(k.loweredAt) < throttleCooldown {
 			return
 		}
-		k.shrunk = now
-		k.limiter.SetLimitAt(now, rate.Limit(max(min(at, 2*firstShrunk)/2, minRate)))
+		k.loweredAt = now
+		k.limiter.SetLimitAt(now, rate.Limit(max(min(at, 2*firstThrottledRate)/2, minRate)))
 	case err == nil && at < maxRate:
 		// At r calls per second, adding 1/r per call raises the rate by one each second.
 		next := rate.Limit(at + 1/max(at, 1))
@@ -142,17 +142,17 @@ type paced struct {
 
 var _ provider.Provider = (*paced)(nil)
 
-func laneOf(req provider.Request, reads bool) lane {
-	return lane{account: req.Account, region: req.Region, service: Service(req.Type), reads: reads}
+func bucketKeyOf(req provider.Request, reads bool) bucketKey {
+	return bucketKey{account: req.Account, region: req.Region, service: Service(req.Type), reads: reads}
 }
 
 func (p *paced) call(ctx context.Context, req provider.Request, do func() (provider.Progress, error)) (provider.Progress, error) {
-	l := laneOf(req, false)
+	l := bucketKeyOf(req, false)
 	if err := p.buckets.wait(ctx, l); err != nil {
 		return provider.Progress{}, err
 	}
 	out, err := do()
-	p.buckets.learn(l, outcome(out, err))
+	p.buckets.adjustRate(l, outcome(out, err))
 	return out, err
 }
 
@@ -184,7 +184,7 @@ func (p *paced) Delete(ctx context.Context, req provider.Request) (provider.Prog
 // fail the operation. A poll that reports throttling also lowers the write rate, because the throttled request may have been the write
 // that started the operation.
 func (p *paced) Poll(ctx context.Context, req provider.Request, h provider.Handle) (provider.Progress, error) {
-	if held := p.buckets.wait(ctx, laneOf(req, true)); held != nil {
+	if held := p.buckets.wait(ctx, bucketKeyOf(req, true)); held != nil {
 		if e, ok := held.(*provider.Error); ok { //nolint:errorlint // Buckets.wait returns this error unwrapped
 			return provider.Progress{Handle: &h, RetryAfter: e.RetryAfter}, nil
 		}
@@ -193,19 +193,19 @@ func (p *paced) Poll(ctx context.Context, req provider.Request, h provider.Handl
 	out, err := p.next.Poll(ctx, req, h)
 	result := outcome(out, err)
 	if provider.IsThrottled(result) {
-		p.buckets.learn(laneOf(req, false), result)
+		p.buckets.adjustRate(bucketKeyOf(req, false), result)
 	}
-	p.buckets.learn(laneOf(req, true), result)
+	p.buckets.adjustRate(bucketKeyOf(req, true), result)
 	return out, err
 }
 
 // Read implements provider.Provider.
 func (p *paced) Read(ctx context.Context, req provider.Request) (provider.Snapshot, error) {
-	l := laneOf(req, true)
+	l := bucketKeyOf(req, true)
 	if err := p.buckets.wait(ctx, l); err != nil {
 		return provider.Snapshot{}, err
 	}
 	out, err := p.next.Read(ctx, req)
-	p.buckets.learn(l, err)
+	p.buckets.adjustRate(l, err)
 	return out, err
 }

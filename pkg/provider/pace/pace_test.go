@@ -12,26 +12,26 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/provider"
 )
 
-// scripted is a provider whose methods all return the result of its answer function.
+// scripted is a provider whose methods all return the result of its respond function.
 type scripted struct {
 	provider.Provider
-	calls  int
-	answer func() error
+	calls   int
+	respond func() error
 }
 
 func (s *scripted) Create(context.Context, provider.Request) (provider.Progress, error) {
 	s.calls++
-	return provider.Progress{Done: true}, s.answer()
+	return provider.Progress{Done: true}, s.respond()
 }
 
 func (s *scripted) Poll(context.Context, provider.Request, provider.Handle) (provider.Progress, error) {
 	s.calls++
-	return provider.Progress{Done: true}, s.answer()
+	return provider.Progress{Done: true}, s.respond()
 }
 
 func (s *scripted) Read(context.Context, provider.Request) (provider.Snapshot, error) {
 	s.calls++
-	return provider.Snapshot{}, s.answer()
+	return provider.Snapshot{}, s.respond()
 }
 
 var errThrottled = &provider.Error{Kind: provider.KindThrottled}
@@ -40,7 +40,7 @@ func setUp() (*clock.Fake, *Buckets, *scripted, provider.Provider) {
 	clk := clock.NewFake(time.Date(2026, 11, 29, 21, 0, 0, 0, time.UTC))
 	clk.AutoAdvance = true
 	b := &Buckets{Clock: clk}
-	s := &scripted{answer: func() error { return nil }}
+	s := &scripted{respond: func() error { return nil }}
 	return clk, b, s, b.Wrap(s)
 }
 
@@ -69,16 +69,16 @@ func TestNoCallIsDelayedBeforeTheServiceThrottles(t *testing.T) {
 
 func TestThrottlingOfConcurrentCallsCountsOnce(t *testing.T) {
 	clk, b, s, p := setUp()
-	s.answer = func() error { return errThrottled }
-	l := laneOf(request, false)
+	s.respond = func() error { return errThrottled }
+	l := bucketKeyOf(request, false)
 	for range 20 {
-		b.learn(l, errThrottled)
+		b.adjustRate(l, errThrottled)
 	}
-	if b.at() != firstShrunk {
+	if b.at() != firstThrottledRate {
 		t.Errorf("20 refusals at once leave %v calls per second", b.at())
 	}
-	clk.Advance(reaction)
-	if err := create(t, p); !provider.IsThrottled(err) || b.at() != firstShrunk/2.0 {
+	clk.Advance(throttleCooldown)
+	if err := create(t, p); !provider.IsThrottled(err) || b.at() != firstThrottledRate/2.0 {
 		t.Errorf("%v, and %v calls per second are left", err, b.at())
 	}
 	for range 50 {
@@ -92,7 +92,7 @@ func TestThrottlingOfConcurrentCallsCountsOnce(t *testing.T) {
 
 func TestTheRateRecoversByOneCallPerSecondEverySecond(t *testing.T) {
 	clk, b, _, p := setUp()
-	b.learn(laneOf(request, false), errThrottled)
+	b.adjustRate(bucketKeyOf(request, false), errThrottled)
 	began := clk.Now()
 	for b.at() < 15 {
 		if err := create(t, p); err != nil {
@@ -114,10 +114,10 @@ func TestTheRateRecoversByOneCallPerSecondEverySecond(t *testing.T) {
 
 func TestACallThatWouldWaitTooLongIsNotSent(t *testing.T) {
 	_, b, s, p := setUp()
-	b.learn(laneOf(request, false), errThrottled)
+	b.adjustRate(bucketKeyOf(request, false), errThrottled)
 	now := b.Clock.Now()
 	for range 100 { // simulates the reservations of other goroutines
-		b.bucket(laneOf(request, false)).limiter.ReserveN(now, 1)
+		b.bucket(bucketKeyOf(request, false)).limiter.ReserveN(now, 1)
 	}
 	err := create(t, p)
 	var failure *provider.Error
@@ -128,15 +128,15 @@ func TestACallThatWouldWaitTooLongIsNotSent(t *testing.T) {
 	if err := create(t, p); !errors.As(err, &again) || again.RetryAfter != failure.RetryAfter {
 		t.Error("a call that was not made has used up its turn")
 	}
-	if b.at() != firstShrunk {
+	if b.at() != firstThrottledRate {
 		t.Errorf("holding back has changed the rate to %v", b.at())
 	}
 }
 
 func TestAPollThatIsHeldBackIsStillInFlight(t *testing.T) {
 	_, b, s, p := setUp()
-	reads := laneOf(request, true)
-	b.learn(reads, errThrottled)
+	reads := bucketKeyOf(request, true)
+	b.adjustRate(reads, errThrottled)
 	for range 100 {
 		b.bucket(reads).limiter.ReserveN(b.Clock.Now(), 1)
 	}
@@ -149,28 +149,28 @@ func TestAPollThatIsHeldBackIsStillInFlight(t *testing.T) {
 
 func TestThrottlingInAPollSlowsTheWrites(t *testing.T) {
 	_, b, s, p := setUp()
-	s.answer = func() error { return errThrottled }
+	s.respond = func() error { return errThrottled }
 	if _, err := p.Poll(t.Context(), request, provider.Handle{}); !provider.IsThrottled(err) {
 		t.Fatal(err)
 	}
-	if b.at() != firstShrunk {
+	if b.at() != firstThrottledRate {
 		t.Errorf("writes go on at %v per second", b.at())
 	}
 }
 
 func TestServicesAccountsRegionsAndReadsHaveBucketsOfTheirOwn(t *testing.T) {
 	_, b, _, _ := setUp()
-	b.learn(laneOf(request, false), errThrottled)
+	b.adjustRate(bucketKeyOf(request, false), errThrottled)
 	for name, other := range map[string]provider.Request{
 		"service": {Account: request.Account, Region: request.Region, Type: "AWS::SNS::Topic"},
 		"account": {Account: "222222222222", Region: request.Region, Type: request.Type},
 		"region":  {Account: request.Account, Region: "us-east-1", Type: request.Type},
 	} {
-		if got := b.bucket(laneOf(other, false)).limiter.Limit(); got != rate.Inf {
+		if got := b.bucket(bucketKeyOf(other, false)).limiter.Limit(); got != rate.Inf {
 			t.Errorf("another %s is held back to %v", name, got)
 		}
 	}
-	if got := b.bucket(laneOf(request, true)).limiter.Limit(); got != rate.Inf {
+	if got := b.bucket(bucketKeyOf(request, true)).limiter.Limit(); got != rate.Inf {
 		t.Errorf("reads are held back to %v", got)
 	}
 }
@@ -178,8 +178,8 @@ func TestServicesAccountsRegionsAndReadsHaveBucketsOfTheirOwn(t *testing.T) {
 func TestAWaitEndsWithItsContext(t *testing.T) {
 	clk, b, s, p := setUp()
 	clk.AutoAdvance = false
-	l := laneOf(request, false)
-	b.learn(l, errThrottled)
+	l := bucketKeyOf(request, false)
+	b.adjustRate(l, errThrottled)
 	b.bucket(l).limiter.ReserveN(clk.Now(), 1)
 	ctx, cancel := context.WithCancel(t.Context())
 	cancel()
@@ -209,7 +209,7 @@ func TestAThrottlingThatAProviderWaitsOutSlowsTheWrites(t *testing.T) {
 		if err := do(b.Wrap(waiting{s})); err != nil {
 			t.Fatal(err)
 		}
-		if b.at() != firstShrunk {
+		if b.at() != firstThrottledRate {
 			t.Errorf("%s: the rate is %v", name, b.at())
 		}
 	}

@@ -12,8 +12,8 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/provider"
 )
 
-// live creates, changes and deletes the resource.
-func (l *life) live() {
+// runLifecycle creates, changes and deletes the resource.
+func (l *lifecycleTest) runLifecycle() {
 	create := l.request(l.token())
 	r := l.must(l.p.Create, create)
 	l.expect(r, "after the create", l.c.Properties)
@@ -25,17 +25,17 @@ func (l *life) live() {
 	if again := l.must(l.s.Open(l.T).Create, create); again.id != r.id {
 		l.Errorf("the same create again made %s, the first one %s", again.id, r.id)
 	}
-	l.another(r)
+	l.createSecond(r)
 	r = l.changes(r)
 	l.removals(r)
 	l.createOnly(r)
-	l.end(r)
+	l.deleteResource(r)
 }
 
-// another creates a second resource from the same properties.
-func (l *life) another(r made) {
+// createSecond creates a second resource from the same properties.
+func (l *lifecycleTest) createSecond(r createdResource) {
 	l.Helper()
-	before, _ := l.look(r)
+	before, _ := l.readProperties(r)
 	p, err := l.runStep(l.p.Create, l.request(l.token()))
 	if l.c.Named {
 		if !provider.IsAlreadyExists(err) {
@@ -51,20 +51,20 @@ func (l *life) another(r made) {
 		if p.PhysicalID == r.id {
 			l.Fatal("a second create returns the first resource")
 		}
-		second := made{p.PhysicalID, p.Attributes}
+		second := createdResource{p.PhysicalID, p.Attributes}
 		l.must(l.p.Delete, l.removal(second, l.c.Properties))
-		if _, found := l.look(second); found {
+		if _, found := l.readProperties(second); found {
 			l.Error("the second resource is still there")
 		}
 	}
-	after, found := l.look(r)
+	after, found := l.readProperties(r)
 	if !found || !sameJSON(before, after) {
 		l.Error("the second create has touched the first resource")
 	}
 }
 
 // changes updates and reverts the mutable properties, first one at a time and then all together.
-func (l *life) changes(r made) made {
+func (l *lifecycleTest) changes(r createdResource) createdResource {
 	l.Helper()
 	names := slices.Sorted(maps.Keys(l.c.Change))
 	update := func(when string, previous, desired map[string]any) {
@@ -101,7 +101,7 @@ func (l *life) changes(r made) made {
 	return r
 }
 
-func (l *life) removals(r made) {
+func (l *lifecycleTest) removals(r createdResource) {
 	l.Helper()
 	for _, name := range l.c.Optional {
 		less := without(l.c.Properties, name)
@@ -114,9 +114,9 @@ func (l *life) removals(r made) {
 	}
 }
 
-func (l *life) expectGone(r made, when, name string) {
+func (l *lifecycleTest) expectGone(r createdResource, when, name string) {
 	l.Helper()
-	if live, _ := l.look(r); live[name] != nil {
+	if live, _ := l.readProperties(r); live[name] != nil {
 		if want, before := l.c.Properties[name]; !before || sameJSON(want, live[name]) {
 			l.Errorf("%s: %s is still there", when, name)
 		}
@@ -124,28 +124,28 @@ func (l *life) expectGone(r made, when, name string) {
 }
 
 // createOnly checks that an update does not change a create-only property.
-func (l *life) createOnly(r made) {
+func (l *lifecycleTest) createOnly(r createdResource) {
 	l.Helper()
-	before, _ := l.look(r)
+	before, _ := l.readProperties(r)
 	for _, name := range slices.Sorted(maps.Keys(l.c.CreateOnly)) {
 		_, err := l.runStep(l.p.Update, l.change(r, l.c.Properties, with(l.c.Properties, name, l.c.CreateOnly[name])))
 		if err != nil && !provider.IsImmutable(err) {
 			l.Errorf("changing %s: %v", name, err)
 		}
 	}
-	if after, found := l.look(r); !found || !sameJSON(before, after) {
+	if after, found := l.readProperties(r); !found || !sameJSON(before, after) {
 		l.Error("a create-only property has changed")
 	}
 }
 
 // finalSnapshot requests a delete with a final snapshot. The provider must either succeed and delete the resource, or refuse and keep it.
-func (l *life) finalSnapshot() {
+func (l *lifecycleTest) finalSnapshot() {
 	l.Helper()
 	r := l.must(l.p.Create, l.request(l.token()))
 	req := l.removal(r, l.c.Properties)
 	req.FinalSnapshot = "last-one"
 	_, err := l.runStep(l.p.Delete, req)
-	_, there := l.look(r)
+	_, there := l.readProperties(r)
 	switch {
 	case err == nil && there:
 		l.Error("the deletion with a final snapshot has not deleted")
@@ -157,7 +157,7 @@ func (l *life) finalSnapshot() {
 	l.must(l.p.Delete, l.removal(r, l.c.Properties))
 }
 
-func (l *life) end(r made) {
+func (l *lifecycleTest) deleteResource(r createdResource) {
 	l.Helper()
 	req := l.removal(r, l.c.Properties)
 	p, err := l.p.Delete(context.Background(), req)
@@ -169,7 +169,7 @@ func (l *life) end(r made) {
 	if err != nil || p.Skipped != "" {
 		l.Fatalf("the delete: %v %s", err, p.Skipped)
 	}
-	if _, found := l.look(r); found {
+	if _, found := l.readProperties(r); found {
 		l.Fatal("the resource is still there")
 	}
 	if handle != nil {
@@ -181,11 +181,11 @@ func (l *life) end(r made) {
 	l.must(l.p.Delete, l.removal(r, l.c.Properties))
 }
 
-// gone checks that reading or updating a resource reports NotFound after somebody else has deleted the resource.
-func (l *life) gone() {
+// deletedOutOfBand checks that reading or updating a resource reports NotFound after somebody else has deleted the resource.
+func (l *lifecycleTest) deletedOutOfBand() {
 	r := l.must(l.p.Create, l.request(l.token()))
 	l.must(l.p.Delete, l.removal(r, l.c.Properties))
-	if _, found := l.look(r); found {
+	if _, found := l.readProperties(r); found {
 		l.Error("the resource is still there")
 	}
 	if names := slices.Sorted(maps.Keys(l.c.Change)); len(names) > 0 && l.s.Look == nil {
@@ -200,7 +200,7 @@ func (l *life) gone() {
 }
 
 // crash simulates a crash after the service has accepted a request. It tests two ways to resume: with the stored Handle, and without it.
-func (l *life) crash() {
+func (l *lifecycleTest) crash() {
 	create := l.request(l.token())
 	first, err := l.p.Create(context.Background(), create)
 	if err != nil {
@@ -229,13 +229,13 @@ func (l *life) crash() {
 		l.Fatal(err)
 	}
 	l.must(l.s.Open(l.T).Delete, remove)
-	if _, found := l.look(r); found {
+	if _, found := l.readProperties(r); found {
 		l.Error("the resource is still there")
 	}
 }
 
 // tokenConflict reuses a create's client token for a different create.
-func (l *life) tokenConflict() {
+func (l *lifecycleTest) tokenConflict() {
 	names := slices.Sorted(maps.Keys(l.c.Change))
 	if len(names) == 0 {
 		return
@@ -252,7 +252,7 @@ func (l *life) tokenConflict() {
 }
 
 // busy starts a second operation on a resource while the first is still running. It applies only to providers whose operations take time.
-func (l *life) busy() {
+func (l *lifecycleTest) busy() {
 	names := slices.Sorted(maps.Keys(l.c.Change))
 	if len(names) == 0 {
 		return
@@ -281,8 +281,8 @@ func (l *life) busy() {
 	l.must(l.p.Delete, l.removal(r, l.c.Properties))
 }
 
-// cutOff cancels a call before the service responds, and checks that the step can be retried.
-func (l *life) cutOff() {
+// cancelledCall cancels a call before the service responds, and checks that the step can be retried.
+func (l *lifecycleTest) cancelledCall() {
 	ctx, cancel := context.WithCancel(context.Background())
 	cancel()
 	create := l.request(l.token())
@@ -293,7 +293,7 @@ func (l *life) cutOff() {
 	l.must(l.p.Delete, l.removal(r, l.c.Properties))
 }
 
-func (l *life) invalid() {
+func (l *lifecycleTest) invalid() {
 	for _, name := range slices.Sorted(maps.Keys(l.c.Invalid)) {
 		req := l.request(l.token())
 		req.Properties = with(l.c.Properties, name, l.c.Invalid[name])
@@ -319,7 +319,7 @@ func (l *life) invalid() {
 }
 
 // inUse deletes a resource that another one refers to.
-func (l *life) inUse() {
+func (l *lifecycleTest) inUse() {
 	r := l.must(l.p.Create, l.request(l.token()))
 	dependent := *l
 	dependent.c = l.c.HeldBy(r.attributes)

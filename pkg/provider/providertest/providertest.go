@@ -68,13 +68,13 @@ func Run(t *testing.T, s Subject, cases []Case) {
 	for _, c := range cases {
 		name := cmp.Or(c.Name, c.Type)
 		t.Run(name, func(t *testing.T) {
-			l := &life{T: t, s: s, c: c, p: s.Open(t), tokens: new(int)}
-			t.Run("life", func(t *testing.T) { l.at(t).live() })
-			t.Run("a resource that is gone", func(t *testing.T) { l.at(t).gone() })
+			l := &lifecycleTest{T: t, s: s, c: c, p: s.Open(t), tokens: new(int)}
+			t.Run("life", func(t *testing.T) { l.at(t).runLifecycle() })
+			t.Run("a resource that is gone", func(t *testing.T) { l.at(t).deletedOutOfBand() })
 			t.Run("a crash before the answer", func(t *testing.T) { l.at(t).crash() })
 			t.Run("a token used for something else", func(t *testing.T) { l.at(t).tokenConflict() })
 			t.Run("two operations at once", func(t *testing.T) { l.at(t).busy() })
-			t.Run("a call that is cut off", func(t *testing.T) { l.at(t).cutOff() })
+			t.Run("a call that is cut off", func(t *testing.T) { l.at(t).cancelledCall() })
 			t.Run("a final snapshot", func(t *testing.T) { l.at(t).finalSnapshot() })
 			if len(c.Invalid) > 0 {
 				t.Run("invalid properties", func(t *testing.T) { l.at(t).invalid() })
@@ -108,8 +108,8 @@ func Run(t *testing.T, s Subject, cases []Case) {
 	})
 }
 
-// life is one case under test.
-type life struct {
+// lifecycleTest is one case under test.
+type lifecycleTest struct {
 	*testing.T
 	s      Subject
 	c      Case
@@ -117,20 +117,20 @@ type life struct {
 	tokens *int // the counter for client tokens, shared by all requests of one case
 }
 
-func (l *life) at(t *testing.T) *life {
+func (l *lifecycleTest) at(t *testing.T) *lifecycleTest {
 	next := *l
 	next.T = t
 	return &next
 }
 
 // token returns a new client token.
-func (l *life) token() string {
+func (l *lifecycleTest) token() string {
 	*l.tokens++
 	sum := sha256.Sum256([]byte(l.c.Type + "\x00" + l.c.Name))
 	return fmt.Sprintf("%x-%d", sum[:16], *l.tokens)
 }
 
-func (l *life) request(token string) provider.Request {
+func (l *lifecycleTest) request(token string) provider.Request {
 	return provider.Request{
 		Account: l.s.Account, Region: l.s.Region, Stack: "Stack", LogicalID: "Resource", Type: l.c.Type,
 		Properties: format.Clone(l.c.Properties), Token: token, Attempt: 1, WantAttributes: l.c.Attributes,
@@ -138,7 +138,7 @@ func (l *life) request(token string) provider.Request {
 }
 
 // change is the request to update a resource from one set of properties to another.
-func (l *life) change(r made, previous, desired map[string]any) provider.Request {
+func (l *lifecycleTest) change(r createdResource, previous, desired map[string]any) provider.Request {
 	req := l.request(l.token())
 	req.PhysicalID = r.id
 	req.Attributes = r.attributes
@@ -147,14 +147,14 @@ func (l *life) change(r made, previous, desired map[string]any) provider.Request
 	return req
 }
 
-func (l *life) removal(r made, properties map[string]any) provider.Request {
+func (l *lifecycleTest) removal(r createdResource, properties map[string]any) provider.Request {
 	req := l.change(r, properties, nil)
 	req.Properties = nil
 	return req
 }
 
-// made has the ID and the attributes of a created resource.
-type made struct {
+// createdResource has the ID and the attributes of a created resource.
+type createdResource struct {
 	id         string
 	attributes map[string]any
 }
@@ -162,7 +162,7 @@ type made struct {
 type step func(context.Context, provider.Request) (provider.Progress, error)
 
 // runStep calls a step and polls until it finishes. Each handle is encoded, decoded and polled by a new provider, as in a new process.
-func (l *life) runStep(do step, req provider.Request) (provider.Progress, error) {
+func (l *lifecycleTest) runStep(do step, req provider.Request) (provider.Progress, error) {
 	l.Helper()
 	progress, err := do(context.Background(), req)
 	for range 1000 {
@@ -176,7 +176,7 @@ func (l *life) runStep(do step, req provider.Request) (provider.Progress, error)
 	return progress, err
 }
 
-func (l *life) poll(req provider.Request, progress provider.Progress) (provider.Progress, error) {
+func (l *lifecycleTest) poll(req provider.Request, progress provider.Progress) (provider.Progress, error) {
 	l.Helper()
 	if progress.Handle == nil {
 		l.Fatal("a step that is not done has no handle")
@@ -196,7 +196,7 @@ func (l *life) poll(req provider.Request, progress provider.Progress) (provider.
 	return l.s.Open(l.T).Poll(context.Background(), req, h)
 }
 
-func (l *life) checkEnd(p provider.Progress, err error) {
+func (l *lifecycleTest) checkEnd(p provider.Progress, err error) {
 	l.Helper()
 	if err != nil && (p.Done || p.Handle != nil) {
 		l.Errorf("a failed step returns %+v", p)
@@ -207,7 +207,7 @@ func (l *life) checkEnd(p provider.Progress, err error) {
 }
 
 // must is like runStep, but fails the test on an error.
-func (l *life) must(do step, req provider.Request) made {
+func (l *lifecycleTest) must(do step, req provider.Request) createdResource {
 	l.Helper()
 	p, err := l.runStep(do, req)
 	if err != nil {
@@ -216,11 +216,11 @@ func (l *life) must(do step, req provider.Request) made {
 	if p.PhysicalID == "" {
 		l.Fatal("there is no physical id")
 	}
-	return made{p.PhysicalID, p.Attributes}
+	return createdResource{p.PhysicalID, p.Attributes}
 }
 
-// look reads a resource's properties.
-func (l *life) look(r made) (map[string]any, bool) {
+// readProperties reads a resource's properties.
+func (l *lifecycleTest) readProperties(r createdResource) (map[string]any, bool) {
 	l.Helper()
 	req := l.request("")
 	req.PhysicalID = r.id
@@ -242,9 +242,9 @@ func (l *life) look(r made) (map[string]any, bool) {
 }
 
 // expect checks that a resource has the desired properties. It ignores write-only properties.
-func (l *life) expect(r made, when string, desired map[string]any) {
+func (l *lifecycleTest) expect(r createdResource, when string, desired map[string]any) {
 	l.Helper()
-	live, found := l.look(r)
+	live, found := l.readProperties(r)
 	if !found {
 		l.Fatalf("%s: the resource is not there", when)
 	}

@@ -23,7 +23,7 @@ func applied(c *call, db *types.DBInstance) (direct.Level, error) {
 	var dropped []string
 	live := direct.Tree(db)
 	for _, name := range []string{"AllocatedStorage", "DBInstanceClass", "MultiAZ", "StorageType"} {
-		if c.Changed(name) && c.Has(name) && live[name] != nil && !reaches(direct.Text(live[name]), c.Text(name)) {
+		if c.Changed(name) && c.Has(name) && live[name] != nil && !satisfies(direct.Text(live[name]), c.Text(name)) {
 			dropped = append(dropped, name)
 		}
 	}
@@ -36,8 +36,8 @@ func applied(c *call, db *types.DBInstance) (direct.Level, error) {
 	return direct.NotYet, direct.Broken("RDS accepted the change of " + strings.Join(dropped, ", ") + " but did not apply it: the events of the database in RDS say why")
 }
 
-// reaches reports whether a live setting is the desired one. A size may be larger, because storage grows by itself and never shrinks.
-func reaches(live, want string) bool {
+// satisfies reports whether a live setting is the desired one. A size may be larger, because storage grows by itself and never shrinks.
+func satisfies(live, want string) bool {
 	liveSize, liveErr := strconv.Atoi(live)
 	wantSize, wantErr := strconv.Atoi(want)
 	if liveErr == nil && wantErr == nil {

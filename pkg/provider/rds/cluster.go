@@ -32,7 +32,7 @@ func cluster() kind {
 			"of some engines": "AssociatedRoles MasterUserAuthenticationType", "RDS Custom": "DBSystemId", "legacy": "ScalingConfiguration",
 		}),
 		Create: func(ctx context.Context, c *call) (string, error) {
-			values := keyed(tagged(c, slices.Concat(fixed, clusterSettings)...))
+			values := flattenSecretKey(tagged(c, slices.Concat(fixed, clusterSettings)...))
 			if !c.Has("Port") && c.Text("Engine") == "aurora-postgresql" && c.Text("EngineMode") != "serverless" {
 				values["Port"] = 3306 // CloudFormation's handler (ModelAdapter) uses this port, although the RDS default is 5432.
 			}

@@ -33,16 +33,16 @@ var sharedSettings = strings.Fields(`AllocatedStorage AutoMinorVersionUpgrade Ba
 // their values when they are removed: see provider.KeptWhenRemoved.
 var sharedDefaults = map[string]any{"ManageMasterUserPassword": false}
 
-// together lists the groups of properties that RDS accepts only together.
-var together = [][]string{
+// coupledProperties lists the groups of properties that RDS accepts only together.
+var coupledProperties = [][]string{
 	{"AllocatedStorage", "Iops", "StorageThroughput", "StorageType"},
 	{"MonitoringInterval", "MonitoringRoleArn"},
 	{"ManageMasterUserPassword", "MasterUserSecret"},
 	{"DatabaseInsightsMode", "EnablePerformanceInsights", "PerformanceInsightsEnabled", "PerformanceInsightsKMSKeyId", "PerformanceInsightsKmsKeyId", "PerformanceInsightsRetentionPeriod"},
 }
 
-// keyed replaces MasterUserSecret.KmsKeyId with the API's MasterUserSecretKmsKeyId.
-func keyed(values map[string]any) map[string]any {
+// flattenSecretKey replaces MasterUserSecret.KmsKeyId with the API's MasterUserSecretKmsKeyId.
+func flattenSecretKey(values map[string]any) map[string]any {
 	values["MasterUserSecretKmsKeyId"] = direct.Dig(values, "MasterUserSecret/KmsKeyId")
 	values["MasterUserSecret"] = nil
 	return values
@@ -52,7 +52,7 @@ func keyed(values map[string]any) map[string]any {
 // storage arguments are the live values.
 func modification(c *call, settings, logs []string, storage *int32) map[string]any {
 	values := c.Changes(settings...)
-	for _, names := range together {
+	for _, names := range coupledProperties {
 		if slices.ContainsFunc(names, c.Changed) {
 			maps.Copy(values, c.Given(names...))
 		}
@@ -65,7 +65,7 @@ func modification(c *call, settings, logs []string, storage *int32) map[string]a
 	if add, drop := c.Members("EnableCloudwatchLogsExports", logs); len(add)+len(drop) > 0 {
 		values["CloudwatchLogsExportConfiguration"] = map[string]any{"EnableLogTypes": direct.Models(add), "DisableLogTypes": direct.Models(drop)}
 	}
-	return direct.Filled(keyed(values), nil)
+	return direct.Filled(flattenSecretKey(values), nil)
 }
 
 // defaultGroup returns the name of the default parameter group for an engine version.

@@ -17,13 +17,13 @@ import (
 const docDBEngine = "docdb"
 
 var (
-	// docDBRestored lists the settings that a restore request accepts. docDBLater lists the settings that are applied after the restore.
-	docDBRestored = strings.Fields("DeletionProtection EnableCloudwatchLogsExports NetworkType Port ServerlessV2ScalingConfiguration StorageType VpcSecurityGroupIds")
-	docDBLater    = strings.Fields(`BackupRetentionPeriod CopyTagsToSnapshot DBClusterParameterGroupName ManageMasterUserPassword MasterUserPassword
+	// docDBRestored lists the settings that a restore request accepts. docDBAfterRestore lists the settings that are applied after the restore.
+	docDBRestored     = strings.Fields("DeletionProtection EnableCloudwatchLogsExports NetworkType Port ServerlessV2ScalingConfiguration StorageType VpcSecurityGroupIds")
+	docDBAfterRestore = strings.Fields(`BackupRetentionPeriod CopyTagsToSnapshot DBClusterParameterGroupName ManageMasterUserPassword MasterUserPassword
 		MasterUserSecretKmsKeyId PreferredBackupWindow PreferredMaintenanceWindow`)
-	docDBSettings = slices.Concat(docDBRestored, docDBLater)
-	docDBFixed    = strings.Fields("AvailabilityZones DBClusterIdentifier DBSubnetGroupName GlobalClusterIdentifier KmsKeyId MasterUsername StorageEncrypted")
-	docDBInTime   = strings.Fields("RestoreToTime RestoreType SourceDBClusterIdentifier UseLatestRestorableTime")
+	docDBSettings    = slices.Concat(docDBRestored, docDBAfterRestore)
+	docDBImmutable   = strings.Fields("AvailabilityZones DBClusterIdentifier DBSubnetGroupName GlobalClusterIdentifier KmsKeyId MasterUsername StorageEncrypted")
+	docDBPointInTime = strings.Fields("RestoreToTime RestoreType SourceDBClusterIdentifier UseLatestRestorableTime")
 
 	docDBInstanceSettings = strings.Fields("AutoMinorVersionUpgrade CACertificateIdentifier DBInstanceClass EnablePerformanceInsights PreferredMaintenanceWindow")
 )
@@ -33,7 +33,7 @@ func docDBCluster() kind {
 	aurora := cluster()
 	return kind{
 		Type: "AWS::DocDB::DBCluster", Identity: direct.ByName, Deadline: deadline,
-		CreateOnly: slices.Concat(docDBFixed, docDBInTime, []string{"SnapshotIdentifier"}),
+		CreateOnly: slices.Concat(docDBImmutable, docDBPointInTime, []string{"SnapshotIdentifier"}),
 		Create: func(ctx context.Context, c *call) (string, error) {
 			return nameOf(c, "DBClusterIdentifier"), createDocDBCluster(ctx, c)
 		},
@@ -56,10 +56,10 @@ func createDocDBCluster(ctx context.Context, c *call) error {
 		values := tagged(c, append(restored, "AvailabilityZones", "EngineVersion", "SnapshotIdentifier")...)
 		return direct.Err(direct.Submit(ctx, c.Client.RestoreDBClusterFromSnapshot, &rds.RestoreDBClusterFromSnapshotInput{Engine: new(docDBEngine)}, values, nil))
 	case c.Text("SourceDBClusterIdentifier") != "":
-		values := tagged(c, slices.Concat(restored, docDBInTime)...)
+		values := tagged(c, slices.Concat(restored, docDBPointInTime)...)
 		return direct.Err(direct.Submit(ctx, c.Client.RestoreDBClusterToPointInTime, &rds.RestoreDBClusterToPointInTimeInput{}, values, nil))
 	}
-	values := tagged(c, slices.Concat(docDBFixed, docDBSettings, []string{"EngineVersion"})...)
+	values := tagged(c, slices.Concat(docDBImmutable, docDBSettings, []string{"EngineVersion"})...)
 	return direct.Err(direct.Submit(ctx, c.Client.CreateDBCluster, &rds.CreateDBClusterInput{Engine: new(docDBEngine)}, values, nil))
 }
 
@@ -109,7 +109,7 @@ func putDocDBCluster(ctx context.Context, c *call) error {
 	case c.Creating() && !restoresDocDB(c):
 		return nil
 	case c.Creating():
-		values = c.Given(docDBLater...)
+		values = c.Given(docDBAfterRestore...)
 	}
 	if values["ManageMasterUserPassword"] != nil || values["MasterUserSecretKmsKeyId"] != nil {
 		maps.Copy(values, c.Given("ManageMasterUserPassword", "MasterUserSecretKmsKeyId"))

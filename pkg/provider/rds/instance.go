@@ -33,7 +33,7 @@ func instance() kind {
 			"legacy":                    "DBSecurityGroups TdeCredentialArn TdeCredentialPassword",
 		}),
 		Create: func(ctx context.Context, c *call) (string, error) {
-			values := keyed(tagged(c, slices.Concat(fixed, instanceSettings)...))
+			values := flattenSecretKey(tagged(c, slices.Concat(fixed, instanceSettings)...))
 			_, err := direct.Submit(ctx, c.Client.CreateDBInstance, &rds.CreateDBInstanceInput{}, values, direct.Renames{"VPCSecurityGroups": "VpcSecurityGroupIds"})
 			return nameOf(c, "DBInstanceIdentifier"), err
 		},

@@ -9,8 +9,8 @@ import (
 
 // Keys for Call.Note, which track the progress of an engine upgrade.
 const (
-	former = "former" // the version before the upgrade
-	idle   = "idle"   // when the database became idle while still on the old version
+	previousVersion = "former" // the version before the upgrade
+	idle            = "idle"   // when the database became idle while still on the old version
 )
 
 // upgradeTimeout is how long an idle database may keep its old version after RDS has accepted an upgrade.
@@ -24,7 +24,7 @@ func upgrades(c *call, values map[string]any, live string, pending any) bool {
 	switch want := direct.Text(values["EngineVersion"]); {
 	case want == "":
 	case !c.Undoing && !strings.HasPrefix(live+".", want+"."):
-		c.Note(former, live)
+		c.Note(previousVersion, live)
 		return true
 	case direct.Tree(pending)["EngineVersion"] == nil:
 		delete(values, "EngineVersion")
@@ -48,7 +48,7 @@ func keepUpgradedGroups(c *call, values map[string]any, live string) {
 // https://docs.aws.amazon.com/AmazonRDS/latest/UserGuide/USER_UpgradeDBInstance.PostgreSQL.MajorVersion.Process.html
 func upgraded(c *call, live string) (direct.Level, error) {
 	switch {
-	case c.Noted(former) == "" || c.Noted(former) != live:
+	case c.Noted(previousVersion) == "" || c.Noted(previousVersion) != live:
 		return direct.Settled, nil
 	case c.Since(idle) < upgradeTimeout:
 		return direct.Usable, nil

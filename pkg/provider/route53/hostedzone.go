@@ -21,12 +21,12 @@ func hostedZone() kind {
 	change := func(ctx context.Context, c *call, add map[string]string, drop []string) error {
 		in := route53.ChangeTagsForResourceInput{ResourceId: &c.PhysicalID, ResourceType: types.TagResourceTypeHostedzone}
 		list := direct.TagList(add, func(k, v *string) types.Tag { return types.Tag{Key: k, Value: v} })
-		for in.AddTags = range slices.Chunk(list, tagsInCall) {
+		for in.AddTags = range slices.Chunk(list, maxTagsPerCall) {
 			if _, err := c.Client.ChangeTagsForResource(ctx, &in); err != nil {
 				return err
 			}
 		}
-		for in.RemoveTagKeys = range slices.Chunk(drop, tagsInCall) {
+		for in.RemoveTagKeys = range slices.Chunk(drop, maxTagsPerCall) {
 			if _, err := c.Client.ChangeTagsForResource(ctx, &in); err != nil {
 				return err
 			}
@@ -49,7 +49,7 @@ func hostedZone() kind {
 			if err != nil {
 				return "", err
 			}
-			follow(c, out.ChangeInfo)
+			trackChange(c, out.ChangeInfo)
 			return path.Base(*out.HostedZone.Id), nil
 		},
 		Find: func(ctx context.Context, c *call) (direct.Found, error) {
@@ -74,7 +74,7 @@ func hostedZone() kind {
 	}
 }
 
-const tagsInCall = 10
+const maxTagsPerCall = 10
 
 // putVPCs associates new VPCs before it disassociates old ones, because a private zone must always have at least one VPC.
 func putVPCs(ctx context.Context, c *call) error {
@@ -94,7 +94,7 @@ func putVPCs(ctx context.Context, c *call) error {
 		if err != nil {
 			return err
 		}
-		follow(c, out.ChangeInfo)
+		trackChange(c, out.ChangeInfo)
 	}
 	for _, v := range had.VPCs {
 		if among(zone.VPCs, v) && !among(want.VPCs, v) {
@@ -118,7 +118,7 @@ func readZone(ctx context.Context, c *call) (direct.Live, error) {
 	live := direct.View{
 		Properties: map[string]string{"HostedZoneConfig": "HostedZone/Config", "HostedZoneTags": "ResourceTagSet/Tags"},
 		Attributes: map[string]string{"Id": "Id", "NameServers": "DelegationSet/NameServers"},
-	}.Of(c.Type, zone, tags, map[string]any{"Id": c.PhysicalID, "Name": spelled(zone.HostedZone.Name, c.Known("Name"))})
+	}.Of(c.Type, zone, tags, map[string]any{"Id": c.PhysicalID, "Name": templateSpelling(zone.HostedZone.Name, c.Known("Name"))})
 	if len(zone.VPCs) > 0 {
 		delete(live.Attributes, "NameServers")
 	}

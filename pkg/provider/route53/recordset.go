@@ -126,7 +126,7 @@ func changeRecords(ctx context.Context, c *call, k key, changes ...types.Change)
 		return failure
 	}
 	if err == nil {
-		follow(c, out.ChangeInfo)
+		trackChange(c, out.ChangeInfo)
 	}
 	return err
 }
@@ -199,7 +199,7 @@ func readRecord(ctx context.Context, c *call) (direct.Live, error) {
 	}
 	set.Name = &k.name
 	if set.AliasTarget != nil {
-		set.AliasTarget.DNSName = spelled(set.AliasTarget.DNSName, direct.Dig(known, "AliasTarget/DNSName"))
+		set.AliasTarget.DNSName = templateSpelling(set.AliasTarget.DNSName, direct.Dig(known, "AliasTarget/DNSName"))
 	}
 	more := map[string]any{"HostedZoneId": cmp.Or(direct.Text(known["HostedZoneId"]), k.zone)}
 	if set.TTL != nil {

@@ -75,7 +75,7 @@ func (m member) live(ctx context.Context) (*types.ResourceRecordSet, error) {
 func (m member) model(set types.ResourceRecordSet) map[string]any {
 	if set.AliasTarget != nil {
 		alias := *set.AliasTarget
-		alias.DNSName = spelled(alias.DNSName, direct.Dig(m.given, "AliasTarget/DNSName"))
+		alias.DNSName = templateSpelling(alias.DNSName, direct.Dig(m.given, "AliasTarget/DNSName"))
 		set.AliasTarget = &alias
 	}
 	model := direct.View{Properties: map[string]string{"ResourceRecords": "ResourceRecords/*/Value"}}.Of(m.call.Type, set).Properties

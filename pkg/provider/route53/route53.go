@@ -38,8 +38,8 @@ var errorKinds = direct.Codes(map[provider.Kind]string{
 	provider.KindUnavailable: "HostedZoneAlreadyExists",
 })
 
-// follow records a pending change, so that inSync waits for it.
-func follow(c *call, change *types.ChangeInfo) {
+// trackChange records a pending change, so that inSync waits for it.
+func trackChange(c *call, change *types.ChangeInfo) {
 	if change != nil && change.Status != types.ChangeStatusInsync {
 		c.Note("change", aws.ToString(change.Id))
 	}
@@ -69,8 +69,8 @@ func canonical(name string) string {
 	return strings.ToLower(strings.TrimSuffix(name, ".")) + "."
 }
 
-// spelled returns the template's spelling of a domain name if it is equivalent to the live one, and otherwise the live name.
-func spelled(live *string, known any) *string {
+// templateSpelling returns the template's spelling of a domain name if it is equivalent to the live one, and otherwise the live name.
+func templateSpelling(live *string, known any) *string {
 	if canonical(aws.ToString(live)) == canonical(direct.Text(known)) {
 		return new(direct.Text(known))
 	}

@@ -148,7 +148,7 @@ func putAccess(ctx context.Context, c *call) error {
 				return err
 			}
 		}
-		if _, err := c.Client.PutPublicAccessBlock(ctx, &in); err != nil && !lockedAsWanted(ctx, c, in, err) {
+		if _, err := c.Client.PutPublicAccessBlock(ctx, &in); err != nil && !deniedButAlreadySet(ctx, c, in, err) {
 			return err
 		}
 	}
@@ -158,9 +158,9 @@ func putAccess(ctx context.Context, c *call) error {
 	return nil
 }
 
-// lockedAsWanted reports whether PutPublicAccessBlock was denied but the bucket already has the desired settings. Organizations often
+// deniedButAlreadySet reports whether PutPublicAccessBlock was denied but the bucket already has the desired settings. Organizations often
 // forbid changes to the public access block.
-func lockedAsWanted(ctx context.Context, c *call, in s3.PutPublicAccessBlockInput, failure error) bool {
+func deniedButAlreadySet(ctx context.Context, c *call, in s3.PutPublicAccessBlockInput, failure error) bool {
 	if !awscall.Denied(failure) {
 		return false
 	}

@@ -190,9 +190,9 @@ func websiteModel(site map[string]any) map[string]any {
 	return site
 }
 
-// notified has one entry for each kind of notification destination. `list` and `field` are CloudFormation's names for the list of
+// notificationKinds has one entry for each kind of notification destination. `list` and `field` are CloudFormation's names for the list of
 // configurations and for the destination's ARN field. `theirList` and `theirField` are the S3 API's names.
-var notified = []struct{ list, field, theirList, theirField string }{
+var notificationKinds = []struct{ list, field, theirList, theirField string }{
 	{"LambdaConfigurations", "Function", "LambdaFunctionConfigurations", "LambdaFunctionArn"},
 	{"QueueConfigurations", "Queue", "QueueConfigurations", "QueueArn"},
 	{"TopicConfigurations", "Topic", "TopicConfigurations", "TopicArn"},
@@ -203,7 +203,7 @@ func notificationInput(given map[string]any) map[string]any {
 	if bridge, ok := given["EventBridgeConfiguration"].(map[string]any); ok && direct.Text(bridge["EventBridgeEnabled"]) != "false" {
 		out["EventBridgeConfiguration"] = map[string]any{}
 	}
-	for _, k := range notified {
+	for _, k := range notificationKinds {
 		var list []any
 		for _, n := range jsonvalue.Objects(given[k.list]) {
 			to := map[string]any{"Events": []any{n["Event"]}, k.theirField: n[k.field]}
@@ -226,7 +226,7 @@ func notificationModel(live map[string]any) map[string]any {
 	if live["EventBridgeConfiguration"] != nil {
 		out["EventBridgeConfiguration"] = map[string]any{"EventBridgeEnabled": true}
 	}
-	for _, k := range notified {
+	for _, k := range notificationKinds {
 		var list []any
 		for _, n := range jsonvalue.Objects(live[k.theirList]) {
 			events, _ := n["Events"].([]any)

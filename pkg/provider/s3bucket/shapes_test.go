@@ -27,8 +27,8 @@ func written(t *testing.T, v any) string {
 	return string(raw)
 }
 
-// through converts a template's object to the API's type and back.
-func through[T any](t *testing.T, given map[string]any, input, model func(map[string]any) map[string]any) string {
+// roundTrip converts a template's object to the API's type and back.
+func roundTrip[T any](t *testing.T, given map[string]any, input, model func(map[string]any) map[string]any) string {
 	t.Helper()
 	var sent T
 	if err := direct.Into(input(given), &sent, renames); err != nil {
@@ -48,7 +48,7 @@ func TestRulesOfALifecycle(t *testing.T) {
 		"old versions":        {`{"Status":"Enabled","NoncurrentVersionExpirationInDays":"4"}`, `{"NoncurrentVersionExpiration":{"NoncurrentDays":4},"Status":"Enabled"}`},
 		"old versions' moves": {`{"Status":"Enabled","NoncurrentVersionTransition":{"StorageClass":"GLACIER_IR","TransitionInDays":5}}`, `{"NoncurrentVersionTransitions":[{"StorageClass":"GLACIER_IR","TransitionInDays":5}],"Status":"Enabled"}`},
 	} {
-		if got := through[types.LifecycleRule](t, parse(t, c.given), ruleInput, ruleModel); got != c.back {
+		if got := roundTrip[types.LifecycleRule](t, parse(t, c.given), ruleInput, ruleModel); got != c.back {
 			t.Errorf("%s comes back as %s, want %s", name, got, c.back)
 		}
 	}
@@ -59,18 +59,18 @@ func TestRulesOfALifecycle(t *testing.T) {
 
 func TestInventoriesAndSites(t *testing.T) {
 	given := `{"Destination":{"BucketAccountId":"1","BucketArn":"arn:aws:s3:::b","Format":"CSV","Prefix":"p"},"Enabled":false,"Id":"i","IncludedObjectVersions":"All","OptionalFields":["Size"],"Prefix":"in/","ScheduleFrequency":"Daily"}`
-	if got := through[types.InventoryConfiguration](t, parse(t, given), inventoryInput, inventoryModel); got != given {
+	if got := roundTrip[types.InventoryConfiguration](t, parse(t, given), inventoryInput, inventoryModel); got != given {
 		t.Errorf("an inventory comes back as %s", got)
 	}
 	given = `{"ErrorDocument":"e.html","IndexDocument":"i.html"}`
-	if got := through[types.WebsiteConfiguration](t, parse(t, given), websiteInput, websiteModel); got != given {
+	if got := roundTrip[types.WebsiteConfiguration](t, parse(t, given), websiteInput, websiteModel); got != given {
 		t.Errorf("a site comes back as %s", got)
 	}
 }
 
 func TestReceiversOfNotifications(t *testing.T) {
 	given := `{"EventBridgeConfiguration":{"EventBridgeEnabled":true},"LambdaConfigurations":[{"Event":"s3:ObjectCreated:*","Filter":{"S3Key":{"Rules":[{"Name":"suffix","Value":".csv"}]}},"Function":"f"}],"TopicConfigurations":[{"Event":"s3:ObjectRemoved:*","Topic":"t"}]}`
-	if got := through[types.NotificationConfiguration](t, parse(t, given), notificationInput, notificationModel); got != given {
+	if got := roundTrip[types.NotificationConfiguration](t, parse(t, given), notificationInput, notificationModel); got != given {
 		t.Errorf("notifications come back as %s", got)
 	}
 	live := parse(t, `{"QueueConfigurations":[{"Events":["a","b"],"QueueArn":"q","Filter":{"Key":{"FilterRules":[{"Name":"Prefix","Value":"x"}]}}}]}`)

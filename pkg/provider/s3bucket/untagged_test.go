@@ -12,16 +12,16 @@ import (
 )
 
 // tagless is a fake S3 for a caller who may create buckets but not tag them. New buckets can't be read yet.
-type tagless struct{ made []string }
+type tagless struct{ createBodies []string }
 
-func (s *tagless) answer(r *http.Request, sent string) (int, string) {
+func (s *tagless) respond(r *http.Request, sent string) (int, string) {
 	switch {
 	case r.Method != http.MethodPut:
 		return http.StatusNotFound, "<Error><Code>NoSuchBucket</Code><Message>The specified bucket does not exist</Message></Error>"
 	case strings.Contains(sent, "<Tags>"):
 		return http.StatusForbidden, `<Error><Code>AccessDenied</Code><Message>User: u is not authorized to perform: s3:TagResource on resource: "arn:aws:s3:::b" because no identity-based policy allows the s3:TagResource action</Message></Error>`
 	}
-	s.made = append(s.made, sent)
+	s.createBodies = append(s.createBodies, sent)
 	return http.StatusOK, ""
 }
 
@@ -29,15 +29,15 @@ func TestABucketIsCreatedByACallerWhoMayNotTagIt(t *testing.T) {
 	for region, want := range map[string]string{"us-east-1": "", "eu-west-1": "<LocationConstraint>eu-west-1</LocationConstraint>"} {
 		clk := clock.NewFake(time.Unix(0, 0))
 		s := &tagless{}
-		p := directtest.Provider(t, Service(), "AWS::S3::Bucket", clk, s.answer)
+		p := directtest.Provider(t, Service(), "AWS::S3::Bucket", clk, s.respond)
 		req := provider.Request{Type: "AWS::S3::Bucket", LogicalID: "Bucket", Region: region, Token: "t", Operation: "o", Properties: map[string]any{"BucketName": "b"}}
 		progress, err := p.Create(t.Context(), req)
-		for err == nil && len(s.made) == 0 {
+		for err == nil && len(s.createBodies) == 0 {
 			clk.Advance(progress.RetryAfter)
 			progress, err = p.Poll(t.Context(), req, *progress.Handle)
 		}
-		if err != nil || len(s.made) != 1 || !strings.Contains(s.made[0], want) || want == "" && s.made[0] != "" {
-			t.Errorf("%s: made with %q: %v", region, s.made, err)
+		if err != nil || len(s.createBodies) != 1 || !strings.Contains(s.createBodies[0], want) || want == "" && s.createBodies[0] != "" {
+			t.Errorf("%s: made with %q: %v", region, s.createBodies, err)
 		}
 	}
 }

@@ -13,13 +13,13 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/provider/direct/directtest"
 )
 
-// taken is a fake service that already has a schedule with the requested name and the given description.
-type taken struct {
+// existingSchedule is a fake service that already has a schedule with the requested name and the given description.
+type existingSchedule struct {
 	description string
 	calls       []string
 }
 
-func (s *taken) answer(r *http.Request, _ string) (int, string) {
+func (s *existingSchedule) respond(r *http.Request, _ string) (int, string) {
 	s.calls = append(s.calls, strings.TrimSuffix(r.Method+" "+r.URL.Query().Get("groupName"), " "))
 	switch r.Method {
 	case http.MethodPost:
@@ -30,8 +30,8 @@ func (s *taken) answer(r *http.Request, _ string) (int, string) {
 	return http.StatusOK, `{}`
 }
 
-func (s *taken) provider(t *testing.T) provider.Provider {
-	return directtest.Provider(t, Service(), "AWS::Scheduler::Schedule", clock.NewFake(time.Date(2026, 3, 1, 12, 0, 0, 0, time.UTC)), s.answer)
+func (s *existingSchedule) provider(t *testing.T) provider.Provider {
+	return directtest.Provider(t, Service(), "AWS::Scheduler::Schedule", clock.NewFake(time.Date(2026, 3, 1, 12, 0, 0, 0, time.UTC)), s.respond)
 }
 
 func nightly(with map[string]any) provider.Request {
@@ -58,7 +58,7 @@ func mark(operation, text string) string {
 func TestAScheduleOfSomebodyElseIsNeverAdopted(t *testing.T) {
 	for _, description := range []string{"", "every night", mark("another operation", "")} {
 		for _, repeat := range []bool{false, true} {
-			s := &taken{description: description}
+			s := &existingSchedule{description: description}
 			req := nightly(map[string]any{"Description": direct.Unmarked(description)})
 			req.Repeat = repeat
 			if description == "" {
@@ -72,7 +72,7 @@ func TestAScheduleOfSomebodyElseIsNeverAdopted(t *testing.T) {
 }
 
 func TestAScheduleThatAnEarlierCallCreatedIsFound(t *testing.T) {
-	s := &taken{description: mark("operation", "every night")}
+	s := &existingSchedule{description: mark("operation", "every night")}
 	req := nightly(map[string]any{"Description": "every night"})
 	req.Repeat = true
 	p, err := s.provider(t).Create(t.Context(), req)
@@ -93,15 +93,15 @@ func TestAMovedScheduleDoesNotAdoptAForeignOne(t *testing.T) {
 		req.Properties["GroupName"] = "new"
 		return req
 	}
-	s := &taken{}
+	s := &existingSchedule{}
 	if p, err := s.provider(t).Update(t.Context(), move(nil)); !provider.IsAlreadyExists(err) || strings.Contains(strings.Join(s.calls, " "), "DELETE") {
 		t.Errorf("onto another one: %+v, %v, %v", p, err, s.calls)
 	}
-	s = &taken{description: mark("operation", "")}
+	s = &existingSchedule{description: mark("operation", "")}
 	if p, err := s.provider(t).Update(t.Context(), move(nil)); err != nil || !p.Done || strings.Join(s.calls, ", ") != "POST, GET new, DELETE default, GET new" {
 		t.Errorf("onto what an earlier call has made: %+v, %v, %v", p, err, s.calls)
 	}
-	s = &taken{}
+	s = &existingSchedule{}
 	if _, err := s.provider(t).Update(t.Context(), move(map[string]any{"Description": strings.Repeat("x", maxDescription)})); !provider.IsImmutable(err) || len(s.calls) > 0 {
 		t.Errorf("with no room for the mark: %v, %v", err, s.calls)
 	}

@@ -11,9 +11,9 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/provider/direct/directtest"
 )
 
-// keeper is a fake service that rejects CreateSecret because the name is reserved. The `described` argument is the DescribeSecret response
+// reservedNameService is a fake service that rejects CreateSecret because the name is reserved. The `described` argument is the DescribeSecret response
 // for that name, or "" if the secret is gone.
-func keeper(described string) directtest.Service {
+func reservedNameService(described string) directtest.Service {
 	return func(r *http.Request, _ string) (int, string) {
 		switch {
 		case !strings.HasSuffix(r.Header.Get("X-Amz-Target"), ".DescribeSecret"):
@@ -34,7 +34,7 @@ func TestADeletedSecretsNameIsRetriedOnlyWithoutARecoveryWindow(t *testing.T) {
 		{"deleted for good", "", provider.KindRecentlyDeleted, "already scheduled for deletion"},
 		{"in its recovery window", `{"ARN":"arn:aws:secretsmanager:eu-west-1:1:secret:s-1","Name":"s","DeletedDate":1}`, provider.KindInvalid, "restore it, or delete it without recovery"},
 	} {
-		p := directtest.Provider(t, Service(), "AWS::SecretsManager::Secret", clock.NewFake(time.Unix(0, 0)), keeper(c.described))
+		p := directtest.Provider(t, Service(), "AWS::SecretsManager::Secret", clock.NewFake(time.Unix(0, 0)), reservedNameService(c.described))
 		_, err := p.Create(t.Context(), provider.Request{
 			Type: "AWS::SecretsManager::Secret", LogicalID: "Secret", Token: "t", Operation: "o", Properties: map[string]any{"Name": "s", "SecretString": "v"},
 		})

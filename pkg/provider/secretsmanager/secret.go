@@ -61,16 +61,16 @@ func createSecret(ctx context.Context, c *call) (string, error) {
 	}
 	out, err := c.Client.CreateSecret(ctx, &in)
 	if err != nil {
-		return "", reserved(ctx, c, err)
+		return "", classifyReservedName(ctx, c, err)
 	}
 	return aws.ToString(out.ARN), nil
 }
 
-// reserved distinguishes the two causes of the error "already scheduled for deletion". A secret in its recovery window can
+// classifyReservedName distinguishes the two causes of the error "already scheduled for deletion". A secret in its recovery window can
 // still be described, and keeps its name for days. A secret that was deleted without recovery, as Slipway does, can't be
 // described, and its name will be free soon.
 // https://docs.aws.amazon.com/secretsmanager/latest/apireference/API_DeleteSecret.html
-func reserved(ctx context.Context, c *call, createErr error) error {
+func classifyReservedName(ctx context.Context, c *call, createErr error) error {
 	var api smithy.APIError
 	if !errors.As(createErr, &api) || !strings.Contains(api.ErrorMessage(), "already scheduled for deletion") {
 		return createErr

@@ -20,9 +20,9 @@ func TestAnEqualEntryOfANetworkACLIsNotTakenOver(t *testing.T) {
 		`{"NetworkAclId": "acl", "RuleNumber": 100, "Protocol": -1, "RuleAction": "ALLOW", "CidrBlock": "10.0.0.1/8"}`)}
 	there := exchange{"DescribeNetworkAcls", "", `<R><networkAclSet><item><entrySet><item><ruleNumber>100</ruleNumber><egress>false</egress><protocol>-1</protocol>
 		<ruleAction>allow</ruleAction><cidrBlock>10.0.0.0/8</cidrBlock></item></entrySet></item></networkAclSet></R>`}
-	converse(t, req, "this operation has not created it", there)
+	runScript(t, req, "this operation has not created it", there)
 	req.Repeat = true
-	converse(t, req, "", there, there)
+	runScript(t, req, "", there, there)
 }
 
 // Recorded check: volume-modify-size-and-type-lifecycle
@@ -30,17 +30,17 @@ func TestAVolumeWhoseModificationIsNotListedYetIsNotGone(t *testing.T) {
 	size := func(n string) exchange {
 		return exchange{"DescribeVolumes", "", "<R><volumeSet><item><volumeId>v</volumeId><size>" + n + "</size></item></volumeSet></R>"}
 	}
-	converse(t, updating("AWS::EC2::Volume", "v", `{"Size": 1}`, `{"Size": 2}`), "", size("1"), exchange{"ModifyVolume", "Size=2", ""},
-		size("1"), exchange{"DescribeVolumesModifications", "", xmlRefusal("InvalidVolumeModification.NotFound")}, size("2"), size("2"), size("2"))
+	runScript(t, updating("AWS::EC2::Volume", "v", `{"Size": 1}`, `{"Size": 2}`), "", size("1"), exchange{"ModifyVolume", "Size=2", ""},
+		size("1"), exchange{"DescribeVolumesModifications", "", xmlError("InvalidVolumeModification.NotFound")}, size("2"), size("2"), size("2"))
 }
 
 // Recorded check: set-security-groups-empty-list-not-silently-accepted
 func TestNoServiceIsSentAnEmptyListOfSecurityGroups(t *testing.T) {
-	converse(t, updating("AWS::ElasticLoadBalancingV2::LoadBalancer", "b", `{"Subnets": ["a"], "SecurityGroups": ["sg"]}`, `{"Subnets": ["b"]}`), provider.CodeHandOver)
-	converse(t, updating("AWS::RDS::DBCluster", "d", `{"VpcSecurityGroupIds": ["sg"]}`, `{"VpcSecurityGroupIds": []}`), provider.CodeHandOver)
-	converse(t, updating("AWS::ElastiCache::ReplicationGroup", "g", `{"SecurityGroupIds": ["sg"]}`, `{"SecurityGroupIds": []}`), provider.CodeHandOver)
+	runScript(t, updating("AWS::ElasticLoadBalancingV2::LoadBalancer", "b", `{"Subnets": ["a"], "SecurityGroups": ["sg"]}`, `{"Subnets": ["b"]}`), provider.CodeHandOver)
+	runScript(t, updating("AWS::RDS::DBCluster", "d", `{"VpcSecurityGroupIds": ["sg"]}`, `{"VpcSecurityGroupIds": []}`), provider.CodeHandOver)
+	runScript(t, updating("AWS::ElastiCache::ReplicationGroup", "g", `{"SecurityGroupIds": ["sg"]}`, `{"SecurityGroupIds": []}`), provider.CodeHandOver)
 	endpoint := exchange{"DescribeVpcEndpoints", "", "<R><vpcEndpointSet><item><state>available</state><groupSet><item><groupId>sg</groupId></item></groupSet></item></vpcEndpointSet></R>"}
-	converse(t, updating("AWS::EC2::VPCEndpoint", "e", `{"SecurityGroupIds": ["sg"]}`, `{"SecurityGroupIds": []}`), "", endpoint,
+	runScript(t, updating("AWS::EC2::VPCEndpoint", "e", `{"SecurityGroupIds": ["sg"]}`, `{"SecurityGroupIds": []}`), "", endpoint,
 		exchange{"DescribeSecurityGroups", "default", "<R><securityGroupInfo><item><groupId>own</groupId></item></securityGroupInfo></R>"},
 		exchange{"ModifyVpcEndpoint", "AddSecurityGroupId.1=own RemoveSecurityGroupId.1=sg", ""}, endpoint, endpoint)
 }
@@ -49,11 +49,11 @@ func TestNoServiceIsSentAnEmptyListOfSecurityGroups(t *testing.T) {
 func TestACreateIsRetriedOnceIfNoResourceHasTheTakenName(t *testing.T) {
 	req := provider.Request{Type: "AWS::ElasticLoadBalancingV2::LoadBalancer", Properties: directtest.Object(`{"Name": "b"}`)}
 	const active = "<LoadBalancers><member><LoadBalancerArn>b</LoadBalancerArn><State><Code>active</Code></State></member></LoadBalancers>"
-	none := exchange{"DescribeLoadBalancers", "", xmlRefusal("LoadBalancerNotFound")}
-	taken := exchange{"Create*", "", xmlRefusal("DuplicateLoadBalancerName in its words")}
+	none := exchange{"DescribeLoadBalancers", "", xmlError("LoadBalancerNotFound")}
+	taken := exchange{"Create*", "", xmlError("DuplicateLoadBalancerName in its words")}
 	before := slices.Concat([]exchange{none, taken}, times(11, none))
-	converse(t, req, "in its words", slices.Concat(before, []exchange{taken})...)
-	converse(t, req, "", slices.Concat(before, []exchange{{"Create*", "", active}}, slices.Repeat([]exchange{{"Describe*", "", active}}, 4))...)
+	runScript(t, req, "in its words", slices.Concat(before, []exchange{taken})...)
+	runScript(t, req, "", slices.Concat(before, []exchange{{"Create*", "", active}}, slices.Repeat([]exchange{{"Describe*", "", active}}, 4))...)
 }
 
 // Recorded check: distribution-config-defaults-materialized
@@ -64,7 +64,7 @@ func TestADistributionWithoutAnIPv6Setting(t *testing.T) {
 	}
 	for _, c := range [][3]string{{`"IPV6Enabled": false,`, "false", "true"}, {`"Comment": "c",`, "true", "true"}, {`"Comment": "c",`, "false", "false"}} {
 		live := exchange{"GET", "", "<R><DistributionConfig><IsIPV6Enabled>" + c[1] + "</IsIPV6Enabled></DistributionConfig></R>"}
-		converse(t, updating("AWS::CloudFront::Distribution", "E", config(c[0]), config("")), "", live, exchange{"PUT", "<IsIPV6Enabled>" + c[2], "<R></R>"}, live)
+		runScript(t, updating("AWS::CloudFront::Distribution", "E", config(c[0]), config("")), "", live, exchange{"PUT", "<IsIPV6Enabled>" + c[2], "<R></R>"}, live)
 	}
 }
 
@@ -76,19 +76,19 @@ func TestDeletingAnAutoScalingGroup(t *testing.T) {
 	req := provider.Request{Type: typeName, PhysicalID: "g"}
 	none := exchange{"Describe*", "", ""}
 	// Recorded check: delete-nonexistent-group-fails
-	converse(t, req, "", group(""), exchange{"Delete*", "ForceDelete=true", xmlRefusal("ValidationError AutoScalingGroup name not found - AutoScalingGroup 'g' not found")}, none)
+	runScript(t, req, "", group(""), exchange{"Delete*", "ForceDelete=true", xmlError("ValidationError AutoScalingGroup name not found - AutoScalingGroup 'g' not found")}, none)
 	// Recorded check: deep-autoscaling-2-asg-enforce-terminate-hook-abandon-retain-rejects-force-delete, and the adjacent checks in
 	// aws/aws-emulator-evaluation-suite
 	const retains = "<InstanceLifecyclePolicy><RetentionTriggers><TerminateHookAbandon>retain</TerminateHookAbandon></RetentionTriggers></InstanceLifecyclePolicy>"
 	plain := exchange{"Delete*", "ForceDelete=false", ""}
-	converse(t, req, "", group(retains), plain, none)
-	converse(t, req, "", group(retains+"<Instances><member><LifecycleState>Terminating:Retained</LifecycleState></member></Instances>"), plain, none)
-	converse(t, req, "", group("<DeletionProtection>prevent-force-deletion</DeletionProtection>"), plain, none)
-	converse(t, req, "is protected", group("<DeletionProtection>prevent-all-deletion</DeletionProtection>"))
+	runScript(t, req, "", group(retains), plain, none)
+	runScript(t, req, "", group(retains+"<Instances><member><LifecycleState>Terminating:Retained</LifecycleState></member></Instances>"), plain, none)
+	runScript(t, req, "", group("<DeletionProtection>prevent-force-deletion</DeletionProtection>"), plain, none)
+	runScript(t, req, "is protected", group("<DeletionProtection>prevent-all-deletion</DeletionProtection>"))
 }
 
 // Recorded check: after-allow-traffic-hook-failure-without-auto-rollback-leaves-alias-at-target
-func TestAShiftThatHasFailedUnseenFailsTheDeploy(t *testing.T) {
+func TestAnUnobservedTrafficShiftFailureFailsTheDeploy(t *testing.T) {
 	req := updating("AWS::Lambda::Alias", "arn:aws:lambda:eu-west-1:111122223333:function:f:live", `{"FunctionVersion": "1"}`, `{"FunctionVersion": "2"}`)
 	req.UpdatePolicy = directtest.Object(`{"CodeDeployLambdaAliasUpdate": {"ApplicationName": "app", "DeploymentGroupName": "group"}}`)
 	mark := (&direct.Call[int]{Request: provider.Request{Token: "token", LogicalID: "Resource"}}).Marked("", 0)
@@ -99,13 +99,13 @@ func TestAShiftThatHasFailedUnseenFailsTheDeploy(t *testing.T) {
 	own := deployment("d-1", "Failed", mark)
 	alias := exchange{"GET", "", `{"FunctionVersion": "1"}`}
 	other := deployment("d-2", "InProgress", "")
-	converse(t, req, "d-1 has failed", exchange{"ListDeployments", "!Failed", "{}"}, alias, exchange{"CreateDeployment", "", "{"}, both, other, own, own)
+	runScript(t, req, "d-1 has failed", exchange{"ListDeployments", "!Failed", "{}"}, alias, exchange{"CreateDeployment", "", "{"}, both, other, own, own)
 	req.Repeat = true
-	converse(t, req, "d-1 has failed", both, other, own, own)
+	runScript(t, req, "d-1 has failed", both, other, own, own)
 	// Recorded check: concurrent-deployment-same-group-rejected-while-active. The provider waits until somebody else's deployment has ended,
 	// whatever its result.
 	old := deployment("d-1", "Failed", "")
-	converse(t, req, "", both, other, old, both, deployment("d-2", "Stopped", ""), old, alias, exchange{"CreateDeployment", "", `{"deploymentId": "d-3"}`},
+	runScript(t, req, "", both, other, old, both, deployment("d-2", "Stopped", ""), old, alias, exchange{"CreateDeployment", "", `{"deploymentId": "d-3"}`},
 		deployment("d-3", "Succeeded", mark), exchange{"PUT", "", "{}"}, exchange{"GET", "", `{"FunctionVersion": "2"}`})
 }
 
@@ -113,11 +113,11 @@ func TestABusyCacheThatIsReportedAsAvailable(t *testing.T) {
 	const typeName = "AWS::ElastiCache::ReplicationGroup"
 	available := exchange{"Describe*", "", "<ReplicationGroups><ReplicationGroup><Status>available</Status></ReplicationGroup></ReplicationGroups>"}
 	// Recorded check: delete-replication-group-snapshotting-state-blocked. The delete is rejected for 15 minutes.
-	refused := exchange{"Delete*", "", xmlRefusal("InvalidReplicationGroupState Cache cluster g-001 is not in a valid state to be deleted.")}
-	converse(t, provider.Request{Type: typeName, PhysicalID: "g"}, "",
+	refused := exchange{"Delete*", "", xmlError("InvalidReplicationGroupState Cache cluster g-001 is not in a valid state to be deleted.")}
+	runScript(t, provider.Request{Type: typeName, PhysicalID: "g"}, "",
 		append(times(90, available, refused), available, exchange{"Delete*", "", ""}, exchange{"Describe*", "", ""})...)
-	converse(t, updating(typeName, "g", `{"CacheNodeType": "a"}`, `{"CacheNodeType": "b"}`), "",
-		available, exchange{"Modify*", "", ""}, available, available, exchange{"ListTags*", "", xmlRefusal("ReplicationGroupNotFoundFault")})
+	runScript(t, updating(typeName, "g", `{"CacheNodeType": "a"}`, `{"CacheNodeType": "b"}`), "",
+		available, exchange{"Modify*", "", ""}, available, available, exchange{"ListTags*", "", xmlError("ReplicationGroupNotFoundFault")})
 }
 
 func TestUpgradesOfADatabase(t *testing.T) {
@@ -162,20 +162,20 @@ func TestResponsesForFileSystemsServicesAndScalableTargets(t *testing.T) {
 	tags := exchange{"ListTagsForResource", "", `{"Tags":{"k":"v"}}`}
 	// Recorded check: create-access-point-token-reuse-conflict
 	t.Run("the template's token is another access point's", func(t *testing.T) {
-		converse(t, creating("AWS::EFS::AccessPoint", `{"FileSystemId":"f","ClientToken":"web"}`), provider.KindAlreadyExists,
-			exchange{"CreateAccessPoint", "", jsonRefusal("AccessPointAlreadyExists")},
+		runScript(t, creating("AWS::EFS::AccessPoint", `{"FileSystemId":"f","ClientToken":"web"}`), provider.KindAlreadyExists,
+			exchange{"CreateAccessPoint", "", jsonError("AccessPointAlreadyExists")},
 			exchange{"DescribeAccessPoints", "url:FileSystemId=f", `{"AccessPoints":[{"AccessPointId":"old","ClientToken":"web"}]}`})
 	})
 	// Recorded check: create-file-system-token-reuse-conflict
 	t.Run("a token that is used again finds its file system", func(t *testing.T) {
-		converse(t, creating("AWS::EFS::FileSystem", `{"Encrypted":true}`), "",
-			exchange{"CreateFileSystem", "", jsonRefusal("FileSystemAlreadyExists")}, system("available"), system("available"),
+		runScript(t, creating("AWS::EFS::FileSystem", `{"Encrypted":true}`), "",
+			exchange{"CreateFileSystem", "", jsonError("FileSystemAlreadyExists")}, system("available"), system("available"),
 			system("available"))
 	})
 	t.Run("but not one that is being deleted", func(t *testing.T) {
 		req := creating("AWS::EFS::FileSystem", `{"Encrypted":true}`)
 		req.Repeat = true
-		converse(t, req, "",
+		runScript(t, req, "",
 			system("deleting"), exchange{"DescribeFileSystems", "", "{}"}, exchange{"CreateFileSystem", "", `{"FileSystemId":"f"}`},
 			system("available"), system("available"))
 	})
@@ -183,14 +183,14 @@ func TestResponsesForFileSystemsServicesAndScalableTargets(t *testing.T) {
 	t.Run("throughput has fractions", func(t *testing.T) {
 		req := updating("AWS::EFS::FileSystem", "f", `{"ThroughputMode":"provisioned","ProvisionedThroughputInMibps":1}`,
 			`{"ThroughputMode":"provisioned","ProvisionedThroughputInMibps":1.5}`)
-		converse(t, req, "",
+		runScript(t, req, "",
 			system("available"), exchange{"UpdateFileSystem", "1.5", "{}"}, system("updating"), system("available"),
 			system("available"))
 	})
 	// Recorded check: cfn-ecs-fargate-service-in-place-update-retained-replacement-then-inactive
 	t.Run("a service that is deleted again is followed while it drains", func(t *testing.T) {
-		converse(t, deleting("AWS::ECS::Service", "a/c/s", ""), "",
-			exchange{"DeleteService", `"force":true`, jsonRefusal("ServiceNotActiveException Service was not ACTIVE.")},
+		runScript(t, deleting("AWS::ECS::Service", "a/c/s", ""), "",
+			exchange{"DeleteService", `"force":true`, jsonError("ServiceNotActiveException Service was not ACTIVE.")},
 			exchange{"DescribeServices", "", `{"services":[{"status":"DRAINING"}]}`},
 			exchange{"DescribeServices", "", `{"services":[{"status":"INACTIVE"}]}`})
 	})
@@ -199,9 +199,9 @@ func TestResponsesForFileSystemsServicesAndScalableTargets(t *testing.T) {
 		req := creating("AWS::ApplicationAutoScaling::ScalableTarget",
 			`{"ResourceId":"r","ScalableDimension":"d","ServiceNamespace":"ecs","Tags":[{"Key":"k","Value":"v"}]}`)
 		req.Repeat = true
-		converse(t, req, "",
+		runScript(t, req, "",
 			exchange{"DescribeScalableTargets", "", "{}"},
-			exchange{"RegisterScalableTarget", "", jsonRefusal("ValidationException The scalable target that you tried to tag already exists.")},
+			exchange{"RegisterScalableTarget", "", jsonError("ValidationException The scalable target that you tried to tag already exists.")},
 			target, tags, target, tags)
 	})
 }

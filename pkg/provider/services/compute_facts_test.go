@@ -91,7 +91,7 @@ func TestDeleteErrorsAreClassified(t *testing.T) {
 					code, message, _ := strings.Cut(c.refusal, " ")
 					return http.StatusBadRequest, direct.Text(map[string]any{"__type": code, "message": message})
 				}
-				return http.StatusBadRequest, xmlRefusal(c.refusal)
+				return http.StatusBadRequest, xmlError(c.refusal)
 			}}.Follow(t)
 			if calls == 0 || (err != nil || c.means != gone) && !(direct.Errors{}).IsKind(err, c.means) {
 				t.Errorf("%s, refused with %s (%s): %v, want %q", c.typeName, c.refusal, check, err, c.means)

@@ -32,23 +32,23 @@ func TestAnUpdateLeavesWhatTheTemplateHasNotChangedInAnIndex(t *testing.T) {
 	scaled := tableWith(globalIndex("one", "ALL", capacity("800", "700")))
 	tags := exchange{"ListTags*", "", "{}"}
 	adding := updating(tableType, "t", withIndexes(declared), withIndexes(declared, added))
-	converse(t, adding, "", scaled, exchange{"UpdateTable", `Create two !"one"`, "{}"}, scaled, scaled, scaled, tags)
+	runScript(t, adding, "", scaled, exchange{"UpdateTable", `Create two !"one"`, "{}"}, scaled, scaled, scaled, tags)
 
 	otherwise := tableWith(globalIndex("one", "KEYS_ONLY", ""))
-	converse(t, adding, "", otherwise, exchange{"UpdateTable", `Create two !"one"`, "{}"}, otherwise, otherwise, otherwise, tags)
+	runScript(t, adding, "", otherwise, exchange{"UpdateTable", `Create two !"one"`, "{}"}, otherwise, otherwise, otherwise, tags)
 
-	converse(t, updating(tableType, "t", withIndexes(declared), withIndexes(globalIndex("one", "ALL", capacity("5", "9")))), "",
+	runScript(t, updating(tableType, "t", withIndexes(declared), withIndexes(globalIndex("one", "ALL", capacity("5", "9")))), "",
 		scaled, exchange{"UpdateTable", `"ReadCapacityUnits":800 "WriteCapacityUnits":9`, "{}"}, scaled, scaled, scaled, tags)
 }
 
 func TestAnIndexThatTheTemplateNeverHadIsNotRebuilt(t *testing.T) {
-	converse(t, updating(tableType, "t", `{}`, withIndexes(globalIndex("one", "ALL", ""))), "already has an index one", tableWith(globalIndex("one", "KEYS_ONLY", "")))
+	runScript(t, updating(tableType, "t", `{}`, withIndexes(globalIndex("one", "ALL", ""))), "already has an index one", tableWith(globalIndex("one", "KEYS_ONLY", "")))
 }
 
 func TestABackfillMayTakeHours(t *testing.T) {
 	filling := tableWith(globalIndex("one", "ALL", `, "IndexStatus": "CREATING", "Backfilling": true`))
 	done := tableWith(globalIndex("one", "ALL", ""))
-	converse(t, updating(tableType, "t", `{}`, withIndexes(globalIndex("one", "ALL", ""))), "", slices.Concat(
+	runScript(t, updating(tableType, "t", `{}`, withIndexes(globalIndex("one", "ALL", ""))), "", slices.Concat(
 		[]exchange{tableWith(), {"UpdateTable", "Create", "{}"}}, times(720, filling), []exchange{done, done, done, {"ListTags*", "", "{}"}})...)
 }
 
@@ -57,19 +57,19 @@ func TestAnotherTTLAttributeIsRejectedBeforeTheTTLIsDisabled(t *testing.T) {
 		return `{"TimeToLiveSpecification": {"Enabled": true, "AttributeName": "` + attribute + `"}}`
 	}
 	for _, typeName := range []string{tableType, "AWS::DynamoDB::GlobalTable"} {
-		converse(t, updating(typeName, "t", ttl("old"), ttl("new")), "deploy with the TTL disabled")
+		runScript(t, updating(typeName, "t", ttl("old"), ttl("new")), "deploy with the TTL disabled")
 	}
 }
 
-func TestAKinesisDestinationIsFollowedUntilItIsActive(t *testing.T) {
+func TestAKinesisDestinationIsPolledUntilItIsActive(t *testing.T) {
 	to := func(arn string) string { return `{"KinesisStreamSpecification": {"StreamArn": "` + arn + `"}}` }
 	is := func(arn, status string) exchange {
 		return exchange{"DescribeKinesis*", "", `{"KinesisDataStreamDestinations": [{"StreamArn": "` + arn + `", "DestinationStatus": "` + status + `"}]}`}
 	}
 	enable := exchange{"EnableKinesis*", "new", "{}"}
-	converse(t, updating(tableType, "t", to("old"), to("new")), "",
+	runScript(t, updating(tableType, "t", to("old"), to("new")), "",
 		is("old", "ACTIVE"), exchange{"DisableKinesis*", "old", "{}"}, is("old", "DISABLING"), is("old", "DISABLED"), enable, is("new", "ENABLING"), is("new", "ACTIVE"),
 		tableWith(), tableWith(), exchange{"ListTags*", "", "{}"}, is("new", "ACTIVE"))
-	converse(t, updating(tableType, "t", `{}`, to("new")), "ENABLE_FAILED", slices.Concat(
+	runScript(t, updating(tableType, "t", `{}`, to("new")), "ENABLE_FAILED", slices.Concat(
 		[]exchange{is("new", "ENABLE_FAILED"), enable}, times(5, is("new", "ENABLING")), []exchange{is("new", "ENABLE_FAILED")})...)
 }

@@ -10,12 +10,12 @@ import (
 func TestIAMGrantsBeforeItRevokes(t *testing.T) {
 	// Each scripted exchange with IAM ends in an error response. The provider then stops early, so the test need not script the read that
 	// follows a successful write.
-	stop := xmlRefusal("UnmodifiableEntity")
+	stop := xmlError("UnmodifiableEntity")
 	managed := updating("AWS::IAM::Role", "r", `{"ManagedPolicyArns": ["old"]}`, `{"ManagedPolicyArns": ["new"]}`)
-	converse(t, managed, "Unmodifiable", exchange{"AttachRolePolicy", "new", ""}, exchange{"DetachRolePolicy", "old", stop})
+	runScript(t, managed, "Unmodifiable", exchange{"AttachRolePolicy", "new", ""}, exchange{"DetachRolePolicy", "old", stop})
 	// A role at its policy quota can't have the old and the new policy attached at the same time.
-	converse(t, managed, "Unmodifiable",
-		exchange{"AttachRolePolicy", "new", xmlRefusal("LimitExceeded")}, exchange{"DetachRolePolicy", "old", ""}, exchange{"AttachRolePolicy", "new", stop})
+	runScript(t, managed, "Unmodifiable",
+		exchange{"AttachRolePolicy", "new", xmlError("LimitExceeded")}, exchange{"DetachRolePolicy", "old", ""}, exchange{"AttachRolePolicy", "new", stop})
 
 	inline := func(name string) string {
 		return `{"Policies": [{"PolicyName": "` + name + `", "PolicyDocument": {"Statement": []}}]}`
@@ -23,25 +23,25 @@ func TestIAMGrantsBeforeItRevokes(t *testing.T) {
 	for _, principal := range []string{"Role", "User", "Group"} {
 		put := "Put" + principal + "Policy"
 		remove := "Delete" + principal + "Policy"
-		converse(t, updating("AWS::IAM::"+principal, "h", inline("old"), inline("new")), "Unmodifiable", exchange{put, "new", ""}, exchange{remove, "old", stop})
+		runScript(t, updating("AWS::IAM::"+principal, "h", inline("old"), inline("new")), "Unmodifiable", exchange{put, "new", ""}, exchange{remove, "old", stop})
 		// IAM treats "old" and "OLD" as the same name.
-		converse(t, updating("AWS::IAM::"+principal, "h", inline("old"), inline("OLD")), "Unmodifiable", exchange{remove, "old", ""}, exchange{put, "OLD", stop})
+		runScript(t, updating("AWS::IAM::"+principal, "h", inline("old"), inline("OLD")), "Unmodifiable", exchange{remove, "old", ""}, exchange{put, "OLD", stop})
 	}
 
 	policy := func(name string) string {
 		return `{"PolicyName": "` + name + `", "Roles": ["r"], "PolicyDocument": {"Statement": []}}`
 	}
-	converse(t, updating("AWS::IAM::Policy", "old", policy("old"), policy("new")), "Unmodifiable",
+	runScript(t, updating("AWS::IAM::Policy", "old", policy("old"), policy("new")), "Unmodifiable",
 		exchange{"PutRolePolicy", "new", ""}, exchange{"DeleteRolePolicy", "old", stop})
 }
 
 func TestAManagedPolicyIsNotDetachedFromOthers(t *testing.T) {
 	req := provider.Request{Type: "AWS::IAM::ManagedPolicy", PhysicalID: "arn", Previous: directtest.Object(`{"Roles": ["ours"]}`)}
 	detach := exchange{"DetachRolePolicy", "ours", ""}
-	conflict := exchange{"DeletePolicy", "", xmlRefusal("DeleteConflict")}
-	converse(t, req, "still attached to theirs", detach, conflict,
+	conflict := exchange{"DeletePolicy", "", xmlError("DeleteConflict")}
+	runScript(t, req, "still attached to theirs", detach, conflict,
 		exchange{"ListEntitiesForPolicy", "", "<PolicyRoles><member><RoleName>theirs</RoleName></member></PolicyRoles>"})
-	converse(t, req, "", detach, conflict, exchange{"ListEntitiesForPolicy", "", ""},
+	runScript(t, req, "", detach, conflict, exchange{"ListEntitiesForPolicy", "", ""},
 		exchange{"ListPolicyVersions", "", "<Versions><member><VersionId>v1</VersionId></member></Versions>"},
 		exchange{"DeletePolicyVersion", "v1", ""}, exchange{"DeletePolicy", "", ""})
 }

@@ -20,16 +20,16 @@ func TestABucketIsSentWhatS3Accepts(t *testing.T) {
 	rule := func(fields string) string {
 		return `{"LifecycleConfiguration": {"Rules": [{"Status": "Enabled", ` + fields + `}]}}`
 	}
-	converse(t, updating(bucket, "b", `{}`, rule(`"ExpirationInDays": 30, "ExpiredObjectDeleteMarker": false`)), "ValidationError",
+	runScript(t, updating(bucket, "b", `{}`, rule(`"ExpirationInDays": 30, "ExpiredObjectDeleteMarker": false`)), "ValidationError",
 		exchange{"PUT", "<Days>30 !DeleteMarker", rejected})
-	converse(t, updating(bucket, "b", `{}`, rule(`"ExpiredObjectDeleteMarker": true`)), "ValidationError", exchange{"PUT", "DeleteMarker>true", rejected})
-	converse(t, updating(bucket, "b", `{}`, `{"CorsConfiguration": {"CorsRules": []}}`), "CorsConfiguration.CorsRules is empty")
-	converse(t, updating(bucket, "b", `{}`, `{"LifecycleConfiguration": {"Rules": []}}`), "LifecycleConfiguration.Rules is empty")
+	runScript(t, updating(bucket, "b", `{}`, rule(`"ExpiredObjectDeleteMarker": true`)), "ValidationError", exchange{"PUT", "DeleteMarker>true", rejected})
+	runScript(t, updating(bucket, "b", `{}`, `{"CorsConfiguration": {"CorsRules": []}}`), "CorsConfiguration.CorsRules is empty")
+	runScript(t, updating(bucket, "b", `{}`, `{"LifecycleConfiguration": {"Rules": []}}`), "LifecycleConfiguration.Rules is empty")
 
 	owned := updating(bucket, "b", `{"OwnershipControls": {"Rules": [{"ObjectOwnership": "ObjectWriter"}]}}`, `{}`)
-	converse(t, owned, "ValidationError", exchange{"DELETE", "", rejected})
+	runScript(t, owned, "ValidationError", exchange{"DELETE", "", rejected})
 	owned.Undoing = true
-	converse(t, owned, "ValidationError", exchange{"PUT", "BucketOwnerEnforced", rejected})
+	runScript(t, owned, "ValidationError", exchange{"PUT", "BucketOwnerEnforced", rejected})
 }
 
 func TestABucketPolicyIsNotOverwritten(t *testing.T) {
@@ -64,24 +64,24 @@ func TestABucketPolicyIsNotOverwritten(t *testing.T) {
 
 func TestARoleKeepsThePoliciesOfOthers(t *testing.T) {
 	req := provider.Request{Type: "AWS::IAM::Role", PhysicalID: "r", Previous: directtest.Object(`{"ManagedPolicyArns": ["ours"]}`)}
-	conflict := exchange{"DeleteRole", "", xmlRefusal("DeleteConflict")}
+	conflict := exchange{"DeleteRole", "", xmlError("DeleteConflict")}
 	detach := exchange{"DetachRolePolicy", "ours", ""}
-	converse(t, req, "", conflict, detach, exchange{"DeleteRole", "", ""})
-	converse(t, req, "still has the policies theirs", conflict, detach, conflict,
+	runScript(t, req, "", conflict, detach, exchange{"DeleteRole", "", ""})
+	runScript(t, req, "still has the policies theirs", conflict, detach, conflict,
 		exchange{"ListAttachedRolePolicies", "", ""}, exchange{"ListRolePolicies", "", "<PolicyNames><member>theirs</member></PolicyNames>"})
 }
 
 func TestRemovedLoggingOfATopicHasARateOfZero(t *testing.T) {
-	converse(t, updating("AWS::SNS::Topic", "t", `{"DeliveryStatusLogging": [{"Protocol": "sqs", "SuccessFeedbackSampleRate": "50"}]}`, `{}`), "ValidationError",
-		exchange{"SetTopicAttributes", "SQSSuccessFeedbackSampleRate AttributeValue=0", xmlRefusal("ValidationError")})
+	runScript(t, updating("AWS::SNS::Topic", "t", `{"DeliveryStatusLogging": [{"Protocol": "sqs", "SuccessFeedbackSampleRate": "50"}]}`, `{}`), "ValidationError",
+		exchange{"SetTopicAttributes", "SQSSuccessFeedbackSampleRate AttributeValue=0", xmlError("ValidationError")})
 }
 
 func TestAClusterGetsTheDefaultsOfItsHandler(t *testing.T) {
 	const cluster = "AWS::RDS::DBCluster"
-	stop := xmlRefusal("ValidationError")
-	converse(t, provider.Request{Type: cluster, Properties: directtest.Object(`{"DBClusterIdentifier": "c", "Engine": "aurora-postgresql"}`)}, "ValidationError",
+	stop := xmlError("ValidationError")
+	runScript(t, provider.Request{Type: cluster, Properties: directtest.Object(`{"DBClusterIdentifier": "c", "Engine": "aurora-postgresql"}`)}, "ValidationError",
 		exchange{"CreateDBCluster", "Port=3306", stop})
-	converse(t, updating(cluster, "c", `{"ServerlessV2ScalingConfiguration": {"MinCapacity": 0, "SecondsUntilAutoPause": 900}}`,
+	runScript(t, updating(cluster, "c", `{"ServerlessV2ScalingConfiguration": {"MinCapacity": 0, "SecondsUntilAutoPause": 900}}`,
 		`{"ServerlessV2ScalingConfiguration": {"MinCapacity": 0}}`), "ValidationError",
 		exchange{"DescribeDBClusters", "", "<DBClusters><DBCluster><Status>available</Status></DBCluster></DBClusters>"},
 		exchange{"ModifyDBCluster", "SecondsUntilAutoPause=300", stop})
@@ -92,7 +92,7 @@ func TestAReplicationGroupIsReadWithTheSettingsOfItsMembers(t *testing.T) {
 	for answer, want := range map[string]string{
 		"<CacheClusters><CacheCluster><EngineVersion>7.1.0</EngineVersion><SecurityGroups><member><SecurityGroupId>sg-2</SecurityGroupId></member>" +
 			"</SecurityGroups></CacheCluster></CacheClusters>": `7.1 ["sg-2"] [CacheParameterGroupName]`,
-		xmlRefusal("AccessDenied"): "  [CacheParameterGroupName EngineVersion SecurityGroupIds]",
+		xmlError("AccessDenied"): "  [CacheParameterGroupName EngineVersion SecurityGroupIds]",
 	} {
 		req := updating("AWS::ElastiCache::ReplicationGroup", "g", properties, properties)
 		p, err := directtest.Operation{Types: setOf(req.Type), Request: req, Answer: func(call, _ string) (int, string) {
@@ -117,28 +117,28 @@ func TestJSONServicesAreSentWhatTheyAccept(t *testing.T) {
 	}
 	t.Run("a queue that gets a key is not sent SQS's own encryption", func(t *testing.T) {
 		req := updating("AWS::SQS::Queue", "q", `{"SqsManagedSseEnabled":true}`, `{"KmsMasterKeyId":"k"}`)
-		converse(t, req, provider.KindInvalid,
-			exchange{"SetQueueAttributes", `{"Attributes":{"KmsMasterKeyId":"k"},`, jsonRefusal("ValidationError")})
+		runScript(t, req, provider.KindInvalid,
+			exchange{"SetQueueAttributes", `{"Attributes":{"KmsMasterKeyId":"k"},`, jsonError("ValidationError")})
 	})
 	t.Run("a rollback leaves a parameter advanced", func(t *testing.T) {
 		req := updating("AWS::SSM::Parameter", "p", `{"Tier":"Advanced","Value":"2"}`, `{"Tier":"Standard","Value":"1"}`)
 		req.Undoing = true
-		converse(t, req, provider.KindInvalid,
-			exchange{"GetParameter", "", "{}"}, exchange{"PutParameter", `"Tier":"Advanced"`, jsonRefusal("ValidationError")})
+		runScript(t, req, provider.KindInvalid,
+			exchange{"GetParameter", "", "{}"}, exchange{"PutParameter", `"Tier":"Advanced"`, jsonError("ValidationError")})
 	})
 	t.Run("a quota of DynamoDB is not throttling", func(t *testing.T) {
 		req := updating("AWS::DynamoDB::Table", "t", `{}`,
 			`{"ProvisionedThroughput":{"ReadCapacityUnits":50000,"WriteCapacityUnits":1}}`)
-		converse(t, req, provider.KindFailed,
+		runScript(t, req, provider.KindFailed,
 			exchange{"DescribeTable", "", `{"Table":{"TableStatus":"ACTIVE"}}`},
-			exchange{"UpdateTable", "", jsonRefusal("LimitExceededException The requested ReadCapacityUnits, 50000, is above the per table maximum")})
+			exchange{"UpdateTable", "", jsonError("LimitExceededException The requested ReadCapacityUnits, 50000, is above the per table maximum")})
 	})
 	t.Run("another key for a replica is left to Cloud Control", func(t *testing.T) {
-		converse(t, updating("AWS::DynamoDB::GlobalTable", "t", replica("a"), replica("b")), provider.KindImmutable)
+		runScript(t, updating("AWS::DynamoDB::GlobalTable", "t", replica("a"), replica("b")), provider.KindImmutable)
 	})
 	t.Run("a rule keeps the targets of others", func(t *testing.T) {
-		converse(t, deleting("AWS::Events::Rule", "r", `{}`), provider.KindDependencyViolation,
-			exchange{"DeleteRule", "", jsonRefusal("ValidationException")},
+		runScript(t, deleting("AWS::Events::Rule", "r", `{}`), provider.KindDependencyViolation,
+			exchange{"DeleteRule", "", jsonError("ValidationException")},
 			exchange{"ListTargetsByRule", "", `{"Targets":[{"Id":"theirs"}]}`})
 	})
 }

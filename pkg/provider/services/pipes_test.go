@@ -23,17 +23,17 @@ func TestWhatAnUpdateOfAPipeSends(t *testing.T) {
 		{"nothing for those of a former target", queue + group, `"Target":"arn:aws:sns:eu-west-1:123456789012:t"`, `sns !Parameters`},
 	} {
 		t.Run(c.name, func(t *testing.T) {
-			converse(t, updating(pipeType, "p", `{"RoleArn":"r",`+c.from+`}`, `{"RoleArn":"r",`+c.to+`}`), "",
+			runScript(t, updating(pipeType, "p", `{"RoleArn":"r",`+c.from+`}`, `{"RoleArn":"r",`+c.to+`}`), "",
 				exchange{"UpdatePipe", c.sends, "{}"}, pipeIs("UPDATING"), pipeIs("RUNNING"), pipeIs("RUNNING"))
 		})
 	}
 }
 
-func TestAPipeIsFollowedThroughItsStates(t *testing.T) {
-	converse(t, creating(pipeType, `{"Name":"p","RoleArn":"r","Source":"s","Target":"t"}`), "the reason",
+func TestAPipeIsPolledThroughItsStates(t *testing.T) {
+	runScript(t, creating(pipeType, `{"Name":"p","RoleArn":"r","Source":"s","Target":"t"}`), "the reason",
 		exchange{"CreatePipe", "", "{}"}, pipeIs("CREATING"), pipeIs("CREATE_FAILED"))
-	converse(t, updating(pipeType, "p", `{"RoleArn":"a"}`, `{"RoleArn":"b"}`), "the reason", exchange{"UpdatePipe", "", "{}"}, pipeIs("UPDATE_FAILED"))
-	converse(t, updating(pipeType, "p", `{}`, `{"Tags":{"a":"1"}}`), "", exchange{"TagResource", "", "{}"}, pipeIs("UPDATE_FAILED"))
-	busy := times(15, exchange{"DeletePipe", "", jsonRefusal("ConflictException")})
-	converse(t, deleting(pipeType, "p", ""), "the reason", append(busy, exchange{"DeletePipe", "", "{}"}, pipeIs("DELETING"), pipeIs("DELETE_FAILED"))...)
+	runScript(t, updating(pipeType, "p", `{"RoleArn":"a"}`, `{"RoleArn":"b"}`), "the reason", exchange{"UpdatePipe", "", "{}"}, pipeIs("UPDATE_FAILED"))
+	runScript(t, updating(pipeType, "p", `{}`, `{"Tags":{"a":"1"}}`), "", exchange{"TagResource", "", "{}"}, pipeIs("UPDATE_FAILED"))
+	busy := times(15, exchange{"DeletePipe", "", jsonError("ConflictException")})
+	runScript(t, deleting(pipeType, "p", ""), "the reason", append(busy, exchange{"DeletePipe", "", "{}"}, pipeIs("DELETING"), pipeIs("DELETE_FAILED"))...)
 }

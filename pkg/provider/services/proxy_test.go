@@ -25,23 +25,23 @@ func TestTheTargetGroupOfAProxy(t *testing.T) {
 	register := exchange{"RegisterDBProxyTargets", "DBClusterIdentifiers.member.1=orders !DBInstance", ""}
 	ready := writer("AVAILABLE")
 	t.Run("a create waits for the instances of a cluster", func(t *testing.T) {
-		converse(t, creating(groupType, properties), "", group, targets(), group, register, writer("REGISTERING"), writer("UNAVAILABLE"), ready, group, ready)
+		runScript(t, creating(groupType, properties), "", group, targets(), group, register, writer("REGISTERING"), writer("UNAVAILABLE"), ready, group, ready)
 	})
 	t.Run("it fails with the reason if they stay unavailable", func(t *testing.T) {
 		failing := writer("UNAVAILABLE")
-		converseEvery(t, 30*time.Minute, creating(groupType, properties), "writer: AUTH_FAILURE", group, targets(), group, register, failing, failing, failing)
+		runScriptEvery(t, 30*time.Minute, creating(groupType, properties), "writer: AUTH_FAILURE", group, targets(), group, register, failing, failing, failing)
 	})
 	t.Run("it does not adopt a database that was registered before", func(t *testing.T) {
-		converse(t, creating(groupType, properties), provider.KindAlreadyExists, group, ready)
+		runScript(t, creating(groupType, properties), provider.KindAlreadyExists, group, ready)
 	})
 	t.Run("a delete deregisters the cluster and waits", func(t *testing.T) {
 		deregister := exchange{"DeregisterDBProxyTargets", "DBProxyName=p member.1=orders !writer", ""}
-		converse(t, deleting(groupType, "arn", properties), "", group, ready, deregister, group, ready, group, targets())
+		runScript(t, deleting(groupType, "arn", properties), "", group, ready, deregister, group, ready, group, targets())
 	})
 	t.Run("it leaves a later proxy of the same name alone", func(t *testing.T) {
-		converse(t, deleting(groupType, "former", properties), "", group, group)
+		runScript(t, deleting(groupType, "former", properties), "", group, group)
 	})
 	t.Run("it succeeds if the proxy is gone", func(t *testing.T) {
-		converse(t, deleting(groupType, "arn", properties), "", times(2, exchange{"Describe*", "", xmlRefusal("DBProxyNotFoundFault")})...)
+		runScript(t, deleting(groupType, "arn", properties), "", times(2, exchange{"Describe*", "", xmlError("DBProxyNotFoundFault")})...)
 	})
 }

@@ -35,7 +35,7 @@ func TestAChangeThatRDSGivesUpFailsTheUpdate(t *testing.T) {
 
 func TestAReadReplicaIsDeletedWithoutAFinalSnapshot(t *testing.T) {
 	replica := exchange{"Describe*", "", availableInstance("<ReadReplicaSourceDBInstanceIdentifier>source</ReadReplicaSourceDBInstanceIdentifier>")}
-	converse(t, provider.Request{Type: "AWS::RDS::DBInstance", PhysicalID: "d", FinalSnapshot: "final"}, "",
+	runScript(t, provider.Request{Type: "AWS::RDS::DBInstance", PhysicalID: "d", FinalSnapshot: "final"}, "",
 		replica, exchange{"Delete*", "SkipFinalSnapshot=true !FinalDBSnapshotIdentifier", ""}, exchange{"Describe*", "", ""})
 }
 

@@ -16,65 +16,65 @@ func TestTemporaryErrorsAndStaleReadsAreRetried(t *testing.T) {
 		one         = `{"Replicas":[{"Region":"eu-west-1"}]}`
 		two         = `{"Replicas":[{"Region":"eu-west-1"},{"Region":"us-east-1"}]}`
 	)
-	inUse := exchange{"DeleteCertificate", "", jsonRefusal("ResourceInUseException")}
+	inUse := exchange{"DeleteCertificate", "", jsonError("ResourceInUseException")}
 	usedBy := func(account string) exchange {
 		return exchange{"DescribeCertificate", "", `{"Certificate":{"InUseBy":["arn:aws:elasticloadbalancing:eu-west-1:` + account + `:b"]}}`}
 	}
 	issued := exchange{"DescribeCertificate", "", `{"Certificate":{"Status":"ISSUED"}}`}
 	alone := exchange{"DescribeTable", "", `{"Table":{"TableStatus":"ACTIVE"}}`}
-	leftover := exchange{"UpdateTable", "us-east-1", jsonRefusal("ValidationException Failed to create a the new replica of table")}
+	leftover := exchange{"UpdateTable", "us-east-1", jsonError("ValidationException Failed to create a the new replica of table")}
 	extended := exchange{"DescribeUserPool", "", `{"UserPool":{"SchemaAttributes":[{"Name":"custom:a"}]}}`}
 	shards := func(state, count string) exchange {
 		return exchange{"DescribeStreamSummary", "", `{"StreamDescriptionSummary":{"StreamStatus":"` + state + `","OpenShardCount":` + count + `}}`}
 	}
 	// Recorded check: delete-stage-with-base-path-mapping-conflict
 	t.Run("a deleted domain name holds its certificate", func(t *testing.T) {
-		converseEvery(t, time.Minute, deleting(certificate, "c", ""), "", slices.Concat(
+		runScriptEvery(t, time.Minute, deleting(certificate, "c", ""), "", slices.Concat(
 			times(10, inUse, usedBy("999999999999")),
 			[]exchange{{"DeleteCertificate", "", "{}"}},
 		)...)
 	})
 	t.Run("one that stays is not waited for without end", func(t *testing.T) {
-		converseEvery(t, time.Minute, deleting(certificate, "c", ""), provider.KindDependencyViolation, slices.Concat(
+		runScriptEvery(t, time.Minute, deleting(certificate, "c", ""), provider.KindDependencyViolation, slices.Concat(
 			times(13, inUse, usedBy("999999999999")),
 			[]exchange{inUse},
 		)...)
 	})
 	t.Run("nor the account's own balancer at all", func(t *testing.T) {
-		converseEvery(t, time.Minute, deleting(certificate, "c", ""), provider.KindDependencyViolation, inUse, usedBy("123456789012"))
+		runScriptEvery(t, time.Minute, deleting(certificate, "c", ""), provider.KindDependencyViolation, inUse, usedBy("123456789012"))
 	})
 	t.Run("nor the record of a certificate that is issued without", func(t *testing.T) {
 		req := creating(certificate,
 			`{"DomainName":"d","ValidationMethod":"DNS","DomainValidationOptions":[{"DomainName":"d","HostedZoneId":"Z"}]}`)
-		converseEvery(t, time.Minute, req, "",
+		runScriptEvery(t, time.Minute, req, "",
 			exchange{"RequestCertificate", "", `{"CertificateArn":"c"}`}, issued, issued, exchange{"ListTagsForCertificate", "", "{}"})
 	})
 	// Recorded check: webacl-association-lifecycle-associate-disassociate-reassociate
 	t.Run("a new ACL", func(t *testing.T) {
-		converseEvery(t, time.Minute, creating("AWS::WAFv2::WebACLAssociation", `{"ResourceArn":"r","WebACLArn":"w"}`), "", slices.Concat(
-			times(5, exchange{"AssociateWebACL", "", jsonRefusal("WAFUnavailableEntityException")}),
+		runScriptEvery(t, time.Minute, creating("AWS::WAFv2::WebACLAssociation", `{"ResourceArn":"r","WebACLArn":"w"}`), "", slices.Concat(
+			times(5, exchange{"AssociateWebACL", "", jsonError("WAFUnavailableEntityException")}),
 			[]exchange{{"AssociateWebACL", "", "{}"}, {"GetWebACLForResource", "", "{}"},
 				{"GetWebACLForResource", "", `{"WebACL":{"ARN":"w"}}`}},
 		)...)
 	})
 	// Recorded check: global-table-lifecycle-create-describe-update
 	t.Run("a replica is asked for until it is taken, and followed to its end", func(t *testing.T) {
-		converseEvery(t, time.Minute, updating("AWS::DynamoDB::GlobalTable", "t", one, two), provider.KindTimeout,
+		runScriptEvery(t, time.Minute, updating("AWS::DynamoDB::GlobalTable", "t", one, two), provider.KindTimeout,
 			alone, alone,
-			exchange{"UpdateTable", "", jsonRefusal("AccessDeniedException The security token included in the request is invalid.")},
+			exchange{"UpdateTable", "", jsonError("AccessDeniedException The security token included in the request is invalid.")},
 			alone, leftover, alone, exchange{"UpdateTable", "us-east-1", "{}"},
 			exchange{"DescribeTable", "", `{"Table":{"Replicas":[{"RegionName":"us-east-1","ReplicaStatus":"CREATION_FAILED"}]}}`})
 	})
 	// Recorded check: global-table-replica-already-exists-rejected
 	t.Run("a table that stays in its way", func(t *testing.T) {
-		converseEvery(t, time.Minute, updating("AWS::DynamoDB::GlobalTable", "t", one, two), provider.KindInvalid, slices.Concat(
+		runScriptEvery(t, time.Minute, updating("AWS::DynamoDB::GlobalTable", "t", one, two), provider.KindInvalid, slices.Concat(
 			[]exchange{alone},
 			times(4, alone, leftover),
 		)...)
 	})
 	// Recorded check: deep-kinesis-resharding-update-shard-count-below-half-rejected
 	t.Run("a stream is halved at most, and at first described as before", func(t *testing.T) {
-		converseEvery(t, time.Minute, updating("AWS::Kinesis::Stream", "s", `{"ShardCount":4}`, `{"ShardCount":1}`), "",
+		runScriptEvery(t, time.Minute, updating("AWS::Kinesis::Stream", "s", `{"ShardCount":4}`, `{"ShardCount":1}`), "",
 			shards("ACTIVE", "4"), exchange{"UpdateShardCount", `"TargetShardCount":2`, "{}"}, shards("ACTIVE", "4"),
 			shards("UPDATING", "4"), shards("ACTIVE", "2"), shards("ACTIVE", "2"),
 			exchange{"UpdateShardCount", `"TargetShardCount":1`, "{}"}, shards("ACTIVE", "2"), shards("UPDATING", "2"),
@@ -82,9 +82,9 @@ func TestTemporaryErrorsAndStaleReadsAreRetried(t *testing.T) {
 	})
 	// Recorded check: add-custom-attributes-duplicate-name-rejected
 	t.Run("an attribute that a late call has added", func(t *testing.T) {
-		converseEvery(t, time.Minute, updating("AWS::Cognito::UserPool", "p", `{}`, `{"Schema":[{"Name":"a"}]}`), "",
+		runScriptEvery(t, time.Minute, updating("AWS::Cognito::UserPool", "p", `{}`, `{"Schema":[{"Name":"a"}]}`), "",
 			exchange{"DescribeUserPool", "", `{"UserPool":{"Id":"p"}}`},
-			exchange{"AddCustomAttributes", "", jsonRefusal("InvalidParameterException AttributeName: a, DataType: STRING, Error: Attribute name is not unique")},
+			exchange{"AddCustomAttributes", "", jsonError("InvalidParameterException AttributeName: a, DataType: STRING, Error: Attribute name is not unique")},
 			extended, extended)
 	})
 }
@@ -98,7 +98,7 @@ func TestUpdatesMatchTheRecordedBehaviorOfAWS(t *testing.T) {
 	orders := exchange{"GetTable", "", `{"Table":{"Name":"orders","DatabaseName":"shop","PartitionKeys":[{"Name":"day"}]}}`}
 	// Recorded check: usage-plan-key-throttle-override-window
 	t.Run("the throttle of a method", func(t *testing.T) {
-		converse(t, updating("AWS::ApiGateway::UsagePlan", "p", plan("/old/GET"), plan("/new/GET")), "",
+		runScript(t, updating("AWS::ApiGateway::UsagePlan", "p", plan("/old/GET"), plan("/new/GET")), "",
 			exchange{"GetUsagePlan", "", plan("/old/GET")},
 			exchange{"UpdateUsagePlan", `[{"op":"add","path":"/apiStages/a:s/throttle/new/GET/rateLimit","value":"5"},{"op":"remove","path":"/apiStages/a:s/throttle/old/GET"}]`, "{}"},
 			exchange{"GetUsagePlan", "", `{"id":"p"}`})
@@ -107,7 +107,7 @@ func TestUpdatesMatchTheRecordedBehaviorOfAWS(t *testing.T) {
 	t.Run("a new variable and a new canary are replaced, not added", func(t *testing.T) {
 		req := updating("AWS::ApiGateway::Stage", "s", `{"RestApiId":"a"}`,
 			`{"RestApiId":"a","Variables":{"v":"1"},"CanarySetting":{"PercentTraffic":5}}`)
-		converse(t, req, "",
+		runScript(t, req, "",
 			exchange{"GetStage", "", `{"stageName":"s"}`},
 			exchange{"UpdateStage", `[{"op":"replace","path":"/variables/v","value":"1"},{"op":"replace","path":"/canarySettings/percentTraffic","value":"5"}]`, "{}"},
 			exchange{"GetStage", "", `{"stageName":"s"}`})
@@ -115,28 +115,28 @@ func TestUpdatesMatchTheRecordedBehaviorOfAWS(t *testing.T) {
 	// Recorded check: cfn-appsync-graphql-api-in-place-update-serves-query-then-not-found
 	t.Run("the defaults of an API may be stated", func(t *testing.T) {
 		req := updating("AWS::AppSync::GraphQLApi", "a", `{"ApiType":"GRAPHQL"}`, `{"Visibility":"GLOBAL"}`)
-		converse(t, req, "", exchange{"GetGraphqlApi", "", `{"graphqlApi":{"apiId":"a"}}`}, exchange{"ListTagsForResource", "", "{}"})
+		runScript(t, req, "", exchange{"GetGraphqlApi", "", `{"graphqlApi":{"apiId":"a"}}`}, exchange{"ListTagsForResource", "", "{}"})
 	})
 	t.Run("but not left", func(t *testing.T) {
-		converse(t, updating("AWS::AppSync::GraphQLApi", "a", `{}`, `{"Visibility":"PRIVATE"}`), provider.KindImmutable)
+		runScript(t, updating("AWS::AppSync::GraphQLApi", "a", `{}`, `{"Visibility":"PRIVATE"}`), provider.KindImmutable)
 	})
 	// Recorded check: update-identity-pool-developer-provider-name-immutable-rejected
 	t.Run("a change that the service would drop is refused", func(t *testing.T) {
 		req := updating("AWS::Cognito::IdentityPool", "p", `{"DeveloperProviderName":"one"}`,
 			`{"DeveloperProviderName":"two","AllowUnauthenticatedIdentities":true}`)
-		converse(t, req, provider.KindInvalid, people)
+		runScript(t, req, provider.KindInvalid, people)
 	})
 	// Recorded check: update-identity-pool-full-replacement-clears-fields
 	t.Run("its rollback is not, and repeats name and tags", func(t *testing.T) {
 		req := updating("AWS::Cognito::IdentityPool", "p", `{"DeveloperProviderName":"two"}`,
 			`{"DeveloperProviderName":"one","AllowUnauthenticatedIdentities":true}`)
-		converse(t, req, "", people, exchange{"UpdateIdentityPool", `"IdentityPoolName":"n","IdentityPoolTags":{"a":"1"}`, "{}"}, people)
+		runScript(t, req, "", people, exchange{"UpdateIdentityPool", `"IdentityPoolName":"n","IdentityPoolTags":{"a":"1"}`, "{}"}, people)
 	})
 	// Recorded check: update-user-pool-client-reflects-changes
 	t.Run("a client is sent whole", func(t *testing.T) {
 		req := updating("AWS::Cognito::UserPoolClient", "p|c", `{"ExplicitAuthFlows":["F"]}`,
 			`{"ExplicitAuthFlows":["F"],"IdTokenValidity":2}`)
-		converse(t, req, "",
+		runScript(t, req, "",
 			exchange{"UpdateUserPoolClient", `"ExplicitAuthFlows":["F"]`, "{}"},
 			exchange{"DescribeUserPoolClient", "", `{"UserPoolClient":{"ClientId":"c"}}`})
 	})
@@ -146,31 +146,31 @@ func TestUpdatesMatchTheRecordedBehaviorOfAWS(t *testing.T) {
 			`{"ExtendedS3DestinationConfiguration":{"ProcessingConfiguration":{"Enabled":true}}}`,
 			`{"ExtendedS3DestinationConfiguration":{}}`)
 		req.Undoing = true
-		converse(t, req, "",
+		runScript(t, req, "",
 			delivery, exchange{"UpdateDestination", `{"ProcessingConfiguration":{"Enabled":false}}`, "{}"}, delivery, delivery,
 			exchange{"ListTagsForDeliveryStream", "", "{}"})
 	})
 	// Recorded check: lifecycle-policy-round-trip
 	t.Run("a policy that has gone already", func(t *testing.T) {
 		req := updating("AWS::ECR::Repository", "r", `{"LifecyclePolicy":{"LifecyclePolicyText":"t"}}`, `{}`)
-		converse(t, req, "",
-			exchange{"DeleteLifecyclePolicy", "", jsonRefusal("LifecyclePolicyNotFoundException")},
+		runScript(t, req, "",
+			exchange{"DeleteLifecyclePolicy", "", jsonError("LifecyclePolicyNotFoundException")},
 			exchange{"DescribeRepositories", "", `{"repositories":[{"repositoryName":"r"}]}`},
 			exchange{"ListTagsForResource", "", "{}"},
-			exchange{"GetLifecyclePolicy", "", jsonRefusal("LifecyclePolicyNotFoundException")})
+			exchange{"GetLifecyclePolicy", "", jsonError("LifecyclePolicyNotFoundException")})
 	})
 	// Recorded check: cfn-route53-recordset-hostedzone-id-and-name-both-rejected
 	t.Run("a record in two zones", func(t *testing.T) {
 		req := creating("AWS::Route53::RecordSet", `{"HostedZoneId":"Z","HostedZoneName":"z.","Name":"n","Type":"A"}`)
-		converse(t, req, provider.KindInvalid)
+		runScript(t, req, provider.KindInvalid)
 	})
 	// Recorded check: database-rename-rejected-leaves-no-database-under-new-name
 	t.Run("a database keeps its name", func(t *testing.T) {
-		converse(t, updating("AWS::Glue::Database", "a", `{}`, `{"DatabaseInput":{"Name":"b"}}`), provider.KindImmutable)
+		runScript(t, updating("AWS::Glue::Database", "a", `{}`, `{"DatabaseInput":{"Name":"b"}}`), provider.KindImmutable)
 	})
 	t.Run("a table is known again in lower case", func(t *testing.T) {
 		req := creating("AWS::Glue::Table", `{"DatabaseName":"Shop","TableInput":{"Name":"Orders","PartitionKeys":[{"Name":"Day"}]}}`)
 		req.Repeat = true
-		converse(t, req, "", orders, orders)
+		runScript(t, req, "", orders, orders)
 	})
 }

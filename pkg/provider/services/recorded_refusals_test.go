@@ -10,9 +10,9 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/provider/direct/directtest"
 )
 
-// refusedWith returns the result of an operation whose first write always fails with the given error, written as "Code message". Other
+// resultAfterError returns the result of an operation whose first write always fails with the given error, written as "Code message". Other
 // calls report that no resource exists.
-func refusedWith(t *testing.T, req provider.Request, refusal string) error {
+func resultAfterError(t *testing.T, req provider.Request, refusal string) error {
 	var first string
 	_, err := directtest.Operation{Types: setOf(req.Type), Request: req, Answer: func(call, _ string) (int, string) {
 		code, message, _ := strings.Cut(refusal, " ")
@@ -60,7 +60,7 @@ func TestRecordedDeleteErrorsAreClassified(t *testing.T) {
 		{"deploy-route53-hostedzone-round-trip-and-delete", "Route53::HostedZone", "Z", "NoSuchHostedZone", done},
 		{"webacl-delete-blocked-while-associated-to-resource", "WAFv2::WebACL", "regional/webacl/n/i", "WAFNonexistentItemException", done},
 	} {
-		err := refusedWith(t, provider.Request{Type: "AWS::" + c.typeName, PhysicalID: c.id, Previous: map[string]any{"RestApiId": "a"}}, c.refusal)
+		err := resultAfterError(t, provider.Request{Type: "AWS::" + c.typeName, PhysicalID: c.id, Previous: map[string]any{"RestApiId": "a"}}, c.refusal)
 		if (err != nil || c.want != done) && !(direct.Errors{}).IsKind(err, c.want) {
 			t.Errorf("%s: %s ends with %v, want %q", c.check, c.typeName, err, c.want)
 		}
@@ -94,7 +94,7 @@ func TestRecordedCreateErrorsAreClassified(t *testing.T) {
 		{"overly-permissive-hosted-zone-caller-reference-replay", "Route53::HostedZone", `{"Name":"n"}`, "HostedZoneAlreadyExists", provider.KindUnavailable},
 		{"webacl-delete-blocked-while-associated-to-resource", "WAFv2::WebACLAssociation", `{"ResourceArn":"r","WebACLArn":"w"}`, "WAFUnavailableEntityException", provider.KindTimeout},
 	} {
-		if err := refusedWith(t, provider.Request{Type: "AWS::" + c.typeName, Properties: directtest.Object(c.properties)}, c.refusal); !(direct.Errors{}).IsKind(err, c.want) {
+		if err := resultAfterError(t, provider.Request{Type: "AWS::" + c.typeName, Properties: directtest.Object(c.properties)}, c.refusal); !(direct.Errors{}).IsKind(err, c.want) {
 			t.Errorf("%s: %s ends with %v, want %q", c.check, c.typeName, err, c.want)
 		}
 	}

@@ -11,8 +11,8 @@ import (
 )
 
 func TestAnAddressIsNotGoneBecauseItsInterfaceIs(t *testing.T) {
-	converse(t, provider.Request{Type: "AWS::EC2::EIP", PhysicalID: "192.0.2.1|eipalloc-1"}, "",
-		exchange{"ReleaseAddress", "", xmlRefusal("InvalidNetworkInterfaceID.NotFound")}, exchange{"ReleaseAddress", "eipalloc-1", ""})
+	runScript(t, provider.Request{Type: "AWS::EC2::EIP", PhysicalID: "192.0.2.1|eipalloc-1"}, "",
+		exchange{"ReleaseAddress", "", xmlError("InvalidNetworkInterfaceID.NotFound")}, exchange{"ReleaseAddress", "eipalloc-1", ""})
 }
 
 func TestEachAttemptAtANATGatewayHasItsOwnToken(t *testing.T) {
@@ -20,7 +20,7 @@ func TestEachAttemptAtANATGatewayHasItsOwnToken(t *testing.T) {
 	const typeName = "AWS::EC2::NatGateway"
 	p := directtest.Provider(t, setOf(typeName), typeName, clock.NewFake(time.Unix(0, 0)), func(_ *http.Request, sent string) (int, string) {
 		tokens[directtest.Field(sent, "ClientToken")] = true
-		return http.StatusBadRequest, xmlRefusal("InvalidParameter")
+		return http.StatusBadRequest, xmlError("InvalidParameter")
 	})
 	for _, token := range []string{"first", "first", "second"} {
 		req := provider.Request{Type: typeName, Operation: "operation", Token: token, Properties: map[string]any{"SubnetId": "s"}}
@@ -38,21 +38,21 @@ func TestEachAttemptAtANATGatewayHasItsOwnToken(t *testing.T) {
 func TestAnUpdateSendsWhatTheServiceNeeds(t *testing.T) {
 	t.Run("an empty environment clears the variables", func(t *testing.T) {
 		req := updating("AWS::Lambda::Function", "f", `{"Environment":{"Variables":{"A":"b"}}}`, `{"Environment":{}}`)
-		converse(t, req, provider.KindInvalid,
-			exchange{"UpdateFunctionConfiguration", `"Environment":{"Variables":{}}`, jsonRefusal("ValidationException no")})
+		runScript(t, req, provider.KindInvalid,
+			exchange{"UpdateFunctionConfiguration", `"Environment":{"Variables":{}}`, jsonError("ValidationException no")})
 	})
 	t.Run("a user pool gets only one validity of temporary passwords", func(t *testing.T) {
 		req := updating("AWS::Cognito::UserPool", "p", `{}`,
 			`{"AdminCreateUserConfig":{"AllowAdminCreateUserOnly":true,"UnusedAccountValidityDays":7},
 				"Policies":{"PasswordPolicy":{"TemporaryPasswordValidityDays":7}}}`)
-		converse(t, req, provider.KindInvalid,
+		runScript(t, req, provider.KindInvalid,
 			exchange{"DescribeUserPool", "", `{"UserPool":{"Id":"p"}}`},
-			exchange{"UpdateUserPool", `"AdminCreateUserConfig":{"AllowAdminCreateUserOnly":true}`, jsonRefusal("ValidationException no")})
+			exchange{"UpdateUserPool", `"AdminCreateUserConfig":{"AllowAdminCreateUserOnly":true}`, jsonError("ValidationException no")})
 	})
-	converse(t, rollingBack("AWS::ElasticLoadBalancingV2::TargetGroup", "g",
+	runScript(t, rollingBack("AWS::ElasticLoadBalancingV2::TargetGroup", "g",
 		`{"TargetGroupAttributes": [{"Key": "stickiness.enabled", "Value": "true"}, {"Key": "stickiness.app_cookie.cookie_name", "Value": "c"}]}`,
 		`{"TargetGroupAttributes": []}`),
-		"ValidationError", exchange{"ModifyTargetGroupAttributes", "stickiness.enabled !cookie_name", xmlRefusal("ValidationError")})
+		"ValidationError", exchange{"ModifyTargetGroupAttributes", "stickiness.enabled !cookie_name", xmlError("ValidationError")})
 }
 
 func TestASubnetGetsAndLosesItsIPv6BlockInPlace(t *testing.T) {
@@ -65,9 +65,9 @@ func TestASubnetGetsAndLosesItsIPv6BlockInPlace(t *testing.T) {
 	none := subnet("disassociated")
 	has := subnet("associated")
 	acls := exchange{"DescribeNetworkAcls", "", ""}
-	converse(t, updating("AWS::EC2::Subnet", "s", `{}`, block), "", none, exchange{"AssociateSubnetCidrBlock", "db8", ""}, subnet("associating"), has, has, has, acls)
-	converse(t, updating("AWS::EC2::Subnet", "s", block, `{}`), "", has, exchange{"DisassociateSubnetCidrBlock", "a-1", ""}, subnet("disassociating"), none, none, none, acls)
-	converse(t, updating("AWS::EC2::Subnet", "s", block, `{"Ipv6CidrBlock": "2001:db8:0:1::/64"}`), provider.CodeHandOver)
+	runScript(t, updating("AWS::EC2::Subnet", "s", `{}`, block), "", none, exchange{"AssociateSubnetCidrBlock", "db8", ""}, subnet("associating"), has, has, has, acls)
+	runScript(t, updating("AWS::EC2::Subnet", "s", block, `{}`), "", has, exchange{"DisassociateSubnetCidrBlock", "a-1", ""}, subnet("disassociating"), none, none, none, acls)
+	runScript(t, updating("AWS::EC2::Subnet", "s", block, `{"Ipv6CidrBlock": "2001:db8:0:1::/64"}`), provider.CodeHandOver)
 }
 
 func TestAFunctionThatFailsToStartFailsItsCreate(t *testing.T) {
@@ -75,8 +75,8 @@ func TestAFunctionThatFailsToStartFailsItsCreate(t *testing.T) {
 		`{"FunctionName": "f", "Role": "r", "Code": {"S3Bucket": "b", "S3Key": "k"}}`)}
 	const broken = `{"State": "Failed", "StateReasonCode": "SubnetOutOfIPAddresses", "StateReason": "no free address"}`
 	create := exchange{"POST", "", `{"FunctionName": "f", "State": "Pending"}`}
-	converse(t, req, "no free address", create, exchange{"GET", "", `{"Configuration": ` + broken + `}`})
+	runScript(t, req, "no free address", create, exchange{"GET", "", `{"Configuration": ` + broken + `}`})
 	// The create of a replacement waits until the function is active.
 	req.NameSuffix = "new"
-	converse(t, req, "no free address", create, exchange{"GET", "", `{"Configuration": {"State": "Pending"}}`}, exchange{"GET", "", `{"Configuration": ` + broken + `}`})
+	runScript(t, req, "no free address", create, exchange{"GET", "", `{"Configuration": {"State": "Pending"}}`}, exchange{"GET", "", `{"Configuration": ` + broken + `}`})
 }

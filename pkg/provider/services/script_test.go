@@ -27,8 +27,8 @@ type exchange struct {
 	// sends is a space-separated list of strings that the request body must contain. The prefix "!" means that the body must not contain the
 	// string. The prefix "url:" means that the string must be in the URL instead.
 	sends string
-	// answer is the response body, in the form that the reply function accepts. Use xmlRefusal or jsonRefusal for an error.
-	answer string
+	// response is the response body, in the form that the reply function accepts. Use xmlError or jsonError for an error.
+	response string
 }
 
 func (e exchange) matches(operation string, r *http.Request) bool {
@@ -56,16 +56,16 @@ func (e exchange) checkSent(t *testing.T, url, body string) {
 // failure is the expected outcome of a dialogue: an error kind, or a substring of the error message. The empty string means success.
 type failure interface{ string | provider.Kind }
 
-// converse runs an operation to its end, and checks that it sends exactly the requests of the script. The operation is a create if
+// runScript runs an operation to its end, and checks that it sends exactly the requests of the script. The operation is a create if
 // the request has no physical ID, a delete if it has no properties, and otherwise an update. Each wait takes as long as the
 // provider asks for, on a fake clock.
-func converse[F failure](t *testing.T, req provider.Request, want F, script ...exchange) {
+func runScript[F failure](t *testing.T, req provider.Request, want F, script ...exchange) {
 	t.Helper()
-	converseEvery(t, 0, req, want, script...)
+	runScriptEvery(t, 0, req, want, script...)
 }
 
-// converseEvery is like converse, but every wait has the same length. A script can then check a timeout by counting polls.
-func converseEvery[F failure](t *testing.T, interval time.Duration, req provider.Request, want F, script ...exchange) {
+// runScriptEvery is like runScript, but every wait has the same length. A script can then check a timeout by counting polls.
+func runScriptEvery[F failure](t *testing.T, interval time.Duration, req provider.Request, want F, script ...exchange) {
 	t.Helper()
 	req.Account = "123456789012"
 	req.Region = "eu-west-1"
@@ -81,10 +81,10 @@ func converseEvery[F failure](t *testing.T, interval time.Duration, req provider
 		next := script[0]
 		script = script[1:]
 		next.checkSent(t, r.URL.String(), sent)
-		if strings.Contains(next.answer, "<Error>") || strings.Contains(next.answer, `"__type"`) {
-			return http.StatusBadRequest, next.answer
+		if strings.Contains(next.response, "<Error>") || strings.Contains(next.response, `"__type"`) {
+			return http.StatusBadRequest, next.response
 		}
-		return reply(operation, next.answer)
+		return reply(operation, next.response)
 	})
 
 	begin := p.Update
@@ -99,12 +99,12 @@ func converseEvery[F failure](t *testing.T, interval time.Duration, req provider
 		progress, err = p.Poll(t.Context(), req, *progress.Handle)
 	}
 
-	if len(script) > 0 || !endsAsWanted(err, want) {
+	if len(script) > 0 || !matchesFailure(err, want) {
 		t.Errorf("it ends with %v, want %q; the rest of the script is %v", err, want, script)
 	}
 }
 
-func endsAsWanted[F failure](err error, want F) bool {
+func matchesFailure[F failure](err error, want F) bool {
 	if err == nil || want == "" {
 		return err == nil && want == ""
 	}
@@ -137,14 +137,14 @@ func deleting(typeName, id, previous string) provider.Request {
 
 func times(n int, exchanges ...exchange) []exchange { return slices.Repeat(exchanges, n) }
 
-// xmlRefusal turns "Code message" into an error response that both EC2 and the other XML services understand.
-func xmlRefusal(text string) string {
+// xmlError turns "Code message" into an error response that both EC2 and the other XML services understand.
+func xmlError(text string) string {
 	code, message, _ := strings.Cut(text, " ")
 	return fmt.Sprintf("<R><Errors>%s</Errors>%[1]s</R>", "<Error><Code>"+code+"</Code><Message>"+message+"</Message></Error>")
 }
 
-// jsonRefusal turns "Code message" into an error response of a JSON service.
-func jsonRefusal(text string) string {
+// jsonError turns "Code message" into an error response of a JSON service.
+func jsonError(text string) string {
 	code, message, _ := strings.Cut(text, " ")
 	return direct.Text(map[string]any{"__type": code, "message": message})
 }

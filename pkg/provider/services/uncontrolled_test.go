@@ -32,7 +32,7 @@ func TestAMembershipThatExistedBeforeIsNotAdopted(t *testing.T) {
 				if call != "GetGroup" {
 					t.Errorf("%s is called", call)
 				}
-				return directtest.Result(call, groupUsers("eve", "Bob").answer)
+				return directtest.Result(call, groupUsers("eve", "Bob").response)
 			}}.Follow(t)
 			// The error must have NoEffect set, or a rollback would remove the user from the group.
 			if failure, ok := errors.AsType[*provider.Error](err); !ok || !provider.IsAlreadyExists(err) || !failure.NoEffect || failure.PhysicalID != "" {
@@ -44,14 +44,14 @@ func TestAMembershipThatExistedBeforeIsNotAdopted(t *testing.T) {
 
 func TestAttachmentsAreAddedBeforeTheOldOnesAreRemoved(t *testing.T) {
 	before := groupUsers("ann", "other")
-	converse(t, updating("AWS::IAM::UserToGroupAddition", "M", `{"GroupName": "g", "Users": ["ann"]}`, `{"GroupName": "g", "Users": ["bob"]}`), "",
+	runScript(t, updating("AWS::IAM::UserToGroupAddition", "M", `{"GroupName": "g", "Users": ["ann"]}`, `{"GroupName": "g", "Users": ["bob"]}`), "",
 		before, before, exchange{"AddUserToGroup", "bob", ""}, exchange{"RemoveUserFromGroup", "ann", ""},
 		before, // This read is stale, because IAM is eventually consistent.
 		groupUsers("bob", "other"), groupUsers("bob", "other"))
 }
 
 func TestAUserWhoseNameChangesOnlyInCaseStaysInTheGroup(t *testing.T) {
-	converse(t, updating("AWS::IAM::UserToGroupAddition", "M", `{"GroupName": "g", "Users": ["ann"]}`, `{"GroupName": "G", "Users": ["Ann"]}`), "", groupUsers("ann"))
+	runScript(t, updating("AWS::IAM::UserToGroupAddition", "M", `{"GroupName": "g", "Users": ["ann"]}`, `{"GroupName": "G", "Users": ["Ann"]}`), "", groupUsers("ann"))
 }
 
 func TestACertificateThatBecameTheDefaultDoesNotBlockADelete(t *testing.T) {
@@ -59,7 +59,7 @@ func TestACertificateThatBecameTheDefaultDoesNotBlockADelete(t *testing.T) {
 		Type: "AWS::ElasticLoadBalancingV2::ListenerCertificate", PhysicalID: "C",
 		Previous: directtest.Object(`{"ListenerArn": "l", "Certificates": [{"CertificateArn": "c"}]}`),
 	}
-	converse(t, req, "",
+	runScript(t, req, "",
 		exchange{"DescribeListenerCertificates", "", "<Certificates><member><CertificateArn>c</CertificateArn></member></Certificates>"},
 		exchange{"RemoveListenerCertificates", "", "<ErrorResponse><Error><Code>OperationNotPermitted</Code><Message>Default certificate cannot be removed</Message></Error></ErrorResponse>"})
 }
@@ -85,28 +85,28 @@ func TestDocumentDBRequests(t *testing.T) {
 	described := func(more string) exchange {
 		return exchange{"DescribeDBClusters", "", "<DBClusters><DBCluster><Status>available</Status>" + more + "</DBCluster></DBClusters>"}
 	}
-	rejected := xmlRefusal("InvalidParameterValue")
+	rejected := xmlError("InvalidParameterValue")
 	t.Run("a delete takes the final snapshot", func(t *testing.T) {
-		converse(t, provider.Request{Type: cluster, PhysicalID: "d", FinalSnapshot: "d-final"}, "", described(""),
+		runScript(t, provider.Request{Type: cluster, PhysicalID: "d", FinalSnapshot: "d-final"}, "", described(""),
 			exchange{"DeleteDBCluster", "FinalDBSnapshotIdentifier=d-final SkipFinalSnapshot=false", ""},
-			exchange{"DescribeDBClusters", "", xmlRefusal("DBClusterNotFoundFault")})
+			exchange{"DescribeDBClusters", "", xmlError("DBClusterNotFoundFault")})
 	})
 	t.Run("a restore gets the other settings afterwards", func(t *testing.T) {
 		req := provider.Request{Type: cluster, Properties: directtest.Object(`{"DBClusterIdentifier": "d", "SnapshotIdentifier": "s", "BackupRetentionPeriod": 9, "Port": 1}`)}
-		converse(t, req, "InvalidParameterValue", exchange{"RestoreDBClusterFromSnapshot", "Engine=docdb SnapshotIdentifier=s Port=1 !BackupRetentionPeriod", ""},
+		runScript(t, req, "InvalidParameterValue", exchange{"RestoreDBClusterFromSnapshot", "Engine=docdb SnapshotIdentifier=s Port=1 !BackupRetentionPeriod", ""},
 			described(""), described(""), exchange{"ModifyDBCluster", "BackupRetentionPeriod=9 !Port", rejected})
 	})
 	t.Run("an update sends only what changed, and resets nothing", func(t *testing.T) {
 		req := updating(cluster, "d",
 			`{"BackupRetentionPeriod": 35, "DeletionProtection": true, "MasterUserPassword": "p", "EnableCloudwatchLogsExports": ["audit"]}`,
 			`{"MasterUserPassword": "p", "EnableCloudwatchLogsExports": ["profiler"]}`)
-		converse(t, req, "InvalidParameterValue", described("<EnabledCloudwatchLogsExports><member>audit</member></EnabledCloudwatchLogsExports>"),
+		runScript(t, req, "InvalidParameterValue", described("<EnabledCloudwatchLogsExports><member>audit</member></EnabledCloudwatchLogsExports>"),
 			exchange{"ModifyDBCluster", "EnableLogTypes.member.1=profiler DisableLogTypes.member.1=audit !Backup !Deletion !Password", rejected})
 	})
 	t.Run("an instance is sent its certificate with the choice of a restart", func(t *testing.T) {
 		req := updating("AWS::DocDB::DBInstance", "d", `{"DBInstanceClass": "a"}`,
 			`{"DBInstanceClass": "a", "CACertificateIdentifier": "ca", "CertificateRotationRestart": false, "EnablePerformanceInsights": true}`)
-		converse(t, req, "InvalidParameterValue",
+		runScript(t, req, "InvalidParameterValue",
 			exchange{"DescribeDBInstances", "", "<DBInstances><DBInstance><DBInstanceStatus>available</DBInstanceStatus></DBInstance></DBInstances>"},
 			exchange{"ModifyDBInstance", "CACertificateIdentifier=ca CertificateRotationRestart=false EnablePerformanceInsights=true !DBInstanceClass", rejected})
 	})
@@ -117,7 +117,7 @@ func TestAChangeThatFailsAfterItWasAcceptedFailsTheUpdate(t *testing.T) {
 		`"CloudWatchLoggingOptionDescriptions":[{"CloudWatchLoggingOptionId":"2.1","LogStreamARN":"old"}]}}`}
 	t.Run("of a file system", func(t *testing.T) {
 		req := updating("AWS::FSx::FileSystem", "fs", `{"StorageCapacity":1200}`, `{"StorageCapacity":2400}`)
-		converse(t, req, provider.KindTimeout,
+		runScript(t, req, provider.KindTimeout,
 			exchange{"DescribeFileSystems", "", `{"FileSystems":[{"Lifecycle":"AVAILABLE","StorageCapacity":1200}]}`},
 			exchange{"UpdateFileSystem", `"StorageCapacity":2400`, "{}"},
 			exchange{"DescribeFileSystems", "", `{"FileSystems":[{"Lifecycle":"AVAILABLE","AdministrativeActions":[{"AdministrativeActionType":"FILE_SYSTEM_UPDATE","Status":"FAILED"}]}]}`})
@@ -126,7 +126,7 @@ func TestAChangeThatFailsAfterItWasAcceptedFailsTheUpdate(t *testing.T) {
 		req := updating("AWS::Elasticsearch::Domain", "d",
 			`{"AdvancedSecurityOptions":{"AnonymousAuthEnabled":true,"MasterUserOptions":{"MasterUserPassword":"p"}}}`,
 			`{"AdvancedSecurityOptions":{"AnonymousAuthEnabled":false,"MasterUserOptions":{"MasterUserPassword":"p"}}}`)
-		converse(t, req, provider.KindTimeout,
+		runScript(t, req, provider.KindTimeout,
 			exchange{"DescribeElasticsearchDomain", "", `{"DomainStatus":{"Endpoint":"e"}}`},
 			exchange{"UpdateElasticsearchDomainConfig", `{"AdvancedSecurityOptions":{"AnonymousAuthEnabled":false}}`, `{"DomainConfig":{"ChangeProgressDetails":{"ChangeId":"c"}}}`},
 			exchange{"DescribeElasticsearchDomain", "", `{"DomainStatus":{"Endpoint":"e","ChangeProgressDetails":{"ChangeId":"c","ConfigChangeStatus":"Validating"}}}`},
@@ -135,13 +135,13 @@ func TestAChangeThatFailsAfterItWasAcceptedFailsTheUpdate(t *testing.T) {
 	t.Run("of a logging option", func(t *testing.T) {
 		req := updating("AWS::KinesisAnalyticsV2::ApplicationCloudWatchLoggingOption", "app|2.1",
 			`{"CloudWatchLoggingOption":{"LogStreamARN":"old"}}`, `{"CloudWatchLoggingOption":{"LogStreamARN":"new"}}`)
-		converse(t, req, provider.KindTimeout,
+		runScript(t, req, provider.KindTimeout,
 			application, exchange{"UpdateApplication", `"CurrentApplicationVersionId":4`, "{}"}, application)
 	})
 }
 
 func TestAFieldOfLustreThatCannotBeUpdatedIsRejectedBeforeAnyRequest(t *testing.T) {
-	converse(t, updating("AWS::FSx::FileSystem", "fs", `{"StorageCapacity": 1200, "LustreConfiguration": {}}`,
+	runScript(t, updating("AWS::FSx::FileSystem", "fs", `{"StorageCapacity": 1200, "LustreConfiguration": {}}`,
 		`{"StorageCapacity": 2400, "LustreConfiguration": {"EfaEnabled": true}}`), "EfaEnabled")
 }
 

@@ -15,11 +15,11 @@ func TestADocumentDBClusterIsUpgradedBeforeItsOtherChanges(t *testing.T) {
 	)
 	old := cluster("available", "4.0.0")
 	upgraded := cluster("available", "5.0.0")
-	stop := xmlRefusal("ValidationError stop")
-	converseEvery(t, time.Minute, updating("AWS::DocDB::DBCluster", "d", four, five), "stop",
+	stop := xmlError("ValidationError stop")
+	runScriptEvery(t, time.Minute, updating("AWS::DocDB::DBCluster", "d", four, five), "stop",
 		old, exchange{"ModifyDBCluster", "EngineVersion=5.0.0 AllowMajorVersionUpgrade=true GroupName=five !Port", ""},
 		old, cluster("upgrading", "4.0.0"), upgraded, upgraded, exchange{"ModifyDBCluster", "Port=2 !EngineVersion", stop})
-	converse(t, rollingBack("AWS::DocDB::DBCluster", "d", five, four), "stop",
+	runScript(t, rollingBack("AWS::DocDB::DBCluster", "d", five, four), "stop",
 		upgraded, upgraded, exchange{"ModifyDBCluster", "Port=1 !EngineVersion !GroupName", stop})
 }
 
@@ -32,6 +32,6 @@ func TestAnElasticsearchDomainIsUpgraded(t *testing.T) {
 	old := domain("7.9", "false")
 	upgraded := domain("7.10", "false")
 	upgrade := exchange{"UpgradeElasticsearchDomain", `"TargetVersion":"7.10"`, "{}"}
-	converse(t, req, "", old, upgrade, old, domain("7.9", "true"), upgraded, upgraded, upgraded, exchange{"ListTags", "", "{}"})
-	converseEvery(t, 5*time.Minute, req, "still has version 7.9", old, upgrade, domain("7.9", "true"), old, old)
+	runScript(t, req, "", old, upgrade, old, domain("7.9", "true"), upgraded, upgraded, upgraded, exchange{"ListTags", "", "{}"})
+	runScriptEvery(t, 5*time.Minute, req, "still has version 7.9", old, upgrade, domain("7.9", "true"), old, old)
 }

@@ -36,9 +36,9 @@ func TestARollbackDoesNotRevertAOneWayChange(t *testing.T) {
 	warmIndex := func(units string) string { return globalIndex("one", "ALL", ","+warm(units)) }
 	const domain = `{"DomainStatus":{"ARN":"a","Endpoint":"e","ElasticsearchVersion":"7.10"}}`
 	for _, c := range []struct{ typeName, from, to, response string }{
-		{"DynamoDB::Table", "{" + warm("13000") + "}", "{" + warm("12000") + "}", tableWith().answer},
-		{"DynamoDB::Table", withIndexes(warmIndex("13000")), withIndexes(warmIndex("12000")), tableWith(warmIndex("13000")).answer},
-		{"DynamoDB::GlobalTable", `{"Replicas":[{"Region":"eu-west-1"}],` + warm("13000") + "}", `{"Replicas":[{"Region":"eu-west-1"}],` + warm("12000") + "}", tableWith().answer},
+		{"DynamoDB::Table", "{" + warm("13000") + "}", "{" + warm("12000") + "}", tableWith().response},
+		{"DynamoDB::Table", withIndexes(warmIndex("13000")), withIndexes(warmIndex("12000")), tableWith(warmIndex("13000")).response},
+		{"DynamoDB::GlobalTable", `{"Replicas":[{"Region":"eu-west-1"}],` + warm("13000") + "}", `{"Replicas":[{"Region":"eu-west-1"}],` + warm("12000") + "}", tableWith().response},
 		{
 			"EC2::VPC", `{"InstanceTenancy":"default"}`, `{"InstanceTenancy":"dedicated"}`,
 			"<R><vpcSet><item><vpcId>x</vpcId><state>available</state></item></vpcSet></R>",
@@ -71,9 +71,9 @@ func TestARollbackDoesNotRevertAOneWayChange(t *testing.T) {
 func TestARollbackNeitherRemovesNorEnablesAnObjectLock(t *testing.T) {
 	req := rollingBack("AWS::S3::Bucket", "bucket", `{"ObjectLockEnabled":true}`, `{}`)
 	stop := "<Error><Code>ValidationError</Code><Message>stop</Message></Error>"
-	converse(t, req, "stop", exchange{"GetObjectLockConfiguration", "", "<R></R>"}, exchange{"PutObjectLockConfiguration", "Enabled !Rule", stop})
+	runScript(t, req, "stop", exchange{"GetObjectLockConfiguration", "", "<R></R>"}, exchange{"PutObjectLockConfiguration", "Enabled !Rule", stop})
 	unlocked := exchange{"GetObjectLockConfiguration", "", "<Error><Code>ObjectLockConfigurationNotFoundError</Code></Error>"}
-	converse(t, req, "stop", unlocked, exchange{"GET", "", stop})
+	runScript(t, req, "stop", unlocked, exchange{"GET", "", stop})
 }
 
 // The source for each row's expected behavior is cited in the Removals of that resource type.
@@ -106,8 +106,8 @@ func TestWhatARemovalAndItsRollbackSend(t *testing.T) {
 func TestARouteKeepsItsAuthorizerUntilItsTypeIsNone(t *testing.T) {
 	const route, guarded = "AWS::ApiGatewayV2::Route", `{"ApiId":"a","AuthorizationType":"JWT","AuthorizerId":"z","AuthorizationScopes":["s"]}`
 	read := exchange{"GetRoute", "", "{}"}
-	converse(t, updating(route, "r", guarded, `{"ApiId":"a"}`), "", exchange{"UpdateRoute", "!authoriz", "{}"}, read)
-	converse(t, updating(route, "r", guarded, `{"ApiId":"a","AuthorizationType":"NONE"}`), "", exchange{"UpdateRoute", `NONE "authorizerId":""`, "{}"}, read)
+	runScript(t, updating(route, "r", guarded, `{"ApiId":"a"}`), "", exchange{"UpdateRoute", "!authoriz", "{}"}, read)
+	runScript(t, updating(route, "r", guarded, `{"ApiId":"a","AuthorizationType":"NONE"}`), "", exchange{"UpdateRoute", `NONE "authorizerId":""`, "{}"}, read)
 }
 
 // If a type's CloudFormation delete handler has no write permissions, CloudFormation changes nothing when it deletes the resource. The SDK

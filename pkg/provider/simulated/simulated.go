@@ -44,12 +44,12 @@ const maxReads = 12
 
 // Create implements provider.Provider.
 func (d *Direct) Create(ctx context.Context, req provider.Request) (provider.Progress, error) {
-	ev, err := d.waiting(req).Create(ctx, req.Type, req.Stack+"-"+req.LogicalID, cloudcontrol.Coerce(req.Type, req.Properties), req.Token)
+	ev, err := d.clientFor(req).Create(ctx, req.Type, req.Stack+"-"+req.LogicalID, cloudcontrol.Coerce(req.Type, req.Properties), req.Token)
 	return d.progress(ctx, req, ev, 0, err)
 }
 
-// waiting returns a copy of the sandbox's client, with FullWait set according to the request's wait mode.
-func (d *Direct) waiting(req provider.Request) *sandbox.Client {
+// clientFor returns a copy of the sandbox's client, with FullWait set according to the request's wait mode.
+func (d *Direct) clientFor(req provider.Request) *sandbox.Client {
 	c := *d.Client(req.Account, req.Region)
 	c.FullWait = req.Wait == provider.WaitFull
 	return &c
@@ -57,7 +57,7 @@ func (d *Direct) waiting(req provider.Request) *sandbox.Client {
 
 // Update implements provider.Provider.
 func (d *Direct) Update(ctx context.Context, req provider.Request) (provider.Progress, error) {
-	ev, err := d.waiting(req).Update(ctx, req.Type, req.PhysicalID, cloudcontrol.Coerce(req.Type, req.Previous), cloudcontrol.Coerce(req.Type, req.Properties), req.Token)
+	ev, err := d.clientFor(req).Update(ctx, req.Type, req.PhysicalID, cloudcontrol.Coerce(req.Type, req.Previous), cloudcontrol.Coerce(req.Type, req.Properties), req.Token)
 	return d.progress(ctx, req, ev, 0, err)
 }
 

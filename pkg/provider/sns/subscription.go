@@ -41,9 +41,9 @@ func subscription() direct.Kind[*sns.Client] {
 	}
 }
 
-// at returns an option that sends a call to the region in a topic or subscription ARN. The Region property, if set, must be the same
+// inRegionOf returns an option that sends a call to the region in a topic or subscription ARN. The Region property, if set, must be the same
 // region.
-func at(arn string) func(*sns.Options) {
+func inRegionOf(arn string) func(*sns.Options) {
 	return func(o *sns.Options) {
 		if region := part(arn, 3); region != "" {
 			o.Region = region
@@ -73,9 +73,9 @@ func createSubscription(ctx context.Context, c *call) (string, error) {
 	if c.Has("Endpoint") {
 		in.Endpoint = aws.String(c.Text("Endpoint"))
 	}
-	out, err := c.Client.Subscribe(ctx, &in, at(*in.TopicArn))
+	out, err := c.Client.Subscribe(ctx, &in, inRegionOf(*in.TopicArn))
 	if err != nil {
-		return "", taken(err, "subscription of this endpoint")
+		return "", classifyConflict(err, "subscription of this endpoint")
 	}
 	return *out.SubscriptionArn, nil
 }
@@ -84,7 +84,7 @@ func createSubscription(ctx context.Context, c *call) (string, error) {
 // subscribes again, which returns the existing subscription's ARN and resends the confirmation request.
 func findSubscription(ctx context.Context, c *call) (direct.Found, error) {
 	topicARN := c.Text("TopicArn")
-	arns, err := subscribed(ctx, c, topicARN, at(topicARN))
+	arns, err := subscribed(ctx, c, topicARN, inRegionOf(topicARN))
 	if err != nil {
 		return direct.Found{}, err
 	}
@@ -92,7 +92,7 @@ func findSubscription(ctx context.Context, c *call) (direct.Found, error) {
 	if arn == "" {
 		return direct.Found{}, nil
 	}
-	out, err := c.Client.GetSubscriptionAttributes(ctx, &sns.GetSubscriptionAttributesInput{SubscriptionArn: &arn}, at(arn))
+	out, err := c.Client.GetSubscriptionAttributes(ctx, &sns.GetSubscriptionAttributesInput{SubscriptionArn: &arn}, inRegionOf(arn))
 	if err != nil {
 		return direct.Found{}, err
 	}
@@ -120,7 +120,7 @@ func putSubscriptionAttributes(ctx context.Context, c *call) error {
 		if name == "RedrivePolicy" && value == "" {
 			in.AttributeValue = nil // the API rejects an empty value
 		}
-		if _, err := c.Client.SetSubscriptionAttributes(ctx, &in, at(c.PhysicalID)); err != nil {
+		if _, err := c.Client.SetSubscriptionAttributes(ctx, &in, inRegionOf(c.PhysicalID)); err != nil {
 			return err
 		}
 	}
@@ -130,7 +130,7 @@ func putSubscriptionAttributes(ctx context.Context, c *call) error {
 // unsubscribe ignores the error for an unconfirmed subscription, which can't be deleted. SNS removes it after two days.
 // https://docs.aws.amazon.com/sns/latest/dg/sns-delete-subscription-topic.html
 func unsubscribe(ctx context.Context, c *call) error {
-	_, err := c.Client.Unsubscribe(ctx, &sns.UnsubscribeInput{SubscriptionArn: &c.PhysicalID}, at(c.PhysicalID))
+	_, err := c.Client.Unsubscribe(ctx, &sns.UnsubscribeInput{SubscriptionArn: &c.PhysicalID}, inRegionOf(c.PhysicalID))
 	if invalid, ok := errors.AsType[*types.InvalidParameterException](err); ok && strings.Contains(invalid.ErrorMessage(), "pending confirmation") {
 		return nil
 	}
@@ -138,7 +138,7 @@ func unsubscribe(ctx context.Context, c *call) error {
 }
 
 func readSubscription(ctx context.Context, c *call) (direct.Live, error) {
-	out, err := c.Client.GetSubscriptionAttributes(ctx, &sns.GetSubscriptionAttributesInput{SubscriptionArn: &c.PhysicalID}, at(c.PhysicalID))
+	out, err := c.Client.GetSubscriptionAttributes(ctx, &sns.GetSubscriptionAttributesInput{SubscriptionArn: &c.PhysicalID}, inRegionOf(c.PhysicalID))
 	if err != nil {
 		return direct.Live{}, err
 	}

@@ -74,14 +74,14 @@ func createTopic(ctx context.Context, c *call) (string, error) {
 	}
 	out, err := c.Client.CreateTopic(ctx, &in)
 	if err != nil {
-		return "", taken(err, "topic")
+		return "", classifyConflict(err, "topic")
 	}
 	return *out.TopicArn, nil
 }
 
-// taken converts the error for a resource that exists with different settings to KindAlreadyExists. It checks the message, because SNS has
+// classifyConflict converts the error for a resource that exists with different settings to KindAlreadyExists. It checks the message, because SNS has
 // no specific code for this error.
-func taken(err error, what string) error {
+func classifyConflict(err error, what string) error {
 	invalid, ok := errors.AsType[*types.InvalidParameterException](err)
 	if ok && strings.Contains(strings.ToLower(invalid.ErrorMessage()), "already exists with different") {
 		return &provider.Error{Kind: provider.KindAlreadyExists, Code: invalid.ErrorCode(), Message: "there is another " + what + " already", Err: err}

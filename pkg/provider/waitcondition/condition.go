@@ -32,7 +32,7 @@ func condition() kind {
 			if err != nil || busy(s) {
 				return cmp.Or(err, direct.ErrWait)
 			}
-			return amend(ctx, c, s, func(resources, outputs object) {
+			return updateHandleStack(ctx, c, s, func(resources, outputs object) {
 				delete(resources, path.Base(c.PhysicalID))
 				delete(outputs, path.Base(c.PhysicalID))
 			})
@@ -78,14 +78,14 @@ func createCondition(ctx context.Context, c *call) (string, error) {
 		}
 		return "", direct.Broken("CloudFormation has not created the wait condition", s.StackStatusReason)
 	}
-	return "", amend(ctx, c, s, func(resources, outputs object) {
+	return "", updateHandleStack(ctx, c, s, func(resources, outputs object) {
 		resources[name] = object{"Type": c.Type, "Properties": direct.Filled(c.Given("Count", "Timeout"), object{"Handle": object{"Ref": handleID}})}
 		outputs[name] = object{"Value": object{"Fn::GetAtt": []any{name, "Data"}}}
 	})
 }
 
-// amend starts an update of a WaitConditionHandle's stack, and returns direct.ErrWait.
-func amend(ctx context.Context, c *call, s *types.Stack, change func(resources, outputs object)) error {
+// updateHandleStack starts an update of a WaitConditionHandle's stack, and returns direct.ErrWait.
+func updateHandleStack(ctx context.Context, c *call, s *types.Stack, change func(resources, outputs object)) error {
 	out, err := c.Client.GetTemplate(ctx, &cloudformation.GetTemplateInput{StackName: s.StackId})
 	if err != nil {
 		return err

@@ -17,9 +17,9 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/runlog"
 )
 
-// trusted is how long a cached header stays valid after it was last written to or read from the store. It limits the delay before a reader
+// headerTTL is how long a cached header stays valid after it was last written to or read from the store. It limits the delay before a reader
 // notices that another process has ended the run.
-const trusted = 10 * time.Second
+const headerTTL = 10 * time.Second
 
 // Log is a run log with a cache. It is safe for concurrent use.
 type Log struct {
@@ -49,23 +49,23 @@ func (l *Log) Header(ctx context.Context, runID string) (runlog.Header, error) {
 
 // Standing reads the header from the store, bypassing the cache.
 func (l *Log) Standing(ctx context.Context, runID string) (runlog.Header, error) {
-	seen := l.Memory.look(runID)
+	seen := l.Memory.beginRead(runID)
 	h, err := l.Store.Header(ctx, runID)
 	if err == nil {
-		l.Memory.found(seen, h, l.Clock.Now())
+		l.Memory.checkHeader(seen, h, l.Clock.Now())
 	}
 	return h, err
 }
 
 // UpdateHeader implements runlog.Store.
 func (l *Log) UpdateHeader(ctx context.Context, h runlog.Header) (runlog.Header, error) {
-	defer l.Memory.writing(h.RunID, "")()
+	defer l.Memory.beginWrite(h.RunID, "")()
 	stored, err := l.Store.UpdateHeader(ctx, h)
 	if err != nil {
 		l.Memory.invalidate(h.RunID)
 		return stored, err
 	}
-	l.Memory.wrote(stored, l.Clock.Now())
+	l.Memory.recordHeader(stored, l.Clock.Now())
 	return stored, nil
 }
 
@@ -73,7 +73,7 @@ func (l *Log) UpdateHeader(ctx context.Context, h runlog.Header) (runlog.Header,
 // process then created all the descendants too.
 func (l *Log) ListRuns(ctx context.Context, f runlog.Filter) ([]runlog.Header, error) {
 	if f.Root != "" && f == (runlog.Filter{Root: f.Root}) {
-		if list, ok := l.Memory.below(f.Root, l.Clock.Now()); ok {
+		if list, ok := l.Memory.runsUnder(f.Root, l.Clock.Now()); ok {
 			slices.SortFunc(list, func(a, b runlog.Header) int {
 				return cmp.Or(b.CreatedAt.Compare(a.CreatedAt), strings.Compare(b.RunID, a.RunID))
 			})
@@ -85,7 +85,7 @@ func (l *Log) ListRuns(ctx context.Context, f runlog.Filter) ([]runlog.Header, e
 
 // PutOp implements runlog.Store.
 func (l *Log) PutOp(ctx context.Context, runID string, in runlog.Status, op runlog.Op) (runlog.Op, error) {
-	defer l.Memory.writing(runID, op.OpID)()
+	defer l.Memory.beginWrite(runID, op.OpID)()
 	stored, err := l.Store.PutOp(ctx, runID, in, op)
 	if err != nil {
 		l.Memory.invalidate(runID)
@@ -111,7 +111,7 @@ func (l *Log) Ops(ctx context.Context, runID string) ([]runlog.Op, error) {
 	if ops, ok := l.Memory.ops(runID); ok && ctx.Err() == nil {
 		return ops, nil
 	}
-	seen := l.Memory.look(runID)
+	seen := l.Memory.beginRead(runID)
 	ops, err := l.Store.Ops(ctx, runID)
 	if err == nil {
 		l.Memory.setOps(seen, ops)
@@ -122,12 +122,12 @@ func (l *Log) Ops(ctx context.Context, runID string) ([]runlog.Op, error) {
 // News returns a run's events in arrival order. The `known` argument is the number of leading events to skip. ok is false if another
 // process may have appended events. The caller must then read the events by ID.
 func (l *Log) News(runID string, known int) (list []runlog.Event, ok bool) {
-	return l.Memory.news(runID, known)
+	return l.Memory.eventsSince(runID, known)
 }
 
 // Some returns the run's operations with the given IDs, like runlog.Some.
 func (l *Log) Some(ctx context.Context, runID string, ids []string) ([]runlog.Op, error) {
-	if ops, ok := l.Memory.some(runID, ids); ok && ctx.Err() == nil {
+	if ops, ok := l.Memory.opsByID(runID, ids); ok && ctx.Err() == nil {
 		return ops, nil
 	}
 	return l.Ops(ctx, runID)

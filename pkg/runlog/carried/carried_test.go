@@ -21,9 +21,9 @@ func TestACachedLogKeepsTheContract(t *testing.T) {
 
 var began = time.Date(2026, 11, 29, 21, 0, 0, 0, time.UTC)
 
-// distant returns a cached log, and a second view of the same store that simulates another process. It counts the cached log's calls to
+// newCachedLog returns a cached log, and a second view of the same store that simulates another process. It counts the cached log's calls to
 // the store.
-func distant() (log *carried.Log, other runlog.Store, clk *clock.Fake, calls map[string]int) {
+func newCachedLog() (log *carried.Log, other runlog.Store, clk *clock.Fake, calls map[string]int) {
 	store, clk, calls := &memory.RunLog{}, clock.NewFake(began), map[string]int{}
 	counted := intercept.RunLog(func(c intercept.Call, do func(runlog.Store) error) error {
 		calls[c.Name]++
@@ -32,8 +32,8 @@ func distant() (log *carried.Log, other runlog.Store, clk *clock.Fake, calls map
 	return &carried.Log{Store: counted, Memory: &carried.Memory{}, Clock: clk}, store, clk, calls
 }
 
-// carry creates a run with an operation and an event.
-func carry(t *testing.T, log *carried.Log) (runlog.Header, runlog.Op) {
+// createRun creates a run with an operation and an event.
+func createRun(t *testing.T, log *carried.Log) (runlog.Header, runlog.Op) {
 	t.Helper()
 	h, err := log.CreateRun(t.Context(), runlog.Header{RunID: "r", Root: "r", Status: runlog.StatusNew, CreatedAt: began})
 	if err != nil {
@@ -54,8 +54,8 @@ func carry(t *testing.T, log *carried.Log) (runlog.Header, runlog.Op) {
 }
 
 func TestAProcessReadsItsOwnRunFromTheCache(t *testing.T) {
-	log, _, clk, calls := distant()
-	h, op := carry(t, log)
+	log, _, clk, calls := newCachedLog()
+	h, op := createRun(t, log)
 	clear(calls)
 	for range 3 {
 		if got, err := log.Header(t.Context(), "r"); err != nil || got.Version != h.Version || got.Status != runlog.StatusOpen {
@@ -96,8 +96,8 @@ func TestAProcessReadsItsOwnRunFromTheCache(t *testing.T) {
 }
 
 func TestAFencedProcessLearnsOfItWithItsNextWrite(t *testing.T) {
-	log, other, clk, _ := distant()
-	mine, op := carry(t, log)
+	log, other, clk, _ := newCachedLog()
+	mine, op := createRun(t, log)
 	fenced := mine
 	fenced.Status, fenced.Epoch = runlog.StatusSettling, 2
 	if _, err := other.UpdateHeader(t.Context(), fenced); err != nil {

@@ -15,11 +15,11 @@ import (
 // Memory caches the runs that this process created. The zero value is ready and safe for concurrent use.
 type Memory struct {
 	mu   sync.Mutex
-	runs map[string]*remembered
+	runs map[string]*runCache
 }
 
-// remembered is the cache of one run.
-type remembered struct {
+// runCache is the cache of one run.
+type runCache struct {
 	header runlog.Header
 	// at is when the header was last known to be current, or zero if that is unknown.
 	at time.Time
@@ -31,15 +31,15 @@ type remembered struct {
 	arrived []*runlog.Event
 	// foreign is true once another process has written to the run.
 	foreign bool
-	// writes counts the writes that have started. The `under` map counts the writes in progress by operation ID, with "" for the header. A
+	// writes counts the writes that have started. The `pendingWrites` map counts the writes in progress by operation ID, with "" for the header. A
 	// write in progress may already have taken effect, so reads of that entry bypass the cache until the write returns.
-	writes int
-	under  map[string]int
+	writes        int
+	pendingWrites map[string]int
 }
 
-// view records how many writes to a run had started when a read from the store began. It is used to detect a write that overlaps the read.
-type view struct {
-	run    *remembered
+// readToken records how many writes to a run had started when a read from the store began. It is used to detect a write that overlaps the read.
+type readToken struct {
+	run    *runCache
 	writes int
 }
 
@@ -47,13 +47,13 @@ func (m *Memory) begin(h runlog.Header, now time.Time) {
 	m.mu.Lock()
 	defer m.mu.Unlock()
 	if m.runs == nil {
-		m.runs = map[string]*remembered{}
+		m.runs = map[string]*runCache{}
 	}
-	m.runs[h.RunID] = &remembered{header: h, at: now, ops: map[string]runlog.Op{}, under: map[string]int{}}
+	m.runs[h.RunID] = &runCache{header: h, at: now, ops: map[string]runlog.Op{}, pendingWrites: map[string]int{}}
 }
 
-// writing records the start of a write, and returns a function that records its end. opID is "" for the header.
-func (m *Memory) writing(runID, opID string) (end func()) {
+// beginWrite records the start of a write, and returns a function that records its end. opID is "" for the header.
+func (m *Memory) beginWrite(runID, opID string) (end func()) {
 	m.mu.Lock()
 	defer m.mu.Unlock()
 	r := m.runs[runID]
@@ -61,12 +61,12 @@ func (m *Memory) writing(runID, opID string) (end func()) {
 		return func() {}
 	}
 	r.writes++
-	r.under[opID]++
+	r.pendingWrites[opID]++
 	return func() {
 		m.mu.Lock()
 		defer m.mu.Unlock()
-		if r.under[opID]--; r.under[opID] == 0 {
-			delete(r.under, opID)
+		if r.pendingWrites[opID]--; r.pendingWrites[opID] == 0 {
+			delete(r.pendingWrites, opID)
 		}
 	}
 }
@@ -75,24 +75,24 @@ func (m *Memory) header(runID string, now time.Time) (runlog.Header, bool) {
 	m.mu.Lock()
 	defer m.mu.Unlock()
 	r := m.runs[runID]
-	if r == nil || !r.known(now) {
+	if r == nil || !r.isFresh(now) {
 		return runlog.Header{}, false
 	}
 	return r.copy(), true
 }
 
-func (r *remembered) known(now time.Time) bool {
-	return !r.foreign && !r.at.IsZero() && (now.Sub(r.at) < trusted || r.header.Status == runlog.StatusClosed)
+func (r *runCache) isFresh(now time.Time) bool {
+	return !r.foreign && !r.at.IsZero() && (now.Sub(r.at) < headerTTL || r.header.Status == runlog.StatusClosed)
 }
 
 // copy returns a copy of the header. The caller may safely append to the copy's diagnostics.
-func (r *remembered) copy() runlog.Header {
+func (r *runCache) copy() runlog.Header {
 	h := r.header
 	h.Diagnostics = slices.Clone(h.Diagnostics)
 	return h
 }
 
-func (m *Memory) wrote(h runlog.Header, now time.Time) {
+func (m *Memory) recordHeader(h runlog.Header, now time.Time) {
 	m.mu.Lock()
 	defer m.mu.Unlock()
 	if r := m.runs[h.RunID]; r != nil && h.Version > r.header.Version {
@@ -121,25 +121,27 @@ func (m *Memory) invalidate(runID string) {
 	}
 }
 
-func (m *Memory) look(runID string) view {
+func (m *Memory) beginRead(runID string) readToken {
 	m.mu.Lock()
 	defer m.mu.Unlock()
 	r := m.runs[runID]
 	if r == nil {
-		return view{}
+		return readToken{}
 	}
-	return view{r, r.writes}
+	return readToken{r, r.writes}
 }
 
-// still reports whether no write by this process has overlapped the read that v describes.
-func (v view) still() bool { return v.run != nil && len(v.run.under) == 0 && v.run.writes == v.writes }
+// isCurrent reports whether no write by this process has overlapped the read that v describes.
+func (v readToken) isCurrent() bool {
+	return v.run != nil && len(v.run.pendingWrites) == 0 && v.run.writes == v.writes
+}
 
-// found compares a header that was just read from the store with the cached header. If the versions differ, it marks the run's cache as
+// checkHeader compares a header that was just read from the store with the cached header. If the versions differ, it marks the run's cache as
 // stale.
-func (m *Memory) found(v view, h runlog.Header, now time.Time) {
+func (m *Memory) checkHeader(v readToken, h runlog.Header, now time.Time) {
 	m.mu.Lock()
 	defer m.mu.Unlock()
-	if !v.still() {
+	if !v.isCurrent() {
 		return
 	}
 	if h.Version != v.run.header.Version {
@@ -150,7 +152,7 @@ func (m *Memory) found(v view, h runlog.Header, now time.Time) {
 	v.run.at = now
 }
 
-func (m *Memory) below(root string, now time.Time) (list []runlog.Header, ok bool) {
+func (m *Memory) runsUnder(root string, now time.Time) (list []runlog.Header, ok bool) {
 	m.mu.Lock()
 	defer m.mu.Unlock()
 	if m.runs[root] == nil {
@@ -160,7 +162,7 @@ func (m *Memory) below(root string, now time.Time) (list []runlog.Header, ok boo
 		if r.header.Root != root {
 			continue
 		}
-		if !r.known(now) {
+		if !r.isFresh(now) {
 			return nil, false
 		}
 		list = append(list, r.copy())
@@ -181,7 +183,7 @@ func (m *Memory) op(runID, opID string) (op runlog.Op, there, ok bool) {
 	m.mu.Lock()
 	defer m.mu.Unlock()
 	r := m.runs[runID]
-	if r == nil || r.ops == nil || r.foreign || r.under[opID] > 0 {
+	if r == nil || r.ops == nil || r.foreign || r.pendingWrites[opID] > 0 {
 		return op, false, false
 	}
 	op, there = r.ops[opID]
@@ -192,13 +194,13 @@ func (m *Memory) ops(runID string) ([]runlog.Op, bool) {
 	m.mu.Lock()
 	defer m.mu.Unlock()
 	r := m.runs[runID]
-	if r == nil || r.ops == nil || r.foreign || len(r.under) > 0 {
+	if r == nil || r.ops == nil || r.foreign || len(r.pendingWrites) > 0 {
 		return nil, false
 	}
 	return slices.SortedFunc(maps.Values(r.ops), func(a, b runlog.Op) int { return strings.Compare(a.OpID, b.OpID) }), true
 }
 
-func (m *Memory) some(runID string, ids []string) (list []runlog.Op, ok bool) {
+func (m *Memory) opsByID(runID string, ids []string) (list []runlog.Op, ok bool) {
 	for _, id := range ids {
 		op, there, ok := m.op(runID, id)
 		if !ok {
@@ -212,10 +214,10 @@ func (m *Memory) some(runID string, ids []string) (list []runlog.Op, ok bool) {
 }
 
 // setOps caches the operations that were read from the store.
-func (m *Memory) setOps(v view, ops []runlog.Op) {
+func (m *Memory) setOps(v readToken, ops []runlog.Op) {
 	m.mu.Lock()
 	defer m.mu.Unlock()
-	if !v.still() || v.run.foreign {
+	if !v.isCurrent() || v.run.foreign {
 		return
 	}
 	v.run.ops = make(map[string]runlog.Op, len(ops))
@@ -238,8 +240,8 @@ func (m *Memory) addEvents(events []runlog.Event) {
 	}
 }
 
-// news returns a run's events in arrival order. The `known` argument is the number of leading events to skip.
-func (m *Memory) news(runID string, known int) ([]runlog.Event, bool) {
+// eventsSince returns a run's events in arrival order. The `known` argument is the number of leading events to skip.
+func (m *Memory) eventsSince(runID string, known int) ([]runlog.Event, bool) {
 	m.mu.Lock()
 	defer m.mu.Unlock()
 	r := m.runs[runID]

@@ -18,8 +18,8 @@ import (
 // attributes (https://docs.aws.amazon.com/amazondynamodb/latest/developerguide/Constraints.html).
 const maxBody = 350 << 10
 
-// newMark returns a random ID that identifies one write of an object, a transaction or a header version.
-func newMark() string {
+// newWriteID returns a random ID that identifies one write of an object, a transaction or a header version.
+func newWriteID() string {
 	var b [16]byte
 	_, _ = rand.Read(b[:]) // never fails
 	return hex.EncodeToString(b[:])

@@ -46,9 +46,9 @@ type Store struct {
 	// operation's events get their TTL when they are written, so Expire does not have to update each of them later.
 	Retention time.Duration
 
-	// marked is true once this process knows that the table has the marker item. That item records when the table started to index runs by
+	// hasMarker is true once this process knows that the table has the marker item. That item records when the table started to index runs by
 	// stack (see pointers.go).
-	marked atomic.Bool
+	hasMarker atomic.Bool
 }
 
 // API is the part of the DynamoDB client that is used.
@@ -139,7 +139,7 @@ func (s *Store) putHeader(ctx context.Context, h runlog.Header, condition string
 		in.ExpressionAttributeNames = map[string]string{"#version": "version"}
 	}
 	var out *dynamodb.PutItemOutput
-	err = s.repeat(ctx, func() (err error) {
+	err = s.retry(ctx, func() (err error) {
 		out, err = s.Client.PutItem(ctx, in)
 		return err
 	})
@@ -159,7 +159,7 @@ func (s *Store) headerItem(ctx context.Context, h runlog.Header) (item map[strin
 	if h.RunID == "" {
 		return nil, "", errors.New("it has no run id")
 	}
-	mark := newMark()
+	mark := newWriteID()
 	item, overflow, err = s.document(ctx, h, runKey(h.RunID), headerSort, layout.LogOverflow.Key(h.RunID, "header."+mark))
 	if err != nil {
 		return nil, "", err
@@ -192,7 +192,7 @@ func (s *Store) header(ctx context.Context, item map[string]types.AttributeValue
 
 // SetHead implements runlog.Store.
 func (s *Store) SetHead(ctx context.Context, stack runlog.StackRef, runID string) error {
-	err := s.repeat(ctx, func() error {
+	err := s.retry(ctx, func() error {
 		_, err := s.Client.PutItem(ctx, &dynamodb.PutItemInput{TableName: &s.Table, Item: map[string]types.AttributeValue{
 			"pk": text(stackKey(stack)), "sk": text(headSort), "run": text(runID),
 		}})
@@ -219,7 +219,7 @@ func (s *Store) Head(ctx context.Context, stack runlog.StackRef) (string, error)
 // get reads one item, or returns runlog.ErrNotFound.
 func (s *Store) get(ctx context.Context, pk, sk string) (map[string]types.AttributeValue, error) {
 	var out *dynamodb.GetItemOutput
-	err := s.repeat(ctx, func() (err error) {
+	err := s.retry(ctx, func() (err error) {
 		out, err = s.Client.GetItem(ctx, &dynamodb.GetItemInput{TableName: &s.Table, Key: key(pk, sk), ConsistentRead: aws.Bool(true)})
 		return err
 	})
@@ -237,7 +237,7 @@ func (s *Store) query(ctx context.Context, in *dynamodb.QueryInput, each func(ma
 	in.TableName = &s.Table
 	for {
 		var page *dynamodb.QueryOutput
-		err := s.repeat(ctx, func() (err error) {
+		err := s.retry(ctx, func() (err error) {
 			page, err = s.Client.Query(ctx, in)
 			return err
 		})

@@ -22,9 +22,9 @@ import (
 
 // response is one scripted response from DynamoDB: a body, or an error with its code and fields. The body may depend on the request.
 type response struct {
-	code string
-	body string
-	make func(asked map[string]any) string
+	code  string
+	body  string
+	build func(asked map[string]any) string
 }
 
 // cancelled returns a cancelled transaction with the given reasons.
@@ -41,15 +41,15 @@ func headerItem(status runlog.Status, epoch int) response {
 	return response{body: fmt.Sprintf(`{"Item":{"pk":{"S":"run#r"},"sk":{"S":"header"},"status":{"S":%q},"epoch":{"N":"%d"},"body":{"S":"{\"runId\":\"r\"}"}}}`, status, epoch)}
 }
 
-// wire returns scripted responses in order, and records the requests.
-type wire struct {
+// fakeTransport returns scripted responses in order, and records the requests.
+type fakeTransport struct {
 	mu        sync.Mutex
 	responses []response
 	targets   []string
-	asked     []map[string]any
+	requests  []map[string]any
 }
 
-func (w *wire) RoundTrip(r *http.Request) (*http.Response, error) {
+func (w *fakeTransport) RoundTrip(r *http.Request) (*http.Response, error) {
 	w.mu.Lock()
 	defer w.mu.Unlock()
 	body, err := io.ReadAll(r.Body)
@@ -62,15 +62,15 @@ func (w *wire) RoundTrip(r *http.Request) (*http.Response, error) {
 	}
 	_, target, _ := strings.Cut(r.Header.Get("X-Amz-Target"), ".")
 	w.targets = append(w.targets, target)
-	w.asked = append(w.asked, asked)
+	w.requests = append(w.requests, asked)
 	if len(w.responses) == 0 {
 		return nil, fmt.Errorf("no answer is left for %s", target)
 	}
 	a := w.responses[0]
 	w.responses = w.responses[1:]
 	status := 200
-	if a.make != nil {
-		a.body = a.make(asked)
+	if a.build != nil {
+		a.body = a.build(asked)
 	}
 	if a.code != "" {
 		members := ""
@@ -86,10 +86,10 @@ func (w *wire) RoundTrip(r *http.Request) (*http.Response, error) {
 	}, nil
 }
 
-// over returns a store that gets scripted responses, with its transport and its clock.
-func over(t *testing.T, responses ...response) (*dynamo.Store, *wire, *clock.Fake) {
+// newScriptedStore returns a store that gets scripted responses, with its transport and its clock.
+func newScriptedStore(t *testing.T, responses ...response) (*dynamo.Store, *fakeTransport, *clock.Fake) {
 	t.Helper()
-	w := &wire{responses: responses}
+	w := &fakeTransport{responses: responses}
 	clk := clock.NewFake(time.Date(2026, 5, 4, 3, 2, 1, 0, time.UTC))
 	clk.AutoAdvance = true
 	client := dynamodb.NewFromConfig(aws.Config{
@@ -139,7 +139,7 @@ func TestACancelledTransactionBecomesTheErrorOfTheContract(t *testing.T) {
 		{"no permission", []response{{code: "AccessDeniedException"}}, nil},
 	} {
 		t.Run(c.name, func(t *testing.T) {
-			s, _, _ := over(t, c.responses...)
+			s, _, _ := newScriptedStore(t, c.responses...)
 			_, err := s.PutOp(t.Context(), "r", runlog.StatusOpen, runlog.Op{OpID: "A", Epoch: 1})
 			want(t, err, c.want)
 		})
@@ -147,15 +147,15 @@ func TestACancelledTransactionBecomesTheErrorOfTheContract(t *testing.T) {
 }
 
 func TestConflictingTransactionsAreRetriedWithOneToken(t *testing.T) {
-	s, w, clk := over(t, cancelled("TransactionConflict", "None"), cancelled("None", "ThrottlingError"),
+	s, w, clk := newScriptedStore(t, cancelled("TransactionConflict", "None"), cancelled("None", "ThrottlingError"),
 		response{code: "TransactionInProgressException"}, response{code: "ProvisionedThroughputExceededException"}, response{body: `{}`})
 	start := clk.Now()
 	op, err := s.PutOp(t.Context(), "r", runlog.StatusOpen, runlog.Op{OpID: "A", Epoch: 1, Version: 4})
 	if err != nil || op.Version != 5 {
 		t.Fatalf("PutOp = %+v, %v", op, err)
 	}
-	for _, asked := range w.asked {
-		if token := asked["ClientRequestToken"]; token != w.asked[0]["ClientRequestToken"] || len(token.(string)) != 32 {
+	for _, asked := range w.requests {
+		if token := asked["ClientRequestToken"]; token != w.requests[0]["ClientRequestToken"] || len(token.(string)) != 32 {
 			t.Errorf("the token is %v", token)
 		}
 	}
@@ -170,7 +170,7 @@ func TestAPersistentConflictIsAFailure(t *testing.T) {
 	for range 14 {
 		conflicts = append(conflicts, cancelled("TransactionConflict", "None"))
 	}
-	s, _, clk := over(t, conflicts...)
+	s, _, clk := newScriptedStore(t, conflicts...)
 	start := clk.Now()
 	_, err := s.PutOp(t.Context(), "r", runlog.StatusOpen, runlog.Op{OpID: "A", Epoch: 1})
 	want(t, err, nil)
@@ -181,7 +181,7 @@ func TestAPersistentConflictIsAFailure(t *testing.T) {
 
 // existingItem returns a response that rejects a header write because an item with the given mark exists.
 func existingItem(mark func(asked map[string]any) string) response {
-	return response{code: "ConditionalCheckFailedException", make: func(asked map[string]any) string {
+	return response{code: "ConditionalCheckFailedException", build: func(asked map[string]any) string {
 		return `"Item":{"pk":{"S":"run#r"},"version":{"N":"4"},"mark":{"S":"` + mark(asked) + `"}}`
 	}}
 }
@@ -190,7 +190,7 @@ func TestAHeaderWriteThatConflictsWithItselfSucceeds(t *testing.T) {
 	mine := func(asked map[string]any) string {
 		return asked["Item"].(map[string]any)["mark"].(map[string]any)["S"].(string)
 	}
-	s, _, _ := over(t, existingItem(mine), existingItem(mine))
+	s, _, _ := newScriptedStore(t, existingItem(mine), existingItem(mine))
 	if h, err := s.CreateRun(t.Context(), runlog.Header{RunID: "r"}); err != nil || h.Version != 1 {
 		t.Fatalf("CreateRun = %+v, %v", h, err)
 	}
@@ -201,7 +201,7 @@ func TestAHeaderWriteThatConflictsWithItselfSucceeds(t *testing.T) {
 
 func TestAHeaderOfSomebodyElseIsAConflict(t *testing.T) {
 	theirs := func(map[string]any) string { return "theirs" }
-	s, _, _ := over(t, existingItem(theirs), existingItem(theirs), response{code: "ConditionalCheckFailedException"})
+	s, _, _ := newScriptedStore(t, existingItem(theirs), existingItem(theirs), response{code: "ConditionalCheckFailedException"})
 	_, err := s.CreateRun(t.Context(), runlog.Header{RunID: "r"})
 	want(t, err, runlog.ErrExists)
 	_, err = s.UpdateHeader(t.Context(), runlog.Header{RunID: "r", Version: 3})
@@ -212,7 +212,7 @@ func TestAHeaderOfSomebodyElseIsAConflict(t *testing.T) {
 
 func TestAFenceIsFollowedByAGraceAndAnOrdinaryUpdateIsNot(t *testing.T) {
 	old := response{body: `{"Attributes":{"epoch":{"N":"1"}}}`}
-	s, _, clk := over(t, old, old)
+	s, _, clk := newScriptedStore(t, old, old)
 	start := clk.Now()
 	if _, err := s.UpdateHeader(t.Context(), runlog.Header{RunID: "r", Version: 1, Epoch: 1, Status: runlog.StatusClosed}); err != nil {
 		t.Fatal(err)
@@ -229,7 +229,7 @@ func TestAFenceIsFollowedByAGraceAndAnOrdinaryUpdateIsNot(t *testing.T) {
 }
 
 func TestKnownEventsAreTakenOutOfABatch(t *testing.T) {
-	s, w, _ := over(t, cancelled("None", "ConditionalCheckFailed", "None"), cancelled("TransactionConflict", "None"),
+	s, w, _ := newScriptedStore(t, cancelled("None", "ConditionalCheckFailed", "None"), cancelled("TransactionConflict", "None"),
 		cancelled("ConditionalCheckFailed", "None"), response{code: "ConditionalCheckFailedException"})
 	event := func(id string) runlog.Event { return runlog.Event{RunID: "r", ID: id} }
 	if err := s.Append(t.Context(), event("1"), event("2"), event("1"), event("3")); err != nil {
@@ -238,13 +238,13 @@ func TestKnownEventsAreTakenOutOfABatch(t *testing.T) {
 	if got := fmt.Sprint(w.targets); got != "[TransactWriteItems TransactWriteItems TransactWriteItems PutItem]" {
 		t.Errorf("calls are %s", got)
 	}
-	if n := len(w.asked[2]["TransactItems"].([]any)); n != 2 {
+	if n := len(w.requests[2]["TransactItems"].([]any)); n != 2 {
 		t.Errorf("the second batch has %d events", n)
 	}
 }
 
 func TestABatchKeepsToTheLimitsOfATransaction(t *testing.T) {
-	s, w, _ := over(t, response{body: `{}`}, response{body: `{}`}, response{body: `{}`})
+	s, w, _ := newScriptedStore(t, response{body: `{}`}, response{body: `{}`}, response{body: `{}`})
 	var events []runlog.Event
 	for i := range 230 {
 		events = append(events, runlog.Event{RunID: "r", ID: fmt.Sprint(i)})
@@ -253,24 +253,24 @@ func TestABatchKeepsToTheLimitsOfATransaction(t *testing.T) {
 		t.Fatal(err)
 	}
 	for i, n := range []int{100, 100, 30} {
-		if got := len(w.asked[i]["TransactItems"].([]any)); got != n {
+		if got := len(w.requests[i]["TransactItems"].([]any)); got != n {
 			t.Errorf("batch %d has %d events, want %d", i, got, n)
 		}
 	}
-	s, w, _ = over(t, response{body: `{}`}, response{body: `{}`})
+	s, w, _ = newScriptedStore(t, response{body: `{}`}, response{body: `{}`})
 	for i := range events[:20] {
 		events[i].Message = strings.Repeat("x", 200<<10)
 	}
 	if err := s.Append(t.Context(), events[:20]...); err != nil {
 		t.Fatal(err)
 	}
-	if got := len(w.asked[0]["TransactItems"].([]any)); got != 15 {
+	if got := len(w.requests[0]["TransactItems"].([]any)); got != 15 {
 		t.Errorf("3 MB hold %d events of 200 KB, want 15", got)
 	}
 }
 
 func TestReadsAreStronglyConsistent(t *testing.T) {
-	s, w, _ := over(t, headerItem(runlog.StatusOpen, 1), response{body: `{}`}, response{body: `{"Items":[]}`}, response{body: `{"Items":[]}`})
+	s, w, _ := newScriptedStore(t, headerItem(runlog.StatusOpen, 1), response{body: `{}`}, response{body: `{"Items":[]}`}, response{body: `{"Items":[]}`})
 	if _, err := s.Header(t.Context(), "r"); err != nil {
 		t.Fatal(err)
 	}
@@ -283,7 +283,7 @@ func TestReadsAreStronglyConsistent(t *testing.T) {
 	if _, err := s.Events(t.Context(), "r", ""); err != nil {
 		t.Fatal(err)
 	}
-	for i, asked := range w.asked {
+	for i, asked := range w.requests {
 		if asked["ConsistentRead"] != true {
 			t.Errorf("%s asks with ConsistentRead %v", w.targets[i], asked["ConsistentRead"])
 		}
@@ -291,7 +291,7 @@ func TestReadsAreStronglyConsistent(t *testing.T) {
 }
 
 func TestAnOversizedOrIncompleteDocumentIsRejected(t *testing.T) {
-	s, _, _ := over(t)
+	s, _, _ := newScriptedStore(t)
 	err := s.Append(t.Context(), runlog.Event{RunID: "r", ID: "1", Message: strings.Repeat("x", 351<<10)})
 	want(t, err, nil)
 	for _, err := range []error{
@@ -305,7 +305,7 @@ func TestAnOversizedOrIncompleteDocumentIsRejected(t *testing.T) {
 func second[T any](_ T, err error) error { return err }
 
 func TestOpeningARunIsNotFollowedByAGrace(t *testing.T) {
-	s, _, clk := over(t, response{body: `{"Attributes":{"epoch":{"N":"0"},"status":{"S":"NEW"}}}`})
+	s, _, clk := newScriptedStore(t, response{body: `{"Attributes":{"epoch":{"N":"0"},"status":{"S":"NEW"}}}`})
 	start := clk.Now()
 	if _, err := s.UpdateHeader(t.Context(), runlog.Header{RunID: "r", Version: 1, Epoch: 1, Status: runlog.StatusOpen}); err != nil {
 		t.Fatal(err)

@@ -36,14 +36,14 @@ func table(t *testing.T, client *dynamodb.Client) *dynamo.Store {
 	if err := dynamodb.NewTableExistsWaiter(client).Wait(t.Context(), &dynamodb.DescribeTableInput{TableName: &name}, time.Minute); err != nil {
 		t.Fatalf("waiting for table %s: %v", name, err)
 	}
-	return &dynamo.Store{Client: client, Table: name, Objects: &memory.Objects{}, Clock: hurried{}}
+	return &dynamo.Store{Client: client, Table: name, Objects: &memory.Objects{}, Clock: fastClock{}}
 }
 
-// hurried is a clock that shortens the waits between retries. It does not shorten the grace period after a fence, because the tests cover
+// fastClock is a clock that shortens the waits between retries. It does not shorten the grace period after a fence, because the tests cover
 // that period.
-type hurried struct{ clock.Real }
+type fastClock struct{ clock.Real }
 
-func (hurried) Sleep(ctx context.Context, d time.Duration) error {
+func (fastClock) Sleep(ctx context.Context, d time.Duration) error {
 	if d < time.Second {
 		d /= 50
 	}

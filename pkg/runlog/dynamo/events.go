@@ -21,9 +21,9 @@ const (
 	maxBatchBytes = 3 << 20
 )
 
-// notYet is the condition for writing an event. If two events have the same ID, the first write wins. BatchWriteItem supports no
+// conditionNotExists is the condition for writing an event. If two events have the same ID, the first write wins. BatchWriteItem supports no
 // conditions, and would let the last write win.
-const notYet = "attribute_not_exists(pk)"
+const conditionNotExists = "attribute_not_exists(pk)"
 
 // Append implements runlog.Store. It writes events in transactions of up to 100. If some already exist, it removes them from the
 // transaction and retries the rest.
@@ -42,7 +42,7 @@ func (s *Store) Append(ctx context.Context, events ...runlog.Event) error {
 		} else {
 			seen[id] = true
 		}
-		item, overflow, err := s.document(ctx, e, runKey(e.RunID), eventSort+e.ID, layout.LogOverflow.Key(e.RunID, "event."+e.ID+"."+newMark()))
+		item, overflow, err := s.document(ctx, e, runKey(e.RunID), eventSort+e.ID, layout.LogOverflow.Key(e.RunID, "event."+e.ID+"."+newWriteID()))
 		if err != nil {
 			return fmt.Errorf("appending event %s of run %s: %w", e.ID, e.RunID, err)
 		}
@@ -92,9 +92,9 @@ func (s *Store) appendBatch(ctx context.Context, batch []entry) error {
 // appendOnce writes the batch atomically, or returns the positions of the events that the log already has.
 func (s *Store) appendOnce(ctx context.Context, batch []entry) (known []int, err error) {
 	if len(batch) == 1 {
-		err = s.repeat(ctx, func() error {
+		err = s.retry(ctx, func() error {
 			_, err := s.Client.PutItem(ctx, &dynamodb.PutItemInput{
-				TableName: &s.Table, Item: batch[0].item, ConditionExpression: aws.String(notYet),
+				TableName: &s.Table, Item: batch[0].item, ConditionExpression: aws.String(conditionNotExists),
 			})
 			return err
 		})
@@ -103,14 +103,14 @@ func (s *Store) appendOnce(ctx context.Context, batch []entry) (known []int, err
 		}
 		return nil, err
 	}
-	mark := newMark()
+	mark := newWriteID()
 	tx := &dynamodb.TransactWriteItemsInput{ClientRequestToken: &mark}
 	for _, e := range batch {
 		tx.TransactItems = append(tx.TransactItems, types.TransactWriteItem{Put: &types.Put{
-			TableName: &s.Table, Item: e.item, ConditionExpression: aws.String(notYet),
+			TableName: &s.Table, Item: e.item, ConditionExpression: aws.String(conditionNotExists),
 		}})
 	}
-	err = s.repeat(ctx, func() error {
+	err = s.retry(ctx, func() error {
 		_, err := s.Client.TransactWriteItems(ctx, tx)
 		return err
 	})

@@ -16,9 +16,9 @@ import (
 // expireConcurrency is the number of items whose TTL is set concurrently.
 const expireConcurrency = 16
 
-// usualRun is an allowance for the run's duration. It is added to the TTL that an event gets when it is written. If the run ends within
+// runDurationAllowance is an allowance for the run's duration. It is added to the TTL that an event gets when it is written. If the run ends within
 // this time, the TTL need not be extended.
-const usualRun = 24 * time.Hour
+const runDurationAllowance = 24 * time.Hour
 
 // Expire sets a TTL on the events and operations of a CLOSED run. DynamoDB deletes them at the given time or some days later
 // (https://docs.aws.amazon.com/amazondynamodb/latest/developerguide/TTL.html). The header stays. For a run that is not closed, Expire
@@ -60,7 +60,7 @@ func (s *Store) Expire(ctx context.Context, runID string, at time.Time) (done bo
 }
 
 func (s *Store) expireItem(ctx context.Context, item map[string]types.AttributeValue, at time.Time) error {
-	return s.repeat(ctx, func() error {
+	return s.retry(ctx, func() error {
 		_, err := s.Client.UpdateItem(ctx, &dynamodb.UpdateItemInput{
 			TableName: &s.Table, Key: key(textOf(item, "pk"), textOf(item, "sk")),
 			UpdateExpression:          aws.String("SET #expires = :at"),

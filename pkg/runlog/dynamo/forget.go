@@ -14,8 +14,8 @@ import (
 
 var _ runlog.Forgetter = (*Store)(nil)
 
-// deletedAtOnce is the number of maximum-size items that fit in a transaction of 4 MB.
-const deletedAtOnce = 10
+// deleteBatchSize is the number of maximum-size items that fit in a transaction of 4 MB.
+const deleteBatchSize = 10
 
 // ForgetEvents implements runlog.Forgetter.
 func (s *Store) ForgetEvents(ctx context.Context, runID string) error {
@@ -53,11 +53,11 @@ func (s *Store) deleteAll(ctx context.Context, in *dynamodb.QueryInput, except s
 		}
 		return true, nil
 	})
-	for some := range slices.Chunk(found, deletedAtOnce) {
+	for some := range slices.Chunk(found, deleteBatchSize) {
 		if err != nil {
 			break
 		}
-		err = s.repeat(ctx, func() error {
+		err = s.retry(ctx, func() error {
 			_, err := s.Client.TransactWriteItems(ctx, &dynamodb.TransactWriteItemsInput{TransactItems: some})
 			return err
 		})

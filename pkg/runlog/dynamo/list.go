@@ -50,9 +50,9 @@ func (s *Store) ListRuns(ctx context.Context, f runlog.Filter) ([]runlog.Header,
 const (
 	// clockSkew allows for processes whose clocks differ.
 	clockSkew = time.Hour
-	// outliving is the margin after the root run ends. A stack's run may still start nested stacks after its deployment was closed as
+	// nestedRunMargin is the margin after the root run ends. A stack's run may still start nested stacks after its deployment was closed as
 	// interrupted.
-	outliving = 24 * time.Hour
+	nestedRunMargin = 24 * time.Hour
 )
 
 // findRuns returns the keys of the headers that match a filter, newest first.
@@ -101,7 +101,7 @@ func (s *Store) queriesFor(ctx context.Context, f runlog.Filter) ([]*dynamodb.Qu
 		}
 		from = timeSort(root.CreatedAt.Add(-clockSkew))
 		if root.Status == runlog.StatusClosed && root.FinishedAt.After(root.CreatedAt) {
-			to = timeSort(root.FinishedAt.Add(outliving))
+			to = timeSort(root.FinishedAt.Add(nestedRunMargin))
 		}
 	case f.Stack.Name != "":
 		since, err := s.pointersSince(ctx)
@@ -172,7 +172,7 @@ func (s *Store) headers(ctx context.Context, keys []map[string]types.AttributeVa
 			}
 		}
 		var out *dynamodb.BatchGetItemOutput
-		err := s.repeat(ctx, func() (err error) {
+		err := s.retry(ctx, func() (err error) {
 			out, err = s.Client.BatchGetItem(ctx, &dynamodb.BatchGetItemInput{
 				RequestItems: map[string]types.KeysAndAttributes{s.Table: *want},
 			})

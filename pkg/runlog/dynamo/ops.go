@@ -34,11 +34,11 @@ func (s *Store) PutOpWithEvent(ctx context.Context, runID string, in runlog.Stat
 		item := key(runKey(e.RunID), eventSort+e.ID)
 		item["body"] = text(string(body))
 		if s.Retention > 0 {
-			item[ExpiryAttribute] = number(s.clock().Now().Add(usualRun + s.Retention).Unix())
+			item[ExpiryAttribute] = number(s.clock().Now().Add(runDurationAllowance + s.Retention).Unix())
 		}
 		stored = op
 		stored.Version++
-		err := s.putOp(ctx, runID, in, stored, types.TransactWriteItem{Put: &types.Put{TableName: &s.Table, Item: item, ConditionExpression: aws.String(notYet)}})
+		err := s.putOp(ctx, runID, in, stored, types.TransactWriteItem{Put: &types.Put{TableName: &s.Table, Item: item, ConditionExpression: aws.String(conditionNotExists)}})
 		if err == nil {
 			return stored, true, nil
 		}
@@ -56,7 +56,7 @@ func (s *Store) putOp(ctx context.Context, runID string, in runlog.Status, op ru
 	if runID == "" || op.OpID == "" {
 		return errors.New("it needs a run id and an operation id")
 	}
-	mark := newMark()
+	mark := newWriteID()
 	item, overflow, err := s.document(ctx, op, opsKey(runID), opSort+op.OpID, layout.LogOverflow.Key(runID, "op."+op.OpID+"."+mark))
 	if err != nil {
 		return err
@@ -84,7 +84,7 @@ func (s *Store) putOp(ctx context.Context, runID string, in runlog.Status, op ru
 		},
 	}
 	tx.TransactItems = append(tx.TransactItems, more...)
-	err = s.repeat(ctx, func() error {
+	err = s.retry(ctx, func() error {
 		_, err := s.Client.TransactWriteItems(ctx, tx)
 		return err
 	})

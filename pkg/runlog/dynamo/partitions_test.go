@@ -12,7 +12,7 @@ import (
 
 // Everyone who may follow runs can read RunPartitions, so those must contain no resource state.
 func TestOperationsAreInPartitionsThatFollowersCannotRead(t *testing.T) {
-	s, w, _ := over(t, response{body: `{}`}, response{body: `{}`}, response{body: `{"Items":[]}`}, response{body: `{"Item":{"pk":{"S":"run#r"},"status":{"S":"CLOSED"}}}`},
+	s, w, _ := newScriptedStore(t, response{body: `{}`}, response{body: `{}`}, response{body: `{"Items":[]}`}, response{body: `{"Item":{"pk":{"S":"run#r"},"status":{"S":"CLOSED"}}}`},
 		response{body: `{"Items":[]}`}, response{body: `{"Items":[]}`})
 	op := runlog.Op{OpID: "A", Epoch: 1, Before: json.RawMessage(`{"properties":{"Name":"told-to-nobody"}}`)}
 	if _, err := s.PutOp(t.Context(), "r", runlog.StatusOpen, op); err != nil {
@@ -26,7 +26,7 @@ func TestOperationsAreInPartitionsThatFollowersCannotRead(t *testing.T) {
 		t.Fatalf("got %v, %v; want true and no error", done, err)
 	}
 	key := func(i int, path ...string) string {
-		v := any(w.asked[i])
+		v := any(w.requests[i])
 		for _, p := range path {
 			if list, ok := v.([]any); ok {
 				v = list[int(p[0]-'0')]

@@ -50,7 +50,7 @@ func (s *Store) createWithPointer(ctx context.Context, h runlog.Header) error {
 	pointer["run"] = text(h.RunID)
 	pointer["account"] = text(h.Stack.Account)
 	pointer["region"] = text(h.Stack.Region)
-	err = s.repeat(ctx, func() error {
+	err = s.retry(ctx, func() error {
 		_, err := s.Client.TransactWriteItems(ctx, &dynamodb.TransactWriteItemsInput{TransactItems: []types.TransactWriteItem{
 			{Put: &types.Put{TableName: &s.Table, Item: item, ConditionExpression: aws.String(isNew)}},
 			{Put: &types.Put{TableName: &s.Table, Item: pointer}},
@@ -71,19 +71,19 @@ func (s *Store) createWithPointer(ctx context.Context, h runlog.Header) error {
 
 // markFirstPointer writes the marker unless the table has one.
 func (s *Store) markFirstPointer(ctx context.Context) error {
-	if s.marked.Load() {
+	if s.hasMarker.Load() {
 		return nil
 	}
 	item := key(pointerPartitions, markerSort)
 	item["time"] = number(s.clock().Now().Unix())
-	err := s.repeat(ctx, func() error {
+	err := s.retry(ctx, func() error {
 		_, err := s.Client.PutItem(ctx, &dynamodb.PutItemInput{TableName: &s.Table, Item: item, ConditionExpression: aws.String(isNew)})
 		return err
 	})
 	if _, exists := conditionFailed(err); err != nil && !exists {
 		return err
 	}
-	s.marked.Store(true)
+	s.hasMarker.Store(true)
 	return nil
 }
 
@@ -119,7 +119,7 @@ func (s *Store) deletePointer(ctx context.Context, h runlog.Header) error {
 	if h.Stack.Name == "" {
 		return nil
 	}
-	return s.repeat(ctx, func() error {
+	return s.retry(ctx, func() error {
 		_, err := s.Client.TransactWriteItems(ctx, &dynamodb.TransactWriteItemsInput{
 			TransactItems: []types.TransactWriteItem{{Delete: &types.Delete{TableName: &s.Table, Key: pointerKey(h)}}},
 		})

@@ -32,21 +32,21 @@ const (
 	reasonThrottled = "ThrottlingError"
 )
 
-// repeat retries f after transient errors.
-func (s *Store) repeat(ctx context.Context, f func() error) error {
+// retry retries f after transient errors.
+func (s *Store) retry(ctx context.Context, f func() error) error {
 	for n := 0; ; n++ {
 		err := f()
 		if err == nil || n == attempts-1 || !transient(err) {
-			return marked(err)
+			return markThrottled(err)
 		}
 		if sleepErr := s.pause(ctx, n); sleepErr != nil {
-			return errors.Join(marked(err), sleepErr)
+			return errors.Join(markThrottled(err), sleepErr)
 		}
 	}
 }
 
-// marked adds awscall.ErrThrottled to the error of a transaction that DynamoDB has cancelled because of throttling.
-func marked(err error) error {
+// markThrottled adds awscall.ErrThrottled to the error of a transaction that DynamoDB has cancelled because of throttling.
+func markThrottled(err error) error {
 	cancelled, ok := errors.AsType[*types.TransactionCanceledException](err)
 	if ok && transient(err) && slices.ContainsFunc(cancelled.CancellationReasons, func(r types.CancellationReason) bool {
 		return aws.ToString(r.Code) == reasonCapacity || aws.ToString(r.Code) == reasonThrottled

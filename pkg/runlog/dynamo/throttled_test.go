@@ -16,7 +16,7 @@ func TestATransactionThatStaysThrottledIsReportedAsThrottled(t *testing.T) {
 	for reasons, want := range map[[2]string]bool{
 		{"None", reasonThrottled}: true, {reasonCapacity, reasonConflict}: true, {"None", reasonConflict}: false, {reasonCondition, reasonThrottled}: false,
 	} {
-		err := (&Store{Clock: clk}).repeat(t.Context(), func() error {
+		err := (&Store{Clock: clk}).retry(t.Context(), func() error {
 			return &types.TransactionCanceledException{CancellationReasons: []types.CancellationReason{{Code: &reasons[0]}, {Code: &reasons[1]}}}
 		})
 		if awscall.Throttled(err) != want {

@@ -201,7 +201,7 @@ func (s *Store) PutOp(ctx context.Context, runID string, in runlog.Status, op ru
 	}
 	n, err := s.group.Exec(ctx, stmt, args)
 	if err == nil && n == 0 {
-		err = s.refusal(ctx, runID, in, op.Epoch)
+		err = s.rejectionError(ctx, runID, in, op.Epoch)
 	}
 	if err != nil {
 		return runlog.Op{}, fmt.Errorf("recording operation %s of run %s: %w", op.OpID, runID, err)
@@ -210,9 +210,9 @@ func (s *Store) PutOp(ctx context.Context, runID string, in runlog.Status, op ru
 	return op, nil
 }
 
-// refusal returns the error that explains why PutOp changed nothing. If the run is fenced, it returns ErrFenced even if the version also
+// rejectionError returns the error that explains why PutOp changed nothing. If the run is fenced, it returns ErrFenced even if the version also
 // conflicts, because a retry can't succeed.
-func (s *Store) refusal(ctx context.Context, runID string, in runlog.Status, epoch int) error {
+func (s *Store) rejectionError(ctx context.Context, runID string, in runlog.Status, epoch int) error {
 	var status string
 	var stored int
 	err := localdb.Retry(ctx, func() error {

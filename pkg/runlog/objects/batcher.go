@@ -34,25 +34,25 @@ type change func(doc *runDocument) (done bool, err error)
 type batcher struct {
 	store *Store
 	runID string
-	// turn acts as a lock. The channel contains a token while a caller is writing.
-	turn chan struct{}
+	// writeLock acts as a lock. The channel contains a token while a caller is writing.
+	writeLock chan struct{}
 	// doc and etag are the run's object and its ETag, as this process last wrote or read them. An empty etag means that the object is not
-	// cached. Only the caller that holds the `turn` lock may use these fields.
+	// cached. Only the caller that holds the `writeLock` lock may use these fields.
 	doc  runDocument
 	etag string
 
 	mu    sync.Mutex
 	queue []*queuedChange
-	// coming counts the callers that are about to submit a change. The `took` field is the duration of the last write.
-	coming int
-	took   time.Duration
+	// expected counts the callers that are about to submit a change. The `lastWriteDuration` field is the duration of the last write.
+	expected          int
+	lastWriteDuration time.Duration
 }
 
 // queuedChange is a queued change and the channel for its result.
 type queuedChange struct {
 	change change
 	ctx    context.Context
-	answer chan error // buffered, with capacity 1
+	result chan error // buffered, with capacity 1
 }
 
 func (s *Store) batcher(runID string) *batcher {
@@ -63,7 +63,7 @@ func (s *Store) batcher(runID string) *batcher {
 		if s.batchers == nil {
 			s.batchers = map[string]*batcher{}
 		}
-		d = &batcher{store: s, runID: runID, turn: make(chan struct{}, 1)}
+		d = &batcher{store: s, runID: runID, writeLock: make(chan struct{}, 1)}
 		s.batchers[runID] = d
 	}
 	return d
@@ -71,17 +71,17 @@ func (s *Store) batcher(runID string) *batcher {
 
 // begin caches the object of a run that this process has just created. If etag is empty, the stored object is treated as unknown.
 func (d *batcher) begin(doc runDocument, etag string) {
-	d.turn <- struct{}{}
-	defer func() { <-d.turn }()
+	d.writeLock <- struct{}{}
+	defer func() { <-d.writeLock }()
 	if d.etag == "" {
 		d.doc = doc
 		d.etag = etag
 	}
 }
 
-// dismiss drops the batcher of a closed run. A caller can keep using the dropped batcher. Its writes then compete with those of a new
+// dropBatcher drops the batcher of a closed run. A caller can keep using the dropped batcher. Its writes then compete with those of a new
 // batcher, as if they came from another process.
-func (s *Store) dismiss(runID string) {
+func (s *Store) dropBatcher(runID string) {
 	if _, ok := s.Objects.(writeBehind); ok {
 		return // the run's last change has not been written yet
 	}
@@ -93,22 +93,22 @@ func (s *Store) dismiss(runID string) {
 // submit queues a change and waits until it is stored or rejected. If ctx ends first, the outcome is unknown. The `arrived` callback runs
 // once the change is queued.
 func (d *batcher) submit(ctx context.Context, arrived func(), c change) error {
-	if ours, err := d.amend(ctx, c); ours {
+	if ours, err := d.applyInBackground(ctx, c); ours {
 		return err
 	}
-	h := &queuedChange{change: c, ctx: ctx, answer: make(chan error, 1)}
+	h := &queuedChange{change: c, ctx: ctx, result: make(chan error, 1)}
 	d.mu.Lock()
 	d.queue = append(d.queue, h)
 	d.mu.Unlock()
 	arrived()
 	select {
-	case err, answered := <-h.answer:
-		return known(err, answered)
+	case err, answered := <-h.result:
+		return resultOrUnknown(err, answered)
 	case <-ctx.Done():
 		return ctx.Err()
-	case d.turn <- struct{}{}:
+	case d.writeLock <- struct{}{}:
 	}
-	defer func() { <-d.turn }()
+	defer func() { <-d.writeLock }()
 	d.gather(ctx)
 	d.mu.Lock()
 	batch := d.queue
@@ -118,13 +118,13 @@ func (d *batcher) submit(ctx context.Context, arrived func(), c change) error {
 		// The other callers in the batch have their own contexts, so this caller's cancellation must not stop the write.
 		d.write(context.WithoutCancel(ctx), batch)
 	}
-	err, answered := <-h.answer
-	return known(err, answered)
+	err, answered := <-h.result
+	return resultOrUnknown(err, answered)
 }
 
-// known returns err if the queued change received a result. If it received none, the goroutine that was writing the batch has exited, as
+// resultOrUnknown returns err if the queued change received a result. If it received none, the goroutine that was writing the batch has exited, as
 // when the process dies. In that case, known exits the calling goroutine too.
-func known(err error, answered bool) error {
+func resultOrUnknown(err error, answered bool) error {
 	if !answered {
 		runtime.Goexit()
 	}
@@ -138,9 +138,9 @@ type writeBehind interface {
 	Failure(run string) error
 }
 
-// amend applies a change to a run that this process created and that no other process has written to. The store writes the change in the
+// applyInBackground applies a change to a run that this process created and that no other process has written to. The store writes the change in the
 // background. For any other run, or without a write-behind store, amend returns false.
-func (d *batcher) amend(ctx context.Context, c change) (ours bool, err error) {
+func (d *batcher) applyInBackground(ctx context.Context, c change) (ours bool, err error) {
 	a, ok := d.store.Objects.(writeBehind)
 	if !ok {
 		return false, nil
@@ -157,7 +157,7 @@ func (d *batcher) submitAndFlush(ctx context.Context, arrived func(), c change) 
 	if !ok {
 		return d.submit(ctx, arrived, c)
 	}
-	amended, err := d.amend(ctx, c)
+	amended, err := d.applyInBackground(ctx, c)
 	if !amended {
 		err = d.submit(ctx, arrived, c)
 	}
@@ -184,7 +184,7 @@ func (d *batcher) expect() (arrive func()) {
 func (d *batcher) count(n int) {
 	d.mu.Lock()
 	defer d.mu.Unlock()
-	d.coming += n
+	d.expected += n
 }
 
 // gather waits for announced changes to join the batch, for at most a quarter of a write's duration. The wait is worthwhile because a
@@ -192,7 +192,7 @@ func (d *batcher) count(n int) {
 func (d *batcher) gather(ctx context.Context) {
 	for waited := time.Duration(0); ; waited += gatherStep {
 		d.mu.Lock()
-		enough := d.coming == 0 || waited >= d.took/4
+		enough := d.expected == 0 || waited >= d.lastWriteDuration/4
 		d.mu.Unlock()
 		if enough || d.store.clock().Sleep(ctx, gatherStep) != nil {
 			return
@@ -204,7 +204,7 @@ func (d *batcher) gather(ctx context.Context) {
 func (d *batcher) write(ctx context.Context, batch []*queuedChange) {
 	defer func(all []*queuedChange) {
 		for _, h := range all {
-			close(h.answer)
+			close(h.result)
 		}
 	}(batch)
 	for n := 0; len(batch) > 0; n++ {
@@ -212,7 +212,7 @@ func (d *batcher) write(ctx context.Context, batch []*queuedChange) {
 		if fresh {
 			doc, etag, err := d.store.read(ctx, d.runID)
 			if err != nil {
-				answer(batch, err)
+				completeBatch(batch, err)
 				return
 			}
 			d.doc = doc
@@ -242,14 +242,14 @@ func (d *batcher) write(ctx context.Context, batch []*queuedChange) {
 			continue
 		}
 		for h, err := range refused {
-			h.answer <- err
+			h.result <- err
 		}
 		if batch = accepted; len(batch) == 0 {
 			return
 		}
 		body, err := documents.Encode(next)
 		if err != nil {
-			answer(batch, err)
+			completeBatch(batch, err)
 			return
 		}
 		began := d.store.clock().Now()
@@ -259,18 +259,18 @@ func (d *batcher) write(ctx context.Context, batch []*queuedChange) {
 		case err == nil:
 			d.doc = next
 			d.etag = etag
-			answer(batch, nil)
+			completeBatch(batch, nil)
 			return
 		case !errors.Is(err, objectstore.ErrPrecondition):
 			d.etag = ""
 			if errors.Is(err, objectstore.ErrNotFound) {
 				err = runlog.ErrNotFound
 			}
-			answer(batch, err)
+			completeBatch(batch, err)
 			return
 		case n == attempts-1:
 			d.etag = ""
-			answer(batch, fmt.Errorf("somebody else wrote first, %d times in a row: %w", attempts, err))
+			completeBatch(batch, fmt.Errorf("somebody else wrote first, %d times in a row: %w", attempts, err))
 			return
 		}
 		d.etag = ""
@@ -278,7 +278,7 @@ func (d *batcher) write(ctx context.Context, batch []*queuedChange) {
 		// Derive the jitter from the body. The body contains a random ID, so competing writers wait for different times.
 		jitter := time.Duration(crc32.ChecksumIEEE(body)) % (wait / 2)
 		if err := d.store.clock().Sleep(ctx, wait/2+jitter); err != nil {
-			answer(batch, err)
+			completeBatch(batch, err)
 			return
 		}
 	}
@@ -287,11 +287,11 @@ func (d *batcher) write(ctx context.Context, batch []*queuedChange) {
 func (d *batcher) timed(took time.Duration) {
 	d.mu.Lock()
 	defer d.mu.Unlock()
-	d.took = took
+	d.lastWriteDuration = took
 }
 
-func answer(batch []*queuedChange, err error) {
+func completeBatch(batch []*queuedChange, err error) {
 	for _, h := range slices.Clone(batch) {
-		h.answer <- err
+		h.result <- err
 	}
 }

@@ -89,7 +89,7 @@ func (doc *runDocument) add(id string, body []byte) error {
 // header, so they need no extra request.
 func (s *Store) putEvent(ctx context.Context, e runlog.Event, body []byte) error {
 	if _, ok := s.Objects.(writeBehind); ok {
-		ours, err := s.batcher(e.RunID).amend(ctx, func(doc *runDocument) (bool, error) { return false, doc.add(e.ID, body) })
+		ours, err := s.batcher(e.RunID).applyInBackground(ctx, func(doc *runDocument) (bool, error) { return false, doc.add(e.ID, body) })
 		if ours && !errors.Is(err, errNoRoom) {
 			return err
 		}
@@ -97,7 +97,7 @@ func (s *Store) putEvent(ctx context.Context, e runlog.Event, body []byte) error
 	key := eventKey(e.RunID, e.ID)
 	_, err := s.Objects.Put(ctx, key, body, objectstore.Condition{IfNoneMatch: true})
 	if err == nil {
-		s.kept.Put(key, objectstore.Object{Body: body})
+		s.immutableCache.Put(key, objectstore.Object{Body: body})
 	}
 	return err
 }

@@ -18,7 +18,7 @@ var _ runlog.Forgetter = (*Store)(nil)
 func (s *Store) ForgetEvents(ctx context.Context, runID string) error {
 	err := s.deleteBelow(ctx, eventsPrefix(runID), eventKey(runID, endID))
 	if err == nil {
-		defer s.dismiss(runID)
+		defer s.dropBatcher(runID)
 		err = s.batcher(runID).submit(ctx, func() {}, func(doc *runDocument) (done bool, _ error) {
 			done = len(doc.Events) == 0
 			doc.Events = nil

@@ -65,8 +65,8 @@ func (l listed) matches(f runlog.Filter) bool {
 	return is(f.Root, l.root) && is(f.Stack.Account, l.stack.Account) && is(f.Stack.Region, l.stack.Region) && is(f.Stack.Name, l.stack.Name)
 }
 
-// enlist writes the list entries of a run that is about to be created.
-func (s *Store) enlist(ctx context.Context, h runlog.Header) error {
+// putListEntries writes the list entries of a run that is about to be created.
+func (s *Store) putListEntries(ctx context.Context, h runlog.Header) error {
 	entry := entryOf(h)
 	group, ctx := errgroup.WithContext(ctx)
 	for _, prefix := range []string{listPrefix, openPrefix} {

@@ -64,9 +64,9 @@ type Store struct {
 	// Mark is an optional function that generates a unique ID for each write. If it is nil, the IDs are random.
 	Mark func(of string) string
 
-	mu       sync.Mutex
-	batchers map[string]*batcher // keyed by run ID
-	kept     once.Memory         // caches the immutable objects that this process wrote or read
+	mu             sync.Mutex
+	batchers       map[string]*batcher // keyed by run ID
+	immutableCache once.Memory         // caches the immutable objects that this process wrote or read
 }
 
 var _ runlog.Store = (*Store)(nil)
@@ -113,12 +113,12 @@ func (s *Store) CreateRun(ctx context.Context, h runlog.Header) (runlog.Header, 
 	if h.RunID == "" {
 		return runlog.Header{}, errors.New("creating a run: it has no run id")
 	}
-	mark := s.newMark(h.RunID)
+	mark := s.newWriteID(h.RunID)
 	h.Version = 1
 	doc := runDocument{Version: documentVersion, Header: h, HeaderVersion: 1, HeaderMark: mark}
 	body, err := documents.Encode(doc)
 	if err == nil {
-		err = s.enlist(ctx, h)
+		err = s.putListEntries(ctx, h)
 	}
 	if err != nil {
 		return runlog.Header{}, fmt.Errorf("creating run %s: %w", h.RunID, err)
@@ -178,7 +178,7 @@ func (s *Store) UpdateHeader(ctx context.Context, h runlog.Header) (runlog.Heade
 		return runlog.Header{}, errors.New("updating a run: it has no run id")
 	}
 	read := h.Version
-	mark := s.newMark(h.RunID)
+	mark := s.newWriteID(h.RunID)
 	h.Version = read + 1
 	d := s.batcher(h.RunID)
 	submit := d.submit
@@ -206,7 +206,7 @@ func (s *Store) UpdateHeader(ctx context.Context, h runlog.Header) (runlog.Heade
 			// If this write fails, readers find the event in the run's object.
 			_, _ = s.Objects.Put(ctx, eventKey(h.RunID, endID), body, objectstore.Condition{IfNoneMatch: true})
 		}
-		s.dismiss(h.RunID)
+		s.dropBatcher(h.RunID)
 		s.unlistOpen(ctx, h)
 	}
 	if err != nil {
@@ -252,8 +252,8 @@ func (s *Store) clock() clock.Clock {
 	return cmp.Or[clock.Clock](s.Clock, clock.Real{})
 }
 
-// newMark returns a mark that identifies one call's write.
-func (s *Store) newMark(of string) string {
+// newWriteID returns a mark that identifies one call's write.
+func (s *Store) newWriteID(of string) string {
 	if s.Mark != nil {
 		return s.Mark(of)
 	}
@@ -262,13 +262,13 @@ func (s *Store) newMark(of string) string {
 	return hex.EncodeToString(b[:])
 }
 
-const plain = "ABCDEFGHIJKLMNOPQRSTUVWXYZabcdefghijklmnopqrstuvwxyz0123456789-_."
+const safeChars = "ABCDEFGHIJKLMNOPQRSTUVWXYZabcdefghijklmnopqrstuvwxyz0123456789-_."
 
 // escape encodes one part of a key, replacing special bytes with %XX. "~" and "/" separate the parts.
 func escape(part string) string {
 	var b strings.Builder
 	for i := range len(part) {
-		if c := part[i]; strings.IndexByte(plain, c) >= 0 {
+		if c := part[i]; strings.IndexByte(safeChars, c) >= 0 {
 			b.WriteByte(c)
 		} else {
 			fmt.Fprintf(&b, "%%%02X", c)

@@ -40,7 +40,7 @@ func (s *Store) putOp(ctx context.Context, runID string, in runlog.Status, op ru
 	d := s.batcher(runID)
 	arrive := d.expect()
 	defer arrive()
-	mark := s.newMark(runID + "/" + op.OpID)
+	mark := s.newWriteID(runID + "/" + op.OpID)
 	key := opKey(runID, op.OpID, mark)
 	// No other call writes this key, so a retry after a lost response writes the same content.
 	if _, err := s.Objects.Put(ctx, key, body, objectstore.Condition{}); err != nil {
@@ -69,7 +69,7 @@ func (s *Store) putOp(ctx context.Context, runID string, in runlog.Status, op ru
 		return false, nil
 	})
 	if err == nil {
-		s.kept.Put(key, objectstore.Object{Body: body})
+		s.immutableCache.Put(key, objectstore.Object{Body: body})
 	}
 	return err
 }
@@ -129,13 +129,13 @@ func (s *Store) op(ctx context.Context, runID, opID string, entry opEntry) (runl
 
 // readImmutable reads and caches an immutable document.
 func (s *Store) readImmutable(ctx context.Context, key string, into any) error {
-	obj, ok := s.kept.Get(key)
+	obj, ok := s.immutableCache.Get(key)
 	if !ok {
 		var err error
 		if obj, err = s.Objects.Get(ctx, key); err != nil {
 			return err
 		}
-		s.kept.Put(key, obj)
+		s.immutableCache.Put(key, obj)
 	}
 	return runlog.Decode(key, obj.Body, into)
 }

@@ -11,8 +11,8 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/runlog"
 )
 
-// ofEvents has the conformance tests for events.
-var ofEvents = contract.Promises[runlog.Store]{
+// eventTests has the conformance tests for events.
+var eventTests = contract.Promises[runlog.Store]{
 	"events come back with every field":                      eventRoundTrip,
 	"events are ordered by id whatever the order of arrival": eventOrder,
 	"events after an id are those greater than it":           eventsAfter,

@@ -8,10 +8,10 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/runlog"
 )
 
-// ofForgetting has the conformance tests for a store that is a runlog.Forgetter.
-var ofForgetting = contract.Promises[runlog.Store]{"a run is forgotten, and no other": forgetting}
+// forgetTests has the conformance tests for a store that is a runlog.Forgetter.
+var forgetTests = contract.Promises[runlog.Store]{"a run is forgotten, and no other": forgetRun}
 
-func forgetting(t *testing.T, s runlog.Store) {
+func forgetRun(t *testing.T, s runlog.Store) {
 	f, can := s.(runlog.Forgetter)
 	if !can {
 		return

@@ -8,8 +8,8 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/runlog"
 )
 
-// ofLists has the contract tests for listing runs.
-var ofLists = contract.Promises[runlog.Store]{
+// listTests has the contract tests for listing runs.
+var listTests = contract.Promises[runlog.Store]{
 	"runs are listed newest first":                 listOrder,
 	"open runs are listed without the closed ones": listOpen,
 	"a filter narrows by every member that is set": listFilter,

@@ -12,8 +12,8 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/runlog"
 )
 
-// ofOps has the conformance tests for operations.
-var ofOps = contract.Promises[runlog.Store]{
+// opTests has the conformance tests for operations.
+var opTests = contract.Promises[runlog.Store]{
 	"an operation comes back with every member":                      opRoundTrip,
 	"an operation is written only from the version that was read":    opVersions,
 	"an operation is refused unless the run has the expected status": opStatusFence,

@@ -20,13 +20,13 @@ import (
 
 // Run checks the whole contract of runlog.Store. The `open` function is called once per case, and must return an empty store.
 func Run(t *testing.T, open func(t *testing.T) runlog.Store) {
-	for _, promises := range []contract.Promises[runlog.Store]{ofHeaders, ofLists, ofOps, ofEvents, ofForgetting} {
+	for _, promises := range []contract.Promises[runlog.Store]{headerTests, listTests, opTests, eventTests, forgetTests} {
 		promises.Check(t, open)
 	}
 }
 
-// ofHeaders has the conformance tests for headers.
-var ofHeaders = contract.Promises[runlog.Store]{
+// headerTests has the conformance tests for headers.
+var headerTests = contract.Promises[runlog.Store]{
 	"a missing run or operation is not found":                 absent,
 	"a header comes back with every field":                    headerRoundTrip,
 	"a run is created once":                                   createOnce,

@@ -33,10 +33,10 @@ var (
 	removing = regexp.MustCompile(`(?i):(Delete|Deregister|Detach|Disable|Disassociate|Release|Remove|Revoke|ScheduleKeyDeletion|Terminate|Unsubscribe|Untag)`)
 )
 
-// makes reports whether the SDK provider of a type calls an IAM action during an operation. The permissions table is not divided by
+// providerCalls reports whether the SDK provider of a type calls an IAM action during an operation. The permissions table is not divided by
 // operation, so the action's verb decides: removals count for a delete, other writes count for a create, and both count for an update. A
 // removal during a create, or another write during a delete, is a side effect that needs review.
-func makes(typeName, operation, action string) bool {
+func providerCalls(typeName, operation, action string) bool {
 	if operation != "update" && removing.MatchString(action) != (operation == "delete") {
 		return false
 	}
@@ -73,7 +73,7 @@ func TestEveryWriteOfAHandlerIsMadeOrExplained(t *testing.T) {
 			all = append(all, actions...)
 			var lacking []string
 			for _, action := range actions {
-				if makes(name, operation, action) {
+				if providerCalls(name, operation, action) {
 					continue
 				}
 				i := slices.IndexFunc(explanations, func(e explanation) bool { return e.covers(name, operation, action) })
@@ -145,21 +145,21 @@ var ownWrites = []explanation{
 var onlyToRead = regexp.MustCompile(`^kms:`)
 
 const (
-	checked    = "IAM checks the permission, or the service uses it, during a call that both make; it is not a call of its own"
-	unhandled  = "it is for a property that the SDK provider leaves to Cloud Control"
-	handedOver = "it is for an update that the SDK provider leaves to Cloud Control"
-	otherCall  = "the SDK provider has the same effect with another call"
-	sameCall   = "the SDK provider makes the same call in this operation"
-	noProperty = "no property of the type, as Slipway's schema has it, asks for it"
-	nothingYet = "a new resource has nothing to remove"
-	tags       = "the tags of a resource go with it"
+	checked            = "IAM checks the permission, or the service uses it, during a call that both make; it is not a call of its own"
+	unhandled          = "it is for a property that the SDK provider leaves to Cloud Control"
+	leftToCloudControl = "it is for an update that the SDK provider leaves to Cloud Control"
+	otherCall          = "the SDK provider has the same effect with another call"
+	sameCall           = "the SDK provider makes the same call in this operation"
+	noProperty         = "no property of the type, as Slipway's schema has it, asks for it"
+	nothingToRemove    = "a new resource has nothing to remove"
+	tags               = "the tags of a resource go with it"
 )
 
 // explanations are tried in order. An entry with a literal reason, instead of one of the constants above, describes a difference from
 // CloudFormation.
 var explanations = []explanation{
 	{"", "", `iam:(PassRole|CreateServiceLinkedRole)|kms:(CreateGrant|RetireGrant|RevokeGrant|Decrypt|Encrypt|ReEncrypt\w*|GenerateDataKey\w*)`, checked},
-	{"", "create", `ec2:DeleteTags|iam:UntagRole|rds:RemoveTagsFromResource|wafv2:UntagResource|dynamodb:DisableKinesisStreamingDestination|ec2:DisassociateIamInstanceProfile|s3:DeleteObject`, nothingYet},
+	{"", "create", `ec2:DeleteTags|iam:UntagRole|rds:RemoveTagsFromResource|wafv2:UntagResource|dynamodb:DisableKinesisStreamingDestination|ec2:DisassociateIamInstanceProfile|s3:DeleteObject`, nothingToRemove},
 	{"", "delete", `ec2:CreateTags|iam:TagRole|kinesis:UntagResource`, tags},
 
 	{"ApiGateway::Deployment|ApiGatewayV2::Api", "", "apigateway:PUT", unhandled},
@@ -188,7 +188,7 @@ var explanations = []explanation{
 	{"EC2::FlowLog", "create", "s3:PutBucketPolicy", checked},
 	{"EC2::Instance", "", "ec2:(Attach|Detach)Volume|ssm:(Create|Delete)Association", unhandled},
 	{"EC2::Instance", "create", "ec2:Modify(InstancePlacement|PrivateDnsNameOptions)", otherCall},
-	{"EC2::Instance", "update", "ec2:Modify(InstancePlacement|PrivateDnsNameOptions)", handedOver},
+	{"EC2::Instance", "update", "ec2:Modify(InstancePlacement|PrivateDnsNameOptions)", leftToCloudControl},
 	{"EC2::Instance", "update", "ec2:ModifyInstanceMaintenanceOptions", noProperty},
 	{"EC2::NatGateway", "update", `ec2:\w+NatGatewayAddress`, unhandled},
 	{"EC2::SecurityGroup(Egress)?", "create", "ec2:RevokeSecurityGroupEgress", sameCall},
@@ -207,7 +207,7 @@ var explanations = []explanation{
 	{`ElastiCache::\w+`, "", `elasticache:CreateSnapshot|firehose:\w+|logs:\w+`, checked},
 	{"ElastiCache::CacheCluster", "create", "elasticache:DeleteCacheCluster", "the engine deletes what a failed create has left"},
 	{"ElastiCache::CacheCluster", "update", "elasticache:RebootCacheCluster", "the SDK provider does not reboot a cluster, so a parameter that needs a reboot stays pending"},
-	{"ElastiCache::ReplicationGroup", "update", `elasticache:((Create|Delete)CacheCluster|\w+ReplicaCount|ModifyReplicationGroupShardConfiguration)`, handedOver},
+	{"ElastiCache::ReplicationGroup", "update", `elasticache:((Create|Delete)CacheCluster|\w+ReplicaCount|ModifyReplicationGroupShardConfiguration)`, leftToCloudControl},
 	{"ElasticLoadBalancingV2::LoadBalancer", "", "ec2:ValidateSecurityGroupQuotasForInterface", checked},
 	{"ElasticLoadBalancingV2::LoadBalancer", "", "elasticloadbalancing:Modify(CapacityReservation|IpPools)", unhandled},
 	{"Events::EventBus", "delete", "events:UpdateEventBus", "the SDK provider deletes a bus without changing it first, as the published handler does"},
@@ -229,7 +229,7 @@ var explanations = []explanation{
 	{"RDS::DB(Cluster|Instance)", "", `rds:(\w+Role(To|From)DB\w+|Restore\w+|\w+ReadReplica|\w+AutomatedBackupsReplication|RemoveFromGlobalCluster)`, unhandled},
 	{"RDS::DBCluster", "", "rds:(Create|Modify|Delete)DBInstance", checked},
 	{"RDS::DBCluster", "create", "rds:EnableHttpEndpoint", otherCall},
-	{"RDS::DBCluster", "update", "rds:(Enable|Disable)HttpEndpoint", handedOver},
+	{"RDS::DBCluster", "update", "rds:(Enable|Disable)HttpEndpoint", leftToCloudControl},
 	{"RDS::DBCluster", "", "rds:(Enable|Disable)(InternetAccessGateway|VpcNetworking)", noProperty},
 	{"Route53::HostedZone", "", `route53:(\w+QueryLoggingConfig|UpdateHostedZoneFeatures)`, unhandled},
 	{"Route53::HostedZone", "update", "route53:UpdateHostedZoneTier", noProperty},

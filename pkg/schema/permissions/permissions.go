@@ -50,9 +50,9 @@ var direct = sync.OnceValue(func() map[string]map[string]string {
 	return all
 })
 
-// seldom is the key for rarely needed actions: those that handle a lost response, a leftover resource, an UpdatePolicy or a final
+// rarelyKey is the key for rarely needed actions: those that handle a lost response, a leftover resource, an UpdatePolicy or a final
 // snapshot.
-const seldom = "+rarely"
+const rarelyKey = "+rarely"
 
 // driftOnly is the key of the actions that only drift detection needs. A deploy does not require them.
 const driftOnly = "+drift"
@@ -76,7 +76,7 @@ func On(occasion, typeName string) []Need {
 // Occasional returns the permissions that a type's SDK provider needs only for recovery, cleanup or drift detection.
 func Occasional(typeName string) []Need {
 	by := direct()[typeName]
-	needs := added(nil, typeName, by[seldom]+by[driftOnly])
+	needs := added(nil, typeName, by[rarelyKey]+by[driftOnly])
 	// Drift detection and imports also read the properties that a template leaves out.
 	for _, key := range slices.Sorted(maps.Keys(by)) {
 		for action := range strings.FieldsSeq(by[key]) {
@@ -106,7 +106,7 @@ func added(needs []Need, typeName, actions string) []Need {
 func Direct(typeName string, properties map[string]any) (needs []Need, ok bool) {
 	by, ok := direct()[typeName]
 	for _, property := range slices.Sorted(maps.Keys(by)) {
-		if property == seldom || property != "" && !has(properties, property) {
+		if property == rarelyKey || property != "" && !has(properties, property) {
 			continue
 		}
 		needs = added(needs, typeName, by[property])

@@ -49,8 +49,8 @@ var renamed = map[string]string{
 	"states:GetObject":                 "s3:GetObject", // reads the state machine's definition from S3
 }
 
-// besides lists the dependent actions: permissions that a service requires when a different operation is called.
-var besides = map[string]string{
+// dependentActions lists the dependent actions: permissions that a service requires when a different operation is called.
+var dependentActions = map[string]string{
 	"codedeploy:GetApplicationRevision":      "CreateDeployment",
 	"codedeploy:GetDeploymentConfig":         "the same",
 	"codedeploy:RegisterApplicationRevision": "the same",
@@ -173,7 +173,7 @@ func TestDeclaredPermissionsMatchTheCallsOfSDKProviders(t *testing.T) {
 			}
 		}
 		for _, action := range slices.Sorted(maps.Keys(listed)) {
-			if !calls[action] && besides[action] == "" {
+			if !calls[action] && dependentActions[action] == "" {
 				t.Errorf("%s is listed, and package %s does not call it", action, dir)
 			}
 		}
@@ -190,7 +190,7 @@ func TestDeclaredPermissionsMatchTheCallsOfSDKProviders(t *testing.T) {
 			continue
 		}
 		for property := range by {
-			if !slices.Contains([]string{"", seldom, driftOnly, Shifted, Interfaces}, property) && known.At(strings.Split(property, "/")) == nil {
+			if !slices.Contains([]string{"", rarelyKey, driftOnly, Shifted, Interfaces}, property) && known.At(strings.Split(property, "/")) == nil {
 				t.Errorf("%s has no property %s", name, property)
 			}
 		}

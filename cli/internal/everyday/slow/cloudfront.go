@@ -45,10 +45,10 @@ func distributionCall(c Call) (method, id string) {
 	return method, strings.TrimSuffix(strings.TrimPrefix(rest, "/"), "/config")
 }
 
-func (d distributions) refuse(c Call, now time.Time) *refusal {
+func (d distributions) refuse(c Call, now time.Time) *apiError {
 	method, id := distributionCall(c)
 	if all := d[id]; method == "DELETE" && len(all) > 0 && (all[len(all)-1].enabled() || now.Before(all[len(all)-1].deployed)) {
-		return &refusal{409, "DistributionNotDisabled", "The distribution you are trying to delete has not been disabled."}
+		return &apiError{409, "DistributionNotDisabled", "The distribution you are trying to delete has not been disabled."}
 	}
 	return nil
 }

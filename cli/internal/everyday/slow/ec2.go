@@ -25,7 +25,7 @@ type user struct {
 	released time.Time // when the interfaces are released; zero until the resource is deleted
 }
 
-func (n *interfaces) refuse(c Call, now time.Time) *refusal {
+func (n *interfaces) refuse(c Call, now time.Time) *apiError {
 	if c.Service != "ec2" {
 		return nil
 	}
@@ -33,9 +33,9 @@ func (n *interfaces) refuse(c Call, now time.Time) *refusal {
 		switch id := c.Field("SubnetId") + c.Field("GroupId"); {
 		case !u.released.IsZero() && !now.Before(u.released):
 		case u.public && c.Operation == "DetachInternetGateway":
-			return &refusal{400, "DependencyViolation", "Network " + c.Field("VpcId") + " has some mapped public address(es). Please unmap those public address(es) before detaching the gateway."}
+			return &apiError{400, "DependencyViolation", "Network " + c.Field("VpcId") + " has some mapped public address(es). Please unmap those public address(es) before detaching the gateway."}
 		case !u.public && (c.Operation == "DeleteSubnet" || c.Operation == "DeleteSecurityGroup") && strings.Contains(u.request, `"`+id+`"`):
-			return &refusal{400, "DependencyViolation", "resource " + id + " has a dependent object"}
+			return &apiError{400, "DependencyViolation", "resource " + id + " has a dependent object"}
 		}
 	}
 	return nil

@@ -48,12 +48,12 @@ const (
 	failed     = "FAILED"
 )
 
-func (e *containers) refuse(c Call, now time.Time) *refusal {
+func (e *containers) refuse(c Call, now time.Time) *apiError {
 	if c.String() != "ecs CreateService" {
 		return nil
 	}
 	if s := e.services[c.Field("serviceName")]; s != nil && now.Before(s.drained) {
-		return &refusal{400, "InvalidParameterException", "Unable to Start a service that is still Draining."}
+		return &apiError{400, "InvalidParameterException", "Unable to Start a service that is still Draining."}
 	}
 	return nil
 }

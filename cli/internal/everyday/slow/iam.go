@@ -31,16 +31,16 @@ func attachmentOf(c Call) attachment {
 	return a
 }
 
-func (i *identities) refuse(c Call, _ time.Time) *refusal {
+func (i *identities) refuse(c Call, _ time.Time) *apiError {
 	switch c.String() {
 	case "iam DeleteRole", "iam DeleteUser", "iam DeleteGroup", "iam DeletePolicy":
 		deleted := attachmentOf(c)
 		for a := range i.attached {
 			if a.policy == deleted.policy {
-				return &refusal{409, "DeleteConflict", "Cannot delete a policy attached to entities."}
+				return &apiError{409, "DeleteConflict", "Cannot delete a policy attached to entities."}
 			}
 			if a.identity == deleted.identity {
-				return &refusal{409, "DeleteConflict", "Cannot delete entity, must detach all policies first."}
+				return &apiError{409, "DeleteConflict", "Cannot delete entity, must detach all policies first."}
 			}
 		}
 	}

@@ -43,10 +43,10 @@ func (c Call) Function() (method, name, part string) {
 	return method, eventual.NameOf(name), part
 }
 
-func (f functions) refuse(c Call, now time.Time) *refusal {
+func (f functions) refuse(c Call, now time.Time) *apiError {
 	method, name, part := c.Function()
 	if method != "GET" && now.Before(f[name].ready) && slices.Contains([]string{"code", "configuration", "versions", "invocations"}, part) {
-		return &refusal{409, "ResourceConflictException", "The operation cannot be performed at this time. The function is currently in the following state: Pending"}
+		return &apiError{409, "ResourceConflictException", "The operation cannot be performed at this time. The function is currently in the following state: Pending"}
 	}
 	return nil
 }

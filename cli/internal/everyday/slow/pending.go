@@ -17,9 +17,9 @@ type creation struct {
 	// with the value of the "pending" field.
 	ready   *regexp.Regexp
 	pending string
-	// The field "refused" lists the calls that fail until the resource is ready. The field "refusal" is the error that those calls return.
-	refused []string
-	refusal refusal
+	// The field "blockedCalls" lists the calls that fail until the resource is ready. The field "notReadyError" is the error that those calls return.
+	blockedCalls  []string
+	notReadyError apiError
 }
 
 var creations = []creation{
@@ -28,8 +28,8 @@ var creations = []creation{
 		create: "dynamodb CreateTable", read: "dynamodb DescribeTable", time: 10 * time.Second,
 		id:    func(c Call, _ *response) string { return c.Field("TableName") },
 		ready: regexp.MustCompile(`"TableStatus":\s*"ACTIVE"`), pending: `"TableStatus":"CREATING"`,
-		refused: []string{"dynamodb UpdateTable", "dynamodb UpdateTimeToLive", "dynamodb DeleteTable"},
-		refusal: refusal{400, "ResourceInUseException", "Attempt to change a resource which is still in use: Table is being created"},
+		blockedCalls:  []string{"dynamodb UpdateTable", "dynamodb UpdateTimeToLive", "dynamodb DeleteTable"},
+		notReadyError: apiError{400, "ResourceInUseException", "Attempt to change a resource which is still in use: Table is being created"},
 	},
 	// The API reference of NatGateway: a pending gateway "is being created and is not ready to process traffic".
 	{
@@ -42,8 +42,8 @@ var creations = []creation{
 		create: "rds CreateDBInstance", read: "rds DescribeDBInstances", time: 5 * time.Minute,
 		id:    func(c Call, _ *response) string { return c.Field("DBInstanceIdentifier") },
 		ready: regexp.MustCompile(`<DBInstanceStatus>available<`), pending: "<DBInstanceStatus>creating<",
-		refused: []string{"rds ModifyDBInstance"},
-		refusal: refusal{400, "InvalidDBInstanceState", "Database instance is not in available state."},
+		blockedCalls:  []string{"rds ModifyDBInstance"},
+		notReadyError: apiError{400, "InvalidDBInstanceState", "Database instance is not in available state."},
 	},
 }
 
@@ -56,10 +56,10 @@ type created struct {
 	until time.Time
 }
 
-func (p *pending) refuse(c Call, now time.Time) *refusal {
+func (p *pending) refuse(c Call, now time.Time) *apiError {
 	for _, one := range *p {
-		if now.Before(one.until) && slices.Contains(one.refused, c.String()) && bytes.Contains(c.Body, one.id) {
-			return &one.refusal
+		if now.Before(one.until) && slices.Contains(one.blockedCalls, c.String()) && bytes.Contains(c.Body, one.id) {
+			return &one.notReadyError
 		}
 	}
 	return nil

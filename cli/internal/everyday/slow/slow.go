@@ -40,12 +40,12 @@ type Account struct {
 // rule is the behaviour of one service.
 type rule interface {
 	// refuse returns the error that AWS would return for the call at the given time, or nil.
-	refuse(c Call, now time.Time) *refusal
+	refuse(c Call, now time.Time) *apiError
 	// follow is called after the emulator has responded to a call. It may modify the response.
 	follow(c Call, r *response, now time.Time)
 }
 
-type refusal struct {
+type apiError struct {
 	status        int
 	code, message string
 }

@@ -52,11 +52,11 @@ type instruction struct {
 
 type standin struct {
 	plane.Plane
-	away       atomic.Bool
-	denied     atomic.Pointer[string]
-	stateReads atomic.Int64
-	request    atomic.Pointer[review.Request]
-	versions   atomic.Pointer[[]versions.Deployed]
+	unreachable atomic.Bool
+	denied      atomic.Pointer[string]
+	stateReads  atomic.Int64
+	request     atomic.Pointer[review.Request]
+	versions    atomic.Pointer[[]versions.Deployed]
 }
 
 // Capabilities returns only RolloutQueries. With the other capabilities of the --local backend, the console would report the test's fake
@@ -73,7 +73,7 @@ func (s *standin) Versions(context.Context) ([]versions.Deployed, error) {
 
 func (s *standin) Log() runlog.Store {
 	return intercept.RunLog(func(_ intercept.Call, do func(runlog.Store) error) error {
-		if s.away.Load() {
+		if s.unreachable.Load() {
 			return errors.New("the network is down")
 		}
 		return do(s.Plane.Log())
@@ -145,7 +145,7 @@ func serve(ctx context.Context, allowActions bool) error {
 		if err := instructions.Decode(&o); err != nil {
 			return err
 		}
-		s.away.Store(o.Away)
+		s.unreachable.Store(o.Away)
 		s.denied.Store(cmp.Or(o.Denied, s.denied.Load()))
 		s.request.Store(cmp.Or(o.Request, s.request.Load()))
 		s.versions.Store(cmp.Or(o.Versions, s.versions.Load()))

@@ -42,7 +42,7 @@ func (w *wire) send(key string, e rollout.Event) error {
 	return Receiver{Client: web.Client{Transport: w}, URL: "https://receiver.test/", Rollout: "7", Token: "secret"}.Send(w.t.Context(), key, e)
 }
 
-func (w *wire) takes(events ...rollout.Event) *wire {
+func (w *wire) wantAccepted(events ...rollout.Event) *wire {
 	w.t.Helper()
 	for _, e := range events {
 		if err := w.send(fmt.Sprint("key-", len(w.Events)), e); err != nil {
@@ -59,11 +59,11 @@ func same(t *testing.T, got []string, want ...string) {
 	}
 }
 
-// refused checks that the receiver accepts the unmodified event, and permanently rejects it when the string old is replaced with new in
+// wantRejected checks that the receiver accepts the unmodified event, and permanently rejects it when the string old is replaced with new in
 // the request.
-func refused(t *testing.T, status int, e rollout.Event, old, new string) {
+func wantRejected(t *testing.T, status int, e rollout.Event, old, new string) {
 	t.Helper()
-	w := newWire(t).takes(e)
+	w := newWire(t).wantAccepted(e)
 	w.old, w.new = old, new
 	if err := w.send("again", e); !errors.Is(err, ErrRefused) || !strings.Contains(err.Error(), fmt.Sprint(status)) {
 		t.Errorf("with %s for %s it ends with %v", new, old, err)
@@ -82,24 +82,30 @@ var (
 	request   = rollout.Event{Type: rollout.ApprovalRequested, Data: rollout.Data{Position: []int{1}, Reason: `<"Go?">`, Reply: "c-1"}}
 )
 
-func TestReceiverNeedsAToken(t *testing.T)            { refused(t, 401, started, "Authorization", "Other") }
-func TestReceiverNeedsTheRolloutsToken(t *testing.T)  { refused(t, 401, started, "secret", "other") }
-func TestReceiverNeedsABearer(t *testing.T)           { refused(t, 401, started, "Bearer ", "") }
-func TestReceiverNeedsAKnownRollout(t *testing.T)     { refused(t, 401, started, "/7", "/8") }
-func TestReceiverNeedsTheTopic(t *testing.T)          { refused(t, 400, started, ".deployment", ".x") }
-func TestReceiverNeedsAPosition(t *testing.T)         { refused(t, 400, started, "position", "x") }
-func TestReceiverNeedsAnIdempotencyKey(t *testing.T)  { refused(t, 400, started, "again", "") }
-func TestReceiverNeedsAReasonToApprove(t *testing.T)  { refused(t, 400, request, "reason", "x") }
-func TestReceiverNeedsAReply(t *testing.T)            { refused(t, 400, request, "reply", "x") }
-func TestReceiverNeedsChannelTokens(t *testing.T)     { refused(t, 400, request, "_tokens", "") }
-func TestReceiverNeedsTheRepliesToken(t *testing.T)   { refused(t, 400, request, `name":"c`, `name":"d`) }
-func TestReceiverRefusesAMalformedValue(t *testing.T) { refused(t, 400, request, "integer_", "list_") }
+func TestReceiverNeedsAToken(t *testing.T) { wantRejected(t, 401, started, "Authorization", "Other") }
+func TestReceiverNeedsTheRolloutsToken(t *testing.T) {
+	wantRejected(t, 401, started, "secret", "other")
+}
+func TestReceiverNeedsABearer(t *testing.T)          { wantRejected(t, 401, started, "Bearer ", "") }
+func TestReceiverNeedsAKnownRollout(t *testing.T)    { wantRejected(t, 401, started, "/7", "/8") }
+func TestReceiverNeedsTheTopic(t *testing.T)         { wantRejected(t, 400, started, ".deployment", ".x") }
+func TestReceiverNeedsAPosition(t *testing.T)        { wantRejected(t, 400, started, "position", "x") }
+func TestReceiverNeedsAnIdempotencyKey(t *testing.T) { wantRejected(t, 400, started, "again", "") }
+func TestReceiverNeedsAReasonToApprove(t *testing.T) { wantRejected(t, 400, request, "reason", "x") }
+func TestReceiverNeedsAReply(t *testing.T)           { wantRejected(t, 400, request, "reply", "x") }
+func TestReceiverNeedsChannelTokens(t *testing.T)    { wantRejected(t, 400, request, "_tokens", "") }
+func TestReceiverNeedsTheRepliesToken(t *testing.T) {
+	wantRejected(t, 400, request, `name":"c`, `name":"d`)
+}
+func TestReceiverRefusesAMalformedValue(t *testing.T) {
+	wantRejected(t, 400, request, "integer_", "list_")
+}
 func TestReceiverRefusesAValueThatIsNotAnObject(t *testing.T) {
-	refused(t, 400, request, "dict_", "list_")
+	wantRejected(t, 400, request, "dict_", "list_")
 }
 
 func TestReceiverRefusesDataBesideAValue(t *testing.T) {
-	refused(t, 400, request, `"value":`, `"data":{},"value":`)
+	wantRejected(t, 400, request, `"value":`, `"data":{},"value":`)
 }
 
 func TestReceiverRefusesAnExpiredToken(t *testing.T) {
@@ -110,77 +116,79 @@ func TestReceiverRefusesAnExpiredToken(t *testing.T) {
 	}
 }
 
-func TestReceiverTakesAnUnknownType(t *testing.T) {
-	same(t, newWire(t).takes(in("eu", "com.example.news")).Changes)
+func TestReceiverAcceptsAnUnknownType(t *testing.T) {
+	same(t, newWire(t).wantAccepted(in("eu", "com.example.news")).Changes)
 }
 
-func TestReceiverTakesARedeliveryOnce(t *testing.T) {
-	w := newWire(t).takes(started)
+func TestReceiverAppliesARedeliveryOnce(t *testing.T) {
+	w := newWire(t).wantAccepted(started)
 	if err := w.send("key-0", started); err != nil || len(w.Events) != 1 {
 		t.Errorf("got %v, %v; want 1 event and no error", w.Events, err)
 	}
 }
 
 func TestReceiverCompletesARollout(t *testing.T) {
-	w := newWire(t).takes(succeeded)
+	w := newWire(t).wantAccepted(succeeded)
 	same(t, append(w.Changes, fmt.Sprint(w.Data)), "rollout completed", "[map[]]")
 }
 
 func TestReceiverFollowsAnEnvironment(t *testing.T) {
-	same(t, newWire(t).takes(started, in("eu", rollout.StepSucceeded)).Changes, "eu in_progress", "eu completed")
+	same(t, newWire(t).wantAccepted(started, in("eu", rollout.StepSucceeded)).Changes, "eu in_progress", "eu completed")
 }
 
 func TestReceiverFailsEnvironmentAndRollout(t *testing.T) {
-	same(t, newWire(t).takes(in("eu", rollout.StepFailed)).Changes, "eu failed", "rollout failed")
+	same(t, newWire(t).wantAccepted(in("eu", rollout.StepFailed)).Changes, "eu failed", "rollout failed")
 }
 
 func TestReceiverFailsNoEnvironmentOutsideOfStages(t *testing.T) {
-	same(t, newWire(t).takes(rollout.Event{Type: rollout.StepFailed, Data: rollout.Data{Position: []int{}}}).Changes, "rollout failed")
+	same(t, newWire(t).wantAccepted(rollout.Event{Type: rollout.StepFailed, Data: rollout.Data{Position: []int{}}}).Changes, "rollout failed")
 }
 
 func TestReceiverFailsARolloutWithItsStage(t *testing.T) {
-	same(t, newWire(t).takes(in("", rollout.StageFailed)).Changes, "rollout failed")
+	same(t, newWire(t).wantAccepted(in("", rollout.StageFailed)).Changes, "rollout failed")
 }
 
 func TestReceiverChangesNothingAfterTheEnd(t *testing.T) {
-	same(t, newWire(t).takes(succeeded, in("eu", rollout.StepFailed)).Changes, "rollout completed")
+	same(t, newWire(t).wantAccepted(succeeded, in("eu", rollout.StepFailed)).Changes, "rollout completed")
 }
 
 func TestReceiverIdentifiesEnvironmentsByName(t *testing.T) {
-	same(t, newWire(t).takes(in("eu-2", rollout.StepStarted), started).Changes, "eu-2 in_progress", "eu in_progress")
+	same(t, newWire(t).wantAccepted(in("eu-2", rollout.StepStarted), started).Changes, "eu-2 in_progress", "eu in_progress")
 }
 
 func TestReceiverFollowsServices(t *testing.T) {
-	w := newWire(t).takes(in("eu/web", rollout.ServiceStarted), in("eu/web", rollout.ServiceSucceeded), in("eu/api", rollout.ServiceFailed))
+	w := newWire(t).wantAccepted(in("eu/web", rollout.ServiceStarted), in("eu/web", rollout.ServiceSucceeded), in("eu/api", rollout.ServiceFailed))
 	same(t, w.Changes, "eu/web deploying", "eu/web healthy", "eu/api failed: why")
 }
 
-func TestReceiverPassesOverUnknownNames(t *testing.T) {
-	same(t, newWire(t).takes(in("us", rollout.StepStarted), in("eu/db", rollout.ServiceStarted)).Changes)
+func TestReceiverIgnoresUnknownNames(t *testing.T) {
+	same(t, newWire(t).wantAccepted(in("us", rollout.StepStarted), in("eu/db", rollout.ServiceStarted)).Changes)
 }
 
 func TestReceiverMakesATransitionOnce(t *testing.T) {
-	same(t, newWire(t).takes(started, started).Changes, "eu in_progress")
+	same(t, newWire(t).wantAccepted(started, started).Changes, "eu in_progress")
 }
 
-func TestReceiverOpensAGateOnce(t *testing.T) { same(t, newWire(t).takes(gate, request).Gates, "[1]") }
+func TestReceiverOpensAGateOnce(t *testing.T) {
+	same(t, newWire(t).wantAccepted(gate, request).Gates, "[1]")
+}
 
 func TestReceiverOpensNoGateAfterTheEnd(t *testing.T) {
-	same(t, newWire(t).takes(succeeded, gate).Gates)
+	same(t, newWire(t).wantAccepted(succeeded, gate).Gates)
 }
 
 func TestReceiverReadsAValueAsTheFlatForm(t *testing.T) {
-	w := newWire(t).takes(request, rollout.Event{Type: "flat", Data: request.Data})
+	w := newWire(t).wantAccepted(request, rollout.Event{Type: "flat", Data: request.Data})
 	if d := cmp.Diff(w.Data[1], w.Data[0]); d != "" || w.Data[0]["reason"] != request.Data.Reason {
 		t.Errorf("%v (-flat +value):\n%s", w.Data, d)
 	}
 }
 
 func TestReceiverKeepsTheLastTokenOfAChannel(t *testing.T) {
-	w := newWire(t).takes(request)
+	w := newWire(t).wantAccepted(request)
 	first := w.Channels["c-1"]
 	w.old, w.new = `token":"c`, `token":"d`
-	same(t, []string{first, w.takes(request).Channels["c-1"]}, "c-1", "d-1")
+	same(t, []string{first, w.wantAccepted(request).Channels["c-1"]}, "c-1", "d-1")
 }
 
 func TestAnIDIsEscapedAndRedirectsAreNotFollowed(t *testing.T) {

@@ -42,7 +42,7 @@ func (t *turn) bake(ctx context.Context, c builtin.Call) error {
 	// Read the clock before the alarms, so that the final check of the alarms happens after the bake time has ended.
 	length := time.Duration(c.Inputs.Seconds) * time.Second
 	wait := t.wait(length, cmp.Or(time.Duration(c.Inputs.Interval)*time.Second, defaultBakeInterval))
-	if err := t.checkHeld(ctx, need.Work); err != nil {
+	if err := t.checkVersionUnchanged(ctx, need.Work); err != nil {
 		return err
 	}
 	var seen reading
@@ -225,20 +225,20 @@ func (t *turn) alarmsOf(ctx context.Context, w builtin.Work, named []builtin.Ala
 
 // alarmsIn runs the callback for each alarm of a stack and of its nested stacks.
 func (t *turn) alarmsIn(ctx context.Context, stack runlog.StackRef, found func(name string, scales bool)) error {
-	f, err := t.readFamily(ctx, stack)
+	f, err := t.readStackTree(ctx, stack)
 	for _, name := range slices.Sorted(maps.Keys(f)) {
 		rec := f[name].record
 		for _, id := range slices.Sorted(maps.Keys(rec.Resources)) {
 			if r := rec.Resources[id]; resourcetype.Of(r.ResourceType).IsAlarm {
-				found(r.PhysicalID, scales(rec, r))
+				found(r.PhysicalID, isScalingAlarm(rec, r))
 			}
 		}
 	}
 	return err
 }
 
-// scales reports whether an alarm triggers a scaling policy. Such an alarm fires in normal operation, for example whenever the load is low.
-func scales(stack *state.Record, alarm *state.Resource) bool {
+// isScalingAlarm reports whether an alarm triggers a scaling policy. Such an alarm fires in normal operation, for example whenever the load is low.
+func isScalingAlarm(stack *state.Record, alarm *state.Resource) bool {
 	return strings.Contains(fmt.Sprint(alarm.Properties["AlarmActions"]), ":scalingPolicy:") || slices.ContainsFunc(alarm.Dependencies, func(id string) bool {
 		other := stack.Resources[id]
 		return other != nil && resourcetype.IsScalingPolicy(other.ResourceType)

@@ -30,7 +30,7 @@ func (e *Engine) Begin(ctx context.Context, o *spec.Order, secrets spec.Secrets)
 		return err
 	}
 	if !stored.CreatedAt.Equal(o.CreatedAt) || stored.Origin.Upload != o.Origin.Upload {
-		return refusal("there is another rollout "+o.ID, "", "Run the command again.")
+		return commandError("there is another rollout "+o.ID, "", "Run the command again.")
 	}
 	sealed, err := secrets.Seal(ctx, e.Runs.Vault.Sealer, openKey(o.ID))
 	if err != nil {
@@ -42,19 +42,19 @@ func (e *Engine) Begin(ctx context.Context, o *spec.Order, secrets spec.Secrets)
 	return e.log().Append(ctx, o.ID, started(stored))
 }
 
-// longestSubject limits the length of a commit's subject line, because the subject is read whenever rollouts are listed.
-const longestSubject = 200
+// maxSubjectLength limits the length of a commit's subject line, because the subject is read whenever rollouts are listed.
+const maxSubjectLength = 200
 
 // create fills in the remaining fields of a new rollout's spec, and stores the spec and the app version to deploy. It returns the stored
 // spec.
 func (e *Engine) create(ctx context.Context, o *spec.Order, secrets spec.Secrets) (*spec.Order, error) {
 	o.Start = &spec.Start{Version: o.ID}
 	o.Origin.Commit = audit.Commit(o.Origin.Commit)
-	o.Origin.Subject = texts.Clip(o.Origin.Subject, longestSubject)
+	o.Origin.Subject = texts.Clip(o.Origin.Subject, maxSubjectLength)
 	var err error
 	switch {
 	case o.Retry != nil && o.Revert != nil:
-		err = refusal("a rollout can't be both a retry and a revert", "", "")
+		err = commandError("a rollout can't be both a retry and a revert", "", "")
 	case o.Retry != nil:
 		err = e.prepareRetry(ctx, o)
 	case o.Revert != nil:
@@ -88,7 +88,7 @@ func (e *Engine) create(ctx context.Context, o *spec.Order, secrets spec.Secrets
 // own stack.
 func (e *Engine) prepareRetry(ctx context.Context, o *spec.Order) error {
 	if !spec.ValidID(o.Retry.Of) {
-		return refusal("the retry names no rollout", "", "")
+		return commandError("the retry names no rollout", "", "")
 	}
 	failed, err := e.Order(ctx, o.Retry.Of)
 	if err != nil {
@@ -100,13 +100,13 @@ func (e *Engine) prepareRetry(ctx context.Context, o *spec.Order) error {
 	case err != nil:
 		return err
 	case !summary.Over() && summary.Failure != nil:
-		return refusal(what, "its revert has not ended", "`slipway runs show "+failed.ID+"` shows what it waits for.")
+		return commandError(what, "its revert has not ended", "`slipway runs show "+failed.ID+"` shows what it waits for.")
 	case summary.Failure == nil:
-		return refusal(what, "it is "+cmp.Or(summary.Status, eventlog.Running), "Only a rollout that has failed can be run again.")
+		return commandError(what, "it is "+cmp.Or(summary.Status, eventlog.Running), "Only a rollout that has failed can be run again.")
 	case failed.Revert != nil:
-		return refusal(what, "it is a revert", "`slipway runs show "+failed.ID+"` prints the commands that repeat it.")
+		return commandError(what, "it is a revert", "`slipway runs show "+failed.ID+"` prints the commands that repeat it.")
 	case failed.Start == nil:
-		return refusal(what, "release 0.2.0 began it, and did not keep its assembly", "Start a new rollout.")
+		return commandError(what, "release 0.2.0 began it, and did not keep its assembly", "Start a new rollout.")
 	}
 	o.Name = failed.Name
 	o.Drivers = failed.Drivers
@@ -142,7 +142,7 @@ func (e *Engine) prepareRetry(ctx context.Context, o *spec.Order) error {
 	if err != nil || len(reverted) == 0 {
 		return err
 	}
-	return refusal(what, strings.Join(reverted, " "), "Start a new rollout, or skip that stage nevertheless with `slipway rollout retry "+failed.ID+" --allow-stale`.")
+	return commandError(what, strings.Join(reverted, " "), "Start a new rollout, or skip that stage nevertheless with `slipway rollout retry "+failed.ID+" --allow-stale`.")
 }
 
 // hasBegun reports whether a rollout has passed its checks and started a stage or a step.
@@ -178,12 +178,12 @@ func (e *Engine) prepareRevert(ctx context.Context, o *spec.Order) error {
 			why = "it remembers no version before " + versions.Latest(stacks)
 		}
 		if len(returns) == 0 {
-			return refusal("the environment "+environment+" can't be reverted", why, "`slipway rollout list` shows the versions of each environment.")
+			return commandError("the environment "+environment+" can't be reverted", why, "`slipway rollout list` shows the versions of each environment.")
 		}
 		o.Start.Returns = append(o.Start.Returns, returns...)
 	}
 	if len(o.Start.Returns) == 0 {
-		return refusal("the revert names no environment", "", "")
+		return commandError("the revert names no environment", "", "")
 	}
 	for i := range o.Start.Returns {
 		if err := e.checkReturn(ctx, o, &o.Start.Returns[i]); err != nil {
@@ -198,7 +198,7 @@ func (e *Engine) prepareRevert(ctx context.Context, o *spec.Order) error {
 func (e *Engine) checkReturn(ctx context.Context, o *spec.Order, r *spec.Return) error {
 	w, err := e.returnWork(ctx, o, *r)
 	if failed, ok := errors.AsType[*spec.Failure](err); ok {
-		return refusal("the environment "+r.Environment+" can't be reverted", failed.Message, "")
+		return commandError("the environment "+r.Environment+" can't be reverted", failed.Message, "")
 	}
 	if err != nil {
 		return err

@@ -46,7 +46,7 @@ func (t *turn) allowed(ctx context.Context, c builtin.Call) (builtin.Need, error
 	}
 	for _, w := range need.Work {
 		if err == nil {
-			err = t.mayWork(ctx, w)
+			err = t.checkWorkAllowed(ctx, w)
 		}
 		if err == nil && c.Function != builtin.Bake {
 			_, err = readAll(w.Targets, func(target spec.Target) (observed, error) { return t.observe(ctx, target.Place) })
@@ -55,7 +55,7 @@ func (t *turn) allowed(ctx context.Context, c builtin.Call) (builtin.Need, error
 	return need, err
 }
 
-func (t *turn) mayWork(ctx context.Context, w builtin.Work) error {
+func (t *turn) checkWorkAllowed(ctx context.Context, w builtin.Work) error {
 	return asFailure("not_allowed", t.Site.MayWork(ctx, t.order, w))
 }
 
@@ -86,7 +86,7 @@ func (t *turn) test(ctx context.Context, c builtin.Call) error {
 	if err != nil {
 		return err
 	}
-	if err := t.checkHeld(ctx, need.Work); err != nil {
+	if err := t.checkVersionUnchanged(ctx, need.Work); err != nil {
 		return err
 	}
 	in := c.Inputs

@@ -39,7 +39,7 @@ func interpose(store objectstore.Store, before func(intercept.Call)) objectstore
 }
 
 func TestAClaimFindsARunThatIsSubmittedJustBeforeItIsWritten(t *testing.T) {
-	play(t, func(w *world) {
+	runInVirtualTime(t, func(w *world) {
 		older, _ := w.claimAs("1")
 		w.engine.Runs.Objects = interpose(w.engine.Runs.Objects, func(c intercept.Call) {
 			if c.Writes { // simulate a race: the older rollout starts its run just before its claim on the stack is overwritten
@@ -56,7 +56,7 @@ func TestAClaimFindsARunThatIsSubmittedJustBeforeItIsWritten(t *testing.T) {
 }
 
 func TestARunThatIsNeverSubmittedIsNotAwaitedAndIsForgotten(t *testing.T) {
-	play(t, func(w *world) {
+	runInVirtualTime(t, func(w *world) {
 		w.claimAs("1")
 		if _, earlier := w.claimAs("2"); len(earlier) > 0 {
 			t.Errorf("the newer rollout waits for %v", earlier)
@@ -71,7 +71,7 @@ func TestARunThatIsNeverSubmittedIsNotAwaitedAndIsForgotten(t *testing.T) {
 }
 
 func TestSavesBetweenTheReadsOfStateAndSidecarAreNotBlamedOnAnotherTool(t *testing.T) {
-	play(t, func(w *world) {
+	runInVirtualTime(t, func(w *world) {
 		states := &state.Store{Objects: w.engine.Runs.Objects, Account: contested.Account}
 		var saved state.Saved
 		save := func(output string) {
@@ -102,7 +102,7 @@ func TestSavesBetweenTheReadsOfStateAndSidecarAreNotBlamedOnAnotherTool(t *testi
 }
 
 func TestARevertThatWritesOnlyTheSidecarDoesNotHideAChangeOfAnotherTool(t *testing.T) {
-	play(t, func(w *world) {
+	runInVirtualTime(t, func(w *world) {
 		ctx := w.t.Context()
 		states := &state.Store{Objects: w.engine.Runs.Objects, Account: contested.Account}
 		w.engine.Runs.States = states

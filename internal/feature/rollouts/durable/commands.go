@@ -22,7 +22,7 @@ import (
 func (e *Engine) Order(ctx context.Context, id string) (*spec.Order, error) {
 	o, _, err := read[spec.Order](ctx, e, orderKey(id))
 	if err == nil && o == nil {
-		err = refusal("there is no rollout "+id, "", "`slipway rollout list` shows the rollouts.")
+		err = commandError("there is no rollout "+id, "", "`slipway rollout list` shows the rollouts.")
 	}
 	return o, err
 }
@@ -37,7 +37,7 @@ func (e *Engine) Decide(ctx context.Context, id string, d spec.Decision) error {
 	var stored *spec.Decision
 	switch {
 	case d.Result != spec.Approve && d.Result != spec.Reject:
-		return refusal("the decision neither approves nor rejects", "", "")
+		return commandError("the decision neither approves nor rejects", "", "")
 	case now.Approval != nil && now.Approval.Reply == d.Reply:
 		stored, err = e.storeDecision(ctx, id, j, d)
 	case slices.ContainsFunc(j.Events, func(e eventlog.Event) bool { return e.Data.Reply == d.Reply }):
@@ -47,12 +47,12 @@ func (e *Engine) Decide(ctx context.Context, id string, d spec.Decision) error {
 	case err != nil:
 		return err
 	case stored == nil:
-		return refusal("rollout "+id+" does not wait for this approval", "", next)
+		return commandError("rollout "+id+" does not wait for this approval", "", next)
 	case stored.Result == expired:
-		return refusal("the approval request of rollout "+id+" has expired", "nobody decided within --approval-timeout",
+		return commandError("the approval request of rollout "+id+" has expired", "nobody decided within --approval-timeout",
 			"`slipway runs watch "+id+"` ends the rollout, and prints the command that asks again.")
 	case stored.Result != d.Result:
-		return refusal("the approval is decided already", strings.TrimSpace(stored.Name+" "+stored.Result), next)
+		return commandError("the approval is decided already", strings.TrimSpace(stored.Name+" "+stored.Result), next)
 	}
 	return nil
 }
@@ -83,7 +83,7 @@ func (e *Engine) Cancel(ctx context.Context, id, by string) error {
 	case err != nil:
 		return err
 	case j.ProgramEnded && !j.Revert.Open() && !wasStopped(j, stop):
-		return refusal("rollout "+id+" can't be cancelled any more", "it has no step left", "`slipway runs show "+id+"` shows its result.")
+		return commandError("rollout "+id+" can't be cancelled any more", "it has no step left", "`slipway runs show "+id+"` shows its result.")
 	}
 	for _, runID := range j.Pending.Running() {
 		err = errors.Join(err, e.cancelRun(ctx, runID, by))
@@ -129,7 +129,7 @@ func (e *Engine) cancelRun(ctx context.Context, runID, by string) error {
 	return nil
 }
 
-func refusal(summary, detail, next string) error {
+func commandError(summary, detail, next string) error {
 	return diag.Diagnostics{{Severity: diag.Error, Summary: summary, Detail: detail, Next: next}}
 }
 

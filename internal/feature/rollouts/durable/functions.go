@@ -51,9 +51,9 @@ func (t *turn) function(ctx context.Context, c rollout.Call) (any, error) {
 	return result, err
 }
 
-// calling reports whether a function call may still be in progress. That is the case if the call's lease has not expired and the process
+// callInProgress reports whether a function call may still be in progress. That is the case if the call's lease has not expired and the process
 // that holds the lease is alive.
-func (t *turn) calling(ctx context.Context) bool {
+func (t *turn) callInProgress(ctx context.Context) bool {
 	p := t.j.Pending
 	return p != nil && p.Lease != nil && t.now().Before(p.Lease.Until) && t.Runs.Executions.HolderAlive(ctx, p.Lease.Holder)
 }

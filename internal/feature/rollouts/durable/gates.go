@@ -19,8 +19,10 @@ const (
 	expired = "expired"
 )
 
-// left returns the given duration minus the time that the rollout's program has spent in its current call.
-func (t *turn) left(of time.Duration) time.Duration { return t.j.Pending.Since.Add(of).Sub(t.now()) }
+// remaining returns the given duration minus the time that the rollout's program has spent in its current call.
+func (t *turn) remaining(of time.Duration) time.Duration {
+	return t.j.Pending.Since.Add(of).Sub(t.now())
+}
 
 // sleep executes a sleep call from the rollout's program. It returns a *step that tells the state machine to wait, or nil once the time
 // has elapsed.
@@ -41,8 +43,8 @@ func (t *turn) sleep(c rollout.Call) error {
 // AWS is simulated.
 func (t *turn) wait(length, atMost time.Duration) *step {
 	wall := clock.Wall(t.Runs.Clock)
-	switch left := min(t.left(wall(length)), wall(atMost)); {
-	case wall(length) <= 0 || t.left(wall(length)) <= 0:
+	switch left := min(t.remaining(wall(length)), wall(atMost)); {
+	case wall(length) <= 0 || t.remaining(wall(length)) <= 0:
 		return nil
 	case left > shortWait:
 		return pause(kindPark, left)
@@ -51,13 +53,13 @@ func (t *turn) wait(length, atMost time.Duration) *step {
 	}
 }
 
-// ask requests an approval on behalf of the rollout's program. It first plans the steps that the approval covers.
-func (t *turn) ask(ctx context.Context, c rollout.Call) error {
+// planAndRequestApproval requests an approval on behalf of the rollout's program. It first plans the steps that the approval covers.
+func (t *turn) planAndRequestApproval(ctx context.Context, c rollout.Call) error {
 	e, err := c.Event()
 	if err != nil {
 		return spec.Failf("program_failed", "%s: %v", c.At, err)
 	}
-	if err := t.planReleased(ctx, e.Data); err != nil {
+	if err := t.planCoveredSteps(ctx, e.Data); err != nil {
 		return err
 	}
 	t.requestApproval(e.Data)

@@ -22,7 +22,7 @@ func refused(t *testing.T, err error, why string) {
 }
 
 func TestADecisionIsForOneRequestAndTheFirstWins(t *testing.T) {
-	play(t, func(w *world) {
+	runInVirtualTime(t, func(w *world) {
 		w.begin(approval, approval)
 		synctest.Wait()
 		refused(t, w.decide("reply-2", spec.Approve), "does not wait for this")
@@ -40,7 +40,7 @@ func TestADecisionIsForOneRequestAndTheFirstWins(t *testing.T) {
 }
 
 func TestAnApprovalEndsAtItsDeadline(t *testing.T) {
-	play(t, func(w *world) {
+	runInVirtualTime(t, func(w *world) {
 		w.begin(approval)
 		if s := w.ends("approval_unavailable", "7200 seconds"); s.FinishedAt.Sub(s.StartedAt) != 2*time.Hour {
 			t.Errorf("it has waited for %s", s.FinishedAt.Sub(s.StartedAt))
@@ -52,7 +52,7 @@ func TestAnApprovalEndsAtItsDeadline(t *testing.T) {
 
 func TestACancellationEndsEveryWait(t *testing.T) {
 	for _, step := range []string{approval, wait("86400"), wait("99999999999999")} {
-		play(t, func(w *world) {
+		runInVirtualTime(t, func(w *world) {
 			w.begin(stage("staging", step), wait("0"))
 			time.Sleep(time.Minute)
 			w.notify(w.engine.Cancel(w.t.Context(), id, "ann"))
@@ -64,7 +64,7 @@ func TestACancellationEndsEveryWait(t *testing.T) {
 }
 
 func TestTheStrictestPolicyCountsAndIsRecordedByName(t *testing.T) {
-	play(t, func(w *world) {
+	runInVirtualTime(t, func(w *world) {
 		w.function = func(string) (string, error) {
 			if len(w.calls) < 3 {
 				return "", errors.New("away")
@@ -91,7 +91,7 @@ func TestTheStrictestPolicyCountsAndIsRecordedByName(t *testing.T) {
 }
 
 func TestAPolicyWithoutAVerdictBlocksTheRollout(t *testing.T) {
-	play(t, func(w *world) {
+	runInVirtualTime(t, func(w *world) {
 		w.function = func(string) (string, error) { return "", errors.New("away") }
 		w.order.Policies = []spec.Policy{{Name: "f"}}
 		w.begin(wait("0"))
@@ -103,7 +103,7 @@ func TestAPolicyWithoutAVerdictBlocksTheRollout(t *testing.T) {
 }
 
 func TestAnApprovalExpiresWhileNoProcessRuns(t *testing.T) {
-	play(t, func(w *world) {
+	runInVirtualTime(t, func(w *world) {
 		w.begin(approval)
 		synctest.Wait()
 		w.must(w.executor.Close())
@@ -118,7 +118,7 @@ func TestAnApprovalExpiresWhileNoProcessRuns(t *testing.T) {
 }
 
 func TestAnApprovalRequestIsAnnouncedWithItsCommand(t *testing.T) {
-	play(t, func(w *world) {
+	runInVirtualTime(t, func(w *world) {
 		var notices []review.Notice
 		w.engine.Notify = func(_ context.Context, n review.Notice) { notices = append(notices, n) }
 		w.begin(`{"type":"com.gitlab.cd.steps.approval","reason":"Go on?"}`)

@@ -61,12 +61,12 @@ const (
 	// turnsPerExecution is the number of turns after which a new execution continues the rollout. A turn adds at most 15 history events,
 	// not counting retries, and 10 more for each parallel run. So the history of an execution stays far below the limit of 25,000 events.
 	turnsPerExecution = 250
-	// longestPause is the longest single wait for a timer or a signal. It limits the delay if a wake-up is lost.
-	longestPause = 15 * time.Minute
+	// maxWait is the longest single wait for a timer or a signal. It limits the delay if a wake-up is lost.
+	maxWait = 15 * time.Minute
 )
 
 func pause(kind string, d time.Duration) *step {
-	return &step{Kind: kind, Seconds: max(1, int(math.Ceil(min(d, longestPause).Seconds())))}
+	return &step{Kind: kind, Seconds: max(1, int(math.Ceil(min(d, maxWait).Seconds())))}
 }
 
 // Do performs the action that is specified in the payload.

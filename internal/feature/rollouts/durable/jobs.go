@@ -33,8 +33,8 @@ type job struct {
 	preview bool
 }
 
-// errAgain means that the job needs a new run.
-var errAgain = errors.New("the job needs another run")
+// errNeedsNewRun means that the job needs a new run.
+var errNeedsNewRun = errors.New("the job needs another run")
 
 // progress returns the replay log's entry for a job, and creates it if necessary.
 func (t *turn) progress(key string) *replaylog.Job {
@@ -62,7 +62,7 @@ func (t *turn) runJobs(ctx context.Context, jobs []job, limit int) error {
 		next, waits := errors.AsType[*step](err)
 		failed, _ := errors.AsType[*spec.Failure](err)
 		switch {
-		case errors.Is(err, errAgain):
+		case errors.Is(err, errNeedsNewRun):
 			p.Run = ""
 			waiting = &step{Kind: kindAgain}
 		case waits && next.Kind == kindRun:
@@ -151,14 +151,14 @@ func (t *turn) advanceJob(ctx context.Context, j job, p *replaylog.Job) error {
 		t.j.Partial = true
 		t.warn("run %s is incomplete: %s", h.RunID, cause(h))
 	case interrupted:
-		return errAgain // a new run continues from the saved state
+		return errNeedsNewRun // a new run continues from the saved state
 	case crashed && p.Crashes < maxCrashes:
 		p.Crashes++
 		t.warn("a function crashed during run %s, so a new run continues from the saved state", h.RunID)
-		return errAgain
+		return errNeedsNewRun
 	case h.Failure != nil && h.Failure.Summary == request.SummaryUnexpectedState && p.Attempts < maxAttempts:
 		p.Attempts++
-		return errAgain // another run changed the stack; the next attempt checks whether the rollout may still overwrite it
+		return errNeedsNewRun // another run changed the stack; the next attempt checks whether the rollout may still overwrite it
 	case j.approved != nil && strings.Contains(cause(h), restore.HasChanged):
 		return t.freshness().stale(false, "%s", cause(h))
 	default:
@@ -188,13 +188,13 @@ func (t *turn) runOf(ctx context.Context, j job, p *replaylog.Job) (runlog.Heade
 			return h, err
 		}
 		if p.Execution != t.runner.Execution {
-			return h, errAgain // use a new run, because an earlier execution may have stored a request that refers to a dead process
+			return h, errNeedsNewRun // use a new run, because an earlier execution may have stored a request that refers to a dead process
 		}
 	}
 	if stop, err := t.Stopped(ctx, t.order.ID); err != nil || stop != nil {
 		return runlog.Header{}, cmp.Or[error](err, stop)
 	}
-	if err := t.mayWork(ctx, j.work); err != nil {
+	if err := t.checkWorkAllowed(ctx, j.work); err != nil {
 		return runlog.Header{}, err
 	}
 	states, err := t.startingStates(ctx, j)
@@ -209,7 +209,7 @@ func (t *turn) runOf(ctx context.Context, j job, p *replaylog.Job) (runlog.Heade
 			p.States[target.Place.String()] = states[i].State
 		}
 		if !j.preview {
-			t.emit(eventlog.Event{Type: eventlog.RunStarted, Run: p.Run, Data: about(j.work)})
+			t.emit(eventlog.Event{Type: eventlog.RunStarted, Run: p.Run, Data: eventDataFor(j.work)})
 		}
 		if err := t.j.Save(ctx); err != nil {
 			return runlog.Header{}, err
@@ -218,8 +218,8 @@ func (t *turn) runOf(ctx context.Context, j job, p *replaylog.Job) (runlog.Heade
 	return t.submit(ctx, j, p, states)
 }
 
-// about returns event data that identifies the environment of w. If w has exactly one service, the data also identifies that service.
-func about(w builtin.Work) rollout.Data {
+// eventDataFor returns event data that identifies the environment of w. If w has exactly one service, the data also identifies that service.
+func eventDataFor(w builtin.Work) rollout.Data {
 	d := rollout.Data{Environment: w.Environment()}
 	if len(w.Targets) == 1 {
 		d.Service = w.Targets[0].Service

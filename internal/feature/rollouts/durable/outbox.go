@@ -14,10 +14,10 @@ import (
 )
 
 const (
-	// maxOutage is how long event delivery is retried while the receiver is unavailable. longestRetry is the longest delay between two
+	// maxOutage is how long event delivery is retried while the receiver is unavailable. maxRetryDelay is the longest delay between two
 	// attempts.
-	maxOutage    = 24 * time.Hour
-	longestRetry = 5 * time.Minute
+	maxOutage     = 24 * time.Hour
+	maxRetryDelay = 5 * time.Minute
 )
 
 // flush saves the replay log and then delivers its new events to the run log and the receiver. The progress of the delivery is saved only
@@ -67,7 +67,7 @@ func (t *turn) deliver(ctx context.Context) error {
 		return err
 	}
 	to := callback.Receiver{Client: t.Web, URL: t.order.Callback, Rollout: t.order.PublicID(), Token: secrets.Token}
-	for ; j.Sent < len(j.Events) && !t.late(); j.Sent++ {
+	for ; j.Sent < len(j.Events) && !t.outOfTime(); j.Sent++ {
 		e := j.Events[j.Sent]
 		if !e.Reported() {
 			continue
@@ -94,7 +94,7 @@ func (t *turn) postpone(why error) {
 		t.warn("the receiver is unavailable, and its events are kept for a day: %v", why)
 	}
 	outage := t.now().Sub(t.j.UnavailableSince)
-	t.j.Retry = t.now().Add(min(max(outage, time.Second), longestRetry))
+	t.j.Retry = t.now().Add(min(max(outage, time.Second), maxRetryDelay))
 	if outage > maxOutage {
 		t.giveUp(why)
 	}

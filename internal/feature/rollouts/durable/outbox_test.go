@@ -12,7 +12,7 @@ import (
 )
 
 func TestT69ALongErrorIsCutToWhatTheReceiverTakes(t *testing.T) {
-	play(t, func(w *world) {
+	runInVirtualTime(t, func(w *world) {
 		w.driver("return report(['ü' * 300], lambda _: failure('com.x.reason.long', 'é' * 3000))")
 		w.begin(stage(strings.Repeat("ß", 300), own))
 		w.ends("long", "é…")
@@ -36,7 +36,7 @@ func TestNoStepWaitsOrFailsForTheReceiver(t *testing.T) {
 		"refusing the first": {401, time.Second, "PARTIAL", "step_succeeded rollout_succeeded"},
 	} {
 		t.Run(name, func(t *testing.T) {
-			play(t, func(w *world) {
+			runInVirtualTime(t, func(w *world) {
 				w.status = func(*http.Request) int {
 					if time.Since(w.order.CreatedAt) < test.during {
 						return test.status
@@ -56,7 +56,7 @@ func TestNoStepWaitsOrFailsForTheReceiver(t *testing.T) {
 }
 
 func TestTheTokenIsNeverStoredInPlainText(t *testing.T) {
-	play(t, func(w *world) {
+	runInVirtualTime(t, func(w *world) {
 		ctx := w.t.Context()
 		w.status = func(*http.Request) int { return 400 } // the receiver's error response echoes the bearer token
 		w.begin(approval)
@@ -85,7 +85,7 @@ func TestAProbeRetriesUntilItSucceeds(t *testing.T) {
 		`"contains":"ill"`:  {"probe_failed", `does not contain "ill"`},
 		`"attempts":"2"`:    {"step_invalid", "has a string as attempts"},
 	} {
-		play(t, func(w *world) {
+		runInVirtualTime(t, func(w *world) {
 			tries := 0
 			w.order.Callback = ""
 			w.status = func(req *http.Request) int {

@@ -14,7 +14,7 @@ type oneDead struct{ run.Executions }
 func (oneDead) HolderAlive(_ context.Context, holder string) bool { return holder != "dead" }
 
 func TestARolloutIsPausedOnlyIfItsProcessHasEnded(t *testing.T) {
-	play(t, func(w *world) {
+	runInVirtualTime(t, func(w *world) {
 		w.engine.Runs.Executions = oneDead{w.engine.Runs.Executions}
 		for holder, want := range map[string]bool{"dead": true, "alive": false, "": false} {
 			_, err := w.engine.Runs.Objects.Put(t.Context(), openKey(w.order.ID), []byte(`{"holder":"`+holder+`"}`), objectstore.Condition{})

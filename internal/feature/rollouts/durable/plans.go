@@ -24,8 +24,8 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/state"
 )
 
-// plansAtOnce is the maximum number of plans that are computed concurrently for an approval request.
-const plansAtOnce = 10
+// planConcurrency is the maximum number of plans that are computed concurrently for an approval request.
+const planConcurrency = 10
 
 func planKey(position []int, environment string) string { return fmt.Sprint(position, environment) }
 
@@ -72,9 +72,9 @@ func (t *turn) approvedPlan(ctx context.Context, w builtin.Work) (*replaylog.Pla
 	return p, err
 }
 
-// planReleased plans the deploy and destroy steps that an approval request covers. While planning is in progress, the error is a *step for
+// planCoveredSteps plans the deploy and destroy steps that an approval request covers. While planning is in progress, the error is a *step for
 // the state machine. If a deploy or destroy is certain to fail, the error is a *spec.Failure.
-func (t *turn) planReleased(ctx context.Context, request rollout.Data) error {
+func (t *turn) planCoveredSteps(ctx context.Context, request rollout.Data) error {
 	var previews []preview
 	earlier := map[string][]spec.Target{}
 	moves := map[string][]versions.Move{}
@@ -172,7 +172,7 @@ func (t *turn) makePlans(ctx context.Context, previews []preview, reply string) 
 	for _, p := range previews {
 		jobs = append(jobs, p.job)
 	}
-	limit := plansAtOnce
+	limit := planConcurrency
 	if t.order.Start == nil {
 		limit = 1 // this rollout may be running on the state machine of release 0.2.0, which runs one deployment at a time
 	}
@@ -192,7 +192,7 @@ func (t *turn) makePlans(ctx context.Context, previews []preview, reply string) 
 	for _, p := range previews {
 		done := t.progress(p.key)
 		made := replaylog.Plan{Key: p.key, Reply: reply, Step: p.step, Run: done.Run, Failure: done.Failure, States: done.States}
-		made.Stacks = placesOf(p.own)
+		made.Stacks = stackRefsOf(p.own)
 		if checked := t.begun(strictKey(p.key)); checked != nil {
 			made.Blocked = checked.Failure
 		}

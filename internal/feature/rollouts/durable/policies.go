@@ -42,7 +42,7 @@ func (t *turn) evaluate(ctx context.Context, c rollout.Call) (any, error) {
 		for _, p := range t.order.Policies {
 			response, err := t.evalPolicy(policyCtx, p, input)
 			verdict, reason := policy.Verdict(response)
-			switch left := t.left(time.Duration(t.order.PolicyTimeout) * time.Second); {
+			switch left := t.remaining(time.Duration(t.order.PolicyTimeout) * time.Second); {
 			case ctx.Err() != nil:
 				return nil, ctx.Err()
 			case err != nil && p.Language == "" && left > 0:

@@ -29,7 +29,7 @@ func (w *world) beginPoll(check string, afterRead func()) {
 }
 
 func TestAPollMakesEachAttemptOnce(t *testing.T) {
-	play(t, func(w *world) {
+	runInVirtualTime(t, func(w *world) {
 		w.twice = true
 		w.beginPoll("ret[2] >= 4", func() {})
 		if s := w.ends("SUCCEEDED", ""); len(w.calls) != 4 || s.FinishedAt.Sub(s.StartedAt) < 3*time.Minute {
@@ -39,7 +39,7 @@ func TestAPollMakesEachAttemptOnce(t *testing.T) {
 }
 
 func TestAPollTimesOutInElapsedTime(t *testing.T) {
-	play(t, func(w *world) {
+	runInVirtualTime(t, func(w *world) {
 		w.beginPoll("false", func() { time.Sleep(4 * time.Minute) })
 		if s := w.ends("late", "timed out"); len(w.calls) != 2 || s.FinishedAt.Sub(s.StartedAt) != 10*time.Minute {
 			t.Errorf("it made %d attempts in %s", len(w.calls), s.FinishedAt.Sub(s.StartedAt))
@@ -48,7 +48,7 @@ func TestAPollTimesOutInElapsedTime(t *testing.T) {
 }
 
 func TestACancellationEndsAPoll(t *testing.T) {
-	play(t, func(w *world) {
+	runInVirtualTime(t, func(w *world) {
 		w.beginPoll("false", func() {})
 		time.Sleep(90 * time.Second)
 		w.notify(w.engine.Cancel(w.t.Context(), id, "ann"))
@@ -59,7 +59,7 @@ func TestACancellationEndsAPoll(t *testing.T) {
 }
 
 func TestAnAttemptWhoseResultIsLostIsRepeated(t *testing.T) {
-	play(t, func(w *world) {
+	runInVirtualTime(t, func(w *world) {
 		var cut atomic.Bool // true during a simulated object store outage, from the first read until the rollout next advances
 		objects := w.engine.Runs.Objects
 		w.engine.Runs.Objects = intercept.Objects(func(c intercept.Call, do func(objectstore.Store) error) error {

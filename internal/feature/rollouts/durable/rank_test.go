@@ -8,7 +8,7 @@ import (
 )
 
 func TestRolloutsAreOrderedByTheirArrivalAndNotByTheirClocks(t *testing.T) {
-	play(t, func(w *world) {
+	runInVirtualTime(t, func(w *world) {
 		var last *spec.Order
 		for _, offset := range []time.Duration{0, 365 * 24 * time.Hour, 0, -time.Hour, -time.Hour} {
 			o := *w.order

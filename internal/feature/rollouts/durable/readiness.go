@@ -57,7 +57,7 @@ func (t *turn) checkEnvironments(ctx context.Context) (map[string]*spec.Failure,
 	if t.Simulated || t.order.Start == nil || len(jobs) < 2 {
 		return nil, nil
 	}
-	if err := t.runJobs(ctx, jobs, plansAtOnce); err != nil {
+	if err := t.runJobs(ctx, jobs, planConcurrency); err != nil {
 		return nil, err
 	}
 	if stop, err := t.Stopped(ctx, t.order.ID); err != nil || stop != nil {

@@ -14,7 +14,7 @@ import (
 )
 
 func TestOnlyTheVersionsThatNothingNeedsAreForgotten(t *testing.T) {
-	play(t, func(w *world) {
+	runInVirtualTime(t, func(w *world) {
 		ctx := t.Context()
 		store := kept.Of(w.engine.Runs)
 		keep := func(id string) {

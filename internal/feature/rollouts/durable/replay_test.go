@@ -23,7 +23,7 @@ import (
 )
 
 func TestT84ADuplicatedCompletionIsIgnored(t *testing.T) {
-	play(t, func(w *world) {
+	runInVirtualTime(t, func(w *world) {
 		w.twice = true
 		w.driver("for n in range(3):", " print(n)", " gl_run('f', {'n': n})", " sleep(time.second)")
 		w.begin(own)
@@ -38,7 +38,7 @@ func TestT84ADuplicatedCompletionIsIgnored(t *testing.T) {
 }
 
 func TestT86AnAbortedExecutionIsClosedOut(t *testing.T) {
-	play(t, func(w *world) {
+	runInVirtualTime(t, func(w *world) {
 		w.driver("return report(['web'], lambda _: sleep(time.hour))")
 		w.begin(stage("staging", own), own)
 		synctest.Wait()
@@ -81,7 +81,7 @@ func TestARolloutHaltsIfItsReplayDiffers(t *testing.T) {
 		"program_changed": func(w *world) { w.driver("pass") },
 		"nondeterminism":  func(w *world) { w.order.VersionSet = "2" },
 	} {
-		play(t, func(w *world) {
+		runInVirtualTime(t, func(w *world) {
 			w.driver("gl_run('f', {'v': version_set})")
 			w.begin(own, wait("60"), own)
 			synctest.Wait()
@@ -97,7 +97,7 @@ func TestARolloutHaltsIfItsReplayDiffers(t *testing.T) {
 
 func TestAFunctionWhoseResponseIsLostIsRetriedOnlyIfIdempotent(t *testing.T) {
 	for calls, end := range map[int]string{1: "outcome_unknown", 2: "SUCCEEDED"} {
-		play(t, func(w *world) {
+		runInVirtualTime(t, func(w *world) {
 			var cut atomic.Bool // true during a simulated object store outage, from the function call until the rollout next advances
 			objects := w.engine.Runs.Objects
 			w.engine.Runs.Objects = intercept.Objects(func(c intercept.Call, do func(objectstore.Store) error) error {
@@ -117,7 +117,7 @@ func TestAFunctionWhoseResponseIsLostIsRetriedOnlyIfIdempotent(t *testing.T) {
 }
 
 func TestAForeignExecutionCannotAdvanceARollout(t *testing.T) {
-	play(t, func(w *world) {
+	runInVirtualTime(t, func(w *world) {
 		w.begin(approval)
 		synctest.Wait()
 		w.must(w.engine.start(w.t.Context(), id, "rollout-"+id))
@@ -129,7 +129,7 @@ func TestAForeignExecutionCannotAdvanceARollout(t *testing.T) {
 }
 
 func TestTwoHundredStepsKeepEveryHistoryShort(t *testing.T) {
-	play(t, func(w *world) {
+	runInVirtualTime(t, func(w *world) {
 		w.begin(append([]string{wait("86400")}, slices.Repeat([]string{wait("5")}, 199)...)...)
 		w.ends("SUCCEEDED", "")
 		w.reported(strings.Repeat("step_started step_succeeded ", 200) + "rollout_succeeded")

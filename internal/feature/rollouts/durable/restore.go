@@ -16,22 +16,22 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/state"
 )
 
-// family maps stack names to states, for one stack and its nested stacks. Stacks without state are omitted.
-type family map[string]observed
+// stackTree maps stack names to states, for one stack and its nested stacks. Stacks without state are omitted.
+type stackTree map[string]observed
 
-// familyOf reads the states of a stack's nested stacks. The last argument is the state of the stack itself.
-func (e *Engine) familyOf(ctx context.Context, stack runlog.StackRef, now observed) (family, error) {
+// stackTreeOf reads the states of a stack's nested stacks. The last argument is the state of the stack itself.
+func (e *Engine) stackTreeOf(ctx context.Context, stack runlog.StackRef, now observed) (stackTree, error) {
 	if now.record == nil {
-		return family{}, nil
+		return stackTree{}, nil
 	}
-	all := family{stack.Name: now}
+	all := stackTree{stack.Name: now}
 	for id, r := range now.record.Resources {
 		if !resourcetype.IsStack(r.ResourceType) {
 			continue
 		}
 		nested := stack
 		nested.Name = state.NestedStackName(stack.Name, id)
-		below, err := e.readFamily(ctx, nested)
+		below, err := e.readStackTree(ctx, nested)
 		if err != nil {
 			return nil, err
 		}
@@ -40,15 +40,15 @@ func (e *Engine) familyOf(ctx context.Context, stack runlog.StackRef, now observ
 	return all, nil
 }
 
-func (e *Engine) readFamily(ctx context.Context, stack runlog.StackRef) (family, error) {
+func (e *Engine) readStackTree(ctx context.Context, stack runlog.StackRef) (stackTree, error) {
 	now, err := e.observe(ctx, stack)
 	if err != nil {
 		return nil, err
 	}
-	return e.familyOf(ctx, stack, now)
+	return e.stackTreeOf(ctx, stack, now)
 }
 
-func (f family) states() versions.Family {
+func (f stackTree) states() versions.Family {
 	states := versions.Family{}
 	for name, now := range f {
 		states[name] = now.record
@@ -56,7 +56,7 @@ func (f family) states() versions.Family {
 	return states
 }
 
-func (f family) snapshots() map[string]restore.Snapshot {
+func (f stackTree) snapshots() map[string]restore.Snapshot {
 	snapshots := map[string]restore.Snapshot{}
 	for name, now := range f {
 		snapshots[name] = restore.Take(now.record, now.generation)
@@ -70,12 +70,12 @@ func (e *Engine) current(ctx context.Context, stacks []runlog.StackRef) ([]versi
 		if err != nil {
 			return versions.Current{}, err
 		}
-		f, err := e.readFamily(ctx, stack)
+		f, err := e.readStackTree(ctx, stack)
 		return versions.Current{Record: record, Family: f.states()}, err
 	})
 }
 
-func placesOf(targets []spec.Target) []runlog.StackRef {
+func stackRefsOf(targets []spec.Target) []runlog.StackRef {
 	return collections.Map(targets, func(target spec.Target) runlog.StackRef { return target.Place })
 }
 
@@ -100,10 +100,10 @@ func (t *turn) restoration(ctx context.Context, w builtin.Work) (versions.Restor
 }
 
 func (t *turn) restorationOfReturn(ctx context.Context, w builtin.Work) (versions.Restoration, error) {
-	returning := placesOf(w.Targets)
+	returning := stackRefsOf(w.Targets)
 	var others []runlog.StackRef
 	for _, r := range t.j.Revert.Returns {
-		for _, stack := range slices.Concat(r.Left, placesOf(r.Targets)) {
+		for _, stack := range slices.Concat(r.Left, stackRefsOf(r.Targets)) {
 			if r.Environment == w.Environment() && !slices.Contains(returning, stack) && !slices.Contains(others, stack) {
 				others = append(others, stack)
 			}
@@ -117,7 +117,7 @@ func (t *turn) restorationOfReturn(ctx context.Context, w builtin.Work) (version
 	if len(out.Moves) == 0 {
 		return out, nil
 	}
-	denied := t.mayWork(ctx, w.Task(tasks.Refactor, nil))
+	denied := t.checkWorkAllowed(ctx, w.Task(tasks.Refactor, nil))
 	if denied != nil && unlessFailure(denied) == nil {
 		for _, m := range out.Moves {
 			out.Obstacles = append(out.Obstacles, m.To.String()+" has moved to "+m.From.String()+", and the admission policy does not allow the refactor that moves it back")

@@ -39,7 +39,7 @@ func (t *turn) afterFailure(ctx context.Context) (*replaylog.Revert, error) {
 	}
 	stage := failure.Position[:1]
 	deployed := t.begunIn(stage[0], spec.DeployType)
-	err := t.updateRecords(ctx, placesOf(deployed), func(r *versions.Record) {
+	err := t.updateRecords(ctx, stackRefsOf(deployed), func(r *versions.Record) {
 		if r.Index(t.order.Version()) == 0 {
 			r.Versions[0].Unhealthy = true
 		}
@@ -135,7 +135,7 @@ func (t *turn) revert(ctx context.Context) (*step, error) {
 		if t.j.Pending == nil {
 			t.j.Pending = &replaylog.Pending{Since: t.now()}
 		}
-		if t.late() {
+		if t.outOfTime() {
 			return &step{Kind: kindAgain}, nil
 		}
 		if err := t.flush(ctx); err != nil {
@@ -217,7 +217,7 @@ func (t *turn) planRevert(ctx context.Context) error {
 			continue
 		}
 		deployable = true
-		more, err := t.reasonsToAsk(ctx, r, *made)
+		more, err := t.approvalReasons(ctx, r, *made)
 		if err != nil {
 			return err
 		}
@@ -231,8 +231,8 @@ func (t *turn) planRevert(ctx context.Context) error {
 	return nil
 }
 
-// reasonsToAsk returns the reasons why reverting an environment needs an approval. Each reason is a sentence without a final period.
-func (t *turn) reasonsToAsk(ctx context.Context, r spec.Return, made replaylog.Plan) ([]string, error) {
+// approvalReasons returns the reasons why reverting an environment needs an approval. Each reason is a sentence without a final period.
+func (t *turn) approvalReasons(ctx context.Context, r spec.Return, made replaylog.Plan) ([]string, error) {
 	shown, err := t.show(ctx, made)
 	if err != nil {
 		return nil, err

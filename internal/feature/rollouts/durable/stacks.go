@@ -152,8 +152,8 @@ func (t *turn) request(ctx context.Context, w builtin.Work, runID string) (run.R
 	if err != nil {
 		return req, asFailure("run_failed", unavailable(w.Version, err))
 	}
-	stacks := stacksByPlace(req)
-	places := collections.Set(placesOf(w.Targets))
+	stacks := stacksByRef(req)
+	places := collections.Set(stackRefsOf(w.Targets))
 	byStackID := map[string][]spec.Target{}
 	for _, target := range t.order.Targets() {
 		byStackID[target.Stack.ID] = append(byStackID[target.Stack.ID], target)
@@ -179,8 +179,8 @@ func (t *turn) request(ctx context.Context, w builtin.Work, runID string) (run.R
 	return req, nil
 }
 
-// stacksByPlace indexes the stacks of a request by StackRef. The values point into req.Stacks.
-func stacksByPlace(req run.Request) map[runlog.StackRef]*request.Stack {
+// stacksByRef indexes the stacks of a request by StackRef. The values point into req.Stacks.
+func stacksByRef(req run.Request) map[runlog.StackRef]*request.Stack {
 	stacks := make(map[runlog.StackRef]*request.Stack, len(req.Stacks))
 	for i, s := range slices.Backward(req.Stacks) {
 		stacks[s.StackRef] = &req.Stacks[i]
@@ -217,10 +217,10 @@ func (t *turn) claimAll(ctx context.Context, w builtin.Work, req run.Request, st
 			return "", err
 		}
 	}
-	stacks := stacksByPlace(req)
+	stacks := stacksByRef(req)
 	var unfinished []string
 	for i, target := range w.Targets {
-		before, err := t.familyOf(ctx, target.Place, states[i])
+		before, err := t.stackTreeOf(ctx, target.Place, states[i])
 		if err != nil {
 			return "", err
 		}
@@ -330,10 +330,10 @@ func (t *turn) recordStack(ctx context.Context, w builtin.Work, stack runlog.Sta
 		return err
 	}
 	left := versions.Result{Fingerprint: now.fingerprint, Content: now.Content, Parameters: now.parameters}
-	var after family
+	var after stackTree
 	if err != nil { // somebody else has changed the stack since the run, so the state that the run left is unknown
 		left = versions.Result{Fingerprint: "unknown", Content: "unknown"}
-	} else if after, err = t.familyOf(ctx, stack, now); unlessFailure(err) != nil {
+	} else if after, err = t.stackTreeOf(ctx, stack, now); unlessFailure(err) != nil {
 		return err
 	}
 	left.Stacks = after.snapshots()

@@ -15,7 +15,7 @@ import (
 )
 
 func TestARepeatedAttemptReportsOnlyItsNewWarnings(t *testing.T) {
-	play(t, func(w *world) {
+	runInVirtualTime(t, func(w *world) {
 		var deploy job
 		deploy.work.Command = runlog.CommandDeploy
 		j := &replaylog.Log{}

@@ -278,9 +278,9 @@ func (e *Engine) deploymentOf(ctx context.Context, runID string) (runlog.Header,
 	return h, err
 }
 
-// checkHeld checks that the stacks deployed by earlier steps still have this rollout's version. Without this check, a step that runs tests
+// checkVersionUnchanged checks that the stacks deployed by earlier steps still have this rollout's version. Without this check, a step that runs tests
 // or watches alarms could examine the wrong version.
-func (t *turn) checkHeld(ctx context.Context, work []builtin.Work) error {
+func (t *turn) checkVersionUnchanged(ctx context.Context, work []builtin.Work) error {
 	if t.order.Start == nil || t.summary.Step == nil {
 		return nil
 	}

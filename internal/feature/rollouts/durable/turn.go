@@ -52,7 +52,7 @@ func (e *Engine) advance(ctx context.Context, id string, c *runner) (next *step,
 	if t.j, t.summary, err = e.loadLog(ctx, id); err != nil {
 		return nil, err
 	}
-	if t.calling(ctx) {
+	if t.callInProgress(ctx) {
 		// A concurrent invocation is calling a function. Wait, because that invocation could not record the function's result if this
 		// invocation changed the replay log.
 		return pause(kindPark, pollInterval), nil
@@ -84,7 +84,7 @@ func (e *Engine) advance(ctx context.Context, id string, c *runner) (next *step,
 	return next, t.j.Save(ctx)
 }
 
-func (t *turn) late() bool { return t.now().Sub(t.began) > turnTime }
+func (t *turn) outOfTime() bool { return t.now().Sub(t.began) > turnTime }
 
 // runProgram runs the rollout's Starlark program. If the program has to wait, the result describes the wait. The result is nil if the
 // program has succeeded or failed.
@@ -138,7 +138,7 @@ func (t *turn) execute(ctx context.Context, c rollout.Call) (any, error) {
 	if t.j.Pending == nil {
 		t.j.Pending = &replaylog.Pending{Since: t.now()}
 	}
-	if t.late() {
+	if t.outOfTime() {
 		return nil, &step{Kind: kindAgain}
 	}
 	if err := t.flush(ctx); err != nil {
@@ -180,7 +180,7 @@ func (t *turn) perform(ctx context.Context, c rollout.Call) (any, error) {
 	case stop != nil && len(t.j.Pending.Running()) == 0: // if a run has already started, wait for it to end before stopping
 		return nil, stop
 	case c.Kind == rollout.KindRequest:
-		return rollout.Accepted(), t.ask(ctx, c)
+		return rollout.Accepted(), t.planAndRequestApproval(ctx, c)
 	case c.Kind == rollout.KindSleep:
 		return t.timedSleep(c)
 	case c.Idempotent:

@@ -72,8 +72,8 @@ type world struct {
 	calls []string
 }
 
-// play runs a test in virtual time.
-func play(t *testing.T, test func(w *world)) {
+// runInVirtualTime runs a test in virtual time.
+func runInVirtualTime(t *testing.T, test func(w *world)) {
 	t.Helper()
 	synctest.Test(t, func(t *testing.T) { test(newWorld(t)) })
 }

@@ -31,7 +31,7 @@ func Bakes(o *spec.Order, asm *assembly.Assembly) []rollout.Data {
 			})...)
 			if len(stacks) > 0 && !slices.ContainsFunc(stacks, mayHaveAlarms) {
 				failure := spec.Failf("alarm_not_found", "the stacks of %s have no alarms: name some in the step's alarms, or use a wait step", environment)
-				at := s.in(environment)
+				at := s.eventData(environment)
 				at.Reason = failure.Reason
 				at.Error = failure.Message
 				out = append(out, at)

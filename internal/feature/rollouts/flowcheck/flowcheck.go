@@ -32,9 +32,9 @@ type finding struct {
 	failsRollout bool
 }
 
-// found returns a finding about the step that the first argument identifies. For a finding about the whole rollout, leave at.Position
+// newFinding returns a finding about the step that the first argument identifies. For a finding about the whole rollout, leave at.Position
 // empty.
-func found(at rollout.Data, reason, message string) finding {
+func newFinding(at rollout.Data, reason, message string) finding {
 	at.Reason = reason
 	at.Error = message
 	if at.Position == nil {
@@ -45,7 +45,7 @@ func found(at rollout.Data, reason, message string) finding {
 
 func findings(o *spec.Order) []finding {
 	steps := stepsOf(o.Flow)
-	return slices.Concat(checkSchema(o.Flow), checkNames(o, steps), checkKeys(o, steps), checkPlaces(o, steps))
+	return slices.Concat(checkSchema(o.Flow), checkNames(o, steps), checkKeys(o, steps), checkTargets(o, steps))
 }
 
 // Problems returns the problems of the flow and the environments. Each has a position, a reason and a message. If the

@@ -20,7 +20,7 @@ func checkKeys(o *spec.Order, steps []step) []finding {
 		u := useOf(steps, environment)
 		for _, key := range u.unknownKeys(spec.Members(o.Environments, environment), environmentKeys) {
 			subject := "the environment " + environment
-			f := found(u.first, environmentInvalid, unknownKey(subject, key, environmentKeys))
+			f := newFinding(u.first, environmentInvalid, unknownKey(subject, key, environmentKeys))
 			f.sameAs = mentions(subject + " has " + key + " and no ")
 			f.secret = closest(key, environmentKeys) == "parameters"
 			out = append(out, f)
@@ -42,7 +42,7 @@ func (u use) checkService(service string, settings map[string]any) []finding {
 	subject := "the service " + service + " of " + u.first.Environment
 	at.Service = service
 	for _, key := range u.unknownKeys(settings, serviceKeys) {
-		f := found(at, flowInvalid, unknownKey(subject, key, serviceKeys))
+		f := newFinding(at, flowInvalid, unknownKey(subject, key, serviceKeys))
 		if key == "parameters" {
 			f.sameAs = mentions(subject + " has parameters") // spec.Order.Target reports the same problem
 		} else {
@@ -53,7 +53,7 @@ func (u use) checkService(service string, settings map[string]any) []finding {
 	// Reject a "stack" setting that is empty or not a string. Built-in steps would ignore it and use the service's name as the stack name.
 	if stack, given := settings["stack"]; given && u.builtin {
 		if text, _ := stack.(string); text == "" {
-			out = append(out, found(at, flowInvalid, "the stack of "+subject+" must be a string that is not empty"))
+			out = append(out, newFinding(at, flowInvalid, "the stack of "+subject+" must be a string that is not empty"))
 		}
 	}
 	return out

@@ -18,9 +18,9 @@ var synonyms = map[string][]string{
 	"stack":      {"stackname"},
 }
 
-// otherWords lists words that are not treated as misspellings. Each is one edit away from one of Slipway's keys, but is more likely to be
+// notMisspellings lists words that are not treated as misspellings. Each is one edit away from one of Slipway's keys, but is more likely to be
 // a custom driver's key.
-var otherWords = []string{"rule", "slack"}
+var notMisspellings = []string{"rule", "slack"}
 
 var separators = strings.NewReplacer("_", "", "-", "", " ", "")
 
@@ -28,7 +28,7 @@ var separators = strings.NewReplacer("_", "", "-", "", " ", "")
 // false match would reject a key that belongs to a driver.
 func nearMiss(key string, known ...string) string {
 	key = separators.Replace(strings.ToLower(key))
-	if slices.Contains(otherWords, key) {
+	if slices.Contains(notMisspellings, key) {
 		return ""
 	}
 	for _, candidate := range known {

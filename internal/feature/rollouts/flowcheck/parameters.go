@@ -35,11 +35,11 @@ func Parameters(o *spec.Order, asm *assembly.Assembly, values map[string]map[str
 				continue
 			}
 			checked[key] = true
-			at := s.in(t.Environment)
+			at := s.eventData(t.Environment)
 			at.Service = t.Service
 			for _, stack := range spec.Among(asm, t) {
 				for _, problem := range checkStack(t, stack, values[t.Environment][stack.ID], previous) {
-					out = append(out, found(at, environmentInvalid, fmt.Sprintf("the stack %s in the environment %s: %s", t.Stack.Path, t.Environment, problem)).Data)
+					out = append(out, newFinding(at, environmentInvalid, fmt.Sprintf("the stack %s in the environment %s: %s", t.Stack.Path, t.Environment, problem)).Data)
 				}
 			}
 		}

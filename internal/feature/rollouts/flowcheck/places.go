@@ -9,15 +9,15 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/runlog"
 )
 
-// checkPlaces finds pairs of environments that resolve to the same stack, in which case a deploy to staging could change production. It
+// checkTargets finds pairs of environments that resolve to the same stack, in which case a deploy to staging could change production. It
 // checks only the environments that built-in steps use. If the default account or region is unknown, it is represented as "", and two
 // environments match only if both use the default.
-func checkPlaces(o *spec.Order, steps []step) []finding {
+func checkTargets(o *spec.Order, steps []step) []finding {
 	var used []rollout.Data // the first built-in step of each environment
 	for _, s := range steps {
 		for _, environment := range s.environments() {
 			if s.builtin() && !slices.ContainsFunc(used, func(d rollout.Data) bool { return d.Environment == environment }) {
-				used = append(used, s.in(environment))
+				used = append(used, s.eventData(environment))
 			}
 		}
 	}
@@ -29,7 +29,7 @@ func checkPlaces(o *spec.Order, steps []step) []finding {
 	for i, first := range used {
 		for _, second := range used[i+1:] {
 			if a, b, ok := sharedStack(targets[first.Environment], targets[second.Environment]); ok {
-				out = append(out, samePlace(first, a, b))
+				out = append(out, sameTarget(first, a, b))
 			}
 		}
 	}
@@ -49,14 +49,14 @@ func sharedStack(first, second []spec.Target) (a, b spec.Target, ok bool) {
 	return a, b, ok
 }
 
-func samePlace(at rollout.Data, a, b spec.Target) finding {
+func sameTarget(at rollout.Data, a, b spec.Target) finding {
 	problem := fmt.Sprintf("the environments %s and %s would have the same stack ", a.Environment, b.Environment)
 	advice := "say where each is with --environments"
 	if a.Placed || b.Placed {
 		advice = fmt.Sprintf("both are in %s and %s, so give one of them another account or region with --environments",
 			orDefault("account", a.Place.Account), orDefault("region", a.Place.Region))
 	}
-	f := found(at, environmentInvalid, problem+a.Place.Name+": "+advice)
+	f := newFinding(at, environmentInvalid, problem+a.Place.Name+": "+advice)
 	f.sameAs = mentions(problem)
 	f.failsRollout = !a.Placed && !b.Placed
 	return f

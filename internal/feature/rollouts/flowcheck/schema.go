@@ -43,7 +43,7 @@ func checkSchema(flow any) []finding {
 	e := &explainer{definitions: flowSchema().Schema().Defs, steps: stepsOf(flow)}
 	e.explain(flowSchema().Schema(), flow, location{})
 	if len(e.findings) == 0 {
-		return []finding{found(rollout.Data{}, flowInvalid, "the flow does not match its schema: "+err.Error())}
+		return []finding{newFinding(rollout.Data{}, flowInvalid, "the flow does not match its schema: "+err.Error())}
 	}
 	return e.findings
 }
@@ -74,8 +74,8 @@ func (l location) String() string {
 	return strings.ReplaceAll(strings.TrimPrefix(path, "."), ".[", "[")
 }
 
-// inEngine returns a predicate that matches the Starlark engine's error for a missing or malformed value at this location.
-func (l location) inEngine() func(rollout.Data) bool {
+// engineErrorMatcher returns a predicate that matches the Starlark engine's error for a missing or malformed value at this location.
+func (l location) engineErrorMatcher() func(rollout.Data) bool {
 	switch {
 	case len(l.keys) == 0:
 		return mentionsAt(l.position, "")
@@ -97,13 +97,13 @@ func (e *explainer) finding(at location, message string) finding {
 	if i := slices.IndexFunc(e.steps, func(s step) bool { return slices.Equal(s.Position, at.position) }); i >= 0 {
 		data = e.steps[i].Data
 	}
-	return found(data, flowInvalid, message)
+	return newFinding(data, flowInvalid, message)
 }
 
 // malformed records that the value at a location is missing or malformed.
 func (e *explainer) malformed(at location, message string) {
 	f := e.finding(at, message)
-	f.sameAs = at.inEngine()
+	f.sameAs = at.engineErrorMatcher()
 	e.findings = append(e.findings, f)
 }
 

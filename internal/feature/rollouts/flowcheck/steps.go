@@ -60,8 +60,8 @@ func (s step) environments() []string {
 	return names
 }
 
-// in returns the event data that identifies this step and the given environment.
-func (s step) in(environment string) rollout.Data {
+// eventData returns the event data that identifies this step and the given environment.
+func (s step) eventData(environment string) rollout.Data {
 	s.Environment = environment
 	return s.Data
 }
@@ -81,7 +81,7 @@ func useOf(steps []step, environment string) use {
 			continue
 		}
 		if u.first.Position == nil {
-			u.first = s.in(environment)
+			u.first = s.eventData(environment)
 		}
 		u.builtin = u.builtin || s.builtin()
 		u.driver = u.driver || !s.builtin()
@@ -104,10 +104,10 @@ func checkNames(o *spec.Order, steps []step) []finding {
 		for _, environment := range s.environments() {
 			var f finding
 			if _, ok := given[environment]; !ok {
-				f = found(s.in(environment), "com.gitlab.cd.reason.environment_not_found",
+				f = newFinding(s.eventData(environment), "com.gitlab.cd.reason.environment_not_found",
 					"the environment "+environment+" is not among environments"+didYouMean(closest(environment, slices.Sorted(maps.Keys(given)))))
 			} else if _, ok := inFlow[environment]; !ok {
-				f = found(s.in(environment), "com.gitlab.cd.reason.service_environment_not_found",
+				f = newFinding(s.eventData(environment), "com.gitlab.cd.reason.service_environment_not_found",
 					"the environment "+environment+" is not among flow_definition.environments")
 			} else {
 				continue

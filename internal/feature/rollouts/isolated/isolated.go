@@ -114,8 +114,8 @@ type line struct {
 	Failure *Failure      `json:",omitempty"`
 }
 
-// exhausted matches what the Go runtime or Serve prints when the process runs out of memory.
-var exhausted = regexp.MustCompile(`out of memory|cannot allocate memory|stack overflow|pthread_create failed`)
+// outOfMemoryPattern matches what the Go runtime or Serve prints when the process runs out of memory.
+var outOfMemoryPattern = regexp.MustCompile(`out of memory|cannot allocate memory|stack overflow|pthread_create failed`)
 
 // Run is a Runner that uses a child process.
 func Run(ctx context.Context, job Job, host rollout.Host, print func(string)) error {
@@ -136,7 +136,7 @@ func Run(ctx context.Context, job Job, host rollout.Host, print func(string)) er
 	}
 	var late atomic.Bool
 	timer := time.AfterFunc(computeTimeout, func() { late.Store(true); child.Kill(cmd) })
-	err = converse(in, out, job, print, func(c rollout.Call) (any, error) {
+	err = runJob(in, out, job, print, func(c rollout.Call) (any, error) {
 		timer.Stop()
 		defer timer.Reset(computeTimeout)
 		return host.Do(ctx, c)
@@ -151,7 +151,7 @@ func Run(ctx context.Context, job Job, host rollout.Host, print func(string)) er
 		return context.Cause(ctx)
 	case late.Load():
 		return &Failure{Code: "program_too_long", Message: fmt.Sprintf("the program has computed for %s without a call", computeTimeout), Lost: true}
-	case exhausted.MatchString(stderr.String()):
+	case outOfMemoryPattern.MatchString(stderr.String()):
 		return &Failure{Code: "program_too_large", Message: fmt.Sprintf("the program takes more than %d MiB of memory", Memory>>20), Lost: true}
 	}
 	return fmt.Errorf("%w: %w: %.500s", err, ended, stderr.String())
@@ -159,8 +159,8 @@ func Run(ctx context.Context, job Job, host rollout.Host, print func(string)) er
 
 var errGone = errors.New("the process for drivers has ended")
 
-// converse sends the job to the child process and serves its calls until the program ends.
-func converse(in io.Writer, out io.Reader, job Job, print func(string), do func(rollout.Call) (any, error)) error {
+// runJob sends the job to the child process and serves its calls until the program ends.
+func runJob(in io.Writer, out io.Reader, job Job, print func(string), do func(rollout.Call) (any, error)) error {
 	to := json.NewEncoder(in)
 	from := json.NewDecoder(out)
 	from.UseNumber()

@@ -26,8 +26,8 @@ func must(t *testing.T, err error) {
 	}
 }
 
-// keptApp stores an app that has a nested stack and a large asset. The asset makes the archive span several parts.
-func keptApp(t *testing.T) (Store, fstest.MapFS) {
+// storedApp stores an app that has a nested stack and a large asset. The asset makes the archive span several parts.
+func storedApp(t *testing.T) (Store, fstest.MapFS) {
 	large := make([]byte, partSize+1000)
 	_, _ = rand.NewChaCha8([32]byte{}).Read(large) // ChaCha8.Read never fails
 	files := fstest.MapFS{
@@ -48,7 +48,7 @@ func keptApp(t *testing.T) (Store, fstest.MapFS) {
 }
 
 func TestAVersionComesBackAsItWasStored(t *testing.T) {
-	s, files := keptApp(t)
+	s, files := storedApp(t)
 	dir := t.TempDir()
 	whole, err := s.Extract(t.Context(), "1", dir, true)
 	must(t, err)
@@ -72,7 +72,7 @@ func TestAVersionComesBackAsItWasStored(t *testing.T) {
 }
 
 func TestAVersionIsEncryptedAndCanBeDeleted(t *testing.T) {
-	s, _ := keptApp(t)
+	s, _ := storedApp(t)
 	other := Store{Objects: s.Objects, Sealer: &secret.KeyFile{Path: filepath.Join(t.TempDir(), "key")}}
 	if _, err := other.Extract(t.Context(), "1", t.TempDir(), false); !errors.Is(err, secret.ErrSealed) {
 		t.Errorf("another key reads the assembly: %v", err)

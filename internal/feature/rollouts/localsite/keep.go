@@ -35,7 +35,7 @@ func (s Site) Copy(id string, asm *assembly.Assembly) error {
 			paths = append(paths, a.Path)
 		}
 	}
-	from := needed{FS: os.DirFS(asm.Dir), names: map[string]bool{}}
+	from := filteredFS{FS: os.DirFS(asm.Dir), names: map[string]bool{}}
 	for _, path := range slices.DeleteFunc(paths, func(path string) bool { return path == "" }) {
 		name, err := asm.Rel(path)
 		if err != nil || !filepath.IsLocal(name) {
@@ -54,22 +54,22 @@ func cannotKeep(why, next string) error {
 	return diag.Diagnostics{{Severity: diag.Error, Summary: "the assembly can't be kept for the rollout", Detail: why + ", and may change between the stages", Next: next}}
 }
 
-// needed is a filtered view of an assembly's directory. At the top level it shows only the JSON files and the entries listed in the names
+// filteredFS is a filtered view of an assembly's directory. At the top level it shows only the JSON files and the entries listed in the names
 // field. This hides the assets left over from earlier CDK syntheses.
-type needed struct {
+type filteredFS struct {
 	fs.FS
 	names map[string]bool
 }
 
-func (n needed) ReadDir(name string) ([]fs.DirEntry, error) {
+func (n filteredFS) ReadDir(name string) ([]fs.DirEntry, error) {
 	entries, err := fs.ReadDir(n.FS, name)
 	return slices.DeleteFunc(entries, func(e fs.DirEntry) bool {
 		return name == "." && !n.names[e.Name()] && filepath.Ext(e.Name()) != ".json"
 	}), err
 }
 
-func (n needed) ReadLink(name string) (string, error)   { return fs.ReadLink(n.FS, name) }
-func (n needed) Lstat(name string) (fs.FileInfo, error) { return fs.Lstat(n.FS, name) }
+func (n filteredFS) ReadLink(name string) (string, error)   { return fs.ReadLink(n.FS, name) }
+func (n filteredFS) Lstat(name string) (fs.FileInfo, error) { return fs.Lstat(n.FS, name) }
 
 // Keep implements durable.Site. It uploads the local copy of the assembly, made by Copy, to the state bucket.
 func (s Site) Keep(ctx context.Context, o *spec.Order) error {

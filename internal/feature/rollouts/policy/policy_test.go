@@ -10,9 +10,9 @@ import (
 	"github.com/slipway-cdk/slipway/internal/feature/rollouts/spec"
 )
 
-// judged evaluates a policy for a stage. The ledger argument lists the earlier stages. The result is the verdict with its reason, or the
+// evaluatePolicy evaluates a policy for a stage. The ledger argument lists the earlier stages. The result is the verdict with its reason, or the
 // error.
-func judged(t *testing.T, p spec.Policy, tier, ledger string) string {
+func evaluatePolicy(t *testing.T, p spec.Policy, tier, ledger string) string {
 	in := Input{Ledger: json.RawMessage(ledger), Time: "2026-12-25T10:00:00Z"}
 	in.Environment.Tier = tier
 	input, _ := json.Marshal(in)
@@ -53,13 +53,13 @@ func TestPoliciesReturnVerdicts(t *testing.T) {
 				t.Fatal(err)
 			}
 			p := spec.Policy{Name: "p", Language: language, Source: string(example)}
-			got := []string{judged(t, p, "", "[]"), judged(t, p, "production", "[]"), judged(t, p, "production", `[{"environment":"staging","outcome":"healthy"}]`)}
+			got := []string{evaluatePolicy(t, p, "", "[]"), evaluatePolicy(t, p, "production", "[]"), evaluatePolicy(t, p, "production", `[{"environment":"staging","outcome":"healthy"}]`)}
 			if strings.Join(got, " ") != "allow deny allow" {
 				t.Errorf("the example says %q", got)
 			}
 			for source, want := range others {
 				p.Source = source
-				if got := judged(t, p, "", "[]"); !strings.Contains(got, want) {
+				if got := evaluatePolicy(t, p, "", "[]"); !strings.Contains(got, want) {
 					t.Errorf("%s: %s, want %s", source, got, want)
 				}
 			}
@@ -69,7 +69,7 @@ func TestPoliciesReturnVerdicts(t *testing.T) {
 
 func TestRegoIsRefusedWithoutItsProgram(t *testing.T) {
 	t.Setenv("PATH", t.TempDir())
-	if got := judged(t, spec.Policy{Language: spec.Rego}, "", "[]"); !strings.Contains(got, "need the program opa") {
+	if got := evaluatePolicy(t, spec.Policy{Language: spec.Rego}, "", "[]"); !strings.Contains(got, "need the program opa") {
 		t.Errorf("got %v, want an error that says that opa is needed", got)
 	}
 }

@@ -19,7 +19,7 @@ func TestJSONSchemas(t *testing.T) {
 		var o Order
 		err := format.Unmarshal(b, &o.Environments)
 		if err == nil {
-			_, err = o.where("prod")
+			_, err = o.targetSettings("prod")
 		}
 		return err
 	}

@@ -176,7 +176,7 @@ func (o *Order) locationsOf(environment string, targets []Target) (all []Locatio
 		}
 	}
 	if all == nil { // an environment without stacks has a known location only if its settings specify one
-		where, _ := o.where(environment)
+		where, _ := o.targetSettings(environment)
 		all = []Location{{environment, where["account"], where["region"]}}
 	}
 	return all

@@ -8,7 +8,7 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/rollout"
 )
 
-func TestWhatAnApprovalReleases(t *testing.T) {
+func TestWhichStepsAnApprovalGates(t *testing.T) {
 	const step, approval = `{"type": "x"}`, `{"type": "` + ApprovalType + `"}`
 	stage := func(steps string) string {
 		return `{"type": "` + StageType + `", "name": "s", "steps": [` + steps + `]}`

@@ -65,7 +65,7 @@ var forms = map[string]*regexp.Regexp{
 // Target resolves a service in an environment. The error is a *Failure.
 func (o *Order) Target(environment, service string) (Target, error) {
 	t := Target{Environment: environment, Service: service}
-	where, err := o.where(environment)
+	where, err := o.targetSettings(environment)
 	if err != nil {
 		return t, err
 	}
@@ -88,8 +88,8 @@ func (o *Order) Target(environment, service string) (Target, error) {
 	return t, nil
 }
 
-// where returns the account, region and role from an environment's settings. It ignores unknown keys, because other drivers may use them.
-func (o *Order) where(environment string) (map[string]string, error) {
+// targetSettings returns the account, region and role from an environment's settings. It ignores unknown keys, because other drivers may use them.
+func (o *Order) targetSettings(environment string) (map[string]string, error) {
 	given := Members(o.Environments, environment)
 	if given == nil {
 		return nil, Failf("environment_invalid", "the environment %s is not an object with account, region and role", environment)
@@ -128,7 +128,7 @@ func accountOf(role string) string {
 // RoleIn returns the role that the spec requests in an account, or "".
 func (o *Order) RoleIn(account string) string {
 	for _, name := range slices.Sorted(maps.Keys(Members(o.Environments))) {
-		if where, _ := o.where(name); accountOf(where["role"]) == account {
+		if where, _ := o.targetSettings(name); accountOf(where["role"]) == account {
 			return where["role"]
 		}
 	}

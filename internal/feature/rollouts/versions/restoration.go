@@ -46,28 +46,28 @@ type Restoration struct {
 	Obstacles []string
 }
 
-// placed identifies a resource by its account, region and restore.ID.
-type placed struct{ account, region, id string }
+// resourceKey identifies a resource by its account, region and restore.ID.
+type resourceKey struct{ account, region, id string }
 
 // Restoring computes the Restoration for a revert to the version with the given ID. The first slice holds the stacks to revert, whose
 // records list that version. The second slice holds the stacks that stay unchanged.
 func Restoring(id string, returning, others []Current) Restoration {
-	now := map[placed][]Address{}
-	had := map[placed]int{}
-	retained := map[placed]Entry{}
+	now := map[resourceKey][]Address{}
+	had := map[resourceKey]int{}
+	retained := map[resourceKey]Entry{}
 	resources := map[Address]*state.Resource{}
 	wanted := map[Address]string{}
 	for _, s := range slices.Concat(returning, others) {
 		for name, rec := range s.Family {
 			for logicalID, r := range rec.Resources {
 				at := s.address(name, logicalID)
-				key := s.place(restore.ID(r))
+				key := s.keyOf(restore.ID(r))
 				resources[at] = r
 				now[key] = append(now[key], at)
 			}
 		}
 		for _, e := range s.Record.Entries {
-			if key := s.place(restore.ID(e.Resource)); retains(e.Resource) && e.Rank >= retained[key].Rank {
+			if key := s.keyOf(restore.ID(e.Resource)); retains(e.Resource) && e.Rank >= retained[key].Rank {
 				retained[key] = e
 			}
 		}
@@ -85,12 +85,12 @@ func Restoring(id string, returning, others []Current) Restoration {
 				at := s.address(name, logicalID)
 				addresses = append(addresses, at)
 				wanted[at] = snapshot.IDs[logicalID]
-				had[s.place(wanted[at])]++
+				had[s.keyOf(wanted[at])]++
 			}
 		}
 	}
 	for _, to := range addresses {
-		key := placed{to.Account, to.Region, wanted[to]}
+		key := resourceKey{to.Account, to.Region, wanted[to]}
 		found := now[key]
 		switch {
 		case len(found) == 0 && retained[key].Resource != nil:
@@ -111,8 +111,8 @@ func (s Current) address(stack, logicalID string) Address {
 	return Address{runlog.StackRef{Account: s.Record.Stack.Account, Region: s.Record.Stack.Region, Name: stack}, logicalID}
 }
 
-func (s Current) place(id string) placed {
-	return placed{s.Record.Stack.Account, s.Record.Stack.Region, id}
+func (s Current) keyOf(id string) resourceKey {
+	return resourceKey{s.Record.Stack.Account, s.Record.Stack.Region, id}
 }
 
 // movable reports whether moving a resource to another stack or logical ID requires a refactor. It is false for a resource that represents

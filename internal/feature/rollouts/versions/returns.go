@@ -25,7 +25,7 @@ func InEnvironment(all []Observed, environment, stack string) ([]Observed, error
 	var apps [][]Observed
 	for len(rest) > 0 {
 		var app []Observed
-		app, rest = related(rest)
+		app, rest = splitByApp(rest)
 		if stack == "" || slices.ContainsFunc(app, func(o Observed) bool { return o.Stack.Name == stack || o.Stack.String() == stack }) {
 			apps = append(apps, app)
 		}
@@ -46,9 +46,9 @@ func InEnvironment(all []Observed, environment, stack string) ([]Observed, error
 	return nil, diag.Diagnostics{d}
 }
 
-// related separates the stacks that belong to the same app as stacks[0] from the rest. Stacks belong to the same app if their records have
+// splitByApp separates the stacks that belong to the same app as stacks[0] from the rest. Stacks belong to the same app if their records have
 // the same App field or share a version.
-func related(stacks []Observed) (app, rest []Observed) {
+func splitByApp(stacks []Observed) (app, rest []Observed) {
 	app = []Observed{stacks[0]}
 	rest = stacks[1:]
 	for i := 0; i < len(app); i++ {
@@ -118,8 +118,8 @@ func Restore(stacks []Observed, to string) []spec.Return {
 	return returnsTo(remembering, to, left)
 }
 
-// oneTime lists the options that grant a permission for a single deploy. A revert does not reuse them.
-var oneTime = []string{"forceStatefulRecreation", "group", "moves", "noRollback", "onDrift", "prune", "recreateVia", "removeProtection", "replace", "skipFinalSnapshot", "waitForLock"}
+// oneTimeOptions lists the options that grant a permission for a single deploy. A revert does not reuse them.
+var oneTimeOptions = []string{"forceStatefulRecreation", "group", "moves", "noRollback", "onDrift", "prune", "recreateVia", "removeProtection", "replace", "skipFinalSnapshot", "waitForLock"}
 
 // returnsTo normally returns a single deployment for all the stacks, because exports can change only together with their importers. It
 // returns several deployments only if the version was deployed to the stacks with different tags or under different environment names. In
@@ -133,7 +133,7 @@ func returnsTo(stacks []Observed, to string, left []runlog.StackRef) []spec.Retu
 	var returns []spec.Return
 	for _, s := range stacks {
 		v, _ := s.Find(to)
-		crossed := s.crossed(v)
+		crossed := s.versionsCrossed(v)
 		i := slices.IndexFunc(returns, func(r spec.Return) bool {
 			return r.Environment == v.Target.Environment && reflect.DeepEqual(r.Options["tags"], v.Options["tags"])
 		})
@@ -145,7 +145,7 @@ func returnsTo(stacks []Observed, to string, left []runlog.StackRef) []spec.Retu
 			})
 		}
 		r := &returns[i]
-		maps.Copy(r.Options, collections.Omit(v.Options, oneTime...))
+		maps.Copy(r.Options, collections.Omit(v.Options, oneTimeOptions...))
 		r.Targets = append(r.Targets, v.Target)
 		r.Cautions = append(r.Cautions, s.cautions(v, crossed)...)
 		r.Baseline[s.Stack.String()] = s.Content
@@ -155,8 +155,8 @@ func returnsTo(stacks []Observed, to string, left []runlog.StackRef) []spec.Retu
 	return returns
 }
 
-// crossed returns the versions whose changes are undone or reapplied when the stack is reverted to the given version.
-func (o Observed) crossed(to Version) []Version {
+// versionsCrossed returns the versions whose changes are undone or reapplied when the stack is reverted to the given version.
+func (o Observed) versionsCrossed(to Version) []Version {
 	if at := o.Index(to.ID); at >= 0 {
 		return o.Versions[:at]
 	}

@@ -38,7 +38,7 @@ func (s *StandIn) originAccessIdentities(input any, in doc) (any, error) {
 			return reject("IllegalUpdate")
 		}
 		in["ETag"] = s.id("etag")
-		return on[cloudfront.UpdateCloudFrontOriginAccessIdentityOutput](s, in["Id"], missing, passing(in))
+		return on[cloudfront.UpdateCloudFrontOriginAccessIdentityOutput](s, in["Id"], missing, changeWithSteps(in))
 	case *cloudfront.DeleteCloudFrontOriginAccessIdentityInput:
 		if differs(doc{"ETag": direct.Text(in["IfMatch"])}) {
 			return reject("PreconditionFailed")

@@ -134,8 +134,8 @@ func listOr[Out any](field string, list []any, missing string) (any, error) {
 	return respond[Out](doc{field: list})
 }
 
-// passing returns a function that applies a change to a resource, and queues the given steps for later describe calls.
-func passing(change doc, steps ...doc) func(*stored) doc {
+// changeWithSteps returns a function that applies a change to a resource, and queues the given steps for later describe calls.
+func changeWithSteps(change doc, steps ...doc) func(*stored) doc {
 	return func(r *stored) doc {
 		r.merge(change)
 		r.steps = steps
@@ -194,7 +194,7 @@ func (s *StandIn) clientVPN(input any, in doc) (any, error) {
 			return nil
 		})
 	case *ec2.DeleteClientVpnEndpointInput:
-		return on[ec2.DeleteClientVpnEndpointOutput](s, in["ClientVpnEndpointId"], noEndpoint, passing(status("deleting"), doc{}, nil))
+		return on[ec2.DeleteClientVpnEndpointOutput](s, in["ClientVpnEndpointId"], noEndpoint, changeWithSteps(status("deleting"), doc{}, nil))
 	case *ec2.AssociateClientVpnTargetNetworkInput:
 		if len(s.describe("cvpn-assoc-", doc{"TargetNetworkId": in["SubnetId"]})) > 0 {
 			return reject("InvalidClientVpnDuplicateAssociationException")
@@ -205,7 +205,7 @@ func (s *StandIn) clientVPN(input any, in doc) (any, error) {
 	case *ec2.DescribeClientVpnTargetNetworksInput:
 		return listOr[ec2.DescribeClientVpnTargetNetworksOutput]("ClientVpnTargetNetworks", s.describe("cvpn-assoc-", doc{"ClientVpnEndpointId": in["ClientVpnEndpointId"]}), "")
 	case *ec2.DisassociateClientVpnTargetNetworkInput:
-		return on[ec2.DisassociateClientVpnTargetNetworkOutput](s, in["AssociationId"], "InvalidClientVpnAssociationIdNotFound", passing(status("disassociating"), doc{}, nil))
+		return on[ec2.DisassociateClientVpnTargetNetworkOutput](s, in["AssociationId"], "InvalidClientVpnAssociationIdNotFound", changeWithSteps(status("disassociating"), doc{}, nil))
 	}
 	return nil, nil
 }
@@ -229,7 +229,7 @@ func (s *StandIn) interfacePermissions(input any, in doc) (any, error) {
 		}
 		return listOr[ec2.DescribeNetworkInterfacePermissionsOutput]("NetworkInterfacePermissions", s.describe("eni-perm-", with), "")
 	case *ec2.DeleteNetworkInterfacePermissionInput:
-		return on[ec2.DeleteNetworkInterfacePermissionOutput](s, in["NetworkInterfacePermissionId"], missing, passing(state("revoking"), nil))
+		return on[ec2.DeleteNetworkInterfacePermissionOutput](s, in["NetworkInterfacePermissionId"], missing, changeWithSteps(state("revoking"), nil))
 	}
 	return nil, nil
 }
@@ -271,11 +271,11 @@ func (s *StandIn) dms(input any, in doc) (any, error) {
 		return listOr[dms.DescribeReplicationInstancesOutput]("ReplicationInstances", s.describe("", doc{field: typed.Filters[0].Values[0]}), missing)
 	case *dms.ModifyReplicationInstanceInput:
 		// At first, describe calls still report the instance as available, with the change in PendingModifiedValues.
-		return on[dms.ModifyReplicationInstanceOutput](s, in[arn], missing, passing(nil,
+		return on[dms.ModifyReplicationInstanceOutput](s, in[arn], missing, changeWithSteps(nil,
 			doc{"PendingModifiedValues": doc{"MultiAZ": true}}, status("modifying"),
 			direct.Filled(groups, direct.Filled(in, doc{"ReplicationInstanceStatus": "available", "PendingModifiedValues": (*int)(nil)}))))
 	case *dms.DeleteReplicationInstanceInput:
-		return on[dms.DeleteReplicationInstanceOutput](s, in[arn], missing, passing(status("deleting"), doc{}, nil))
+		return on[dms.DeleteReplicationInstanceOutput](s, in[arn], missing, changeWithSteps(status("deleting"), doc{}, nil))
 	case *dms.ListTagsForResourceInput:
 		return on[dms.ListTagsForResourceOutput](s, in["ResourceArn"], missing, tagsAs("TagList"))
 	case *dms.AddTagsToResourceInput:
@@ -307,13 +307,13 @@ func (s *StandIn) dax(input any, in doc) (any, error) {
 	case *dax.DescribeClustersInput:
 		return listOr[dax.DescribeClustersOutput]("Clusters", s.describe("", doc{"ClusterName": typed.ClusterNames[0]}), missing)
 	case *dax.UpdateClusterInput:
-		return on[dax.UpdateClusterOutput](s, id, missing, passing(settings))
+		return on[dax.UpdateClusterOutput](s, id, missing, changeWithSteps(settings))
 	case *dax.IncreaseReplicationFactorInput:
-		return on[dax.IncreaseReplicationFactorOutput](s, id, missing, passing(busy, doc{"TotalNodes": in["NewReplicationFactor"]}, available))
+		return on[dax.IncreaseReplicationFactorOutput](s, id, missing, changeWithSteps(busy, doc{"TotalNodes": in["NewReplicationFactor"]}, available))
 	case *dax.DecreaseReplicationFactorInput:
-		return on[dax.DecreaseReplicationFactorOutput](s, id, missing, passing(busy, doc{"TotalNodes": in["NewReplicationFactor"]}, available))
+		return on[dax.DecreaseReplicationFactorOutput](s, id, missing, changeWithSteps(busy, doc{"TotalNodes": in["NewReplicationFactor"]}, available))
 	case *dax.DeleteClusterInput:
-		return on[dax.DeleteClusterOutput](s, id, missing, passing(doc{"Status": "deleting"}, doc{}, nil))
+		return on[dax.DeleteClusterOutput](s, id, missing, changeWithSteps(doc{"Status": "deleting"}, doc{}, nil))
 	case *dax.ListTagsInput:
 		return on[dax.ListTagsOutput](s, in["ResourceName"], missing, tagsAs("Tags"))
 	case *dax.TagResourceInput:
@@ -342,10 +342,10 @@ func (s *StandIn) elasticsearch(input any, in doc) (any, error) {
 			if in["AccessPolicies"] == "" {
 				delete(r.fields, "AccessPolicies")
 			}
-			return passing(nil, doc{"Processing": true}, direct.Filled(in, doc{"Processing": false}))(r)
+			return changeWithSteps(nil, doc{"Processing": true}, direct.Filled(in, doc{"Processing": false}))(r)
 		})
 	case *es.DeleteElasticsearchDomainInput:
-		return on[es.DeleteElasticsearchDomainOutput](s, id, missing, passing(doc{"Deleted": true}, doc{}, nil))
+		return on[es.DeleteElasticsearchDomainOutput](s, id, missing, changeWithSteps(doc{"Deleted": true}, doc{}, nil))
 	case *es.ListTagsInput:
 		return on[es.ListTagsOutput](s, in["ARN"], missing, tagsAs("TagList"))
 	case *es.AddTagsInput:
@@ -373,9 +373,9 @@ func (s *StandIn) fsx(input any, in doc) (any, error) {
 		}
 		return listOr[fsx.DescribeFileSystemsOutput]("FileSystems", s.describe(prefix+typed.FileSystemIds[0], doc{}), missing)
 	case *fsx.UpdateFileSystemInput:
-		return on[fsx.UpdateFileSystemOutput](s, id, missing, passing(nil, action("IN_PROGRESS"), direct.Filled(in, action("COMPLETED"))))
+		return on[fsx.UpdateFileSystemOutput](s, id, missing, changeWithSteps(nil, action("IN_PROGRESS"), direct.Filled(in, action("COMPLETED"))))
 	case *fsx.DeleteFileSystemInput:
-		return on[fsx.DeleteFileSystemOutput](s, id, missing, passing(doc{"Lifecycle": "DELETING"}, doc{}, nil))
+		return on[fsx.DeleteFileSystemOutput](s, id, missing, changeWithSteps(doc{"Lifecycle": "DELETING"}, doc{}, nil))
 	case *fsx.TagResourceInput:
 		return on[fsx.TagResourceOutput](s, in["ResourceARN"], missing, tagging(in["Tags"]))
 	case *fsx.UntagResourceInput:
@@ -397,7 +397,7 @@ func (s *StandIn) lakeFormation(input any, in doc) (any, error) {
 	case *lakeformation.DescribeResourceInput:
 		return on[lakeformation.DescribeResourceOutput](s, id, missing, func(r *stored) doc { return doc{"ResourceInfo": r.fields} })
 	case *lakeformation.UpdateResourceInput:
-		return on[lakeformation.UpdateResourceOutput](s, id, missing, passing(in))
+		return on[lakeformation.UpdateResourceOutput](s, id, missing, changeWithSteps(in))
 	case *lakeformation.DeregisterResourceInput:
 		return on[lakeformation.DeregisterResourceOutput](s, id, missing, func(r *stored) doc { s.remove(r); return nil })
 	}

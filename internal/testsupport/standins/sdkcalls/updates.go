@@ -25,7 +25,7 @@ func (s *StandIn) routes(input any, in doc) (any, error) {
 		s.add(id, in, target)
 		return respond[ec2.CreateRouteOutput](doc{"Return": true})
 	case *ec2.ReplaceRouteInput:
-		return on[ec2.ReplaceRouteOutput](s, id, "InvalidParameterValue", passing(target))
+		return on[ec2.ReplaceRouteOutput](s, id, "InvalidParameterValue", changeWithSteps(target))
 	case *ec2.DeleteRouteInput:
 		return on[ec2.DeleteRouteOutput](s, id, "InvalidRoute.NotFound", s.removing)
 	case *ec2.DescribeRouteTablesInput:
@@ -58,23 +58,23 @@ func (s *StandIn) logGroups(input any, in doc) (any, error) {
 	case *logs.ListTagsForResourceInput:
 		return on[logs.ListTagsForResourceOutput](s, in["ResourceArn"], missing, func(r *stored) doc { return doc{"Tags": r.tags} })
 	case *logs.AssociateKmsKeyInput:
-		return on[logs.AssociateKmsKeyOutput](s, arn, missing, passing(in))
+		return on[logs.AssociateKmsKeyOutput](s, arn, missing, changeWithSteps(in))
 	case *logs.DisassociateKmsKeyInput:
 		return on[logs.DisassociateKmsKeyOutput](s, arn, missing, clearing("KmsKeyId"))
 	case *logs.PutBearerTokenAuthenticationInput:
-		return on[logs.PutBearerTokenAuthenticationOutput](s, arn, missing, passing(in))
+		return on[logs.PutBearerTokenAuthenticationOutput](s, arn, missing, changeWithSteps(in))
 	case *logs.PutLogGroupDeletionProtectionInput:
-		return on[logs.PutLogGroupDeletionProtectionOutput](s, arn, missing, passing(in))
+		return on[logs.PutLogGroupDeletionProtectionOutput](s, arn, missing, changeWithSteps(in))
 	case *logs.PutDataProtectionPolicyInput:
 		policy := doc{"PolicyDocument": *typed.PolicyDocument, "DataProtectionStatus": "ACTIVATED"}
-		return on[logs.PutDataProtectionPolicyOutput](s, arn, missing, passing(policy))
+		return on[logs.PutDataProtectionPolicyOutput](s, arn, missing, changeWithSteps(policy))
 	case *logs.GetDataProtectionPolicyInput:
 		return on[logs.GetDataProtectionPolicyOutput](s, arn, missing, allFields)
 	case *logs.DeleteDataProtectionPolicyInput:
 		return on[logs.DeleteDataProtectionPolicyOutput](s, arn, missing, clearing("PolicyDocument", "DataProtectionStatus"))
 	case *logs.PutIndexPolicyInput:
 		policy := doc{"PolicyDocument": *typed.PolicyDocument, "Source": "LOG_GROUP"}
-		return on[logs.PutIndexPolicyOutput](s, arn, missing, passing(doc{"IndexPolicies": []any{policy}}))
+		return on[logs.PutIndexPolicyOutput](s, arn, missing, changeWithSteps(doc{"IndexPolicies": []any{policy}}))
 	case *logs.DescribeIndexPoliciesInput:
 		return on[logs.DescribeIndexPoliciesOutput](s, prefix+typed.LogGroupIdentifiers[0], missing, allFields)
 	case *logs.DeleteIndexPolicyInput:

@@ -38,13 +38,13 @@ var errorKinds = direct.Codes(map[provider.Kind]string{
 })
 
 var (
-	fixed    = strings.Fields("BackupId FileSystemType KmsKeyId SecurityGroupIds SubnetIds")
-	settings = []string{"FileSystemTypeVersion", "StorageCapacity", "StorageType", "NetworkType", lustre}
+	createOnly = strings.Fields("BackupId FileSystemType KmsKeyId SecurityGroupIds SubnetIds")
+	settings   = []string{"FileSystemTypeVersion", "StorageCapacity", "StorageType", "NetworkType", lustre}
 )
 
 func fileSystem() direct.Kind[*fsx.Client] {
 	k := direct.Kind[*fsx.Client]{
-		Type: "AWS::FSx::FileSystem", Identity: direct.ByMark, CreateOnly: fixed, Deadline: 8 * time.Hour,
+		Type: "AWS::FSx::FileSystem", Identity: direct.ByMark, CreateOnly: createOnly, Deadline: 8 * time.Hour,
 		Unhandled: direct.Because(map[string]string{"not FSx for Lustre": "OntapConfiguration OpenZFSConfiguration WindowsConfiguration"}),
 		Create:    create, Find: find, Stable: stable, Read: read, Gone: direct.UntilNotFound(get),
 		CheckUpdate: func(c *call) error {
@@ -74,7 +74,7 @@ func fileSystem() direct.Kind[*fsx.Client] {
 }
 
 func create(ctx context.Context, c *call) (string, error) {
-	values := c.Given(slices.Concat(fixed, settings)...)
+	values := c.Given(slices.Concat(createOnly, settings)...)
 	values["Tags"] = direct.TagModel(c.Tags())
 	values["ClientRequestToken"] = *c.AttemptToken()
 	var out any

@@ -26,11 +26,11 @@ type fakeEntry struct {
 // formation is a fake CloudFormation with at most one stack. A stack operation stays in progress until its wait condition is signalled,
 // and other changes are rejected until then.
 type formation struct {
-	status              types.StackStatus
-	body, previous      string
-	description         string
-	waiter, failure     string
-	denied, loseAnswers bool
+	status                types.StackStatus
+	body, previous        string
+	description           string
+	waiter, failure       string
+	denied, loseResponses bool
 }
 
 func rejected(message string) error {
@@ -58,7 +58,7 @@ func (f *formation) change(body string, status types.StackStatus) error {
 			f.status = status
 		}
 	}
-	if f.loseAnswers {
+	if f.loseResponses {
 		return &smithy.GenericAPIError{Code: "ServiceUnavailable", Fault: smithy.FaultServer}
 	}
 	return nil
@@ -190,7 +190,7 @@ var oneSignal = provider.Signals{Metadata: `{"Init":1}`, Count: 1, Timeout: time
 func TestTheFirstResourceCreatesTheReceiverAndTheLastDeletesIt(t *testing.T) {
 	for _, lossy := range []bool{false, true} {
 		r := newRig()
-		r.loseAnswers = lossy
+		r.loseResponses = lossy
 		for _, step := range []struct {
 			start   func(context.Context, provider.Request) (provider.Progress, error)
 			id      string

@@ -127,7 +127,7 @@ func (s stack) converge(ctx context.Context, pos *position) (done bool, err erro
 	}
 	pos.Receiver = aws.ToString(found.StackId)
 	if s.wanted.Metadata != "" {
-		if served, err := s.serves(ctx, pos.Receiver); served || err != nil {
+		if served, err := s.hasDesiredEntry(ctx, pos.Receiver); served || err != nil {
 			return served, err
 		}
 	}
@@ -158,9 +158,9 @@ func (s stack) converge(ctx context.Context, pos *position) (done bool, err erro
 	})
 }
 
-// serves reports whether the receiver stack already has the desired entry. If only metadata is needed, a completed wait condition with
+// hasDesiredEntry reports whether the receiver stack already has the desired entry. If only metadata is needed, a completed wait condition with
 // that metadata is sufficient.
-func (s stack) serves(ctx context.Context, stackID string) (bool, error) {
+func (s stack) hasDesiredEntry(ctx context.Context, stackID string) (bool, error) {
 	e, err := s.entry(ctx, stackID)
 	want := s.mark()
 	if want.Token != "" {

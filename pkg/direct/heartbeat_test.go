@@ -20,27 +20,27 @@ import (
 var noon = time.Date(2026, 5, 4, 12, 0, 0, 0, time.UTC)
 
 // machine registers a process on a separate simulated machine, whose clock may be skewed.
-func machine(t *testing.T, b objectstore.Store, clk clock.Clock) *presence {
+func machine(t *testing.T, b objectstore.Store, clk clock.Clock) *heartbeater {
 	t.Helper()
 	process, err := inprocess.OpenProcess(t.TempDir(), "@host")
 	if err != nil {
 		t.Fatal(err)
 	}
-	return &presence{process: process, objects: b, clock: clk, logger: slog.New(slog.DiscardHandler)}
+	return &heartbeater{process: process, objects: b, clock: clk, logger: slog.New(slog.DiscardHandler)}
 }
 
 // pass advances the server's clock and a process's clock in steps, so that the process keeps sending heartbeats.
 func pass(d time.Duration, server, own *clock.Fake) {
-	for ; d > 0; d -= beatEvery {
-		server.Advance(beatEvery)
-		own.Advance(beatEvery) // wakes the heartbeat goroutine
+	for ; d > 0; d -= heartbeatInterval {
+		server.Advance(heartbeatInterval)
+		own.Advance(heartbeatInterval) // wakes the heartbeat goroutine
 		for own.Sleepers() == 0 {
 			runtime.Gosched()
 		}
 	}
 }
 
-func begin(t *testing.T, p *presence, clk *clock.Fake) {
+func begin(t *testing.T, p *heartbeater, clk *clock.Fake) {
 	t.Helper()
 	if err := p.Begin(t.Context()); err != nil {
 		t.Fatal(err)
@@ -50,7 +50,7 @@ func begin(t *testing.T, p *presence, clk *clock.Fake) {
 	}
 }
 
-func TestAProcessIsAliveForAsLongAsItSaysSoWhateverTheClocksSay(t *testing.T) {
+func TestAProcessIsAliveWhileItSendsHeartbeatsDespiteClockSkew(t *testing.T) {
 	server := clock.NewFake(noon)
 	b := bucket(t, server)
 	slow, quick := clock.NewFake(noon.Add(-time.Hour)), clock.NewFake(noon.Add(10*time.Minute))
@@ -61,11 +61,11 @@ func TestAProcessIsAliveForAsLongAsItSaysSoWhateverTheClocksSay(t *testing.T) {
 		t.Fatal("two processes that have just begun do not know of each other")
 	}
 	// The first process is suspended. Only the clocks of the other process and of the bucket advance.
-	pass(silent-2*beatEvery, server, quick)
+	pass(heartbeatTimeout-2*heartbeatInterval, server, quick)
 	if !other.Alive(t.Context(), one.Name()) {
 		t.Error("it is taken for dead too early")
 	}
-	pass(4*beatEvery, server, quick)
+	pass(4*heartbeatInterval, server, quick)
 	if other.Alive(t.Context(), one.Name()) {
 		t.Error("a process that says nothing is taken for alive")
 	}
@@ -80,7 +80,7 @@ func TestAProcessIsAliveForAsLongAsItSaysSoWhateverTheClocksSay(t *testing.T) {
 	}
 }
 
-func TestAProcessThatHasEndedInOrderIsDeadAtOnce(t *testing.T) {
+func TestAProcessThatExitsCleanlyIsDeadImmediately(t *testing.T) {
 	server := clock.NewFake(noon)
 	b := bucket(t, server)
 	one, other := machine(t, b, server), machine(t, b, server)
@@ -107,7 +107,7 @@ func TestAKilledProcessOfThisMachineIsDeadAtOnceAndStaysDead(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	p := &presence{process: process, objects: b, clock: server, logger: slog.New(slog.DiscardHandler)}
+	p := &heartbeater{process: process, objects: b, clock: server, logger: slog.New(slog.DiscardHandler)}
 	elsewhere := machine(t, b, server)
 	// A killed process leaves behind a local lock file that is no longer locked, and a heartbeat object in the bucket.
 	if err := os.WriteFile(filepath.Join(dir, "killed.lock"), nil, 0o600); err != nil {
@@ -139,7 +139,7 @@ func (c *counting) Do(*http.Request) (*http.Response, error) {
 	return &http.Response{StatusCode: http.StatusOK, Body: http.NoBody}, nil
 }
 
-func TestAProcessThatWasHeldUpTouchesNothingMore(t *testing.T) {
+func TestASuspendedProcessSendsNoMoreRequests(t *testing.T) {
 	server, own := clock.NewFake(noon), clock.NewFake(noon)
 	b := bucket(t, server)
 	p := machine(t, b, own)
@@ -167,8 +167,8 @@ func TestAProcessThatWasHeldUpTouchesNothingMore(t *testing.T) {
 		t.Error(err)
 	}
 	// Simulate a sleeping machine, whose clock jumps forward when it wakes.
-	server.Advance(fresh)
-	own.Advance(fresh)
+	server.Advance(heartbeatValidity)
+	own.Advance(heartbeatValidity)
 	if err := ask(); !errors.Is(err, ErrSilent) {
 		t.Errorf("the error is %v", err)
 	}

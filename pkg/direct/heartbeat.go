@@ -20,14 +20,14 @@ import (
 )
 
 const (
-	// beatEvery is the interval between the heartbeats of a process that executes runs.
-	beatEvery = 15 * time.Second
-	// fresh is how long a process may keep sending requests after its last heartbeat. If a process is suspended or offline for longer, it
+	// heartbeatInterval is the interval between the heartbeats of a process that executes runs.
+	heartbeatInterval = 15 * time.Second
+	// heartbeatValidity is how long a process may keep sending requests after its last heartbeat. If a process is suspended or offline for longer, it
 	// gives up its runs so that other processes can recover them.
-	fresh = time.Minute
-	// silent is the time without a heartbeat after which a process is considered dead. It exceeds the "fresh" period, so that requests in
+	heartbeatValidity = time.Minute
+	// heartbeatTimeout is the time without a heartbeat after which a process is considered dead. It exceeds the "heartbeatValidity" period, so that requests in
 	// flight can finish.
-	silent = 2 * time.Minute
+	heartbeatTimeout = 2 * time.Minute
 )
 
 func processKey(name string) string { return layout.Process.Key(url.PathEscape(name)) }
@@ -36,27 +36,27 @@ func processKey(name string) string { return layout.Process.Key(url.PathEscape(n
 // its runs.
 var ErrSilent = errors.New("this process was suspended or offline for too long, and others may have taken over its runs")
 
-// presence sends this process's heartbeats, and checks those of other processes. It implements inprocess.Holder.
+// heartbeater sends this process's heartbeats, and checks those of other processes. It implements inprocess.Holder.
 //
 // The age of a heartbeat is the difference between S3's clock and the heartbeat object's modification time. The process learns S3's time
 // by writing an object. Clock skew between machines therefore does not matter.
-type presence struct {
+type heartbeater struct {
 	process *inprocess.Process
 	objects objectstore.Store
 	clock   clock.Clock
 	logger  *slog.Logger
 
-	// beginning is held while the first heartbeat is sent. The mu mutex can't be used for this, because every request to AWS locks mu.
-	beginning sync.Mutex
+	// startMu is held while the first heartbeat is sent. The mu mutex can't be used for this, because every request to AWS locks mu.
+	startMu sync.Mutex
 
 	mu sync.Mutex
 	// began is set after the first heartbeat. The "last" field is the local time of the latest successful heartbeat.
 	began bool
 	last  time.Time
 	lost  bool
-	// ahead is the offset of S3's clock from this machine's clock. The "known" field is true once the offset has been measured.
-	ahead time.Duration
-	known bool
+	// clockOffset is the offset of S3's clock from this machine's clock. The "offsetKnown" field is true once the offset has been measured.
+	clockOffset time.Duration
+	offsetKnown bool
 
 	// dead has the processes on this machine that are known to have ended.
 	dead map[string]bool
@@ -65,18 +65,18 @@ type presence struct {
 	done chan struct{}
 }
 
-var _ inprocess.Holder = (*presence)(nil)
+var _ inprocess.Holder = (*heartbeater)(nil)
 
 // Name implements inprocess.Holder.
-func (p *presence) Name() string { return p.process.Name() }
+func (p *heartbeater) Name() string { return p.process.Name() }
 
 // wall returns the wall-clock time. It strips the monotonic reading, because the monotonic clock stops while the machine sleeps.
-func (p *presence) wall() time.Time { return p.clock.Now().UTC() }
+func (p *heartbeater) wall() time.Time { return p.clock.Now().UTC() }
 
 // Begin sends the first heartbeat, and keeps sending heartbeats until Close. Call it before the process starts a run.
-func (p *presence) Begin(ctx context.Context) error {
-	p.beginning.Lock()
-	defer p.beginning.Unlock()
+func (p *heartbeater) Begin(ctx context.Context) error {
+	p.startMu.Lock()
+	defer p.startMu.Unlock()
 	if p.began {
 		return nil
 	}
@@ -91,22 +91,22 @@ func (p *presence) Begin(ctx context.Context) error {
 	beating, stop := context.WithCancel(context.WithoutCancel(ctx))
 	p.stop = stop
 	p.done = make(chan struct{})
-	go p.beats(beating)
+	go p.heartbeatLoop(beating)
 	return nil
 }
 
 // beat sends one heartbeat. The object's modification time is the time of the heartbeat.
-func (p *presence) beat(ctx context.Context) error {
+func (p *heartbeater) beat(ctx context.Context) error {
 	_, err := p.objects.Put(ctx, processKey(p.Name()), []byte("{}"), objectstore.Condition{})
 	return err
 }
 
-// measure determines the offset of S3's clock by writing an object. It does so only once. LastModified has a resolution of one second,
+// measureClockOffset determines the offset of S3's clock by writing an object. It does so only once. LastModified has a resolution of one second,
 // which is precise enough for timeouts measured in minutes.
-func (p *presence) measure(ctx context.Context) error {
+func (p *heartbeater) measureClockOffset(ctx context.Context) error {
 	p.mu.Lock()
 	defer p.mu.Unlock()
-	if p.known {
+	if p.offsetKnown {
 		return nil
 	}
 	if err := p.beat(ctx); err != nil {
@@ -116,14 +116,14 @@ func (p *presence) measure(ctx context.Context) error {
 	if err != nil {
 		return fmt.Errorf("reading the clock of the state bucket: %w", err)
 	}
-	p.ahead = info.LastModified.Sub(p.wall())
-	p.known = true
+	p.clockOffset = info.LastModified.Sub(p.wall())
+	p.offsetKnown = true
 	return nil
 }
 
-func (p *presence) beats(ctx context.Context) {
+func (p *heartbeater) heartbeatLoop(ctx context.Context) {
 	defer close(p.done)
-	for p.clock.Sleep(ctx, beatEvery) == nil {
+	for p.clock.Sleep(ctx, heartbeatInterval) == nil {
 		now := p.wall()
 		if !p.Fresh() {
 			return // This process has missed its heartbeats for too long, and must not appear alive again.
@@ -141,17 +141,17 @@ func (p *presence) beats(ctx context.Context) {
 }
 
 // Fresh reports whether other processes still consider this process alive. Once Fresh has returned false, it never returns true again.
-func (p *presence) Fresh() bool {
+func (p *heartbeater) Fresh() bool {
 	p.mu.Lock()
 	defer p.mu.Unlock()
-	if p.began && p.wall().Sub(p.last) >= fresh {
+	if p.began && p.wall().Sub(p.last) >= heartbeatValidity {
 		p.lost = true
 	}
 	return !p.lost
 }
 
 // Alive implements inprocess.Holder. It checks a process on this machine directly, and any other process by its heartbeat.
-func (p *presence) Alive(ctx context.Context, name string) bool {
+func (p *heartbeater) Alive(ctx context.Context, name string) bool {
 	switch p.process.Look(name) {
 	case inprocess.Alive:
 		return true
@@ -186,19 +186,19 @@ func (p *presence) Alive(ctx context.Context, name string) bool {
 	if err := p.Begin(ctx); err != nil {
 		return true
 	}
-	if err := p.measure(ctx); err != nil {
+	if err := p.measureClockOffset(ctx); err != nil {
 		return true
 	}
 	p.mu.Lock()
-	now := p.wall().Add(p.ahead)
+	now := p.wall().Add(p.clockOffset)
 	p.mu.Unlock()
-	return now.Sub(info.LastModified) < silent
+	return now.Sub(info.LastModified) < heartbeatTimeout
 }
 
 // Close stops the heartbeats and deletes the heartbeat object, so that other processes can see that this process has ended.
-func (p *presence) Close(ctx context.Context) error {
-	p.beginning.Lock()
-	defer p.beginning.Unlock()
+func (p *heartbeater) Close(ctx context.Context) error {
+	p.startMu.Lock()
+	defer p.startMu.Unlock()
 	p.mu.Lock()
 	began := p.began
 	stop := p.stop
@@ -215,28 +215,28 @@ func (p *presence) Close(ctx context.Context) error {
 	return p.process.Close()
 }
 
-// guarded is the HTTP client for all resource requests. It stops sending requests as soon as other processes may consider this process
+// fencedClient is the HTTP client for all resource requests. It stops sending requests as soon as other processes may consider this process
 // dead. This also covers a process that was suspended between recording an operation and sending its request.
-type guarded struct {
-	next     aws.HTTPClient
-	presence *presence
+type fencedClient struct {
+	next      aws.HTTPClient
+	heartbeat *heartbeater
 }
 
 // Do implements aws.HTTPClient.
-func (g guarded) Do(r *http.Request) (*http.Response, error) {
-	if !g.presence.Fresh() {
+func (g fencedClient) Do(r *http.Request) (*http.Response, error) {
+	if !g.heartbeat.Fresh() {
 		return nil, ErrSilent
 	}
 	return g.next.Do(r)
 }
 
 // guard returns a copy of cfg that uses the guarded client.
-func (p *presence) guard(cfg aws.Config) aws.Config {
+func (p *heartbeater) guard(cfg aws.Config) aws.Config {
 	cfg = cfg.Copy()
 	next := cfg.HTTPClient
 	if next == nil {
 		next = awshttp.NewBuildableClient()
 	}
-	cfg.HTTPClient = guarded{next: next, presence: p}
+	cfg.HTTPClient = fencedClient{next: next, heartbeat: p}
 	return cfg
 }

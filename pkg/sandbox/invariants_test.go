@@ -49,8 +49,8 @@ var adjustments = map[string]string{
 
 // The test uses the real provider to manage a resource of each type, with every property set. Either each operation has the correct result,
 // or the plan reports the problem.
-func TestEveryCloudControlTypeObeysTheLaws(t *testing.T) {
-	s := newBench(t, Options{}).s
+func TestEveryCloudControlTypeKeepsTheLifecycleInvariants(t *testing.T) {
+	s := newHarness(t, Options{}).s
 	counts := tally{}
 	for i, name := range schema.Names() {
 		if !*everyType && (uint64(i)+sample.Seed(t))%sweepStride != 0 || !cc.Provisionable(name) {
@@ -62,14 +62,14 @@ func TestEveryCloudControlTypeObeysTheLaws(t *testing.T) {
 				counts["types that need their SDK provider, because Cloud Control can't read them"]++
 				return
 			}
-			newLawCheck(newSubject(t, s, name, i), counts).all()
+			newInvariantCheck(newSubject(t, s, name, i), counts).all()
 		})
 	}
 	counts.log(t)
 }
 
-// lawCheck checks the lifecycle invariants ("laws") for one resource. Every check starts from the same model.
-type lawCheck struct {
+// invariantCheck checks the lifecycle invariants ("laws") for one resource. Every check starts from the same model.
+type invariantCheck struct {
 	*subject
 	counts    tally
 	generator full
@@ -77,8 +77,8 @@ type lawCheck struct {
 	initial   map[string]any
 }
 
-func newLawCheck(r *subject, counts tally) lawCheck {
-	c := lawCheck{subject: r, counts: counts, generator: full{minimal{r.typ, rand.New(rand.NewPCG(3, uint64(crc32.ChecksumIEEE([]byte(r.typ.Name)))))}}}
+func newInvariantCheck(r *subject, counts tally) invariantCheck {
+	c := invariantCheck{subject: r, counts: counts, generator: full{minimal{r.typ, rand.New(rand.NewPCG(3, uint64(crc32.ChecksumIEEE([]byte(r.typ.Name)))))}}}
 	c.declared = c.generator.fields(&r.typ.Definition, nil)
 	adjust(r.t, c.declared, adjustments[r.typ.Name])
 	r.create(c.declared)
@@ -113,7 +113,7 @@ func adjust(t *testing.T, model map[string]any, text string) {
 	}
 }
 
-func (c lawCheck) all() {
+func (c invariantCheck) all() {
 	c.takenName()
 	for _, name := range slices.Sorted(maps.Keys(c.declared)) {
 		c.change(name)
@@ -125,7 +125,7 @@ func (c lawCheck) all() {
 	}
 }
 
-func (c lawCheck) takenName() {
+func (c invariantCheck) takenName() {
 	before := c.stored()
 	c.s.clock.(*clock.Fake).Advance(time.Second) // Some identifiers include the creation time.
 	second, err := c.run(provider.Request{Properties: c.declared})
@@ -155,7 +155,7 @@ func (c lawCheck) takenName() {
 
 // update runs an update if the planned action is an update, and reports whether the update succeeded. Other outcomes are tallied in
 // c.counts.
-func (c lawCheck) update(kind, path string, previous, desired map[string]any) bool {
+func (c invariantCheck) update(kind, path string, previous, desired map[string]any) bool {
 	action, changes := diff.Reassess(c.typ, c.typ.Name, previous, desired)
 	if action != diff.ActionUpdate {
 		c.counts[kind+": the plan's action is "+string(action)]++
@@ -182,7 +182,7 @@ func (c lawCheck) update(kind, path string, previous, desired map[string]any) bo
 }
 
 // expect checks that the handler got every desired value.
-func (c lawCheck) expect(when string, previous, desired map[string]any) {
+func (c invariantCheck) expect(when string, previous, desired map[string]any) {
 	lost := slices.DeleteFunc(lacking(c.stored(), desired), func(path string) bool {
 		at := strings.Split(path, "/")
 		// An unchanged write-only value need not be resent if the handler can't update it, or would mistake it for a change. The handler keeps the
@@ -197,7 +197,7 @@ func (c lawCheck) expect(when string, previous, desired map[string]any) {
 	}
 }
 
-func (c lawCheck) change(name string) {
+func (c invariantCheck) change(name string) {
 	at := []string{name}
 	if c.typ.Replacement(at) == schema.ReplaceAlways {
 		return
@@ -238,7 +238,7 @@ func (c lawCheck) change(name string) {
 	}
 }
 
-func (c lawCheck) removal(at ...string) {
+func (c invariantCheck) removal(at ...string) {
 	path := strings.Join(at, "/")
 	desired := format.Clone(c.declared)
 	parent, _ := jsonvalue.Field(desired, at[:len(at)-1]...)

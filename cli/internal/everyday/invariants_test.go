@@ -23,16 +23,16 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/iampolicy"
 )
 
-// These constants describe violations of the invariants ("laws") that are checked after every mutating call.
+// These constants describe violations of the invariants that are checked after every mutating call.
 const (
-	lawInUse   = "deletes what a live or draining revision uses"
-	lawAccess  = "interrupts access that both templates grant"
-	lawPolicy  = "switches code before its policy is in force"
-	lawForeign = "changes a resource that somebody else owns"
+	invariantInUse   = "deletes what a live or draining revision uses"
+	invariantAccess  = "interrupts access that both templates grant"
+	invariantPolicy  = "switches code before its policy is in force"
+	invariantForeign = "changes a resource that somebody else owns"
 )
 
-// laws checks the invariants of an account. It reads the account with plain SDK calls, independently of the providers.
-type laws struct {
+// invariants checks the invariants of an account. It reads the account with plain SDK calls, independently of the providers.
+type invariants struct {
 	*account
 	foreignFacts []string
 	// grants lists the access that each role and security group currently allows.
@@ -41,27 +41,27 @@ type laws struct {
 	revoked map[string]string
 	// destroying is set when the whole app is deleted.
 	destroying bool
-	// broken lists the invariants that were violated since the last call to report.
-	broken []string
+	// violations lists the invariants that were violated since the last call to report.
+	violations []string
 }
 
-func newLaws(a *account) laws {
-	return laws{account: a, foreignFacts: a.foreign(), grants: map[string][]string{}, revoked: map[string]string{}}
+func newInvariants(a *account) invariants {
+	return invariants{account: a, foreignFacts: a.foreign(), grants: map[string][]string{}, revoked: map[string]string{}}
 }
 
-func (l *laws) breaks(law, format string, values ...any) {
+func (l *invariants) addViolation(law, format string, values ...any) {
 	l.logf("LAW: %s: %s", law, fmt.Sprintf(format, values...))
-	l.broken = append(l.broken, law)
+	l.violations = append(l.violations, law)
 }
 
 // report returns the invariants that were violated since the previous call.
-func (l *laws) report() []string {
-	broken := slices.Compact(slices.Sorted(slices.Values(l.broken)))
-	l.broken = nil
+func (l *invariants) report() []string {
+	broken := slices.Compact(slices.Sorted(slices.Values(l.violations)))
+	l.violations = nil
 	return broken
 }
 
-func (l *laws) check(c slow.Call, r *http.Request, succeeded bool) {
+func (l *invariants) check(c slow.Call, r *http.Request, succeeded bool) {
 	if strings.Contains(r.URL.Path, "foreign") || bytes.Contains(c.Body, []byte("foreign")) {
 		l.checkForeign(c.String())
 	}
@@ -74,12 +74,12 @@ func (l *laws) check(c slow.Call, r *http.Request, succeeded bool) {
 		used := regexp.MustCompile(`[^\w-]` + regexp.QuoteMeta(name) + `[^\w-]`)
 		for _, revision := range l.slow.Serving() {
 			if used.MatchString(revision.Text) {
-				l.breaks(lawInUse, "%s deletes %s, which %s uses", c, name, revision.Of)
+				l.addViolation(invariantInUse, "%s deletes %s, which %s uses", c, name, revision.Of)
 			}
 		}
 	}
 	if method, function, part := c.Function(); method == "PUT" && part == "code" && l.slow.AwaitsPolicy(function) {
-		l.breaks(lawPolicy, "%s", c)
+		l.addViolation(invariantPolicy, "%s", c)
 	}
 	switch {
 	case c.Service == "iam" && c.Field("RoleName") != "":
@@ -95,11 +95,11 @@ func (l *laws) check(c slow.Call, r *http.Request, succeeded bool) {
 	}
 }
 
-func (l *laws) checkForeign(after string) {
+func (l *invariants) checkForeign(after string) {
 	now := l.foreign()
 	for _, fact := range l.foreignFacts {
 		if !slices.Contains(now, fact) {
-			l.breaks(lawForeign, "after %s it is no longer true that %s", after, fact)
+			l.addViolation(invariantForeign, "after %s it is no longer true that %s", after, fact)
 		}
 	}
 }
@@ -125,7 +125,7 @@ func deletedBy(c slow.Call) string {
 	return ""
 }
 
-func (l *laws) observe(c slow.Call, owner string, now []string) {
+func (l *invariants) observe(c slow.Call, owner string, now []string) {
 	for _, grant := range l.grants[owner] {
 		key := owner + " " + grant
 		if !slices.Contains(now, grant) {
@@ -136,7 +136,7 @@ func (l *laws) observe(c slow.Call, owner string, now []string) {
 }
 
 // access returns all grants that are in force.
-func (l *laws) access() map[string]bool {
+func (l *invariants) access() map[string]bool {
 	all := map[string]bool{}
 	for owner, grants := range l.grants {
 		for _, grant := range grants {
@@ -148,14 +148,14 @@ func (l *laws) access() map[string]bool {
 
 // watchAccess starts watching for interruptions of access. The returned function looks at the grants that exist both at the start and at
 // the end, and checks that none was temporarily removed.
-func (l *laws) watchAccess() (judge func()) {
+func (l *invariants) watchAccess() (judge func()) {
 	before := l.access()
 	clear(l.revoked)
 	return func() {
 		after := l.access()
 		for _, grant := range slices.Sorted(maps.Keys(l.revoked)) {
 			if before[grant] && after[grant] {
-				l.breaks(lawAccess, "%s removes %s", l.revoked[grant], grant)
+				l.addViolation(invariantAccess, "%s removes %s", l.revoked[grant], grant)
 			}
 		}
 	}
@@ -163,7 +163,7 @@ func (l *laws) watchAccess() (judge func()) {
 
 // roleGrants lists a role's permissions: each pair of action and resource that its own policies allow, and the ARNs of its AWS managed
 // policies.
-func (l *laws) roleGrants(role string) []string {
+func (l *invariants) roleGrants(role string) []string {
 	ctx, client := l.t.Context(), iam.NewFromConfig(l.plain)
 	inline, err := client.ListRolePolicies(ctx, &iam.ListRolePoliciesInput{RoleName: &role})
 	if err != nil {
@@ -194,7 +194,7 @@ func (l *laws) roleGrants(role string) []string {
 }
 
 // groupGrants returns the rules of a security group, one for each peer: "egress -1 0-0 0.0.0.0/0".
-func (l *laws) groupGrants(id string) []string {
+func (l *invariants) groupGrants(id string) []string {
 	out, err := ec2.NewFromConfig(l.plain).DescribeSecurityGroups(l.t.Context(), &ec2.DescribeSecurityGroupsInput{GroupIds: []string{id}})
 	if err != nil || len(out.SecurityGroups) == 0 {
 		return nil // the security group has been deleted
@@ -221,7 +221,7 @@ func (l *laws) groupGrants(id string) []string {
 }
 
 // openGroups counts the changed security groups that allow all outbound IPv4 traffic.
-func (l *laws) openGroups() int {
+func (l *invariants) openGroups() int {
 	n := 0
 	for grant := range l.access() {
 		if strings.Contains(grant, " egress -1 ") && strings.HasSuffix(grant, " 0.0.0.0/0") {
