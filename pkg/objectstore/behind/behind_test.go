@@ -19,7 +19,7 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/objectstore/objectstoretest"
 )
 
-// kindOf classifies keys of the form "run/kind", such as "r/head".
+// kindOf splits a key of the form "run/kind" into the object's kind and its run. For example, "r/head" gives behind.Head and "r".
 func kindOf(key string) (behind.Kind, string) {
 	run, what, _ := strings.Cut(key, "/")
 	for prefix, kind := range map[string]behind.Kind{
@@ -41,7 +41,8 @@ func TestSharedObjectsKeepTheContract(t *testing.T) {
 type slowStore struct {
 	*memory.Objects
 	latency func() time.Duration
-	// fails, if set, decides whether a call fails. If it also returns effect as true, the call is applied and only its response is lost.
+	// fails, if set, decides whether a call fails ("broken"). If "effect" is true too, the store applies the call and only the response is
+	// lost.
 	fails func(c intercept.Call) (broken, effect bool)
 	// onStored is called after each successful write.
 	onStored func(key string)
@@ -73,7 +74,7 @@ func (d *slowStore) store() *behind.Store {
 
 func always(d time.Duration) func() time.Duration { return func() time.Duration { return d } }
 
-// head is the content of a run's head object, which lists the run's documents.
+// head is the content of a run's root object (its head), which lists the other objects that the run has written.
 type head struct {
 	store *behind.Store
 	key   string
@@ -176,7 +177,7 @@ func TestManyChangesCostTwoRoundTrips(t *testing.T) {
 		if took := time.Since(began); took != 0 {
 			t.Errorf("the caller has waited for %s", took)
 		}
-		put(t, s, "shared") // waits for all the writes above
+		put(t, s, "shared") // Writing a shared object makes the caller wait for all the writes above.
 		if took := time.Since(began); took != 3*time.Second {
 			t.Errorf("it took %s", took)
 		}
@@ -273,8 +274,8 @@ func TestListingsReflectPendingWrites(t *testing.T) {
 	})
 }
 
-// A command computes its plan in a separate run, and marks that run with Store.Apart. Slow writes of the plan run must not delay the
-// deploy.
+// Before a deploy, the command computes the plan in a separate run. It calls Store.Apart for that run, so that other runs don't wait for
+// its writes. Slow writes of the planning run must therefore not delay the deploy.
 func TestAnIndependentRunBlocksNoOtherWrites(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		d := &slowStore{latency: always(time.Second)}

@@ -15,15 +15,15 @@ const (
 	// lockTrustPeriod is how long this process assumes that it still holds a lock after last reading or writing the lock object. Writes during that
 	// time are still conditional on the ETags that the process read.
 	lockTrustPeriod = 10 * time.Second
-	// briefCacheTTL is how long two kinds of read result stay cached: the absence of a signal to a run (a Sign object), and a file that was read
-	// without holding its lock.
+	// briefCacheTTL is how long the cache reuses a read result that no lock protects. This applies to a file that was read without its lock,
+	// and to a read that found that no signal (a Sign object) has been sent to a run.
 	briefCacheTTL = 2 * time.Second
 )
 
 // guard is a lock that this process holds, with a cache of the files that the lock protects.
 type guard struct {
-	// since is when the lock was acquired. A read before that time may have missed the previous holder's writes. The seen field is when the
-	// lock was last known to be held.
+	// since is when this process acquired the lock. A read that began earlier may have missed the previous holder's writes. The field "seen"
+	// is the last time at which this process knew that it still held the lock.
 	since, seen time.Time
 	lock        cachedObject
 	files       map[string]cachedObject
@@ -48,9 +48,10 @@ func (k cachedObject) result() (objectstore.Object, error) {
 // wall returns wall-clock time, because the monotonic clock stops while a machine sleeps.
 func (s *writer) wall() time.Time { return s.clock.Now().UTC() }
 
-// guardOf returns the guard of a group of files, or nil if this process does not hold the group's lock. If the group's name has no slash,
-// such as "a", the lock of any group named "a/…" also guards it. The caller must hold mu, as must the callers of forget, unguard and
-// renewed.
+// guardOf returns the held lock that protects a group of files, or nil if this process holds no such lock. A group without a slash in its
+// name, such as "App", is also protected by the lock of any group under it, such as "App/us-east-1".
+//
+// The caller must hold mu. The same applies to forget, unguard and renewed.
 func (s *writer) guardOf(group string) *guard {
 	if g := s.guards[group]; g != nil || strings.Contains(group, "/") {
 		return g
@@ -67,7 +68,7 @@ func (s *writer) guardOf(group string) *guard {
 	return s.guards[first]
 }
 
-// forget drops every cached copy of a guarded file when this process changes the file. Several guards may each have a copy.
+// forget drops every cached copy of a file that this process has changed. Each held lock has its own cache, so there may be several copies.
 func (s *writer) forget(key string) {
 	delete(s.unlockedReads, key)
 	s.changed = s.wall()
@@ -76,20 +77,20 @@ func (s *writer) forget(key string) {
 	}
 }
 
-// readCached serves a read from the cache, if possible. If this process does not hold a file's lock, the cached copy must be more recent than
-// the "age" argument.
+// readCached serves a read from the cache, if possible. If the file has a lock that this process does not hold, the cached copy is used
+// only if it is younger than "age".
 func (s *writer) readCached(key string, age time.Duration) (k cachedObject, ok bool) {
 	kind, of := s.kind(key)
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	switch kind {
 	case Document:
-		// Only the process that executes a run writes its documents. If this process executes the run and has not written the document, the
-		// document does not exist.
+		// Documents are objects that are written once, and only by the process that executes their run. If this process executes the run and
+		// has not written the document, the document can't exist.
 		return cachedObject{absent: true}, !s.runCreatedAt[of].IsZero() && !s.takenOver[of] && !s.written[key]
 	case Sign:
-		// No other process knows of a run that was just created, so none can have sent the run a signal yet. A recent read that found no
-		// signal is also reused.
+		// A Sign is a signal that another process may send to a run. Assume that there is none if a recent read found none. Assume the same if
+		// the run was just created, because no other process knows of it yet.
 		return cachedObject{absent: true}, !s.written[key] && s.wall().Sub(later(s.signalReadAt[key], s.runCreatedAt[of])) < briefCacheTTL
 	case Lock, Guarded:
 		g := s.guardOf(of)
@@ -124,10 +125,10 @@ func (s *writer) cacheRead(key string, asked time.Time, o *objectstore.Object, e
 	case Lock:
 		g := s.guards[of]
 		if g == nil || asked.Before(g.since) || s.latest[key] != nil {
-			return // the result may be older than this process's last write
+			return // Either this process does not hold the lock, or the read may predate its last write of the lock.
 		}
 		if err != nil || o.ETag != s.owned[key].etag {
-			delete(s.guards, of) // another process holds the lock
+			delete(s.guards, of) // The lock is gone, or another process has taken it.
 			delete(s.owned, key)
 			return
 		}
@@ -147,7 +148,7 @@ func (s *writer) cacheRead(key string, asked time.Time, o *objectstore.Object, e
 	}
 }
 
-// unguard removes the guard of a lock that is being released. The files that the lock protected stay cached briefly.
+// unguard records that this process is releasing a lock. The files that the lock protected stay cached briefly.
 func (s *writer) unguard(group, key string) {
 	if g := s.guards[group]; g != nil && s.wall().Sub(g.seen) < lockTrustPeriod {
 		for file, k := range g.files {
@@ -166,7 +167,7 @@ func later(a, b time.Time) time.Time {
 	return a
 }
 
-// renewed updates the cached body of a lock, and reports whether a write of the lock is already pending.
+// renewed updates the cached content of a lock that is being renewed. It reports whether an earlier write of the lock is still pending.
 func (s *writer) renewed(group, key string, body []byte) bool {
 	if g := s.guards[group]; g != nil {
 		g.lock.object.Body, g.lock.object.Size = body, int64(len(body))
@@ -186,15 +187,15 @@ func (s *Store) putGuarded(ctx context.Context, kind Kind, of, key string, body 
 	case kind == Lock && err == nil:
 		lock := s.newObject()
 		lock.etag, written.object.ETag = etag, lock.tag
-		clear(s.unlockedReads) // these files were read before the lock was taken
+		clear(s.unlockedReads) // Files that were read before the lock was taken may be stale.
 		s.guards[of] = &guard{since: s.wall(), seen: asked, lock: written, files: map[string]cachedObject{}}
 		s.owned[key] = lock
 		return lock.tag, nil
-	case kind == Lock: // keep the guard, because another run of this process may hold the lock
+	case kind == Lock: // Taking the lock failed. Keep s.guards, because another run in this process may hold the lock.
 	case g != nil && err == nil:
 		g.files[key] = written
 	case g != nil:
-		// The write may have conflicted with another process, and that process may also have taken the lock.
+		// The write may have failed because another process has taken the lock and changed the file. Stop trusting the cache and the lock.
 		g.files = map[string]cachedObject{}
 		g.seen = time.Time{}
 	}

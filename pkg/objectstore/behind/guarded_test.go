@@ -82,7 +82,7 @@ func TestWhatWasReadUnderALockIsNotReadAgain(t *testing.T) {
 		if err := s.Flush(t.Context()); err != nil || d.Bodies("")["App/lock"] != "mine, longer" {
 			t.Errorf("got error %v and objects %v, want the renewed lock", err, d.Bodies(""))
 		}
-		// After a long-running wave the cache has expired, so everything is read again.
+		// A minute passes, as it may during a slow operation. The cache expires, so the lock and the file are read from the store again.
 		time.Sleep(time.Minute)
 		reads = 0
 		read(t, s, "App/lock", "mine, longer")
@@ -191,8 +191,8 @@ func TestTheAbsenceOfASignalIsCachedBriefly(t *testing.T) {
 	})
 }
 
-// The response to the write of the lock was lost. The caller learned that it holds the lock by reading the lock back, but the write-behind
-// store has not recorded the lock as held.
+// A process takes a lock, but the response to that write is lost. The process reads the lock back and finds that it is the holder. The
+// write-behind store never saw the write succeed, but it must still release the lock.
 func TestALockIsReleasedAfterALostResponse(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		var order []string

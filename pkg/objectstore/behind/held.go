@@ -1,18 +1,20 @@
 package behind
 
-// hold delays the writes of a run that may never have to be stored.
+// hold keeps a run's writes in memory until they are either released to the store or dropped.
 type hold struct {
 	// over is closed when the writes are released or dropped.
 	over    chan struct{}
 	dropped bool
 }
 
-// Hold keeps the writes of a new run in memory. It is for a run that changes nothing and that only this process needs, such as the plan
-// that a deploy shows before it begins. Listings omit a held run.
+// Hold keeps the writes of a new run in memory. It is for a run that changes nothing and that only this process needs, such as the run that
+// computes the plan before a deploy. Listings omit a held run.
 //
 // A held run is written to the store as soon as a call needs it there. That happens on a synchronous write of one of the run's objects, on
-// a read of an uncached object of the run, and in FlushAll, Wait and Leave. Hold does nothing if the run already has files of the kind
-// Private, because recovery must be able to find those files.
+// a read of an uncached object of the run, and in FlushAll, Wait and Leave.
+//
+// Hold does nothing if the run has already written files that only it reads (kind Private). Recovery after a crash must be able to find
+// those files.
 func (s *writer) Hold(run string) {
 	s.mu.Lock()
 	defer s.mu.Unlock()

@@ -8,15 +8,15 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/objectstore"
 )
 
-// A snapshot is the results of a set of concurrent reads made with fresh.Snapshot. A command takes a snapshot to compute its plan, and the
-// deploy that follows reuses the results for two seconds (briefCacheTTL). Reusing them is as safe as if the deploy had made the
-// reads itself and had then been delayed. The first synchronous write, which is normally the attempt to take a lock, discards the
-// snapshot.
+// A snapshot caches the results of concurrent reads whose context comes from fresh.Snapshot. A command makes these reads to compute its
+// plan. The deploy that follows reuses the results for two seconds (briefCacheTTL). That is safe, because the deploy could equally have
+// made the reads itself and then stalled for two seconds. The first synchronous write discards the snapshot. That write is normally the
+// attempt to take a lock.
 
-// listingKey returns the key under which a snapshot records that a listing was empty.
+// listingKey returns the key under which the cache of recent reads (s.snapshot) records that a prefix has no objects.
 func listingKey(prefix string) string { return "\x00" + prefix }
 
-// addToSnapshot records the result of a read that began at the given time. A lock that exists is never served from the snapshot.
+// addToSnapshot caches the result of a read that began at the time "asked". For a lock, it caches only the result "not found".
 func (s *writer) addToSnapshot(key string, asked time.Time, o objectstore.Object, err error) {
 	absent := errors.Is(err, objectstore.ErrNotFound)
 	kind, _ := s.kind(key)
@@ -24,7 +24,7 @@ func (s *writer) addToSnapshot(key string, asked time.Time, o objectstore.Object
 	s.setInSnapshot(key, cachedObject{object: o, absent: absent, requestedAt: asked}, absent || err == nil && kind != Lock)
 }
 
-// addListingToSnapshot records a listing if it was empty.
+// addListingToSnapshot caches the result of a listing, but only if the listing found no objects.
 func (s *writer) addListingToSnapshot(prefix string, asked time.Time, empty bool) {
 	s.setInSnapshot(listingKey(prefix), cachedObject{absent: true, requestedAt: asked}, empty)
 }
@@ -38,7 +38,7 @@ func (s *writer) setInSnapshot(key string, k cachedObject, usable bool) {
 	}
 }
 
-// inSnapshot returns the snapshot's result for a key, if that result is recent.
+// inSnapshot returns the cached result of an earlier read of the key, if that read is more recent than briefCacheTTL.
 func (s *writer) inSnapshot(key string) (k cachedObject, ok bool) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
@@ -46,7 +46,7 @@ func (s *writer) inSnapshot(key string) (k cachedObject, ok bool) {
 	return k, ok && s.wall().Sub(k.requestedAt) < briefCacheTTL
 }
 
-// outdateSnapshot discards the results that a synchronous write may have made stale, even if that write has failed.
+// outdateSnapshot discards the cached reads that a synchronous write may have made stale. It applies to a failed write too.
 func (s *writer) outdateSnapshot(kind Kind, key string) {
 	s.mu.Lock()
 	defer s.mu.Unlock()

@@ -15,11 +15,12 @@ import (
 )
 
 const (
-	// tries is the maximum number of attempts of a write. firstPause is the first delay between attempts, which then doubles.
+	// tries is the maximum number of attempts of a write.
 	tries = 7
-	// grace is an extra delay before a run's root object (its head) is written, so that more changes can join the write. The delay starts when
-	// the preceding writes are stored, and applies only while no caller is waiting for the head.
-	grace      = 5 * time.Millisecond
+	// grace is a last short delay before a run's root object (its head) is written, so that one write can include more changes. The delay
+	// starts once the preceding writes are stored. It ends early if a caller starts waiting for the write.
+	grace = 5 * time.Millisecond
+	// firstPause is the delay before the first retry of a write. The delay doubles with each retry.
 	firstPause = 500 * time.Millisecond
 )
 
@@ -31,27 +32,29 @@ type write struct {
 	body     []byte
 	cond     objectstore.Condition
 	of       *object
-	// render encodes a run's root object (its head). It is called once no more changes can join this write.
+	// render encodes the content of a run's root object (its head). It is called after the last change has been merged into this write.
 	render func() ([]byte, error)
-	// due signals that it is time to write the head. The value sent lists the writes that must finish first.
+	// due receives a value when it is time to write a run's root object (its head). The value lists the writes that must finish first.
 	due   chan []*write
 	isDue bool
-	// graceCtx is cancelled when a caller starts waiting for this write of a head. Cancelling it cuts short the delay set by the grace
-	// constant.
+	// graceCtx is cancelled when a caller starts waiting for this write. That ends the short delay (the constant "grace") before a run's root
+	// object is written.
 	graceCtx    context.Context
 	cancelGrace context.CancelFunc
-	// seq is the write's sequence number, or 0 for a head that is still collecting changes. The write waits for earlier writes whose
-	// sequence number is at most w.after. It waits for writes to other keys only if w.follows is set.
+	// seq is the write's sequence number. It is 0 while changes can still be merged into the write. The field "after" is the highest sequence
+	// number that this write waits for.
 	seq, after int
-	follows    bool
-	// hasResult is true if this write stores a run's root object (its head) with the run's result. The run's final event contains the same
-	// result.
+	// follows is true if the write also waits for earlier writes to other keys. Otherwise it waits only for writes to its own key.
+	follows bool
+	// hasResult is true if this write stores a run's root object (its head) after the run has ended, so that the object contains the run's
+	// result. The run's final event repeats that result.
 	hasResult bool
 	// began is when the latest attempt of the write was sent.
 	began time.Time
-	// independent is true if no other run waits for this write.
+	// independent is true if the write belongs to a run whose writes don't delay those of ordinary runs.
 	independent bool
-	// hold delays the write. It is nil unless the write's run was held or batched when the write was made.
+	// hold keeps the write in memory until it is released or dropped. It is nil unless the run's writes were being held back (see writer.held
+	// and writer.batch) when this write was made.
 	hold *hold
 
 	done chan struct{}
@@ -61,8 +64,8 @@ type write struct {
 	err       error
 }
 
-// trails reports whether later writes can proceed without waiting for w. There is one exception: if w is a run's final event, a later write
-// of that run's head object still waits for w.
+// trails reports whether later writes can proceed without waiting for w. There is one exception: a write of a run's root object (its head)
+// still waits for an earlier write of the same run's final event.
 func (w *write) trails() bool {
 	return w.kind == Last || w.kind == Listed || w.kind == Own && w.cond.IfMatch != "" || w.removes && w.kind != Lock
 }
@@ -79,8 +82,8 @@ func (w *write) needs(o *write) bool {
 	case w.hasResult && o.run == w.run && layout.Lookup(o.key).UnneededOnceEnded:
 		return false
 	case w.kind == Head && o.run != w.run:
-		// A run's head object may record that another run exists or has ended. It therefore waits for the other run's writes, except for head
-		// updates that neither create nor end that run.
+		// w writes the root object (head) of one run, and o belongs to another run. The root object may say that the other run exists or has
+		// ended, so w must wait for o. The exception is an update of the other run's root object that neither creates nor ends that run.
 		return o.kind != Head || o.hasResult || o.cond.IfNoneMatch
 	}
 	return true
@@ -94,8 +97,8 @@ func (s *writer) expedite(w *write) {
 	}
 }
 
-// makeDue starts writing a run's head object. It also determines which writes must finish before that one. It does so while the caller
-// still holds mu, so that the order does not depend on goroutine scheduling.
+// makeDue signals that it is time to write a run's root object (its head), and passes on the list of writes that must finish first. The
+// caller holds mu while the list is computed, so the order of writes does not depend on goroutine scheduling.
 func (s *writer) makeDue(w *write) {
 	if !w.isDue {
 		w.isDue = true
@@ -111,7 +114,8 @@ func (w *write) wait(ctx context.Context) error {
 		return ctx.Err()
 	}
 	if !w.responded {
-		runtime.Goexit() // the goroutine that called the store has exited too
+		// The writing goroutine exited inside the store call, as in a simulated crash. End this goroutine too.
+		runtime.Goexit()
 	}
 	return nil
 }
@@ -153,7 +157,8 @@ func (s *writer) begin(ctx context.Context, w *write) {
 	}()
 }
 
-// performHead writes a run's head object as soon as a caller waits for the write, or else after the delay set by the linger constant.
+// performHead writes a run's root object (its head). It first waits for the time "linger", so that one write can include several changes.
+// It stops waiting as soon as a caller needs the write.
 func (s *writer) performHead(ctx context.Context, w *write) {
 	defer close(w.done)
 	defer w.cancelGrace()
@@ -172,7 +177,8 @@ func (s *writer) performHead(ctx context.Context, w *write) {
 	if dropped := w.hold.wait(); !dropped {
 		waitForAll(predecessors)
 	}
-	// The run may have been waiting for the same writes, and may be about to change the head again. Give it time to do so.
+	// The code that executes the run may have waited for the same writes, and may now change the run's root object again. Wait briefly, so
+	// that this write includes that change.
 	_ = s.clock.Sleep(w.graceCtx, grace)
 	s.mu.Lock()
 	if w.seq == 0 {
@@ -223,7 +229,8 @@ func (s *writer) perform(ctx context.Context, w *write) {
 		if etag, err = s.try(ctx, w); err == nil || errors.Is(err, objectstore.ErrPrecondition) || n == tries {
 			break
 		}
-		if awscall.Code(err) == "ExpiredToken" { // The client has already tried to renew its credentials.
+		// Don't retry, because the S3 client has already tried to renew its credentials.
+		if awscall.Code(err) == "ExpiredToken" {
 			break
 		}
 		if err = s.clock.Sleep(ctx, pause); err != nil {
@@ -299,7 +306,7 @@ func (s *writer) recordResult(w *write, etag string, err error) {
 			delete(s.owned, w.key)
 		}
 	case err != nil && (w.kind == Own || w.kind == Note):
-		// Ignore the failed write, because readers can do without objects of the kinds Own and Note.
+		// Ignore the failed write. Objects of the kinds Own and Note are optional for readers, so the run can continue without them.
 	case err != nil:
 		first = !s.takenOver[w.run]
 		s.takenOver[w.run] = true

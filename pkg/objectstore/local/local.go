@@ -216,8 +216,8 @@ func checkKey(key string) error {
 	return nil
 }
 
-// after returns the smallest byte string that is greater than every string that starts with prefix, or nil
-// when there is none.
+// after returns the exclusive upper bound of the keys that start with prefix. For "ab" it returns "ac". It returns nil if there is no such
+// bound, as for an empty prefix.
 func after(prefix []byte) []byte {
 	end := append([]byte(nil), prefix...)
 	for i := len(end) - 1; i >= 0; i-- {

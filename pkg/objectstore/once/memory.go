@@ -17,7 +17,7 @@ type Memory struct {
 
 	mu          sync.Mutex
 	recent, old map[string]objectstore.Object
-	size        int // total bytes in the recent field
+	size        int // size is the number of bytes in the map "recent".
 }
 
 // Get returns the cached object for a key.

@@ -18,8 +18,8 @@ type Store struct {
 	cache   Memory
 }
 
-// New puts a cache of the given size in front of a store. The callback reports whether the object under a key is immutable. An immutable
-// object may still be deleted.
+// New puts a cache of the given size in front of a store. Only immutable objects are cached, and the function "once" reports whether a key
+// names one. An immutable object is never overwritten, but it may be deleted.
 func New(store objectstore.Store, bytes int, once func(key string) bool) *Store {
 	return &Store{Store: store, once: once, maxSize: bytes / 4, cache: Memory{Half: bytes / 2}}
 }
@@ -45,7 +45,8 @@ func (s *Store) Get(ctx context.Context, key string) (objectstore.Object, error)
 // Put implements objectstore.Store.
 func (s *Store) Put(ctx context.Context, key string, body []byte, cond objectstore.Condition) (string, error) {
 	etag, err := s.Store.Put(ctx, key, body, cond)
-	if err == nil && s.once(key) { // after a failed write, the next Get reads the store
+	// Cache the body only if the write succeeded. After a failed write, the next Get reads the store.
+	if err == nil && s.once(key) {
 		s.keep(key, objectstore.Object{Info: objectstore.Info{Key: key, ETag: etag, Size: int64(len(body))}, Body: body})
 	}
 	return etag, err

@@ -37,7 +37,7 @@ func (s *Store) list(ctx context.Context, prefix string, bounds listing.Bounds) 
 		if err != nil {
 			return nil, err
 		}
-		omitted := "" // if the page's last key is in a folder that the listing skips, this is that folder
+		omitted := "" // omitted is the folder of the page's last key if the listing skips that folder, and otherwise "".
 		for _, o := range page.Contents {
 			key, err := decodeKey(aws.ToString(o.Key), page.EncodingType)
 			if err != nil {
@@ -49,8 +49,8 @@ func (s *Store) list(ctx context.Context, prefix string, bounds listing.Bounds) 
 				})
 			}
 		}
-		// Skip the rest of the omitted folder. A tilde sorts after the first character of every name that Slipway generates. Keys that sort after
-		// the tilde are reached by normal pagination.
+		// To skip the rest of an omitted folder, the next page starts after "{folder}~". Every name that Slipway generates sorts before "~".
+		// Any keys that sort after it are still paged through as usual.
 		pastOmitted := omitted + "~"
 		switch {
 		case !aws.ToBool(page.IsTruncated), bounds.Limit > 0 && len(infos) >= bounds.Limit:

@@ -102,7 +102,8 @@ func (s *Store) DeletedKeys(ctx context.Context, prefix string) ([]string, error
 		if err != nil {
 			return nil, fmt.Errorf("listing the versions below %q: %w", prefix, denied("s3:ListBucketVersions", err))
 		}
-		// S3 lists the newest version of each key first. If that version is not flagged as the latest, the key's latest entry is a delete marker.
+		// page.Versions has no delete markers, and lists each key's newest version first. If that version is not flagged as the latest, a
+		// delete marker must be newer, so the key is deleted.
 		for _, v := range page.Versions {
 			key := aws.ToString(v.Key)
 			if key != previous && !aws.ToBool(v.IsLatest) {
