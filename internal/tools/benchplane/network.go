@@ -23,7 +23,7 @@ type network struct {
 	trace    *trace
 	actor    string
 	distance time.Duration
-	// conflicts is nil if transactions never conflict.
+	// conflicts simulates conflicts between concurrent DynamoDB transactions. If it is nil, transactions never conflict.
 	conflicts *conflicts
 }
 
@@ -46,7 +46,8 @@ func (n network) RoundTrip(r *http.Request) (*http.Response, error) {
 
 	half := (latency + n.distance) / 2
 	if r.Method == http.MethodPut && strings.Contains(r.URL.Path, objects.Prefix+"processes/") {
-		// Don't delay the heartbeat write of --direct. The writer holds a mutex, and virtual time stops while another goroutine waits for a mutex.
+		// In --direct mode, the process writes a periodic heartbeat to S3. That write must not be delayed, because the writer holds a mutex.
+		// The virtual clock can't advance while another goroutine waits for that mutex, so the delay would never end.
 		half = 0
 	}
 	if err := (clock.Real{}).Sleep(r.Context(), half); err != nil {
@@ -71,8 +72,8 @@ func (n network) RoundTrip(r *http.Request) (*http.Response, error) {
 	return response, nil
 }
 
-// describe returns a trace span for a request, with the start and end times unset. It also returns the request's latency within the
-// region.
+// describe returns a trace span for a request, with the start and end times unset. It also returns the simulated latency of the request for
+// a client in the same region.
 func describe(r *http.Request, body []byte) (span, time.Duration) {
 	// The credential scope is KEY/DATE/REGION/SERVICE/aws4_request.
 	scope, _, _ := strings.Cut(r.Header.Get("Authorization"), "/aws4_request")

@@ -20,15 +20,19 @@ type row struct {
 	Goal      float64 `json:"boundS,omitempty"`
 	Processor float64 `json:"processorS"`
 
-	// Before is the time until the first resource operation starts. After is the time from the end of the last operation to the end of the
-	// deploy. Calls, Unnoticed and Held are the overhead on the critical path between those two points (see schedule.Lost).
-	Before    float64 `json:"beforeS"`
-	Calls     float64 `json:"lostInCallsS"`
+	// Before is the time from the start of the deploy until the first resource operation starts.
+	Before float64 `json:"beforeS"`
+	// Calls is the time on the critical path between the engine starting an operation and AWS receiving the request.
+	Calls float64 `json:"lostInCallsS"`
+	// Unnoticed is the time on the critical path between an operation finishing and a poll detecting that.
 	Unnoticed float64 `json:"lostUnnoticedS"`
-	Held      float64 `json:"lostHeldS"`
-	After     float64 `json:"afterS"`
+	// Held is the time on the critical path between the poll that finds a resource done and the start of the dependent resource.
+	Held float64 `json:"lostHeldS"`
+	// After is the time from the end of the last resource operation to the end of the deploy.
+	After float64 `json:"afterS"`
 
-	// These four fields add up to Time. When several components are busy at once, the time is attributed to the first of them in this list.
+	// The next four fields divide Time among the components that were busy. If several are busy at once, only the one that is declared first
+	// gets the time.
 	InWorkers       float64 `json:"inWorkersS"`
 	InPlanner       float64 `json:"inPlannerS"`
 	InStepFunctions float64 `json:"inStepFunctionsS"`
@@ -38,14 +42,14 @@ type row struct {
 	Transitions        int `json:"transitions"`
 	PlannerInvocations int `json:"plannerInvocations"`
 	OtherInvocations   int `json:"otherInvocations"`
-	// S3 and DynamoDB count the engine's requests to each service. With --direct, the engine runs in the caller's process. TransactionItems
-	// counts the items in the engine's DynamoDB transactions. CallerRequests counts the requests that a control plane's caller sends to both
-	// services.
-	S3               int     `json:"s3Requests"`
-	DynamoDB         int     `json:"dynamoDBRequests"`
+	// S3 and DynamoDB count the engine's requests to each service. With --direct, the engine runs in the CLI's process.
+	S3       int `json:"s3Requests"`
+	DynamoDB int `json:"dynamoDBRequests"`
+	// TransactionItems counts the items in the engine's DynamoDB transactions.
 	TransactionItems int     `json:"transactionItems"`
 	PerResource      float64 `json:"storeRequestsPerResource"`
-	CallerRequests   int     `json:"callerStoreRequests"`
+	// CallerRequests counts the S3 and DynamoDB requests that the CLI itself sends when it deploys through a control plane.
+	CallerRequests int `json:"callerStoreRequests"`
 }
 
 func (d deployed) row(s scenario, m mode) row {
@@ -117,12 +121,13 @@ func show(out io.Writer, rows []row, o options) error {
 	return w.Flush()
 }
 
-// figuresOf returns how much longer than the ideal time each deploy took. For deploys with warm functions, it also returns the request
-// counts.
+// figuresOf returns the measurements to compare with the recorded baseline. For each deploy, it returns the seconds beyond the ideal time.
+// If the deploy's Lambda functions were warm, it also returns the number of requests per resource.
 func figuresOf(rows []row) (results []figures.Figure) {
 	for _, r := range rows {
 		name := fmt.Sprintf("%s, %s: ", r.Scenario, r.Mode)
-		// The latencies are random, and so is the delay until a poll notices that a resource is done. That delay is longer for slower resources.
+		// The result varies, because resource latencies are random, and so is the delay until a poll notices that a resource is done.
+		// That delay is longer for slower resources, so the allowance (Slack) grows with the ideal time.
 		over := figures.Figure{Name: name + "seconds over the ideal", Value: r.Time - r.Ideal, Tolerance: 0.1, Slack: 0.05 * r.Ideal}
 		if r.Goal > 0 {
 			over.Goal = r.Goal - r.Ideal
@@ -132,7 +137,8 @@ func figuresOf(rows []row) (results []figures.Figure) {
 			continue
 		}
 		requests := figures.Figure{Name: name + "requests per resource", Value: r.PerResource, Tolerance: 0.25}
-		requests.Slack = 2 * r.Ideal / float64(r.Resources) // Allow for the extra polls that a randomly slower resource needs.
+		// A resource that happens to be slower needs more polls, so a longer deploy is allowed more requests.
+		requests.Slack = 2 * r.Ideal / float64(r.Resources)
 		if r.Changed >= manyResources {
 			requests.Goal = maxStoreRequests
 		}

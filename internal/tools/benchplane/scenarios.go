@@ -17,11 +17,12 @@ import (
 // These are the performance goals for deploys with warm Lambda functions.
 const (
 	maxUnchanged = 1500 * time.Millisecond
-	// For the scenarios published by cdkd, the time limit is the ideal time multiplied by maxRatio, plus maxOverhead.
+	// maxRatio and maxOverhead set the time limit for the benchmark scenarios published by cdkd, another CDK deploy tool.
+	// The limit is ideal*maxRatio + maxOverhead.
 	maxRatio    = 1.03
 	maxOverhead = 3 * time.Second
-	// maxStoreRequests is the goal for the number of store requests per resource. It applies to the first deploy of a stack with at least
-	// manyResources resources. In a smaller stack, the fixed requests per run dominate.
+	// maxStoreRequests is the goal for the number of S3 and DynamoDB requests per resource. It applies to the first deploy of a stack with at
+	// least manyResources resources. In a smaller stack, the fixed requests per run dominate.
 	maxStoreRequests = 10
 	manyResources    = 40
 )
@@ -103,8 +104,8 @@ func measure(t *testing.T, dir string, o options) ([]row, error) {
 	return rows, nil
 }
 
-// median returns the median round. The sandbox uses different random latencies in each round. The rounds are therefore ranked by how far
-// each exceeds its own goal. If the scenario has no goal, the round's ideal time is used instead.
+// median returns the median of several rounds of one scenario. Each round has different random latencies, so raw times are not comparable.
+// The rounds are ranked by how far each exceeds its own time limit, or its own ideal time if the scenario has no limit.
 func median(rounds []row) row {
 	return benchrun.MedianBy(rounds, func(r row) float64 { return r.Time - cmp.Or(r.Goal, r.Ideal) })
 }

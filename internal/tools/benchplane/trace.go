@@ -17,7 +17,8 @@ const (
 	spanHandler    = "handler"
 )
 
-// caller is the actor that runs the command. The other actors are Step Functions and the instances of functions, such as "planner#2".
+// These constants name the actors in a trace. caller is the process that runs the CLI command. Each Lambda instance is an actor too, with a
+// name such as "planner#2".
 const (
 	caller        = "caller"
 	stepFunctions = "states"

@@ -78,7 +78,8 @@ func newWorld(parent string, m mode, seed uint64, distance time.Duration) (*worl
 
 func (w *world) close() error { return errors.Join(w.executor.Close(), w.sandbox.Close()) }
 
-// install writes the descriptor and the admission policy of a new control plane.
+// install sets up a new control plane. It writes the descriptor (an SSM parameter that names the control plane's resources) and the
+// admission policy (the file that says who may deploy).
 func (w *world) install() error {
 	described, err := json.Marshal(descriptor.Descriptor{
 		Version: descriptor.Version, Protocol: descriptor.Protocol, Release: "bench", Account: fakeaws.Account, Region: fakeaws.Region,

@@ -17,8 +17,7 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/runlog"
 )
 
-// measured has the measurements of one stack's deploy. If the sandbox runs faster than AWS, the times are converted to what they would be
-// on AWS.
+// measured has the measurements of one stack's deploy. If the simulated AWS was sped up, the times are scaled back to real AWS speed.
 type measured struct {
 	resources int
 	waves     int
@@ -26,7 +25,7 @@ type measured struct {
 	makespan, ideal time.Duration
 	lost            schedule.Lost
 	used            used
-	// rehearsed is the duration, in seconds, that a rehearsal predicted for the deploy. It is 0 if the latencies are random.
+	// rehearsed is the duration, in seconds, that `slipway rehearse` predicted for the deploy. It is 0 if the latencies are random.
 	rehearsed float64
 }
 

@@ -69,7 +69,7 @@ type scenario struct {
 	wait provider.WaitMode
 	// goal is the highest acceptable ratio of actual to ideal duration. 0 means no goal.
 	goal float64
-	// faster is an additional speed factor for this scenario.
+	// faster speeds up the simulated AWS for this scenario, on top of the -speed flag.
 	faster float64
 }
 
@@ -219,8 +219,8 @@ func show(rows []row, asJSON bool) error {
 	return nil
 }
 
-// figuresOf returns the number of state transitions of every scenario. For scenarios that spend most of their time waiting for resources,
-// it also returns the ratio of actual to ideal duration.
+// figuresOf returns the measurements to compare with the recorded baseline. For every scenario, it returns the number of Step Functions
+// state transitions. For a scenario that mostly waits for resources, it also returns the ratio of actual to ideal duration.
 func figuresOf(rows []row, typical bool) (results []figures.Figure) {
 	// The deploys run in real time, and a busy machine delays each by up to about this many seconds.
 	const delay = 1.0
@@ -231,7 +231,8 @@ func figuresOf(rows []row, typical bool) (results []figures.Figure) {
 		}
 		results = append(results, figures.Figure{
 			Name: name + "transitions", Value: float64(r.Transitions), Goal: float64(r.maxTransitions()),
-			Tolerance: 0.4, Slack: 15, // The random latencies affect the number of waves (batches of operations).
+			// The number of transitions varies, because the random latencies decide how many batches the operations are started in.
+			Tolerance: 0.4, Slack: 15,
 		})
 		if r.Goal == 0 {
 			continue

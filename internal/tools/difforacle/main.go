@@ -66,9 +66,10 @@ type subject struct {
 }
 
 type pair struct {
-	// Path is the changed property's path in the schema's notation, such as "Tags/*/Key". A "*" stands for any list item or map value.
+	// Path is the path of the changed property, such as "Tags/*/Key". A "*" stands for any list item or map value.
 	Path string `json:"path"`
-	Kind string `json:"kind"` // "change", "add", "remove", "reorder", or "restate" (the same value in another notation)
+	// Kind is "change", "add", "remove", "reorder" or "restate". To restate is to write the same value in another way, such as 5 as "5".
+	Kind string `json:"kind"`
 	// Property is the top-level property. New is its new value, and is absent if the property is removed.
 	Property string `json:"property"`
 	New      any    `json:"new,omitempty"`

@@ -12,9 +12,9 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/schema"
 )
 
-// mutations returns the changes to try on a resource. Each top-level property that is not set is added. Each one that is set is changed,
-// removed, rewritten in another notation and reordered, as far as these edits apply to it. A nested property is changed, removed or added
-// if any source marks it as create-only.
+// mutations returns the property changes to try on a resource. A top-level property that is not set is added. One that is set gets each
+// edit that applies to it: change it, remove it, reorder it, or write it in another notation (5 as "5"). A nested property is changed,
+// removed or added only if changing it may replace the resource.
 func mutations(t *schema.Type, properties map[string]any) []pair {
 	var out []pair
 	add := func(path, kind string, next any) {
@@ -77,8 +77,8 @@ func nested(t *schema.Type) []string {
 	return collections.SortUnique(paths)
 }
 
-// edited returns a copy of value with one edit applied. The edit is made at the first location that matches the path and can be edited.
-// The callback receives the current value there, and returns the new value, or nil to remove it.
+// edited returns a copy of value with one edit applied. A path with "*" can match several places, and the first that the callback accepts
+// is edited. The callback receives the current value. It returns the new value (nil to remove it), and false to skip the place.
 func edited(value any, path []string, member func(value any, there bool) (any, bool)) (any, bool) {
 	switch value := value.(type) {
 	case []any:

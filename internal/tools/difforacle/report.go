@@ -16,7 +16,7 @@ var verdicts = [...]string{"none", "update", "maybe", "replace"}
 
 const unknown = "unknown"
 
-// matrix counts the tested changes for each combination of Slipway's verdict and an oracle's verdict.
+// matrix counts the tested changes for each pair of verdicts: Slipway's, and that of an oracle (an independent source to compare with).
 type matrix map[[2]string]int
 
 func (m matrix) agreement() (same, all int) {
@@ -44,7 +44,7 @@ func (m matrix) print(w io.Writer, title string) {
 		}
 		fmt.Fprintln(table)
 	}
-	_ = table.Flush() // a failed write is evident from the incomplete report
+	_ = table.Flush() // an error is ignored, because the reader will see that the report is incomplete
 }
 
 func percent(part, all int) float64 {
@@ -69,22 +69,23 @@ type disagreement struct{ typ, path, ours, cfndiff, registry string }
 
 type report struct {
 	cfndiff, registry matrix
-	// real and everyType tally how Slipway's verdicts compare with those of the stricter oracle. The "real" field covers resources from real
-	// templates. The "everyType" field covers one synthesized resource of each type.
+	// real and everyType count how Slipway's verdicts compare with the stricter verdict of cloudformation-diff and the registry schema.
+	// real covers resources from real templates. everyType covers one made-up resource of each type.
 	real, everyType matrix
 	// reordered tallies the verdicts for changes that only reorder a list. For these changes, Slipway is compared only with the registry
 	// schemas.
-	reordered  matrix
-	kinds      map[string]int
-	differ     map[disagreement]int
-	lax        map[disagreement]int // counts the changes that an oracle treats as a replacement, but Slipway as an update or no change
+	reordered matrix
+	kinds     map[string]int
+	differ    map[disagreement]int
+	// lax counts the changes that Slipway treats as an update or as no change, although an independent source says that they replace.
+	lax        map[disagreement]int
 	subjects   map[string]int
 	allowed    []exception
 	usedExcept map[exception]int
 }
 
-// compare reads the pairs and both oracles' verdicts, and prints a summary. It fails if too few verdicts agree, or if Slipway misses a
-// replacement for which decisions.md has no exception.
+// compare reads the tested changes and prints how Slipway's verdicts compare with those of cloudformation-diff and the registry schemas.
+// It fails if too few verdicts agree, or if Slipway misses a replacement for which decisions.md has no exception.
 func compare(w io.Writer, docs string, least float64, files []string) error {
 	allowed, err := exceptions(docs)
 	if err != nil {

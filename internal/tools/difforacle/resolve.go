@@ -126,7 +126,8 @@ func ec2Value(typ string) string {
 			return prefix + "-0123456789abcdef0"
 		}
 	}
-	return "eu-west-1a" // an Availability Zone, which is also valid as the name of a key pair or a group
+	// The remaining types get an Availability Zone. The same string is also a valid name for a key pair or a security group.
+	return "eu-west-1a"
 }
 
 func physicalID(id, typ string) string {

@@ -29,9 +29,9 @@ type Figure struct {
 	Value float64 `json:"value"`
 	// Goal is the value that the project aims for, or 0 if there is none. Until a baseline is recorded, a result must meet the goal to pass.
 	Goal float64 `json:"goal"`
-	// Tolerance is how much worse than the baseline Value may be, as a fraction of the baseline. Slack is an additional absolute allowance, in
-	// the same unit as Value.
-	Tolerance      float64 `json:"tolerance"`
+	// Tolerance is the fraction by which Value may be worse than the recorded baseline. For example, 0.1 allows 10%.
+	Tolerance float64 `json:"tolerance"`
+	// Slack is a fixed allowance on top of Tolerance, in the same unit as Value.
 	Slack          float64 `json:"slack"`
 	HigherIsBetter bool    `json:"higherIsBetter"`
 }

@@ -21,9 +21,10 @@ import (
 type verdict string
 
 const (
-	killed    verdict = "killed"    // a test fails
-	endless   verdict = "endless"   // a test reaches its limit on processor time
-	stalled   verdict = "stalled"   // a test hangs; the mutant does not count as caught, because a busy machine has the same symptom
+	killed  verdict = "killed"  // a test fails
+	endless verdict = "endless" // a test reaches its limit on processor time
+	// stalled means that a test hangs. The mutant does not count as caught, because tests also time out on a busy machine.
+	stalled   verdict = "stalled"
 	lived     verdict = "lived"     // all tests pass
 	unreached verdict = "unreached" // the mutant changes no value in any test
 	unbuilt   verdict = "unbuilt"   // the mutant does not compile
@@ -44,7 +45,8 @@ type mutationRun struct {
 	compiling sync.Mutex
 }
 
-// prepare instruments the packages under a directory and lists their tests. It keeps a sample of about 1/stride of the mutants.
+// prepare inserts switchable faults (mutants) into the packages under root, and lists the tests. It samples about one mutant in every
+// stride. For example, a stride of 4 keeps a quarter of them.
 func prepare(root, report string, stride uint64) (*mutationRun, error) {
 	loaded, err := packages.Load(&packages.Config{Dir: root, Mode: packages.LoadSyntax}, "./...")
 	if err != nil {
@@ -185,7 +187,7 @@ func (t *mutationRun) tryConstant(p testPackage, m *mutant) error {
 }
 
 // compile builds the test binary of a package. Only one build runs at a time, so that two builds don't compile the same dependency. The
-// caller must remove the returned suite.
+// caller must delete the binary with suite.remove.
 func (t *mutationRun) compile(dir string, files map[string][]byte) (suite, error) {
 	t.compiling.Lock()
 	defer t.compiling.Unlock()

@@ -87,8 +87,8 @@ func setting(name string, otherwise int) int {
 	return otherwise
 }
 
-// testAllMutants assigns verdicts to a sample of about 1/stride of the mutants. If the callback accepts a mutant's verdict from the last report,
-// that verdict is reused. The other mutants are tested. The new report is written incrementally.
+// testAllMutants gives a verdict to a sample of the mutants, about one in every stride. A mutant keeps its verdict from the previous report
+// file if the keeps function returns true. The other mutants are tested. The report file is rewritten as results come in.
 func testAllMutants(root, report string, stride uint64, keeps func(*mutant, verdict) bool) ([]*mutant, error) {
 	root, err := filepath.Abs(root)
 	if err != nil {
@@ -110,7 +110,8 @@ func testAllMutants(root, report string, stride uint64, keeps func(*mutant, verd
 		if m.verdict == "" {
 			m.verdict = unreached
 			if last[m.key] == lived && os.Getenv("MUTANT_TESTS") != "" {
-				m.verdict = lived // a test reached the mutant in the last run, but MUTANT_TESTS may exclude that test now
+				// A test reached the mutant in the previous run. MUTANT_TESTS may exclude that test now, so don't report the mutant as unreached.
+				m.verdict = lived
 			}
 			open = append(open, m)
 		}

@@ -60,7 +60,7 @@ func testPackages(root string, only *regexp.Regexp) ([]testPackage, error) {
 	return all, nil
 }
 
-// The ranks of packages, in the order in which their tests run.
+// These constants rank a package by its position relative to the root directory under test. Packages of a lower rank are tested first.
 const (
 	belowRoot = iota
 	atRoot

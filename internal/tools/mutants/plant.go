@@ -28,9 +28,10 @@ type mutant struct {
 	from, to token.Token
 	// key identifies the mutant across runs of this tool. It stays the same until the enclosing declaration is edited.
 	key string
-	// lot is the random number that decides whether the mutant is in a sample.
+	// lot is a hash of the mutant's source line. It serves as a repeatable random number that decides whether the mutant is sampled.
 	lot uint64
-	// number is the fault number that enables the mutant. It is 0 for a mutant in a constant, which must be compiled separately.
+	// number identifies the switch that turns the mutant on at run time. It is 0 for a mutant in a constant, which can't be switched and
+	// needs a build of its own.
 	number  int
 	verdict verdict
 	// decl is the enclosing declaration.
@@ -141,7 +142,8 @@ func (p *planter) switchable(x ast.Expr, around []ast.Node) bool {
 	return !constant && (of.Type == types.Typ[types.Int] || of.Type.String() == "time.Duration" && strings.Contains(p.text(x), "time."))
 }
 
-// add records the mutants of an operator, and returns the fault number of the first mutant.
+// add records one mutant for each wrong operator that can replace op. It returns the number that turns on the first of them at run time, or
+// 0 if switched is false.
 func (p *planter) add(at token.Pos, op token.Token, switched bool) (first int) {
 	for _, to := range operatorMutations[op] {
 		m := &mutant{at: p.files.Position(at), from: op, to: to, decl: p.decl}

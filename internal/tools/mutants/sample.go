@@ -24,8 +24,8 @@ func strideOf(root string) uint64 {
 	return 1
 }
 
-// sampleHash hashes the text of a mutant's line and the name of the enclosing function. The sample is therefore the same in every checkout, and
-// editing a file affects the sampling of the edited lines only.
+// sampleHash returns the hash that decides whether a mutant is sampled. It hashes the text of the mutant's line and the name of the
+// enclosing function, not the position. Every checkout therefore gets the same sample, and an edit affects only the edited lines.
 func sampleHash(m *mutant, decl ast.Decl, source []byte) uint64 {
 	name := ""
 	if function, ok := decl.(*ast.FuncDecl); ok {

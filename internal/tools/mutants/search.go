@@ -13,7 +13,7 @@ import (
 // errUnusable means that a test can't be used to detect mutants, because it fails even without them.
 var errUnusable = errors.New("it fails without a mutant")
 
-// longestTest limits the processor time of a run without mutants.
+// longestTest limits the processor time of a test while no mutant is enabled.
 const longestTest = 10 * time.Minute
 
 // scoreboard guards the verdicts of mutants while several suites run.
@@ -43,8 +43,9 @@ type search struct {
 	board *scoreboard
 	run   func(pattern string, enabled []*mutant, limit time.Duration) (outcome, error)
 	test  string
-	// limit is the maximum processor time for each run. It is an estimate until the measured field is true.
-	limit    time.Duration
+	// limit is the maximum processor time for each run of the test. It starts as an estimate.
+	limit time.Duration
+	// measured is true once limit has been derived from a run of the test without mutants.
 	measured bool
 }
 
@@ -103,8 +104,8 @@ func (s *search) blame(suspects []*mutant, v verdict) error {
 	return s.among(suspects[half:])
 }
 
-// confirm reruns a failed test twice: without the mutant, and then with only that mutant. If the failure was caused by load on the
-// machine, either the first rerun fails or the second passes.
+// confirm checks that a mutant caused a test failure, and not the load on the machine. It reruns the test twice. The test must pass without
+// the mutant, and must then fail in the same way with only that mutant.
 func (s *search) confirm(m *mutant, v verdict) error {
 	if _, err := s.measure(nil); err != nil {
 		return err
@@ -144,7 +145,8 @@ func (s *search) inSubtest(o outcome, suspects []*mutant) (bool, error) {
 	}
 	name, _, _ := strings.Cut(rest, " ")
 	sub := search{board: s.board, run: s.run, test: s.test + "/" + name, limit: s.limit}
-	if err := sub.among(suspects); err != nil && !errors.Is(err, errUnusable) { // A subtest may depend on those before it.
+	// errUnusable is tolerated, because a subtest that depends on earlier subtests fails when it runs alone.
+	if err := sub.among(suspects); err != nil && !errors.Is(err, errUnusable) {
 		return false, err
 	}
 	return len(s.board.undecided(suspects)) < len(suspects), nil

@@ -8,7 +8,7 @@ import (
 	"time"
 )
 
-// script returns the result of a test's Nth run, given the numbers of the enabled faults.
+// script is a fake test. It returns the verdict of run number n, given the numbers of the mutants that are enabled in that run.
 type script func(n int, enabled []int) verdict
 
 // searchWith runs a search over three mutants, using a fake test. The test reaches only the first two mutants.

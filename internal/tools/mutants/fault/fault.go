@@ -8,8 +8,9 @@ import (
 	"sync/atomic"
 )
 
-// These files control a test binary. The Switches file has one byte per fault, and the byte is 1 if the fault is enabled. The binary
-// appends a fault's number to the Reached file if the fault changes a value, or would do so when enabled.
+// The mutation tester and a test binary communicate through these two files. The tester writes Switches, which has one byte per fault (a
+// wrong operator). The byte is 1 if the fault is enabled. The binary appends a fault's number to Reached if the fault changes a value, or
+// would do so if it were enabled.
 const (
 	Switches = "/switches"
 	Reached  = "/reached"
