@@ -86,8 +86,8 @@ func (g *globalFlags) checkAccounts(getenv func(string) string) error {
 
 // These variables list the commands that accept --state-account.
 var (
-	// For these commands, --account names the account of the stacks. It therefore implies --state-account, which is the account assumed for
-	// old state that records no account.
+	// stateAccountImplied lists the commands in which --account also sets --state-account. That flag says which account an old state file
+	// belongs to, if the file itself records no account.
 	stateAccountImplied = []string{"drift", "rollback", "scrub", "events prune", "state browse", "state pull", "state push", "state mv", "state rm"}
 	stateAccountOthers  = []string{
 		"deploy", "watch", "outputs", "diff", "plan", "rehearse", "destroy", "import", "migrate", "orphan", "refactor", "export", "state list", "state show", "force-unlock",
@@ -109,7 +109,8 @@ func addStateAccountFlag(root *cobra.Command, global *globalFlags) {
 // scopeOf returns the account and region that a command's flags select.
 func scopeOf(cmd *cobra.Command, g *globalFlags) scope {
 	s := scope{account: g.Account, region: explicitRegion(cmd, g), stateAccount: g.StateAccount}
-	// A control plane of release 0.2.0 rejects the state account option, so --account implies it only with --local or --direct.
+	// A control plane of release 0.2.0 rejects requests that set a state account. So --account sets a default for --state-account only with
+	// --local or --direct, which use no control plane.
 	implied := slices.Contains(stateAccountImplied, commandName(cmd)) && (g.Local || g.Direct)
 	if implied && cmd.Flags().Changed("account") {
 		s.stateAccount = cmp.Or(s.stateAccount, g.Account)

@@ -243,7 +243,8 @@ func TestAControlPlaneWorksInOtherAccountsAndRegions(t *testing.T) {
 			 "accounts": ["` + staging + `"], "roles": [{"arn": "` + stagingRole + `"}]}]}`))
 	})
 
-	// A control plane of release 0.2.0 rejects requests that contain unknown JSON keys.
+	// A control plane of release 0.2.0 rejects requests that contain unknown JSON keys. So a request for the control plane's own account
+	// must not have an account key.
 	o.run(exitDone, "diff --account "+fakeaws.Account)
 	o.cloud.With(func(c *fakeaws.Contents) {
 		for key, object := range c.Buckets[fakeplane.UploadsBucket] {

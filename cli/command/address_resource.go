@@ -59,9 +59,9 @@ type deployedResources struct {
 	// unused holds the logical and physical IDs of retained resources (orphans), and of replaced resources that await deletion. An address
 	// that equals one of these IDs is passed to the run unchanged, even if a construct has the same name.
 	unused map[string]bool
-	// complete is true if the map named "unused" is known to list every orphan and every resource that awaits deletion. It is false with a
-	// control plane, because the CLI can't read the stack's sidecar file. In that case, an address that looks like an ID is never treated
-	// as a construct path.
+	// complete is true if the unused map has been filled completely. It is false if the command uses a control plane, because the CLI then
+	// can't read the file that lists such resources (the stack's sidecar file). While it is false, an address without "/" or "." might be
+	// one of the missing IDs, so it is never treated as a construct path.
 	complete bool
 }
 
@@ -166,8 +166,9 @@ func (env *environment) logicalIDs(ctx context.Context, plane Plane, outermost *
 	return ids, nil
 }
 
-// sharedLogicalID resolves an address for a flag that applies a logical ID to all selected stacks. It fails if the address refers to a
-// resource in one stack, but another stack uses the same logical ID.
+// sharedLogicalID converts a resource address, such as a construct path, to a logical ID. It is for flags that apply the logical ID to
+// every selected stack. It fails if the path names a resource in one stack and another stack has a resource with the same logical ID,
+// because the flag would affect both.
 func sharedLogicalID(list []addrs.Resource, flag, address string) (string, error) {
 	if slices.ContainsFunc(list, func(r addrs.Resource) bool { return r.LogicalID == address }) {
 		return address, nil

@@ -90,8 +90,8 @@ func (env *environment) withStack(ctx context.Context, global *globalFlags, addr
 	})
 }
 
-// eachStack resolves each stack address, and calls the find callback with a scope that is limited to the address's account and region. It
-// returns the stacks that the callback found, without duplicates.
+// eachStack resolves each address to a stack name, and calls find with that name. The scope that find receives is limited to the address's
+// account and region. eachStack returns all stacks that find returned, without duplicates.
 func (env *environment) eachStack(ctx context.Context, plane Plane, addresses []string,
 	find func(scope, context.Context, Plane, []string) ([]*assembly.Stack, error),
 ) (stacks []*assembly.Stack, err error) {

@@ -9,7 +9,8 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/state"
 )
 
-// asControlPlane wraps the simulated AWS to imitate a control plane, whose callers can't read state directly.
+// asControlPlane makes a --local Plane look like a control plane (the service that runs deploys for a team). As with a real control plane,
+// the CLI can't read stack state directly.
 type asControlPlane struct{ Plane }
 
 func (p asControlPlane) States() *state.Store { return &state.Store{Objects: unreachableStore{}} }

@@ -32,8 +32,8 @@ func (env *environment) advise(root runlog.Header, outcomes []views.Outcome) {
 	}
 }
 
-// cancellationAdvice returns advice on how to continue or roll back a cancelled run. A stack whose deploy succeeded has no rollback journal, so it can
-// only be reverted by another deploy.
+// cancellationAdvice returns advice on how to continue or roll back a cancelled run. Some stacks may have finished deploying before the
+// cancellation. Slipway keeps no list of changes to roll back for those stacks, so only another deploy can revert them.
 func cancellationAdvice(root runlog.Header, stacks []runlog.Header, home diagnosis.Home) []string {
 	ways := []string{"To continue, run the same `slipway " + string(root.Command) + "` again. It skips the completed changes."}
 	changed := func(c runlog.Counts) bool { return c.Created+c.Updated+c.Replaced > 0 }

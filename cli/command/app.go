@@ -18,8 +18,8 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/synth"
 )
 
-// synthesize runs the app, or reads the assembly given by --app. The plane argument supplies the app's default account and region, and may
-// be nil.
+// synthesize runs the CDK app, or reads the cloud assembly given by --app. If plane is not nil, the app's default account and region come
+// from it.
 func (env *environment) synthesize(ctx context.Context, plane Plane, a appFlags, g globalFlags) (*assembly.Assembly, error) {
 	opts, err := env.synthOptions(ctx, plane, a, g)
 	if err != nil {
@@ -83,8 +83,9 @@ func (env *environment) awaitSetupChecks(ctx context.Context, plane Plane) error
 	return err
 }
 
-// chooseStacks selects stacks, and prints a notice for each stack that is added as a dependency or a dependent. If --account is given,
-// stacks without an account are assigned to that account, and stacks of other accounts are left out. The plane argument may be nil.
+// chooseStacks returns the stacks that match the patterns. It prints a notice for each stack that it adds as a dependency or a dependent.
+// If --account is given, environment-agnostic stacks are assigned to that account, and stacks of other accounts are left out. plane may be
+// nil.
 func (env *environment) chooseStacks(ctx context.Context, plane Plane, asm *assembly.Assembly, patterns []string, opts assembly.SelectOptions) ([]*assembly.Stack, error) {
 	asm.AssignAccount(env.scope.account)
 	opts = env.withDefaultEnvironment(opts)

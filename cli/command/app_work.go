@@ -14,7 +14,7 @@ type synthesisFlags struct {
 	Validation, NoValidation bool
 	// flags is the flag set with --validation and --no-validation, or nil if they were not registered.
 	flags *pflag.FlagSet
-	// noFindings is true for a command that skips the CDK's built-in validator by default.
+	// noFindings turns off the CDK's built-in validator, unless the user turns it on with a flag or CDK_VALIDATION.
 	noFindings bool
 	// needed selects the stacks whose assets must be bundled; see synth.Options.Needed.
 	needed func(*assembly.Assembly) ([]*assembly.Stack, error)
@@ -44,8 +44,8 @@ func (s synthesisFlags) environment() []string {
 	return os.Environ()
 }
 
-// withoutFindings returns flags that skip the CDK's built-in validator. With --strict the validator still runs, because that flag needs
-// the validator's warnings.
+// withoutFindings returns a copy of the flags that turns off the CDK's built-in validator by default. With --strict the validator stays on,
+// because that flag needs the validator's warnings.
 func (a appFlags) withoutFindings() appFlags {
 	a.noFindings = !a.Strict
 	return a
@@ -54,8 +54,9 @@ func (a appFlags) withoutFindings() appFlags {
 // noStacks selects no stacks for bundling. A command that needs no assets uses it as synth.Options.Needed.
 func noStacks(*assembly.Assembly) ([]*assembly.Stack, error) { return nil, nil }
 
-// mayLeavePartial reports whether the command may skip bundling. An assembly with unbundled assets can't be deployed. Skipping is
-// therefore unsafe in a script, where the next command may try to deploy the assembly.
+// mayLeavePartial reports whether the command may skip the bundling of assets, which leaves a cloud assembly that can't be deployed. That
+// is allowed for the watch command and at an interactive prompt, unless --output is given. It is unsafe in a script, whose next command may
+// try to deploy the assembly.
 func (env *environment) mayLeavePartial(a appFlags) bool {
 	return a.Output == "" && (env.ownOutput != nil || env.atPrompt && env.streams.InTerminal)
 }
@@ -68,8 +69,9 @@ func (env *environment) forDestroy(a appFlags) appFlags {
 	return a.withoutFindings()
 }
 
-// forSelection limits bundling to the selected stacks, for the watch command and --exclusively. It does not limit bundling for a control
-// plane, which reads the whole assembly.
+// forSelection returns flags that make the app bundle only the assets of the selected stacks. It does so for the watch command and for
+// --exclusively. If the command uses a control plane, all assets are still bundled, because the control plane reads the whole cloud
+// assembly.
 func (env *environment) forSelection(plane Plane, patterns []string, a appFlags, selection selectionFlags) appFlags {
 	narrow := len(patterns) > 0 && (selection.Exclusively || env.ownOutput != nil)
 	if narrow && env.mayLeavePartial(a) && plane.Capabilities().Reports == nil && env.scope.account == "" {
@@ -81,8 +83,8 @@ func (env *environment) forSelection(plane Plane, patterns []string, a appFlags,
 	return a
 }
 
-// forDeploy returns the synthesis flags for the deploy and watch commands. looksAhead is true for the plan and rehearse commands. Those
-// two need a complete synthesis, because a later deploy uses their cloud assembly.
+// forDeploy returns the synthesis flags for the deploy and watch commands, which may skip parts of the synthesis. The plan and rehearse
+// commands set looksAhead, and then nothing is skipped, because a later deploy uses their cloud assembly.
 func (env *environment) forDeploy(plane Plane, patterns []string, a appFlags, selection selectionFlags, looksAhead bool) appFlags {
 	if looksAhead {
 		return a

@@ -24,7 +24,8 @@ func checkLevel(flag, level string) error {
 	return usage(fmt.Sprintf("%s can't be %q", flag, level), "Choose any-change, broadening, destructive or never.")
 }
 
-// reachesLevel reports whether the plans have, or may have, a change that matches the approval level. An empty level means any-change.
+// reachesLevel reports whether the plans have, or may have, a change of the kind that level names. The level is a value of
+// --require-approval or --fail-on, such as "broadening". An empty level means "any-change".
 func reachesLevel(level string, list []plan.StackView) bool {
 	switch risks := views.RisksOf(list); level {
 	case approveNever:

@@ -279,7 +279,9 @@ func (env *environment) bootstrap(ctx context.Context, g globalFlags, f *bootstr
 	}
 	g.Direct = true
 	g.StateBucket = in.bucket.Name
-	env.mode = env.mode.with("direct", " --direct") // Suggested commands need --direct, because the control plane does not know about this run.
+	// This run does not go through the control plane, which therefore has no record of it. Any command that is suggested to the user needs
+	// --direct too.
+	env.mode = env.mode.with("direct", " --direct")
 	return env.withPlane(ctx, &g, func(plane Plane) error {
 		assets := bootstrap.AssetBucket(account, in.region)
 		marked, err := bootstrap.MarkedBucket(ctx, plane.States().Objects, in.region)
@@ -361,7 +363,8 @@ func (env *environment) install(ctx context.Context, plane Plane, in *installati
 		return err
 	}
 	own := in.asm.Stacks[0]
-	own.TerminationProtection = true // The assembly of an earlier release does not enable termination protection.
+	// Set this here, because the control plane's cloud assembly from an earlier release does not enable termination protection.
+	own.TerminationProtection = true
 	stacks := []*assembly.Stack{own}
 	values := map[string]map[string]string{own.ID: in.parameters}
 	in.parameters["StateBucketName"] = in.bucket.Name
@@ -398,7 +401,8 @@ func (env *environment) install(ctx context.Context, plane Plane, in *installati
 	if err := bootstrap.Recall(ctx, plane.States(), own.Name, in.region); err != nil {
 		return err
 	}
-	// A dry run does not create the bucket for the Lambda functions' code, so the plan must not look for that bucket.
+	// Skip the assets in a dry run. A dry run does not create the bucket for the Lambda functions' code, so the plan must not look for that
+	// bucket.
 	options := run.Options{Concurrency: defaultConcurrency, SkipAssets: in.f.change.DryRun, Tags: in.tags()}
 	return env.change(ctx, plane, in.asm, stacks, in.f.change, change{command: runlog.CommandDeploy, parameters: values, options: options, role: in.role})
 }

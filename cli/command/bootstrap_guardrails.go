@@ -93,7 +93,7 @@ func (in *installation) readBefore(ctx context.Context, states *state.Store) (er
 	return nil
 }
 
-// findStandby looks up the control plane given by --standby.
+// findStandby looks up the standby control plane that --standby names as NAME@REGION, and stores it in in.standby.
 func (in *installation) findStandby(ctx context.Context, cfg aws.Config) (err error) {
 	if in.f.Standby == "" || in.f.Standby == onboarding.None {
 		return nil

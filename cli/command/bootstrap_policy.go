@@ -44,7 +44,8 @@ func (env *environment) checkStoredPolicies(ctx context.Context, objects objects
 	})
 }
 
-// writeAdmissionPolicy writes an admission policy that uses the execution role, unless the stored policy has custom rules.
+// writeAdmissionPolicy writes the admission policy (the file that says who may deploy which stacks), so that deploys use the execution
+// role. If the stored policy has the user's own rules, it is left unchanged.
 func (env *environment) writeAdmissionPolicy(ctx context.Context, plane Plane, in *installation) error {
 	rec, _, err := plane.States().Load(ctx, bootstrap.RoleStackName(in.name), in.region)
 	if err != nil {

@@ -63,7 +63,7 @@ func (in *installation) getsOwnStorage() (bool, error) {
 	}
 	stack := in.asm.Stacks[0]
 	if t, err := template.Parse(stack.Template); err != nil || t.Parameters[assetStorageParameter] == nil {
-		return false, err // the assembly of an earlier release has no such parameter
+		return false, err // The template is invalid, or it comes from an earlier release that has no AssetStorage parameter.
 	}
 	return len(in.before.Resources) == 0, nil
 }

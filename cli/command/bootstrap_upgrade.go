@@ -42,13 +42,14 @@ func (env *environment) checkDowngrade(in *installation) error {
 	return nil
 }
 
-// fitConcurrency passes the account's Lambda concurrency as a stack parameter, unless the user has set that parameter.
+// fitConcurrency reads the account's Lambda concurrency limit and passes it to the control plane's stack as a parameter. It does nothing if
+// the user has set that parameter.
 func (env *environment) fitConcurrency(ctx context.Context, cfg aws.Config, in *installation) error {
 	if _, given := in.parameters[bootstrap.ConcurrencyParameter]; given {
 		return nil
 	}
 	if t, err := template.Parse(in.asm.Stacks[0].Template); err != nil || t.Parameters[bootstrap.ConcurrencyParameter] == nil {
-		return err // the assembly of an earlier release has no such parameter
+		return err // The template is invalid, or it comes from an earlier release that has no concurrency parameter.
 	}
 	concurrency, err := bootstrap.AccountConcurrency(ctx, cfg)
 	if err != nil {

@@ -44,8 +44,8 @@ type changeFlags struct {
 	cdkCompat         cdkFlags
 	policies          policyFiles
 	inspect           deployInspector
-	// keepsStateful, if set, makes the deploy always ask before it deletes or replaces a stateful resource. The value is the reason: "watch"
-	// or "--hotswap".
+	// keepsStateful, if not empty, makes the deploy always ask before it deletes or replaces a stateful resource. Its value names the
+	// feature that requires the prompt: "watch" or "--hotswap".
 	keepsStateful string
 }
 
@@ -70,13 +70,17 @@ func (f *changeFlags) register(cmd *cobra.Command, verb string) {
 
 // change is one deploy, destroy or rollback to carry out.
 type change struct {
-	command    runlog.Command
-	options    run.Options
-	parameters map[string]map[string]string // by Stack.ID
-	role       []finding.Check              // for a bootstrap, the checks of the execution role
-	// saved is true if the plan is saved for a later command. In that case, the run that computes the plan must be stored too.
+	command runlog.Command
+	options run.Options
+	// parameters holds each stack's template parameters. The keys are Stack.ID and then the parameter name.
+	parameters map[string]map[string]string
+	// role holds the results of checking the execution role's permissions. Only the bootstrap command sets it.
+	role []finding.Check
+	// saved is true if the plan will be written to a file for a later deploy. The run that computes the plan is then stored in the run log,
+	// instead of being discarded.
 	saved bool
-	// ignoresDeleteRetained is true if the user has passed --delete-retained outside the sandbox.
+	// ignoresDeleteRetained is true if the user has passed --delete-retained against real AWS. The flag has no effect there, except in a
+	// preview (a group of temporary stacks), so the command may print a warning.
 	ignoresDeleteRetained bool
 	// checkSavedPlan, if set, checks the new plan against a saved plan that was already reviewed. It returns an error if the two plans differ.
 	checkSavedPlan func([]plan.StackView) error
@@ -176,8 +180,8 @@ func (env *environment) executeChange(ctx context.Context, plane Plane, asm *ass
 		}
 		return nil
 	}
-	// The run starts even if the plan has no changes, so that the outputs are resolved again. The user is not prompted in that case, and the
-	// run can't make changes that are not in the plan.
+	// Ask for approval if it is needed. A plan without changes needs none, but the run still starts, so that the stack outputs are resolved
+	// again. That is safe, because the run can't make changes that are not in the plan.
 	if atRisk := statefulAtRisk(p.views, c); f.keepsStateful != "" && len(atRisk) > 0 {
 		err = env.approveStateful(ctx, p, f, atRisk)
 	} else if !f.Yes && reachesLevel(f.cdkCompat.RequireApproval, p.views) {
@@ -188,8 +192,8 @@ func (env *environment) executeChange(ctx context.Context, plane Plane, asm *ass
 	}
 	runID := p.runID
 	if !submitted {
-		// With --yes and --wait-for-lock, the run need not match the plan. The process that holds the lock is likely to change the stack, which
-		// would make the plan stale.
+		// Setting PlanRun makes the run check that its changes match the plan. Skip that check if the user passed both --yes and
+		// --wait-for-lock: the process that holds the lock is likely to change the stack, which would make the plan stale.
 		if !f.Yes || f.WaitForLock == 0 || c.checkSavedPlan != nil || f.keepsStateful != "" {
 			sub.PlanRun = p.runID
 		}
@@ -214,7 +218,8 @@ func (env *environment) executeChange(ctx context.Context, plane Plane, asm *ass
 	if c.command == runlog.CommandDeploy {
 		defer env.reportExpiry(ctx, plane, c.options.Group)
 	}
-	// Compute the key of the saved rehearsal now, so that the plan need not stay in memory during the run.
+	// After the run, its duration is compared with the estimate that `slipway rehearse` may have saved. The estimate's key is derived from
+	// the plan. Compute the key now, so that the plan need not stay in memory during the run.
 	rehearsed := rehearsal.Key(p.views)
 	if err := env.follow(ctx, plane, stacks, runID, p, f, c, events); err != nil {
 		return err
@@ -322,7 +327,8 @@ func planFailureReason(h runlog.Header, stacks []*assembly.Stack, parameters map
 	return found
 }
 
-// planDiagnostics returns the diagnostics of a plan run, without duplicates. A plan run has no child runs to read.
+// planDiagnostics returns the errors and warnings of a run that only computed a plan, without duplicates. Unlike a deploy, such a run
+// starts no separate run for each stack, so its own header has all the diagnostics.
 func planDiagnostics(h runlog.Header) diag.Diagnostics {
 	var list diag.Diagnostics
 	seen := map[diag.Diagnostic]bool{}
@@ -341,7 +347,7 @@ func headerDiagnostics(h runlog.Header) diag.Diagnostics {
 	if !list.HasErrors() && h.Failure != nil && h.Failure.Summary != "" {
 		d := diag.Diagnostic{Severity: diag.Error, Summary: h.Failure.Summary, Detail: h.Failure.Detail, LogicalID: h.Failure.LogicalID, Stack: h.Stack.Name}
 		if h.Result == runlog.ResultPartial {
-			d.Severity = diag.Warning // a run with a partial result did finish, so this is only a warning
+			d.Severity = diag.Warning // A partial result means that the run finished but skipped something, so this is only a warning.
 		}
 		list = append(list, d)
 	}

@@ -15,7 +15,7 @@ const gitTimeout = 2 * time.Second
 // gitCommit returns the commit of the working directory for the audit trail, with "-dirty" if tracked files have changed. It returns ""
 // where there is no git or no repository.
 func gitCommit(ctx context.Context) string {
-	// `git describe --dirty` would lock the index, and leave that lock behind if it is killed.
+	// Use `git status` instead of `git describe --dirty`. The latter locks git's index, and leaves the lock behind if it is killed.
 	commit := ""
 	for line := range strings.Lines(git(ctx, "status", "--porcelain=v2", "--branch", "--no-ahead-behind", "--untracked-files=no")) {
 		if id, ok := strings.CutPrefix(line, "# branch.oid "); ok {

@@ -8,8 +8,8 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/diag"
 )
 
-// loginError matches the error type of package signin. It is an interface because a build that supports only --local does not link that
-// package.
+// loginError matches the errors that package signin returns. It is an interface, so that this file need not import signin. A build that
+// supports only --local leaves that package out.
 type loginError interface {
 	error
 	LoginProblem() diag.Diagnostic

@@ -130,7 +130,7 @@ the Stages of pipelines, and "**" includes them.`,
 				return usage("--stack-concurrency must be at least 1", "")
 			}
 			if f.Stacks == request.StacksAtOnce {
-				f.Stacks = 0 // omit the default, because an older control plane does not know this option
+				f.Stacks = 0 // Zero leaves the option out of the request, because an older control plane does not know it.
 			}
 			wait, err := f.wait()
 			if err != nil {
