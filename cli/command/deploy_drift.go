@@ -71,7 +71,7 @@ func (o onDrift) beforeDeploy(ctx context.Context, env *environment, plane Plane
 	return nil
 }
 
-// showDrift runs a drift task as part of a deploy, and shows its report. The boolean result is true if the task skipped nothing.
+// showDrift checks stacks for drift as part of a deploy, and prints what it finds. sure is true if the check skipped nothing.
 func (env *environment) showDrift(ctx context.Context, plane Plane, t taskCall) (report tasks.DriftReport, sure bool, err error) {
 	out, err := runTask[tasks.DriftReport](ctx, env, plane, t)
 	found := headerDiagnostics(out.Header)

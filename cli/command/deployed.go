@@ -35,8 +35,8 @@ func (env *environment) deployedWithNames(ctx context.Context, plane Plane, stac
 	return found, nil
 }
 
-// targetOf returns the account and region to which a stack is deployed. For an environment-agnostic stack, they come from the home
-// argument.
+// targetOf returns the account and region to which a stack is deployed. An environment-agnostic stack gets the command's default account
+// and region, which are in home.
 func targetOf(s *assembly.Stack, home diagnosis.Home) runlog.StackRef {
 	return runlog.StackRef{Account: cmp.Or(s.Account, home.Account), Region: state.Region(cmp.Or(s.Region, home.Region)), Name: s.Name}
 }

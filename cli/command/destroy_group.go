@@ -69,7 +69,8 @@ func (env *environment) stacksOfGroup(ctx context.Context, plane Plane, name str
 	return found[0], stacks, nil
 }
 
-// warnOfDeleteRetained warns that --delete-retained has no effect. It prints nothing if the plans are for a preview.
+// warnOfDeleteRetained warns that --delete-retained has no effect. It prints nothing if all the stacks belong to a preview (a group of
+// temporary stacks), because the flag does work there.
 func (env *environment) warnOfDeleteRetained(plans []plan.StackView) {
 	if slices.ContainsFunc(plans, func(v plan.StackView) bool { return v.Nested == nil && v.Preview == "" }) {
 		env.streams.Diagnostics(diag.Diagnostics{{

@@ -72,9 +72,10 @@ func (env *environment) stacksToDestroy(ctx context.Context, plane Plane, args [
 
 func isPattern(arg string) bool { return strings.ContainsAny(arg, "*?[{!") }
 
-// deployedStack returns the stack at an address, by default in the command's own account and region. It never falls back to another account
-// or region, because a stack there may belong to someone else. If the address was first looked up in the app and not found, the unmatched
-// argument is the error from that lookup.
+// deployedStack returns the deployed stack that an address names. If the address has no account or region, the command's defaults apply. It
+// never searches other accounts or regions, because a stack there may belong to someone else.
+//
+// unmatched is the error from an earlier attempt to find the address in the CDK app, or nil.
 func (env *environment) deployedStack(ctx context.Context, plane Plane, address string, fromState bool, unmatched error) (*assembly.Stack, error) {
 	a := addrs.ParseStack(address)
 	if a.Nested != "" {
@@ -199,7 +200,7 @@ func orderByState(ctx context.Context, plane Plane, stacks []*assembly.Stack) (o
 				continue
 			}
 			visit(source)
-			if slices.Contains(ordered, source) { // this condition is false only in a dependency cycle
+			if slices.Contains(ordered, source) { // visit has added source to ordered, unless the stacks form a dependency cycle.
 				s.DependsOn = append(s.DependsOn, source.Name)
 			}
 		}

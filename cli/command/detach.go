@@ -15,9 +15,9 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/inprocess"
 )
 
-// detachedRunner returns a function that starts `slipway runs carry` in a new session, so that a detached run outlives the terminal. The
-// process inherits the environment and logs to a file in dir. The remaining arguments are the flags that select the current mode and
-// state.
+// detachedRunner returns a function that executes a run in a background process, `slipway runs carry`. The process has its own Unix
+// session, so that it outlives the terminal. It inherits the environment and logs to a file in dir. where holds the flags, such as --local,
+// that make the process use the same mode and state as this command.
 func detachedRunner(dir string, where ...string) inprocess.Carrier {
 	return func(_ context.Context, runID string) (<-chan struct{}, error) {
 		exe, err := os.Executable()

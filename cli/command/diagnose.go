@@ -98,8 +98,8 @@ func (env *environment) diagnosisReader(cmd *cobra.Command, global *globalFlags)
 // executionOfRun matches the run ID at the end of an execution's name; see execution.Name.
 var executionOfRun = regexp.MustCompile(`-(\d{8}T\d{9}Z-[0-9a-f]+)$`)
 
-// deploying lists the commands that change resources. When `slipway diagnose` has to choose a run, every run of these commands is a
-// candidate. Successful runs of other commands are skipped, because users run those commands while investigating a failure.
+// deploying lists the commands that change resources. If `slipway diagnose` is given no run ID, it may pick any run of these commands. It
+// skips successful runs of other commands, because users often run those while they investigate a failure.
 var deploying = []runlog.Command{runlog.CommandDeploy, runlog.CommandDestroy, runlog.CommandRollback}
 
 // runToDiagnose resolves the optional argument of the diagnose or console command to a run ID.
@@ -144,18 +144,18 @@ func (s scope) runToDiagnose(ctx context.Context, log runlog.Store, args []strin
 	}
 	h, err := s.resolveRun(ctx, log, word)
 	if h.Failure.NotBegun() {
-		return h.Root, err // this stack never started because of another stack, so diagnose the whole deployment
+		return h.Root, err // This stack never started because of another stack. Diagnose the run that covers all the stacks instead.
 	}
 	return h.RunID, err
 }
 
-// wasRejectedIn reports whether a run was rejected because of a stack that may be in the scope. It applies only to runs that don't belong to a
-// single stack.
+// wasRejectedIn reports whether h was rejected because of an error in a stack that may be in the scope's account and region. It returns
+// false for the run of a single stack, and is meant for runs that cover several stacks.
 func (s scope) wasRejectedIn(h runlog.Header) bool {
 	return h.Stack.Name == "" && slices.ContainsFunc(h.Diagnostics, func(d diag.Diagnostic) bool { return s.isErrorFor(d, d.Stack) })
 }
 
-// showEvidence prints the AWS logs that explain a run's errors. They go only to standard error, and never into a report.
+// showEvidence fetches and prints the AWS logs that explain a run's errors. The logs go only to standard error, and never into a CI report.
 func (env *environment) showEvidence(ctx context.Context, p Plane, root runlog.Header, failures []runlog.Event) {
 	denied := func(e runlog.Event) bool { return e.Error != nil && diagnosis.Denied(*e.Error) }
 	if i := slices.IndexFunc(failures, denied); i >= 0 && root.Command == runlog.CommandDeploy {
@@ -167,7 +167,9 @@ func (env *environment) showEvidence(ctx context.Context, p Plane, root runlog.H
 	}
 	events := timeline.New(root.RunID)
 	if events.Refresh(ctx, p.Log()) != nil {
-		return // Ignore the read error. The run's errors have already been shown, and the command's last line suggests `slipway diagnose`.
+		// Ignore the failure to read the run's events. The run's errors have already been shown, and the command's last line suggests
+		// `slipway diagnose`.
+		return
 	}
 	reader := diagnosis.Reader{Home: env.home, Profile: env.global.Profile, Fetch: env.evidence(*env.global)}
 	causes := reader.Diagnose(events).Causes

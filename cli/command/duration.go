@@ -14,9 +14,10 @@ const oneDay = 24 * time.Hour
 // duration is the value of every flag that takes a length of time: Go's syntax with days added, such as 30d, 1d12h or 10m.
 type duration struct {
 	value *time.Duration
-	// bareDays allows a number of days without a unit, which --older-than accepts for backward compatibility.
+	// bareDays makes the flag accept "30" as well as "30d". --older-than needs this for backward compatibility.
 	bareDays bool
-	// inDays is true if earlier releases defined the flag as a number of days. The help and the flag's type still show it as a number.
+	// inDays is true for a flag that was an integer number of days in earlier releases. The help still shows such a flag as a number, and
+	// so does its Type method.
 	inDays bool
 }
 

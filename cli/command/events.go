@@ -146,7 +146,7 @@ func (s scope) findRun(ctx context.Context, log runlog.Store, stack, runID strin
 	if err := unambiguous(stack, candidates); err != nil {
 		return runlog.Header{}, nil, err
 	}
-	// Skip drift checks, because a daily check would otherwise hide the last change.
+	// Choose the latest run that is not a drift check. Otherwise a daily drift check would always hide the stack's last real change.
 	at := max(slices.IndexFunc(changes, func(h runlog.Header) bool { return h.Command != tasks.Drift }), 0)
 	others := slices.Concat(changes[:at], changes[at+1:])
 	return changes[at], others[:min(len(others), maxOtherRuns)], nil
@@ -162,7 +162,7 @@ func (s scope) rejectedPlan(ctx context.Context, log runlog.Store, stack string)
 	for _, h := range runs {
 		refused := func(d diag.Diagnostic) bool { return s.isErrorFor(d, stack) }
 		if h.Command == runlog.CommandPlan && slices.ContainsFunc(h.Diagnostics, refused) {
-			h.Stack.Name = stack // The plan may have covered several stacks.
+			h.Stack.Name = stack // The plan may have covered several stacks, so label the run with the stack that the user asked about.
 			return h, nil
 		}
 	}

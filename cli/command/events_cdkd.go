@@ -18,8 +18,8 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/state"
 )
 
-// sharedLog extends a run log with the runs that appear only in a stack's history files in the state bucket. They come from cdkd, or from
-// other modes and control planes that share the bucket.
+// sharedLog is a run log that also lists runs that it finds in a stack's history files in the state bucket. Those runs were made by cdkd
+// (another deploy tool with the same state format), or by other Slipway modes and control planes that share the bucket.
 type sharedLog struct {
 	runlog.Store
 	states stackstate.Bucket
@@ -28,8 +28,9 @@ type sharedLog struct {
 	reported map[string][]state.DeploymentEvent
 }
 
-// logWithCdkdRuns returns a sharedLog for the stack. With a control plane, the CLI can't read the state bucket and must start an extra run
-// to get the history. It starts that run only if the last argument is true, which means that the user passed --cdkd.
+// logWithCdkdRuns returns a run log that also lists the runs in the stack's history files, such as those of the cdkd tool. If the command
+// uses a control plane, the CLI can't read those files itself and must start an extra run to fetch them. It does so only if asked is true,
+// which means that the user passed --cdkd.
 func (env *environment) logWithCdkdRuns(ctx context.Context, plane Plane, stack string, asked bool) (runlog.Store, error) {
 	log := sharedLog{Store: plane.Log(), states: statesOf(plane), others: map[string]runlog.Header{}, reported: map[string][]state.DeploymentEvent{}}
 	if plane.Capabilities().Reports == nil {
@@ -83,8 +84,8 @@ func (l sharedLog) find(ctx context.Context, objects objectstore.Store, stack st
 	return nil
 }
 
-// histories returns the stacks of the given name that may have history files. These are the stacks that have state, and destroyed stacks
-// whose history remains under cdkd's keys.
+// histories returns the stacks with the given name that may have history files. A stack qualifies if it has a state file. A destroyed stack
+// also qualifies if its history files are still in the state bucket, where the cdkd tool would store them.
 func (l sharedLog) histories(ctx context.Context, objects objectstore.Store, stack string) ([]runlog.StateAddress, error) {
 	found, err := scope{}.deployed(ctx, l.states, stack)
 	if err != nil {

@@ -25,10 +25,11 @@ import (
 
 // fakePlane returns scripted responses, so that commands can be tested without the engine.
 type fakePlane struct {
-	// Plan is the header returned for every plan run, and Views holds the resulting plans.
-	Plan  runlog.Header    `json:"plan"`
+	// Plan is the header that every plan run returns.
+	Plan runlog.Header `json:"plan"`
+	// Views holds the stacks' plans that every plan run produces.
 	Views []plan.StackView `json:"views"`
-	// Runs are the headers of the runs that a deploy or destroy starts. The first header is that of the deployment itself.
+	// Runs are the headers of the runs that a deploy or destroy starts. The first is the parent run, which covers all the stacks.
 	Runs   []runlog.Header `json:"runs"`
 	Events []runlog.Event  `json:"events"`
 	// Ops are the operations of runs, by run.
@@ -40,13 +41,16 @@ type fakePlane struct {
 	SubmitError *diag.Diagnostic `json:"submitError"`
 
 	mu sync.Mutex // guards Runs and the following fields
-	// submitted records the submissions. onEvents is called before every read of events.
+	// submitted lists the runs that were submitted.
 	submitted []submission
-	record    string // file that submissions are written to
-	onEvents  func()
-	closed    bool
-	// cancelled maps each cancelled run to the caller that cancelled it. If ignoresCancel is true, runs ignore the cancellation.
-	cancelled     map[string]string
+	// record is the path of a file to which the submissions are written.
+	record string
+	// onEvents is called before every read of events.
+	onEvents func()
+	closed   bool
+	// cancelled maps the ID of each cancelled run to the caller that cancelled it.
+	cancelled map[string]string
+	// ignoresCancel makes the runs continue after they are cancelled.
 	ignoresCancel bool
 }
 

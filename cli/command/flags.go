@@ -22,11 +22,13 @@ type globalFlags struct {
 	Profile     string
 	// CDKStorage makes --direct publish assets to the CDK's bootstrap storage.
 	CDKStorage bool
-	// RoleARN is the first --role-arn, and MoreRoleARNs are the others.
-	RoleARN      string
+	// RoleARN is the value of the first --role-arn flag.
+	RoleARN string
+	// MoreRoleARNs are the values of any further --role-arn flags.
 	MoreRoleARNs []string
-	// Account limits the command to one account, if set. StateAccount is the account assumed for state that does not record one.
-	Account      string
+	// Account, if set, limits the command to one account.
+	Account string
+	// StateAccount says which account an old state file belongs to, if the file itself records no account.
 	StateAccount string
 	SandboxSpeed float64
 	// SandboxEventual makes the simulated AWS eventually consistent.
@@ -37,8 +39,8 @@ type globalFlags struct {
 	// PlaneRegion is the control plane's region. It defaults to Region.
 	PlaneRegion string
 	Verbose     bool
-	// deploys is true for a command that runs the app before it waits for the Plane's setup checks. The checks can then run in the
-	// background.
+	// deploys is true for a command that runs the CDK app before it needs the results of the Plane's setup checks. Those checks can then
+	// run in the background while the app synthesizes.
 	deploys bool
 	// login caches the command's credentials. It may be nil.
 	login *login
@@ -173,7 +175,7 @@ func (a *appFlags) register(fs *pflag.FlagSet) {
 type selectionFlags struct {
 	All         bool
 	Exclusively bool
-	// otherAccounts is true if the command keeps stacks of other accounts in the selection when --account is given.
+	// otherAccounts stops --account from removing the stacks of other accounts from the selection. The scrub command sets it.
 	otherAccounts bool
 }
 

@@ -45,7 +45,7 @@ func (env *environment) follow(ctx context.Context, plane Plane, stacks []*assem
 	}
 	var unstored error
 	if plane.Capabilities().Remembers {
-		// The follower read the result from memory. Wait until the result has also been stored.
+		// The follower got the run's result from this process's memory, possibly before it was saved. Wait until it has been saved.
 		_, unstored = plane.Wait(ctx, runID)
 	}
 	outcomes, err := completeOutcomes(ctx, plane, stacks, root, follower.Runs(), early.result())
@@ -87,7 +87,7 @@ func (env *environment) follower(plane Plane, title string, expect views.Expecta
 	return &views.Follower{Log: plane.Log(), Clock: cmp.Or(can.Clock, env.clock), Every: can.FollowEvery, Renderers: renderers}, view
 }
 
-// report prints the result of a run, and returns an exitError unless the run succeeded. The watch argument measures how long the user has
+// report prints the result of a run, and returns an exitError unless the run succeeded. The stopwatch measures how long the user has
 // waited. It is nil if another command started the run.
 func (env *environment) report(ctx context.Context, plane Plane, root runlog.Header, outcomes []views.Outcome, view views.ProgressView, json bool, watch *stopwatch) error {
 	waited := watch.elapsed()
@@ -250,8 +250,8 @@ func readOutcomes(ctx context.Context, plane Plane, stacks []*assembly.Stack, ru
 	return slices.DeleteFunc(list, func(o views.Outcome) bool { return o.Header.Kind != runlog.KindStack }), nil
 }
 
-// readOutcome reads a run's header, and also the outputs if the run deployed a stack. With a control plane, it requests the run's report
-// together with the header, without knowing yet whether a report exists.
+// readOutcome reads a run's header, and also the stack outputs if the run deployed a stack. If the command uses a control plane, the
+// outputs need a separate request. To save time, both requests are sent at once, before it is known whether the run has outputs.
 func readOutcome(ctx context.Context, plane Plane, stacks []*assembly.Stack, runID string) (views.Outcome, error) {
 	var reported map[string]any
 	var report errgroup.Group

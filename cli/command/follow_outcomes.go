@@ -11,9 +11,9 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/runlog"
 )
 
-// earlyOutcomes prefetches the results of a deployment's stacks while the follower is still reading the last events. This saves a round
-// trip to the control plane. earlyOutcomes wraps the follower's run log to discover each stack's run, and wraps the Plane to detect the
-// end of the deployment.
+// earlyOutcomes prefetches each stack's result while the CLI is still reading the last events of a deployment. This saves a round trip to
+// the control plane. It wraps the source of the events to learn the run ID of each stack. It wraps the Plane to learn when the deployment
+// has ended.
 type earlyOutcomes struct {
 	Plane
 	views.RunSource
@@ -26,8 +26,8 @@ type earlyOutcomes struct {
 	read    []views.Outcome
 }
 
-// newEarlyOutcomes returns an earlyOutcomes. It wraps the follower's run log only with a control plane, because the other modes have the
-// outcomes in memory.
+// newEarlyOutcomes returns an earlyOutcomes. If the command uses a control plane, it also makes the follower read events through the new
+// value. With --local and --direct there is nothing to prefetch, because the results are already in memory.
 func newEarlyOutcomes(plane Plane, stacks []*assembly.Stack, follower *views.Follower) *earlyOutcomes {
 	e := &earlyOutcomes{Plane: plane, RunSource: follower.Log, stacks: stacks, runs: map[string]bool{}}
 	if plane.Capabilities().Reports != nil {

@@ -16,8 +16,8 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/state"
 )
 
-// assetApp is a test fixture with one stack. The stack refers to its assets only in values that are redacted in the state, so only the
-// asset lists in the sidecar can stop gc from deleting the assets.
+// assetApp is a test fixture with one stack. Every property that refers to an asset is redacted in the stack's state, so gc can't see the
+// references there. gc must rely on the asset lists in the sidecar (the extra file stored next to the state).
 type assetApp struct{ deployedProject }
 
 func newAssetApp(t *testing.T) assetApp {
@@ -91,7 +91,8 @@ func (a assetApp) collectLater(want string, says ...string) {
 	}
 }
 
-// forgetAssets rewrites a stack's sidecar file as release 0.2.0 would have written it, without asset lists.
+// forgetAssets removes the asset lists from a stack's sidecar (the extra file stored next to its state). Release 0.2.0 wrote the file
+// without those lists.
 func (a assetApp) forgetAssets(stack string) {
 	a.withDirectAccess(func(p *local.Plane, _ *state.Record) error {
 		sidecar, etag, err := p.States().LoadSidecar(a.Context(), stack, localRegion)
@@ -123,7 +124,8 @@ func TestGCKeepsTheAssetsOfRetainedResources(t *testing.T) {
 	a.deploy("added destroyed replacement", userOf("Added", "added", ""), userOf("Destroyed", "destroyed", retain), renamed)
 	a.collectLater("added destroyed removed replaced replacement")
 	a.expectRun("destroy --yes --delete-retained=false --app @", exitDone)
-	// Assets are recorded by logical ID, so gc keeps the assets of both the old resource and its replacement.
+	// The resource "Replaced" was retained when it was replaced. Assets are recorded by logical ID, which the old resource and its
+	// replacement share, so gc keeps the assets of both.
 	a.collectLater("destroyed removed replaced replacement")
 }
 
@@ -160,7 +162,8 @@ func TestGCKeepsTheAssetsOfNestedStacks(t *testing.T) {
 	a.expectRun("deploy --disable-validation --yes --app @", exitFailed)
 	a.collectLater("three two")
 
-	// A nested stack may be unchanged since an earlier release deployed it. Its assets are then protected by the parent stack's asset list.
+	// A nested stack has no asset list if an earlier release deployed it and it has not changed since. The parent stack's asset list must
+	// then keep gc from deleting the nested stack's assets.
 	a.write("Child.json", secretTemplate(userOf("B", "two", "")))
 	a.forgetAssets("App~A")
 	a.deploy("two", fmt.Sprintf(child, "v2"), taken)

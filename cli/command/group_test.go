@@ -50,7 +50,8 @@ type offsetClock struct {
 
 func (c offsetClock) Now() time.Time { return time.Now().Add(c.offset.Now().Sub(c.zero)) }
 
-// synth replaces the app. It takes pairs of a stack and its template. A stack is "Name", "Name<Dependency" or "Name@region".
+// synth replaces the app's cloud assembly. The arguments alternate between a stack and its template. A stack is written as "Web", as
+// "Web<Db" if it depends on the stack Db, or as "Web@eu-west-1" if it has a region.
 func (w groupWorld) synth(pairs ...string) {
 	var artifacts []string
 	for pair := range slices.Chunk(pairs, 2) {

@@ -82,7 +82,8 @@ func flagsHelp(b *strings.Builder, cmd *cobra.Command) {
 			shown.Value = struct{ pflag.Value }{f.Value}
 		}
 		if f.DefValue == "0s" {
-			shown.DefValue = "0" // pflag omits a default of "0s" from the help only for its own duration type
+			// pflag leaves a default of "0" out of the help. It does the same for "0s" only if the flag has pflag's own duration type.
+			shown.DefValue = "0"
 		}
 		sets[heading].AddFlag(&shown)
 	}

@@ -21,7 +21,7 @@ type modeFlags []modeFlag
 
 func modeFlagsOf(cmd *cobra.Command) (flags modeFlags) {
 	if cmd.Name() == "onboard" {
-		return nil // Add no flags, because the commands that onboard suggests need credentials for a different account than onboard itself.
+		return nil // Add no flags to the commands that onboard suggests. The user must run those with credentials for a different account.
 	}
 	for _, name := range []string{"local", "local-dir", "direct", "plane", "plane-region", "profile", "account", "region", "role-arn", "state-bucket", "state-prefix"} {
 		switch f := cmd.Flags().Lookup(name); {
@@ -72,7 +72,8 @@ func takesFlag(words []string, name string) bool {
 	case words[0] == "sandbox":
 		return name == "local-dir"
 	case words[0] == "bootstrap":
-		// The bootstrap command installs resources with the caller's own credentials, and in only one region.
+		// The bootstrap command always uses the caller's own credentials, so it gets no --direct, --account or --role-arn. It works in only
+		// one region, so it gets no --plane-region if it already has --region.
 		return !slices.Contains([]string{"direct", "account", "role-arn"}, name) && !(name == "plane-region" && has("region"))
 	case slices.Contains(words[:min(len(words), 2)], "list"):
 		return name != "account" // Omit --account, so that a suggested list command also shows the stacks of other accounts.
@@ -147,9 +148,11 @@ func (r appRequest) completeCommand(root *cobra.Command, line string) string {
 		name, value, _ := strings.Cut(strings.TrimPrefix(flag, "--"), "=")
 		switch {
 		case commandName(target) == "destroy" && (name == "group" && len(rest) > 0 || hasFlag(rest, "group") && name == "preview"):
-			// The suggested command already selects the stacks to destroy.
+			// Leave the flag out, because the suggested destroy command already says which stacks to destroy.
 		case name == "preview" && target.Flag(name) == nil:
-			words = append(words, "--context="+stackgroup.ContextKey+"="+value) // Without this context value, the app synthesizes the permanent stacks.
+			// The suggested command has no --preview flag, so pass the preview's name as CDK context. Otherwise the app would synthesize
+			// its permanent stacks instead of the preview's temporary ones.
+			words = append(words, "--context="+stackgroup.ContextKey+"="+value)
 		case target.Flag(name) != nil && !hasFlag(rest, name):
 			words = append(words, flag)
 		}
@@ -157,9 +160,9 @@ func (r appRequest) completeCommand(root *cobra.Command, line string) string {
 	return strings.Join(words, " ")
 }
 
-// stacksFor returns the stack selection arguments for a suggested command. It returns nil unless both the original and the suggested
-// command are destroy, or both are deploy or a related command such as diff or plan. If the suggested command already selects stacks, only
-// --exclusively is carried over.
+// stacksFor returns the stack arguments to copy from the user's command to a suggested command. They are copied only between commands of
+// the same kind: from destroy to destroy, or among deploy, diff, plan, rehearse and watch. If the suggested command already selects stacks,
+// only --exclusively is copied.
 func (r appRequest) stacksFor(command string, given []string) []string {
 	deploys := []string{"deploy", "diff", "plan", "rehearse", "watch"}
 	sameKind := slices.Contains(deploys, r.Command) && slices.Contains(deploys, command) || r.Command == "destroy" && command == "destroy"
