@@ -27,15 +27,16 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/upload"
 )
 
-// submissionTTL is how long a submission remains valid after it is uploaded. The limit prevents someone from running a forgotten
-// submission years later.
+// submissionTTL is how long a submission (an uploaded request to run a command) remains valid. The limit prevents someone from running a
+// forgotten submission years later.
 const submissionTTL = 24 * time.Hour
 
-// maxAuditedStacks limits the stacks listed in a run's header, so that the header fits in a single DynamoDB item that callers can read.
-// Each stack beyond the limit is still recorded in that stack's own run.
+// maxAuditedStacks limits how many stacks the audit record of a multi-stack run lists. The record must fit in the run's one DynamoDB item,
+// which callers can read. No stack goes unrecorded, because each stack also has a run of its own.
 const maxAuditedStacks = 500
 
-// Desk handles the uploads to one bucket. It checks each upload against the admission policy, and turns a permitted upload into a run.
+// Desk admits or rejects the requests that callers upload to one S3 bucket. It checks each upload against the admission policy, which says
+// who may deploy what. It turns a permitted upload into a run.
 type Desk struct {
 	Engine *run.Engine
 	Bucket upload.ObjectAPI
@@ -45,9 +46,10 @@ type Desk struct {
 	Region  string
 	// Limits are the limits on uploaded archives. The zero value means upload.DefaultLimits.
 	Limits upload.Limits
-	// OwnStorage publishes assets to Slipway's own asset storage, in the accounts and regions where that storage exists.
+	// OwnStorage makes runs publish assets to Slipway's own asset storage instead of the CDK bootstrap's. It applies only in the accounts and
+	// regions where that storage exists.
 	OwnStorage bool
-	// Reports stores the responses to queries. The Answer method requires this field.
+	// Reports writes the responses to queries (commands such as listing stacks) to S3 for the caller. The Answer method requires it.
 	Reports *Reports
 }
 
@@ -63,7 +65,8 @@ func (d *Desk) Caller(ref run.UploadRef) (string, error) {
 	return p.who.String(), nil
 }
 
-// Request implements run.Admission. If it rejects the upload, the returned request contains only the audit record collected so far.
+// Request implements run.Admission. It checks an upload against the admission policy, and converts it to a request for the engine.
+// If it rejects the upload, only the Audit field of the returned request is set.
 func (d *Desk) Request(ctx context.Context, runID string, command runlog.Command, ref run.UploadRef) (run.Request, error) {
 	p, ok := parseUploadKey(ref.Key)
 	if !ok {
@@ -99,7 +102,7 @@ type uploadAdmission struct {
 	account string
 	// uploader is the principal who uploaded the archive. "" means the caller.
 	uploader string
-	// audit is nil until the upload has been read, because only a successful read proves the uploader's identity.
+	// audit is nil until the upload has been read. The S3 key names the uploader, but proves nothing until an object is found at that key.
 	audit *runlog.Audit
 }
 
@@ -108,7 +111,7 @@ func (a *uploadAdmission) startAudit(name string, sub run.Submission) {
 	a.audit = &runlog.Audit{Principal: a.uploadKey.who.String(), Name: clip(name), Commit: audit.Commit(sub.Commit), Options: audit.OptionNames(sub.Options)}
 }
 
-// caller describes the caller for locks and logs, by its self-reported name and its verified identity.
+// caller returns the text that names the caller in locks and logs: "NAME as ID". NAME is self-reported, and ID is the verified identity.
 func (a *uploadAdmission) caller(name string) string {
 	who := a.uploadKey.who.String()
 	if name = clip(state.Printable(name)); name == "" {
@@ -157,7 +160,7 @@ func (a *uploadAdmission) document(ctx context.Context, into any) error {
 	return nil
 }
 
-// submission builds the request from a caller's submission.
+// submission reads the JSON document in which a caller describes its command, and converts it to a request for the engine.
 func (a *uploadAdmission) submission(ctx context.Context) (run.Request, error) {
 	s, err := a.read(ctx)
 	if err != nil {
@@ -177,7 +180,7 @@ func (a *uploadAdmission) submission(ctx context.Context) (run.Request, error) {
 	return req, err
 }
 
-// submitted builds the request for the stacks of a submission.
+// submitted builds the engine's request for the stacks that s names. For a deploy, it reads them from the uploaded cloud assembly.
 func (a *uploadAdmission) submitted(ctx context.Context, s Submission, sub run.Submission) (run.Request, error) {
 	if !sub.Deploys() {
 		return a.request(ctx, nil, s.describedStacks(), sub, s.Region, s.Role)

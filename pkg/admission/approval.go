@@ -20,11 +20,12 @@ const (
 
 const (
 	defaultApprovalTTL = 24 * time.Hour
-	// maxApprovalTTL limits the wait for an approval, so that the waiting execution stays within the Step Functions quota on history size.
+	// maxApprovalTTL limits the wait for an approval. A longer wait could exceed the Step Functions quota on the size of an execution's
+	// history.
 	maxApprovalTTL = 7 * 24 * time.Hour
 )
 
-// Approval specifies when the runs that a rule allows need approval, and who can approve them.
+// Approval is part of a rule in the admission policy. It says which of the rule's runs need a person's approval, and who can give it.
 type Approval struct {
 	// By lists the principals who may approve. They are identified by aws:userid, as in Rule.Principals. Requesters can never approve their
 	// own runs.
@@ -34,8 +35,8 @@ type Approval struct {
 	When []string `json:"when,omitempty"`
 	// Expires is how long a run waits for the approval, such as "4h". The default is 24 hours, and the maximum is 168 hours.
 	Expires string `json:"expires,omitempty"`
-	// TrustSessionNames treats different sessions of the same role as different principals. Set it only if the role's users can't choose their
-	// session names.
+	// TrustSessionNames lets one session of a role approve a run that another session of the same role requested. Set it only if the role's
+	// users can't choose their session names. Otherwise a requester could approve their own run under another name.
 	TrustSessionNames bool `json:"trustSessionNames,omitempty"`
 }
 

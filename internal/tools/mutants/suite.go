@@ -34,7 +34,8 @@ type outcome struct {
 	verdict verdict
 	output  string
 	cpu     time.Duration
-	// reached holds the faults that changed a value, or would have done so if enabled. No other fault can affect this run.
+	// reached holds the numbers of the faults (wrong operators) that changed a value in this run of the test, or would have done so if they
+	// were enabled. Enabling any other fault can't change the test's result.
 	reached map[int]bool
 }
 
@@ -63,7 +64,7 @@ func compile(work, dir string, files map[string][]byte) (suite, error) {
 
 // remove deletes the directory that contains the test binary.
 func (s suite) remove() {
-	_ = os.RemoveAll(filepath.Dir(s.program)) // the directory is temporary
+	_ = os.RemoveAll(filepath.Dir(s.program)) // an error is ignored, because it only leaves a temporary directory behind
 }
 
 // run runs the tests that match a pattern, with some mutants enabled and with a limit on processor time.
@@ -89,9 +90,9 @@ func (s suite) run(pattern string, enabled []*mutant, limit time.Duration) (outc
 	return o, err
 }
 
-// execute starts the test binary. It limits processor time, which does not depend on the machine's load. A wall-clock limit, twenty times
-// as long, catches tests that hang while idle. Some tests inject a failure into every call in turn, and -short restricts those tests to a
-// sample of the calls.
+// execute runs the test binary with a limit on processor time, because that time does not depend on the machine's load. A test that hangs
+// while idle uses no processor time, so there is also a longer wall-clock timeout.
+// The -short flag speeds up the tests that inject a failure into every call in turn: they try only a sample of the calls.
 func (s suite) execute(pattern string, limit time.Duration) (outcome, error) {
 	ctx, cancel := context.WithTimeout(context.Background(), 20*limit)
 	defer cancel()
@@ -101,8 +102,12 @@ func (s suite) execute(pattern string, limit time.Duration) (outcome, error) {
 	cmd.WaitDelay = time.Second
 	cmd.Env = append(os.Environ(), "GOGC=400", "GOMAXPROCS=1", "RAPID_NOFAILFILE=true", "RAPID_SEED=1", "RAPID_SHRINKTIME=1ms",
 		fmt.Sprint("SLIPWAY_TEST_SAMPLE=", s.sweepStride),
-		"SLIPWAY_TEST_UPDATE=", // The user may have set this variable to record a new baseline score. Clear it, so that a mutant can't rewrite golden files.
-		"GOCACHE=off",          // A program built by a test would contain no mutants. This setting makes such a test fail at once, so the test is ignored.
+		// The user may have set SLIPWAY_TEST_UPDATE to record a new baseline score. The variable also makes tests rewrite their golden files,
+		// which must not happen while a mutant is enabled.
+		"SLIPWAY_TEST_UPDATE=",
+		// Some tests run `go build`, and the program that they build would contain no mutants. Without a build cache, such a test fails at
+		// once, even with no mutant enabled. The search then skips the test.
+		"GOCACHE=off",
 	)
 	output, err := cmd.CombinedOutput()
 	end := cmd.ProcessState
@@ -118,8 +123,8 @@ func (s suite) execute(pattern string, limit time.Duration) (outcome, error) {
 	case end.Exited():
 		o.verdict = killed
 	case ctx.Err() == nil && o.cpu >= limit/2:
-		// The process was killed at its CPU limit. The kernel counts clock ticks and may kill the process early, so a process that has used
-		// half of the limit counts as having reached it.
+		// The kernel killed the process for reaching its CPU limit. The kernel measures in coarse clock ticks and may kill a process early.
+		// The condition therefore accepts half of the limit.
 		o.verdict = endless
 	default:
 		o.verdict = stalled

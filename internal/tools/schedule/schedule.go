@@ -27,7 +27,8 @@ type Comparison struct {
 	Lost  Lost
 }
 
-// Lost is the overhead on the critical path, which leads to the resource that finished last.
+// Lost is the time that a deploy lost to overhead on its critical path. That path is the chain of dependencies that ends at the last
+// resource to finish.
 type Lost struct {
 	// Calls, Unnoticed and Held are the three kinds of overhead. Calls is the delay between the engine recording an operation's start and AWS
 	// receiving the request. Unnoticed is the delay between the operation finishing and a poll detecting that. Held is the delay between that
@@ -59,7 +60,8 @@ func Compare(ctx context.Context, log runlog.Store, runs []runlog.Header, target
 		}
 		for _, op := range ops {
 			t, known := taken[op.Token]
-			if !known { // a custom resource, which the sandbox does not time
+			// The simulated AWS does not time custom resources, so use the times that the engine recorded.
+			if !known {
 				t = sandbox.Taken{Asked: op.StartedAt, Done: op.FinishedAt}
 			}
 			resources[op.LogicalID], takes[op.LogicalID] = done{op, t}, t.Done.Sub(t.Asked)
@@ -71,7 +73,7 @@ func Compare(ctx context.Context, log runlog.Store, runs []runlog.Header, target
 			}
 		}
 	}
-	// An unchanged resource delays nothing.
+	// Remove the unchanged resources from the graph, because no resource has to wait for them.
 	unchanged := func(id string) bool { _, changed := resources[id]; return !changed }
 	maps.DeleteFunc(g, func(id string, _ []string) bool { return unchanged(id) })
 	for id, needs := range g {
@@ -101,7 +103,7 @@ func graphOf(s *assembly.Stack) (graph, error) {
 	return g, nil
 }
 
-// done is a deployed resource, with the times that the engine and the sandbox have recorded.
+// done is a deployed resource. Op has its times as the engine saw them, and Taken has its times as the simulated AWS saw them.
 type done struct {
 	runlog.Op
 	sandbox.Taken

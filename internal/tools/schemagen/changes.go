@@ -14,7 +14,7 @@ var changesFile string
 
 // changingAttribute describes an attribute, such as LastModificationTime, whose value changes as a side effect of updating other properties.
 type changingAttribute struct {
-	typ       string // "*" for every type
+	typ       string // the resource type, or "*" for every type
 	attribute string
 	by        []string
 }
@@ -37,8 +37,9 @@ func readChanges(text string) ([]changingAttribute, error) {
 	return out, nil
 }
 
-// changedBy maps each attribute to the properties that change its value when they are updated. "*" means any property. A primary
-// identifier never changes. Neither does the version number of a resource that represents a version, such as AWS::Lambda::Version.
+// changedBy maps each attribute of a type to the properties whose update changes that attribute. "*" means any property. It leaves out the
+// primary identifier, which never changes. It also ignores the rules for all types if the resource is a fixed version, such as
+// AWS::Lambda::Version, whose version number never changes.
 func changedBy(all []changingAttribute, t *schema.Type) map[string][]string {
 	out := map[string][]string{}
 	for _, c := range all {

@@ -13,12 +13,13 @@ var returnsFile string
 
 // refValue describes the value of Ref for a type, according to the documentation.
 type refValue struct {
-	// ref is a property path, several paths joined by "|", or a template that contains paths.
+	// ref says what Ref returns. It is one property ("ApiId"), several joined by "|" ("AppId|Id"), or a template
+	// ("${ClusterName}/${FargateProfileName}").
 	ref string
 	// page is the source for ref: a documentation page, "recorded" for a recorded AWS response, or "" if there is no source.
 	page string
-	// vague is true if the documentation describes a value that no property or attribute holds, or does not say which part of the
-	// identifier it means. In that case, ref is the resource's identifier.
+	// vague is true if AWS's documentation of Ref can't be mapped to a property or attribute. Either none holds the documented value, or the
+	// page does not say which part of the identifier it means. ref is then the resource's identifier.
 	vague bool
 }
 
@@ -45,7 +46,7 @@ func readReturns(text string) (map[string]refValue, error) {
 	return out, nil
 }
 
-// apply sets the fields of a type that describe its Ref.
+// apply stores in t what Ref returns for the type. Depending on the form of r.ref, it sets RefTemplate, RefIdentifier or RefProperty.
 func (r refValue) apply(t *schema.Type) {
 	t.RefProperty = ""
 	t.RefIdentifier = nil

@@ -49,8 +49,7 @@ func assignedName(e ast.Expr) string {
 	return names(e)[0]
 }
 
-// hidesStatement reports whether the initializer of an if statement is unrelated to its conditions, meaning that no condition uses a
-// variable set by the initializer.
+// hidesStatement reports whether an if statement has an initializer that none of its conditions uses, as in `if x = 1; y > 0 {`.
 func hidesStatement(s *ast.IfStmt) bool {
 	var set []string
 	switch init := s.Init.(type) {
@@ -71,8 +70,8 @@ func hidesStatement(s *ast.IfStmt) bool {
 	return true
 }
 
-// joinsAssignments reports whether a statement such as `a, b = x, y` could be split into separate assignments without changing its
-// meaning. A swap can't be split. Splitting may also be unsafe if y calls a function that can read a.
+// joinsAssignments reports whether a statement such as `a, b = x, y` could safely be written as `a = x` followed by `b = y`. A swap can't
+// be split like that. Neither can a statement in which y calls a function, because the function might read a.
 func joinsAssignments(s *ast.AssignStmt) bool {
 	if len(s.Rhs) < 2 {
 		return false

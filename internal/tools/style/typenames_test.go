@@ -23,8 +23,8 @@ var mayNameTypes = map[string][]string{
 }
 
 var (
-	// typeName matches a resource type's full name, its service prefix or its suffix. It does not match a name that follows a space, because
-	// such a name is an example in a sentence. It also does not match pseudo parameters and transforms, whose names have only two parts.
+	// typeName matches a resource type's name ("AWS::S3::Bucket"), its prefix ("AWS::S3::") or its suffix ("::Bucket"). It does not match a
+	// name after a space, which is only an example in a sentence. It also does not match two-part names such as AWS::Region.
 	typeName = regexp.MustCompile("[^ ]((AWS|Alexa)::\\w+::|Custom::)|^[\"`]::[A-Z]")
 	// otherName matches strings that look like resource type names but are parameter types or Metadata keys, such as
 	// AWS::CloudFormation::Init.
@@ -109,8 +109,8 @@ func typeConstants(t *testing.T) map[string]bool {
 	return constants
 }
 
-// namedTypes returns the expressions that refer to a specific resource type. It skips constants that are used as arguments or field
-// values, because such code passes a type along and does not branch on it.
+// namedTypes returns the expressions that name a specific resource type. It skips a constant that is only passed as an argument or assigned
+// to a field, because such code does not treat the type specially.
 func namedTypes(root ast.Node, constants map[string]bool) (found []ast.Expr) {
 	supplied := map[ast.Expr]bool{}
 	for node := range ast.Preorder(root) {

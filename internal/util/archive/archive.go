@@ -84,9 +84,10 @@ type Reader struct {
 	Metadata string
 	decoder  *zstd.Decoder
 	body     []byte
-	starts   []int // the offset of each chunk in body, followed by the offset at which the last chunk ends
-	names    []string
-	places   []place
+	// starts has the offset in body at which each chunk starts. One extra element at the end says where the last chunk ends.
+	starts []int
+	names  []string
+	places []place
 }
 
 type place struct{ chunk, offset, length int }

@@ -1,5 +1,5 @@
-// Package fresh marks a context as requiring strongly consistent reads, which see all previously completed writes. The object store's
-// caches honor this mark.
+// Package fresh sets a flag in a context to request strongly consistent reads, which see all completed writes. The caches in front of the
+// object store (S3 or a local directory) check this flag.
 package fresh
 
 import "context"
@@ -14,7 +14,8 @@ func Required(ctx context.Context) bool { return ctx.Value(key{}) != nil }
 
 type snapshotKey struct{}
 
-// Snapshot is like [Reads], but also lets the object store cache the results briefly, so that a run that is about to start can reuse them.
+// Snapshot returns a context that requests up-to-date reads, as [Reads] does. In addition, the object store may cache what it reads for a
+// short time, so that a deploy that starts right afterwards need not read it again.
 func Snapshot(ctx context.Context) context.Context {
 	return context.WithValue(Reads(ctx), snapshotKey{}, true)
 }

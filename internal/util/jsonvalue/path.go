@@ -49,7 +49,8 @@ func Field(v any, path ...string) (any, bool) {
 	return v, true
 }
 
-// Attribute returns the value for a dotted name such as "Endpoint.Address", or nil. The name may be one key or a path of keys.
+// Attribute returns the value for a dotted name, or nil. For "Endpoint.Address", it first tries that exact key, and then the key "Address"
+// inside the object "Endpoint".
 func Attribute(object map[string]any, name string) any {
 	if v, ok := object[name]; ok {
 		return v
@@ -85,7 +86,7 @@ func Replace(v any, path []string, with any) any {
 	return v
 }
 
-// ReplaceIn is Replace for an object. It returns the object unchanged if the result would not be an object.
+// ReplaceIn is like [Replace], but takes and returns an object. If the result would not be an object, it returns its argument unchanged.
 func ReplaceIn(object map[string]any, path []string, with any) map[string]any {
 	if out, ok := Replace(object, path, with).(map[string]any); ok {
 		return out

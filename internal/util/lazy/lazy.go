@@ -1,5 +1,5 @@
-// Package lazy shortens the cold start of the Lambda functions. Compiling all regular expressions up front would account for a tenth of
-// the cold start, although an invocation uses only a few of them.
+// Package lazy delays work until its first use, to shorten the cold start of the Lambda functions. For example, compiling all regular
+// expressions at startup would take a tenth of the cold start, although an invocation uses only a few of them.
 package lazy
 
 import (

@@ -17,8 +17,8 @@ import (
 type Bounds struct {
 	// Folders lists key prefixes to exclude. Skipping a prefix costs at most one page of S3 results, no matter how many keys have that prefix.
 	Folders []string
-	// Delimiter excludes keys that contain this string after the prefix. S3 groups such keys into common prefixes, and each common prefix
-	// counts as one entry of a page.
+	// Delimiter, if set, excludes the keys that contain it after the prefix. For example, "/" excludes the contents of subfolders. S3 still
+	// returns one entry (a common prefix) per subfolder, which counts towards the page size.
 	Delimiter string
 	// After excludes all keys that sort before or equal to this value.
 	After string

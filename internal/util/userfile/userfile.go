@@ -37,7 +37,8 @@ func duplicate(body []byte, canonical func(string) string) error {
 		for _, member := range object.Members {
 			literal, _ := member.Name.Value.(hujson.Literal)
 			key := literal.String()
-			if seen[canonical(key)] && !strings.HasPrefix(key, "//") { // Keys that start with two slashes are used as comments.
+			// A key that starts with "//" serves as a comment, so it may occur more than once.
+			if seen[canonical(key)] && !strings.HasPrefix(key, "//") {
 				before := string(root.Pack()[:member.Name.StartOffset])
 				line := before[strings.LastIndexByte(before, '\n')+1:]
 				return &input.Error{

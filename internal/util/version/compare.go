@@ -15,11 +15,12 @@ func Older(a, b string) bool {
 	return a != "" && b != "" && semver.Compare(a, b) < 0
 }
 
-// gitDescribeSuffix matches the suffix that `git describe` appends to a tag. Builds of 0.1.0 and 0.2.0 took their version strings from that
-// command.
+// gitDescribeSuffix matches what `git describe` appends to a tag, such as "-12-gf579eef-dirty". Builds of Slipway 0.1.0 and 0.2.0 report
+// versions in that form.
 var gitDescribeSuffix = lazy.Regexp(`(-[0-9]+-g[0-9a-f]+)?(-dirty)?$`)
 
-// untagged maps the version strings reported by untagged builds of 0.1.0 and 0.2.0 to their version numbers.
+// untagged maps the versions that builds of 0.1.0 and 0.2.0 report if they were made without a Git tag, such as a commit hash, to the
+// release number.
 var untagged = map[string]string{"2baf932": "0.1.0", "f579eef": "0.2.0", "dev": "0.2.0"}
 
 // numberOf returns the semantic version in the name of a release, or "".
