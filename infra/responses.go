@@ -8,9 +8,10 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/controlplane"
 )
 
-// newResponseURLRole adds the role that presigns the response URLs of custom resources. Such a URL grants this role's access to one object until
-// the role session expires. The functions need no permission to assume the role, because its trust policy names them and they are in the
-// same account (https://docs.aws.amazon.com/STS/latest/APIReference/API_AssumeRole.html).
+// newResponseURLRole adds the role that presigns the response URLs of custom resources. Whoever has such a URL can access one S3 object
+// with this role's permissions, until the role session expires. The Lambda functions that sign the URLs need no sts:AssumeRole permission,
+// because the role's trust policy names them and they are in the same account
+// (https://docs.aws.amazon.com/STS/latest/APIReference/API_AssumeRole.html).
 func newResponseURLRole(s settings, fns functions) awsiam.CfnRole {
 	callers := []function{fns.planner, fns.provisioner, fns.janitor}
 	var trusted []any

@@ -19,18 +19,19 @@ func (p parameters) rolloutExecutionsARN() string {
 	return arn("states", "execution:"+*p.name("rollout")+":*")
 }
 
-// newRolloutFunction adds the function that advances rollouts. It requests runs and reads state, but it can't change a stack or the
-// admission policy.
+// newRolloutFunction adds the Lambda function that executes the steps of rollouts. A rollout deploys one app to several environments. The
+// function requests deploys and reads state, but it can't itself change a stack or the admission policy (who may deploy which stack).
 func newRolloutFunction(s settings, storage stores, undelivered awssqs.CfnQueue, found archives) function {
 	fn := newFunction(s, storage, found, functionSpec{
-		// The memory size allows for the child process that runs rollout programs, which may use almost 1 GB before it is killed. The timeout
-		// allows for three minutes in which the program may start new calls, plus five minutes for the last call.
+		// The function runs a rollout's program in a child process. The memory size (1769 MB) allows for that process, which may use almost
+		// 1 GB before it is killed. In one invocation, the program may start new calls for three minutes. The timeout leaves five more
+		// minutes for the last call to finish.
 		"Rollout", "rollout", "Admits rollouts and decisions, and advances rollouts by replay", 1769, maxTimeout, 0,
 	}, []condition{s.stateKeyUse(), s.tableKeyUse(), s.uploadsKeyUse("kms:Decrypt", "kms:GenerateDataKey")},
 		runLogAccess(storage, []string{"dynamodb:GetItem", "dynamodb:PutItem", "dynamodb:Query"}), secretsKeyUse(storage, "kms:GenerateDataKey", "kms:Decrypt"),
 		s.assumeExecutionRoles(), s.notify(), sendDeadLetters(undelivered),
-		// A bake step, which watches alarms after a deploy, uses these permissions if the admission rule has no execution roles. CloudWatch
-		// returns composite alarms only if the policy allows the action on all resources
+		// A rollout's bake step watches alarms after a deploy. It uses the function's own permissions if the admission policy's rule names
+		// no execution role to assume. The resource is "*", because CloudWatch otherwise returns no composite alarms
 		// (https://docs.aws.amazon.com/AmazonCloudWatch/latest/APIReference/API_DescribeAlarms.html).
 		statement{Sid: "Alarms", Action: []string{"cloudwatch:DescribeAlarms", "cloudwatch:DescribeAlarmHistory"}, Resource: []any{"*"}},
 		statement{Sid: "Carry", Action: []string{"states:StartExecution"}, Resource: []any{s.rolloutMachineARN()}},
@@ -40,8 +41,8 @@ func newRolloutFunction(s settings, storage stores, undelivered awssqs.CfnQueue,
 	return fn
 }
 
-// newRolloutMachine adds the state machine that executes rollouts. The machine waits for a rollout's runs, and for the later executions
-// that continue the rollout.
+// newRolloutMachine adds the state machine that executes rollouts. It starts two kinds of executions and waits for them: executions of the
+// run state machine, which perform the rollout's deploys, and further executions of itself, which continue the rollout.
 func newRolloutMachine(s settings, fn function, run awsstepfunctions.CfnStateMachine) awsstepfunctions.CfnStateMachine {
 	return newMachine(s, "RolloutMachine", "rollout", statemachine.Rollout,
 		map[string]any{statemachine.RolloutFunction: fn.AttrArn(), statemachine.RunStateMachine: run.AttrArn()},
@@ -51,9 +52,9 @@ func newRolloutMachine(s settings, fn function, run awsstepfunctions.CfnStateMac
 		managedRule())
 }
 
-// newRolloutRules adds the rules that close a rollout whose execution ended early. A stopped execution is handled at once. A failed
-// execution is left to the scheduled rule, because a new execution started immediately could fail in the same way and cause an endless
-// loop.
+// newRolloutRules adds two EventBridge rules that close a rollout whose Step Functions execution ended early. One rule reacts at once to an
+// execution that was stopped or timed out. The other runs on a schedule, and also covers failed executions. Reacting to a failure at once
+// could cause an endless loop, because the new execution could fail in the same way.
 func newRolloutRules(s settings, fn function, machine awsstepfunctions.CfnStateMachine, queue *string) []awsevents.CfnRule {
 	newFailureTarget(s, fn, queue, 5*60)
 	return []awsevents.CfnRule{

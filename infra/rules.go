@@ -13,7 +13,7 @@ import (
 // newUndelivered adds the dead-letter queue for the EventBridge rules and the functions that they invoke.
 func newUndelivered(s settings) awssqs.CfnQueue {
 	return awssqs.NewCfnQueue(s.stack, jsii.String("Undelivered"), &awssqs.CfnQueueProps{
-		MessageRetentionPeriod: jsii.Number(14 * 24 * 60 * 60), // the maximum, in seconds
+		MessageRetentionPeriod: jsii.Number(14 * 24 * 60 * 60), // 14 days is the longest retention that SQS allows.
 		SqsManagedSseEnabled:   true,
 	})
 }
@@ -62,8 +62,9 @@ func retries(age, attempts float64) *awsevents.CfnRule_RetryPolicyProperty {
 	return &awsevents.CfnRule_RetryPolicyProperty{MaximumEventAgeInSeconds: jsii.Number(age), MaximumRetryAttempts: jsii.Number(attempts)}
 }
 
-// newRecoveryRule adds the rule that starts recovery when a run's execution fails, times out or is stopped. The rule also matches an
-// ordinary failed run. Such a run has already cleaned up, so recovering it changes nothing.
+// newRecoveryRule adds the EventBridge rule that starts the recovery of an interrupted run. It fires when the run's Step Functions
+// execution fails, times out or is stopped. It therefore also fires for a run that failed normally and has already cleaned up. Recovering
+// such a run changes nothing.
 func newRecoveryRule(s settings, m machines, queue *string) awsevents.CfnRule {
 	role := newRole(s, "RuleRole", eventsService, "Slipway: the role of the rule that starts the recovery of interrupted runs",
 		statement{Sid: "Start", Action: []string{"states:StartExecution"}, Resource: []any{m.interrupted.AttrArn()}})
@@ -93,7 +94,7 @@ func executionEndPattern(machine awsstepfunctions.CfnStateMachine, statuses ...a
 // delivers those events on a best-effort basis (https://docs.aws.amazon.com/step-functions/latest/dg/eventbridge-integration.html).
 const sweepSchedule = "rate(5 minutes)"
 
-// newSweepRule adds a rule that invokes a function with the action "sweep".
+// newSweepRule adds a rule that invokes a function with the action "sweep", which makes the function search for interrupted executions.
 func newSweepRule(s settings, id string, fn function, queue *string, when *awsevents.CfnRuleProps) awsevents.CfnRule {
 	return newActionRule(s, id, "sweep", fn, queue, when)
 }
@@ -111,9 +112,9 @@ func newActionRule(s settings, id, action string, fn function, queue *string, wh
 	return rule
 }
 
-// newInboxRule adds the rule that starts a deployment for each object created in an inbox of the uploads bucket. S3 delivers events at
-// least once and in any order (https://docs.aws.amazon.com/AmazonS3/latest/userguide/EventBridge.html), so the trigger function
-// deduplicates them by object version.
+// newInboxRule adds the rule that starts a deployment for each object that is uploaded to an inbox (a key prefix in the uploads bucket). S3
+// delivers events at least once and in any order (https://docs.aws.amazon.com/AmazonS3/latest/userguide/EventBridge.html), so the function
+// that the rule invokes deduplicates them by object version.
 func newInboxRule(s settings, storage stores, trigger function, queue *string) awsevents.CfnRule {
 	rule := awsevents.NewCfnRule(s.stack, jsii.String("InboxObject"), &awsevents.CfnRuleProps{
 		Description: jsii.String("Slipway: deploys assemblies that are uploaded to an inbox"),

@@ -24,8 +24,8 @@ func newStores(s settings) stores {
 	return stores{uploads: newUploads(s), table: newTable(s), secretsKey: newSecretsKey(s)}
 }
 
-// newUploads adds the bucket for assemblies. It is versioned, because the version of an inbox object identifies its deployment. Old
-// versions expire after replacedUploadDays.
+// newUploads adds the bucket to which callers upload cloud assemblies. It is versioned, because an upload to an inbox prefix starts a
+// deployment, and the object's version ID identifies that deployment. Old versions expire after replacedUploadDays.
 func newUploads(s settings) awss3.CfnBucket {
 	bucket := awss3.NewCfnBucket(s.stack, jsii.String("Uploads"), &awss3.CfnBucketProps{
 		// Bucket names are global. A name generated from the stack name and logical ID could collide with another account's.
@@ -65,11 +65,12 @@ func newUploads(s settings) awss3.CfnBucket {
 	return bucket
 }
 
-// replacedUploadDays is how many days an upload stays readable after it was replaced or has expired. A run reads the object version that
-// was admitted. Before that read, the run may wait a week for the approval of an earlier upload and another week for its own approval.
+// replacedUploadDays is how many days S3 keeps an uploaded object version after it was overwritten or has expired. A run reads the exact
+// version that was submitted, possibly two weeks later: it may wait one week for an earlier upload to be approved, and another week for its
+// own approval.
 const replacedUploadDays = 15
 
-// uploadsLifecycle returns the lifecycle rules for the prefixes that package layout marks as expiring.
+// uploadsLifecycle returns the lifecycle rules of the uploads bucket. Package layout lists the key prefixes whose objects expire.
 func uploadsLifecycle(s settings) []any {
 	var rules []any
 	for _, prefix := range layout.UploadsBucket.ExpiringPrefixes() {
@@ -90,7 +91,8 @@ func uploadsLifecycle(s settings) []any {
 	})
 }
 
-// newTable adds the run log's table, with the schema that package dynamo defines.
+// newTable adds the DynamoDB table for the run log, which stores each run's status, operations and events. Package dynamo defines its
+// schema.
 func newTable(s settings) awsdynamodb.CfnTable {
 	defined := dynamo.Table("")
 	keys := func(elements []types.KeySchemaElement) []any {
@@ -131,8 +133,8 @@ func newTable(s settings) awsdynamodb.CfnTable {
 	return table
 }
 
-// newSecretsKey adds the KMS key that encrypts the secrets of runs. If the key is lost, the digests of NoEcho values can't be compared, and the
-// next deploy treats each such value as changed.
+// newSecretsKey adds the KMS key that encrypts the secrets of runs. A deploy detects a changed NoEcho value by comparing digests, which
+// requires this key. If the key is lost, the next deploy treats every NoEcho value as changed.
 func newSecretsKey(s settings) awskms.CfnKey {
 	key := awskms.NewCfnKey(s.stack, jsii.String("Vault"), &awskms.CfnKeyProps{
 		Description:       jsii.String("Slipway: secrets of runs"),

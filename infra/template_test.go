@@ -164,7 +164,8 @@ func text(v any) string {
 	return string(b)
 }
 
-// rendered formats a value, with each reference replaced by its name in brackets and each Fn::Join evaluated.
+// rendered formats a template value as text. A Ref becomes "[Name]", an Fn::GetAtt becomes "[Name.Attribute]", and an Fn::Join is
+// evaluated.
 func rendered(v any) string {
 	switch v := v.(type) {
 	case string:

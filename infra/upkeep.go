@@ -10,7 +10,8 @@ import (
 
 const daily = "rate(1 day)"
 
-// newMaintenanceRules adds the schedules on which the janitor checks for drift and deletes old runs.
+// newMaintenanceRules adds two scheduled rules that invoke the janitor Lambda function. One checks for drift, and the other deletes old
+// runs.
 func newMaintenanceRules(s settings, janitor function, queue *string) []awsevents.CfnRule {
 	schedule := awscdk.NewCfnParameter(s.stack, jsii.String("DriftSchedule"), &awscdk.CfnParameterProps{
 		Type: jsii.String("String"), Default: daily, AllowedPattern: jsii.String(`^(off|rate\([1-9][0-9]* (hour|day)s?\)|cron\(.+\))$`),

@@ -43,7 +43,7 @@ func newMonitoring(s settings, storage stores, fns functions, m machines, undeli
 	for _, a := range alarms {
 		periods := 1.0
 		if a.id == throttled {
-			periods = 3 // alarm only on sustained throttling, because a short burst merely delays runs a little
+			periods = 3 // The alarm fires only on sustained throttling, because a short burst merely delays runs a little.
 		}
 		made := awscloudwatch.NewCfnAlarm(s.stack, jsii.String(a.id), &awscloudwatch.CfnAlarmProps{
 			AlarmName: s.name(a.id), AlarmDescription: jsii.String("Slipway: " + a.why),
@@ -69,7 +69,7 @@ func newDashboard(s settings, storage stores, fns functions, m machines, undeliv
 			},
 		})
 	}
-	// own selects a custom metric that the functions emit.
+	// own returns the dashboard entries for one of Slipway's custom metrics, with one entry for each value of the dimension.
 	own := func(metric, dimension string, values ...string) (out []any) {
 		for _, v := range values {
 			out = append(out, []any{controlplane.MetricsNamespace, metric, controlplane.PlaneDimension, s.prefix, dimension, v})

@@ -25,8 +25,8 @@ func Denied(err error) bool {
 
 type presigningKey struct{}
 
-// Presigning marks a context to say that the requested credentials will presign a URL. The URL expires when the credentials do, so the
-// credentials provider should renew them first.
+// Presigning returns a context that tells the credentials provider that the credentials will be used to presign a URL. Such a URL expires
+// when its credentials do, so the provider should renew the credentials before it returns them.
 func Presigning(ctx context.Context) context.Context {
 	return context.WithValue(ctx, presigningKey{}, true)
 }

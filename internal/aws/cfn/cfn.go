@@ -10,7 +10,8 @@ import (
 	"strings"
 )
 
-// Service is CloudFormation in one account and region. A permanent error is a diag.Diagnostics. Any other error may be transient.
+// Service is the CloudFormation API in one account and region. Its methods return an error of type diag.Diagnostics if a retry can't help.
+// Any other error may be transient.
 type Service interface {
 	// Stack describes a stack by its name or ID. It returns nil if the stack does not exist or is deleted.
 	Stack(ctx context.Context, name string) (*Stack, error)
@@ -35,7 +36,7 @@ type Service interface {
 	Publish(ctx context.Context, bucket, key string, body []byte) error
 }
 
-// Connector gives access to CloudFormation. It is implemented only in the modes that can reach that service.
+// Connector gives access to CloudFormation. It is implemented only where Slipway runs with access to that service.
 type Connector interface {
 	// CloudFormation returns the service for the account and region of the stack in ctx. The keep callback stores a template that is too large
 	// to send inline.
@@ -54,8 +55,9 @@ type Stack struct {
 	Tags                 map[string]string
 	Outputs              map[string]string
 	Topics, Exports      []string
-	// Role is the service role, and Alarms are the rollback triggers.
-	Role   string
+	// Role is the stack's service role.
+	Role string
+	// Alarms are the CloudWatch alarms that are the stack's rollback triggers.
 	Alarms []string
 }
 
@@ -78,16 +80,19 @@ func (s *Stack) Empty() bool {
 type Change struct {
 	Stack    string
 	Template []byte
-	// If Imports is set, the change set imports resources. Otherwise it creates the stack if New is set, and updates the stack if not.
+	// Imports lists the existing resources to import. If it is set, the change set is an import, and New is ignored.
 	Imports []Import
-	New     bool
-	// Parameters has new parameter values in plain text. Kept lists the parameters that keep their previous values.
+	// New is true if the change set creates the stack, and false if it updates the stack.
+	New bool
+	// Parameters has the new parameter values, in plain text.
 	Parameters map[string]string
-	Kept       []string
-	// The stack keeps its current Tags and Topics if these are empty.
-	Tags   map[string]string
+	// Kept lists the parameters that keep their previous values.
+	Kept []string
+	// Tags are the stack's new tags. If the map is empty, the stack keeps its current tags.
+	Tags map[string]string
+	// Topics are the stack's new SNS notification topics. If the list is empty, the stack keeps its current topics.
 	Topics []string
-	// PoliciesOnly makes it an error for the change set to change any resource property.
+	// PoliciesOnly marks a change that should only set DeletionPolicy. The change fails if it would also change a resource property.
 	PoliciesOnly bool
 }
 

@@ -8,7 +8,8 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/diag"
 )
 
-// WouldReplace is the prefix of the error for a change set that is not executed because a resource would be lost.
+// WouldReplace begins the error message that Driver.Apply returns when a change set would remove or replace a resource. Such a change set
+// is not executed.
 const WouldReplace = "CloudFormation would remove or replace resources"
 
 // Driver applies changes to stacks, one step for each call.
@@ -21,8 +22,8 @@ type Driver struct {
 	Begun map[string]string
 }
 
-// Apply advances a change by one step: it creates, checks or executes the change set, or reads the result. The step argument distinguishes
-// this change from the other changes of the same attempt.
+// Apply does the next thing that a change needs, without waiting: it creates, checks or executes the change set, or reads the result. The
+// change set is named "<Attempt>-<step>", so each change under one Attempt needs a different step argument.
 func (d Driver) Apply(ctx context.Context, step string, c Change) (done bool, err error) {
 	name := d.Attempt + "-" + step
 	if d.Begun[name] == "" {
@@ -41,7 +42,8 @@ func (d Driver) Apply(ctx context.Context, step string, c Change) (done bool, er
 	case p.Execution == "AVAILABLE" && len(p.Lost) > 0:
 		return false, permanentError(p.Lost[0], WouldReplace+" of its stack "+Name(c.Stack), strings.Join(p.Lost, ", "))
 	case p.Execution == "AVAILABLE" && c.PoliciesOnly && len(p.Edited) > 0:
-		// The change set would also change properties. That can happen because GetTemplate returns "?" in place of non-ASCII characters.
+		// Only DeletionPolicy was edited, yet the change set would change properties too. That can happen because the template came from
+		// GetTemplate, which returns "?" in place of non-ASCII characters.
 		return false, permanentError(p.Edited[0], "retaining the resources of "+Name(c.Stack)+" would change their properties",
 			"the template that CloudFormation returns differs from the deployed one; set DeletionPolicy Retain on every resource with cdk deploy")
 	case p.Execution == "AVAILABLE":

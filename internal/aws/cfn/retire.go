@@ -43,7 +43,8 @@ func (d Driver) SetPolicy(ctx context.Context, step, stack, policy string) (done
 	return false, err
 }
 
-// withPolicy returns the change that sets every DeletionPolicy and leaves the resources as they are.
+// withPolicy returns a change that sets the DeletionPolicy of every resource in the template, and changes no properties. needed is false if
+// every resource already has that policy.
 func withPolicy(s *Stack, body []byte, policy string) (c Change, needed bool, err error) {
 	t, err := template.Parse(body)
 	if err != nil {

@@ -9,10 +9,12 @@ import (
 	awshttp "github.com/aws/aws-sdk-go-v2/aws/transport/http"
 )
 
-// idlePerHost is the number of idle connections to keep for each host. It is enough for the concurrent writes of one wave of operations.
+// idlePerHost is the number of idle connections to keep for each host. It is enough for the concurrent writes of one wave (the resource
+// operations that a deploy starts together).
 const idlePerHost = 128
 
-// Shared returns an HTTP client with one pool for all AWS clients that use it. It keeps the settings of the given client, which may be nil.
+// Shared returns an HTTP client whose connection pool is shared by all AWS clients that use it. The result has the same settings as the
+// client argument, which may be nil.
 func Shared(client aws.HTTPClient) aws.HTTPClient {
 	if client == nil {
 		client = awshttp.NewBuildableClient()

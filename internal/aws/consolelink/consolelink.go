@@ -31,7 +31,8 @@ func page(region, path string) string {
 // escape leaves only letters, digits and "-_.~" as they are.
 func escape(text string) string { return strings.ReplaceAll(url.QueryEscape(text), "+", "%20") }
 
-// Resource returns the page of a resource. For a type without a known page it uses the console's redirect by ARN. resourceARN may be "".
+// Resource returns the link to a resource's console page. If no page is known for the type, it returns a link that makes the console look
+// the resource up by ARN. resourceARN may be "".
 func Resource(region, resourceType, physicalID, resourceARN string) string {
 	if known := resourcetype.Of(resourceType).Console; known.Path != "" && strings.Trim(physicalID, ".") != "" {
 		id := strings.NewReplacer(known.Recode...).Replace(escape(physicalID))

@@ -6,8 +6,8 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/runlog/dynamo"
 )
 
-// CallerScope identifies the resources that the callers' IAM policy covers. Its values may contain variables that a template substitutes
-// later.
+// CallerScope names the resources of a control plane that its callers need IAM access to. It is the input of CallerPolicy. Its values may
+// contain variables that a CloudFormation template substitutes later.
 type CallerScope struct {
 	// Plane is the name of the control plane.
 	Plane                      string
@@ -55,7 +55,7 @@ func CallerPolicy(s CallerScope) iampolicy.Document {
 		return "arn:" + s.Partition + ":" + service + ":" + s.Region + ":" + s.Account + ":" + resource
 	}
 	bucket := "arn:" + s.Partition + ":s3:::" + s.UploadsBucket
-	upload := layout.UploadsBucket.Grants(layout.Caller)[0] // package layout grants each caller access to only that caller's own prefix
+	upload := layout.UploadsBucket.Grants(layout.Caller)[0] // This grant lets each caller upload only under that caller's own key prefix.
 	table := arn("dynamodb", "table/"+s.Table)
 	readable := []string{dynamo.RunPartitions + "*", dynamo.StackPartitions + "*"}
 	statements := []iampolicy.Statement{
@@ -65,8 +65,8 @@ func CallerPolicy(s CallerScope) iampolicy.Document {
 		// fill in that header.
 		iampolicy.Allow("UploadEncryption", []string{"s3:GetEncryptionConfiguration"}, bucket),
 		iampolicy.Allow("StartRuns", []string{"states:StartExecution"}, s.StateMachine),
-		// Callers may read only the headers and events of runs. The run log's operation entries contain resource properties, so they are stored
-		// under other partition keys.
+		// The condition lets callers read only each run's header (its summary) and events. The table also has an item for each resource
+		// operation. Those items contain resource properties, so they have partition keys that the condition does not match.
 		iampolicy.Allow("FollowRuns", []string{"dynamodb:GetItem", "dynamodb:BatchGetItem", "dynamodb:Query"}, table).
 			If("ForAllValues:StringLike", "dynamodb:LeadingKeys", readable...),
 		iampolicy.Allow("ListRuns", []string{"dynamodb:Query"}, table+"/index/"+dynamo.RunsIndex, table+"/index/"+dynamo.OpenIndex).

@@ -54,7 +54,8 @@ type Descriptor struct {
 	VaultKey string `json:"vaultKey"`
 	// Janitor is the ARN of the function that recovers interrupted runs.
 	Janitor string `json:"janitor"`
-	// AssetStorage says where the control plane publishes assets: "slipway" or "cdk". "" means "cdk".
+	// AssetStorage says where the control plane publishes assets: to Slipway's own storage ("slipway"), or to the storage that `cdk
+	// bootstrap` created ("cdk" or "").
 	AssetStorage string `json:"assetStorage,omitempty"`
 	// Protocol is the version of the submission format that the control plane understands. It is 0 in release 0.2.0 and earlier.
 	Protocol int `json:"protocol,omitempty"`
@@ -64,11 +65,12 @@ type Descriptor struct {
 	ConcurrencyLimit   int `json:"concurrencyLimit,omitempty,string"`
 }
 
-// Protocol is the protocol version that this release writes to Descriptor.Protocol. Version 1 added commits, approvals and queries to
-// submissions. The constants below describe the later versions.
+// Protocol is the version of the format in which callers submit requests to a control plane. This release writes it to Descriptor.Protocol.
+// Version 1 added commits, approvals and queries. The constants below describe the later versions.
 const Protocol = Groups
 
-// Groups is the first protocol version in which a submission can include a stack group, a preview and a digest of the CDK context.
+// Groups is the first protocol version in which a request to a control plane can include a group (a named set of stacks), a preview (a
+// group that expires) and a digest of the CDK context.
 const Groups = 3
 
 // RolloutSettings is the first protocol version in which a rollout can include the cdk.json settings and the commit's subject line.

@@ -42,7 +42,7 @@ func invalidField(path, what string) error {
 	return fmt.Errorf("%s %s", strings.TrimPrefix(path, "."), what)
 }
 
-// encode converts a value to the wire format of the named shape.
+// encode converts a value to the form in which it is sent to AWS. name is the value's shape, which is its type in the service's API model.
 func (m *model) encode(name string, v any, path string) (_ any, err error) {
 	s, composite := m.Shapes[name]
 	if !composite {
@@ -77,7 +77,8 @@ func (m *model) encode(name string, v any, path string) (_ any, err error) {
 	return nil, invalidField(path, "is not a valid "+s.Type)
 }
 
-// object encodes a structure or a map. The callback maps a member's name in the model to its key in the result.
+// object encodes a structure or a map. The "called" callback takes a field's name in the API model, and returns the key to use in the
+// result.
 func (m *model) object(s shape, v Doc, path string, called func(own string) string) (out Doc, err error) {
 	out = make(Doc, len(v))
 	for _, name := range slices.Sorted(maps.Keys(v)) {

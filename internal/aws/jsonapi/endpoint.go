@@ -33,8 +33,8 @@ func (c *Client) endpoint(ctx context.Context) (*url.URL, error) {
 	return url.Parse(strings.ReplaceAll(c.model.Endpoints[variant], "{region}", c.cfg.Region))
 }
 
-// ownEndpoint returns the endpoint that is configured for this service alone, or "". AWS_ENDPOINT_URL, which applies to all services,
-// takes precedence over a service's endpoint in a profile.
+// ownEndpoint returns the endpoint that is configured for this service alone, or "". It ignores such an endpoint in a profile if
+// AWS_ENDPOINT_URL is set, because that variable applies to all services and takes precedence over profiles.
 func (c *Client) ownEndpoint(ctx context.Context) string {
 	_, all := os.LookupEnv("AWS_ENDPOINT_URL")
 	_, own := os.LookupEnv("AWS_ENDPOINT_URL_" + strings.ToUpper(strings.ReplaceAll(c.model.ID, " ", "_")))

@@ -102,7 +102,9 @@ func (c Client) Execute(ctx context.Context, id string) error {
 	}
 	_, err := c.API.ExecuteChangeSet(ctx, in)
 	if awscall.Code(err) == "InvalidChangeSetStatus" {
-		return nil // Either an earlier request already executed the change set and its response was lost, or the next poll will report the problem.
+		// The change set may already have been executed by an earlier request whose response was lost. If the error has another cause, the
+		// next poll of the change set reports it.
+		return nil
 	}
 	return WrapError("cloudformation:ExecuteChangeSet", err)
 }

@@ -33,7 +33,8 @@ type Client struct {
 
 var _ cfn.Service = Client{}
 
-// WrapError adds the action to an error. It returns diagnostics for a permanent error from AWS, and nil if err is nil.
+// WrapError adds the name of an API action, such as "cloudformation:ExecuteChangeSet", to an error. If AWS returned an error that a retry
+// can't fix, the result is a diag.Diagnostics. The result is nil if err is nil.
 func WrapError(action string, err error) error {
 	if err == nil {
 		return nil
@@ -172,7 +173,7 @@ func (c Client) Failure(ctx context.Context, stack string) (logicalID, reason st
 		if err != nil {
 			return "", "", WrapError("cloudformation:DescribeStackEvents", err)
 		}
-		for _, e := range page.StackEvents { // newest first
+		for _, e := range page.StackEvents { // CloudFormation returns the newest event first.
 			message := aws.ToString(e.ResourceStatusReason)
 			own := aws.ToString(e.PhysicalResourceId) == aws.ToString(e.StackId)
 			switch {
