@@ -20,12 +20,13 @@ var files embed.FS
 type model struct {
 	// ID is the service's name in SDK configuration. Signing is its name in signatures.
 	ID, Signing string
-	// Target is the prefix of the X-Amz-Target header in awsJson1_1. A service without one uses restJson1.
+	// Target is the prefix of the X-Amz-Target header for a service that uses the awsJson1_1 protocol. It is empty for a restJson1 service.
 	Target string
-	// Endpoints is keyed by partition. The keys of FIPS and dual-stack endpoints have the suffixes " fips" and " dualstack".
+	// Endpoints is keyed by partition, such as "aws". FIPS and dual-stack endpoints have keys such as "aws fips" and "aws dualstack".
 	Endpoints  map[string]string
 	Operations map[string]operation
-	// Shapes are the structures, lists and maps. A scalar has no entry, and its shape name is its type.
+	// Shapes defines the API's structure, list and map types, by name. Scalar types have no entry, because a name such as "string" is
+	// enough.
 	Shapes map[string]shape
 }
 
@@ -53,7 +54,7 @@ func (s shape) named(name string) string {
 	return ""
 }
 
-// models parses each model when its service is first used.
+// models returns a loader for each service, by name. A loader parses its service's API model on the first call.
 var models = sync.OnceValue(func() map[string]func() *model {
 	all := map[string]func() *model{}
 	entries, _ := files.ReadDir("models") // reading embedded files can't fail

@@ -124,7 +124,7 @@ var ecrTwins = []twin{
 	{"UntagResource", `{"ResourceArn": "arn", "TagKeys": ["a"]}`, through(ecr.NewFromConfig, (*ecr.Client).UntagResource)},
 }
 
-// ECR is the one service that has both a model here and an SDK client among the dependencies.
+// The test uses ECR, because it is the only service that has both a file in models/ and an SDK client among this module's dependencies.
 func TestAWSJSONRequestsEqualThoseOfTheSDK(t *testing.T) {
 	for _, operation := range Operations("ecr") {
 		if !slices.ContainsFunc(ecrTwins, func(w twin) bool { return w.operation == operation }) {

@@ -23,8 +23,9 @@ type Request struct {
 	// Stacks lists the stacks that need approval. It is empty if no change in the plan needs approval under the admission rules.
 	Stacks  []runlog.StackRef `json:"stacks"`
 	Expires time.Time         `json:"expires"`
-	// Plans holds the redacted plans of a deploy, destroy or rollback. For any other command, Task holds the result of a dry run instead.
-	Plans   []plan.StackView   `json:"plans,omitempty"`
+	// Plans holds the plans of a deploy, destroy or rollback, with secrets redacted.
+	Plans []plan.StackView `json:"plans,omitempty"`
+	// Task holds the result of a dry run. It takes the place of Plans for all other commands.
 	Task    request.TaskReport `json:"task,omitzero"`
 	Reviews []runlog.Review    `json:"reviews,omitempty"`
 	// Digest identifies the stacks and plans that a reviewer is shown. It is set only in the copy that is sent to a reviewer.
@@ -37,7 +38,7 @@ const (
 	Reject  = "reject"
 )
 
-// Decision is a reviewer's submission. A Decision without a verdict is only a request to see the plan.
+// Decision is what a reviewer sends to the control plane. If Verdict is empty, the reviewer only asks to see the plan.
 type Decision struct {
 	Verdict string `json:"verdict,omitempty"`
 	Comment string `json:"comment,omitempty"`

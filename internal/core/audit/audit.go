@@ -1,7 +1,7 @@
-// Package audit keeps the audit trail: one record for each finished run, in the state bucket. A record is the run's header without its
-// diagnostics. Records are written once and never deleted. The callers of a control plane have no direct access to them.
+// Package audit keeps the audit trail: one record for each finished run, in the state bucket. A record is the run's summary (runlog.Header)
+// without its diagnostics. Records are written once and never deleted. The callers of a control plane have no direct access to them.
 //
-// Read-only commands are recorded in a separate part of the trail, because the console sends thousands of them a day.
+// Read-only commands are recorded under a separate key prefix, because Slipway's web console sends thousands of them a day.
 package audit
 
 import (
@@ -38,13 +38,14 @@ func FileOf(command runlog.Command) *layout.Entry {
 }
 
 const (
-	// keyTime is the format of the timestamp in a record's key. Keys sort by the time at which the run was admitted. Unlike the run's ID, that
-	// time can't be chosen by the caller.
+	// keyTime is the format of the timestamp in a record's S3 key. The timestamp is the time at which the run was accepted. The timestamp
+	// in the run's ID is not used, because the caller can choose it.
 	keyTime   = "2006/01/02/150405.000"
 	monthTime = "2006/01/"
 	dayTime   = "2006/01/02/"
-	// batch is the number of records that are read at once. maxRead is the maximum number that one search reads.
-	batch   = 32
+	// batch is the number of records that are read at once.
+	batch = 32
+	// maxRead is the maximum number of records that one search reads.
 	maxRead = 20000
 )
 
@@ -94,15 +95,16 @@ func Search(ctx context.Context, objects objectstore.Store, f Filter, now time.T
 	return found, nil
 }
 
-// list returns those records of a folder that may match the filter, newest first. It includes the records of read-only commands only if
-// the filter can match such a command.
+// list returns the records under one date prefix (folder) that may match the filter, newest first. Records of read-only commands are stored
+// separately, and are skipped if the filter excludes all such commands.
 func (f Filter) list(ctx context.Context, objects objectstore.Store, folder string) ([]objectstore.Info, error) {
 	files := []*layout.Entry{layout.Audit}
 	if slices.ContainsFunc(reads, func(c runlog.Command) bool { return !slices.Contains(f.Except, c) }) {
 		files = append(files, layout.AuditOfRead)
 	}
 	var found []objectstore.Info
-	names := map[string]string{} // names holds each key without its prefix. In that form, the keys sort by time.
+	// names maps each S3 key to the part after its prefix. That part begins with a timestamp, so it sorts by time.
+	names := map[string]string{}
 	for _, file := range files {
 		infos, err := objects.List(ctx, file.Prefix()+folder)
 		if err != nil {

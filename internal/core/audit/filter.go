@@ -20,8 +20,9 @@ type Filter struct {
 	By         string `json:"by,omitempty"`
 	ApprovedBy string `json:"approvedBy,omitempty"`
 	Role       string `json:"role,omitempty"`
-	// Commit and Assembly are matched as prefixes of a hash.
-	Commit   string `json:"commit,omitempty"`
+	// Commit matches a run whose git commit hash begins with this text.
+	Commit string `json:"commit,omitempty"`
+	// Assembly matches a run whose cloud assembly's hash begins with this text.
 	Assembly string `json:"assembly,omitempty"`
 	Option   string `json:"option,omitempty"`
 	// Stack selects runs by stack. Only its non-empty fields are compared.

@@ -10,8 +10,8 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/state"
 )
 
-// Accepted returns the resource with the live values of the given properties copied into its baseline. The rest of the baseline is
-// unchanged.
+// Accepted returns a copy of the resource whose baseline (the values that drift detection expects) has the current AWS values of the given
+// properties. The rest of the baseline is unchanged.
 func (s Subject) Accepted(live map[string]any, properties []string) *state.Resource {
 	accepted := *s.Resource
 	baseline := maps.Clone(s.ObservedProperties)
@@ -26,8 +26,9 @@ func (s Subject) Accepted(live map[string]any, properties []string) *state.Resou
 	return &accepted
 }
 
-// Completed returns the resource after filling the gaps in its baseline. For each Gap that has Recordable set, it adds the property's live
-// value. It does not copy drifted values into the baseline.
+// Completed returns a copy of the resource whose baseline (the values that drift detection expects) is marked complete. Each gap is a
+// property that could not be compared. If a gap is Recordable, the property's live value is added to the baseline. Drifted values are not
+// copied.
 func (s Subject) Completed(live map[string]any, gaps []Gap) *state.Resource {
 	completed := *s.Resource
 	baseline := map[string]any{}
@@ -65,8 +66,9 @@ type Update struct {
 	Desired  map[string]any `json:"desired"`
 }
 
-// Revert returns the update that restores the given properties to their baseline. A provider may send the other properties too, so the
-// update gives each of them the value that was last sent or accepted.
+// Revert returns the update that restores the given properties to their expected values (the baseline). A provider may send all properties
+// to AWS, so the update also includes the other properties. Each of those has the value that was last deployed, or accepted with `drift
+// --accept`.
 func (s Subject) Revert(live map[string]any, properties []string) Update {
 	t := s.shape()
 	u := Update{Desired: map[string]any{}}
@@ -92,9 +94,10 @@ func (s Subject) Revert(live map[string]any, properties []string) Update {
 	return u
 }
 
-// baseline returns a property's baseline value in a form that can be sent to AWS. It returns the template's value instead if the baseline
-// lacks the property or has an equivalent value. It also does so if the baseline value can't be sent, because the value is entirely
-// redacted or the property has write-only parts.
+// baseline returns a property's expected value (its baseline) in a form that can be sent to AWS. It returns the template's value instead
+// if:
+//   - the baseline lacks the property, or has a value that is equivalent to the template's
+//   - the baseline value can't be sent, because it is entirely redacted or the property has write-only parts
 func (s Subject) baseline(name string) any {
 	t := s.shape()
 	path := []string{name}

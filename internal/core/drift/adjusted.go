@@ -15,9 +15,9 @@ func (s Subject) isTable() bool {
 	return resourcetype.Of(s.ResourceType).HasIndexesAndTTL
 }
 
-// withAdjustedIndexes returns a table's GlobalSecondaryIndexes value with each index's warm throughput taken from the live value. If the
-// table is auto scaled, each index's provisioned throughput is taken from the live value too. The value of any other property is returned
-// unchanged.
+// withAdjustedIndexes copies the settings that AWS adjusts automatically from the live GlobalSecondaryIndexes of a DynamoDB table into a
+// copy of value. Those are each index's WarmThroughput and, if the table is auto scaled, its ProvisionedThroughput. If name is any other
+// property, value is returned unchanged.
 func (s Subject) withAdjustedIndexes(name string, value, live any) any {
 	indexes, isList := value.([]any)
 	if !s.isTable() || name != "GlobalSecondaryIndexes" || !isList {

@@ -13,8 +13,8 @@ import (
 // individually.
 var itemLists = []string{"Groups", "ManagedPolicyArns", "Policies", "SecurityGroupEgress", "SecurityGroupIngress", "Subscription"}
 
-// AttachedTo lists the physical IDs of the resources that r modifies, either by adding an item to one of their lists or by setting one of
-// their properties. Those resources can be in any stack.
+// AttachedTo returns the physical IDs of the other resources that r modifies. For example, an AWS::IAM::Policy modifies a role by adding to
+// the role's list of policies. r may also set a property of the other resource. The other resources can be in any stack.
 func AttachedTo(r *state.Resource) (ids []string) {
 	facts := resourcetype.Of(r.ResourceType)
 	names := facts.AttachesTo
@@ -42,7 +42,8 @@ func MayBeAttached(property string) bool {
 	return slices.Contains(itemLists, property)
 }
 
-// WithoutAttachments returns a live model without the list items that are managed as separate resources.
+// WithoutAttachments returns a resource's live properties without the list items that are managed as separate resources, such as a security
+// group's standalone rules.
 func (s Subject) WithoutAttachments(live map[string]any) map[string]any {
 	out := maps.Clone(live)
 	for name, v := range live {
@@ -69,9 +70,11 @@ func (s Subject) attached(name string, v any) (own any, others []any) {
 	}), others
 }
 
-// createdBy reports whether resource r added the given item to another resource's list property. The item counts as added by r if it is
-// r's physical ID, a group to which r adds users, or an object whose fields are all properties of r. If r is a custom resource, a managed
-// policy ARN that appears in r's properties also counts.
+// createdBy reports whether resource r added the given item to another resource's list property. That is assumed if the item is:
+//   - r's physical ID
+//   - a group to which r adds users
+//   - an object whose fields are all properties of r
+//   - a managed policy ARN that appears in r's properties, if r is a custom resource
 func createdBy(item any, r *state.Resource) bool {
 	fields, ok := item.(map[string]any)
 	if !ok {

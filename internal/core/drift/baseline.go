@@ -21,8 +21,8 @@ func (s Subject) AlsoRead() []string {
 
 func (s Subject) byCloudControl() bool { return s.ProvisionedBy == "cc-api" }
 
-// knownUnset reports whether a property is missing from the baseline because it was not set in AWS, and not because the provider did not
-// read it.
+// knownUnset tells apart the two reasons why a property can be missing from the baseline (the recorded AWS values). It returns true if the
+// property is known to have been unset in AWS, and false if the provider may simply not have read it.
 func (s Subject) knownUnset(name string) bool {
 	if slices.Contains(resourcetype.Of(s.ResourceType).AccessLists, name) {
 		return true
@@ -33,8 +33,9 @@ func (s Subject) knownUnset(name string) bool {
 	return s.ObservedProperties != nil && s.shape().isTags([]string{name}) && !slices.Contains(s.AlsoRead(), name)
 }
 
-// AfterCreate marks the ObservedProperties of a new resource as its complete baseline. unread lists the properties that the provider did
-// not read.
+// AfterCreate makes the properties that were read after a create (ObservedProperties) the baseline for drift detection. It marks the
+// baseline as complete, which means that a property missing from it was unset in AWS. unread lists the properties that the provider did not
+// read.
 func AfterCreate(r *state.Resource, unread []string) {
 	r.SetBaseline(r.ObservedProperties, true, slices.DeleteFunc(slices.Clone(unread), func(name string) bool {
 		return slices.Contains(resourcetype.Of(r.ResourceType).InitiallyUnset, name)
@@ -52,7 +53,7 @@ func MayHaveSideEffects(before *state.Resource, desired map[string]any) bool {
 	})
 }
 
-// Changed lists the properties in which a live model differs from the baseline. The result is never nil.
+// Changed lists the properties whose live values differ from the values that drift detection expects. The result is never nil.
 func Changed(r *state.Resource, live map[string]any) []string {
 	t := Subject{Resource: r}.shape()
 	changed := []string{}
@@ -64,12 +65,11 @@ func Changed(r *state.Resource, live map[string]any) []string {
 	return changed
 }
 
-// AfterUpdate sets the baseline of an updated resource. On entry, after.ObservedProperties is the model that was read after the update.
-// unread lists the properties that the provider did not read. drifted is the result of calling Changed before the update, or nil if the
-// resource was not read then.
+// AfterUpdate sets the baseline (the values that drift detection expects) of an updated resource. A property's baseline becomes its new
+// live value if the update wrote the property, or if the property had not drifted before. Every other property keeps its baseline.
 //
-// The baseline of a property is set to the new live value if the update wrote the property, or if the property had not drifted before.
-// Every other property keeps its baseline.
+// The caller must set after.ObservedProperties to the properties that were read after the update. unread lists the properties that the
+// provider did not read. drifted is the result of calling Changed before the update, or nil if the resource was not read then.
 func AfterUpdate(before, after *state.Resource, drifted, unread []string) {
 	live := after.ObservedProperties
 	if live == nil {
@@ -77,8 +77,8 @@ func AfterUpdate(before, after *state.Resource, drifted, unread []string) {
 		return
 	}
 	u := update{Subject: Subject{Resource: before}, sentBefore: before.ResolvedProperties(), sent: after.ResolvedProperties()}
-	// Check whether the same kind of provider read the resource before and after the update. Cloud Control returns more properties than an SDK
-	// provider, so after a switch, a property that is missing from the old baseline was not necessarily unset.
+	// An update can move a resource between Cloud Control and a provider that calls the service's own API. Cloud Control reads more
+	// properties. After such a move, a property that is missing from the old baseline may therefore have been unread rather than unset.
 	sameReader := u.byCloudControl() == Subject{Resource: after}.byCloudControl()
 	t := u.shape()
 	baseline := maps.Clone(live)
@@ -125,7 +125,9 @@ func (u update) baselineOf(name string, was, now any) any {
 	case slices.Contains(itemLists, name):
 		return was
 	case sent != nil && t.satisfies([]string{name}, sent, now) && !t.satisfies([]string{name}, sent, was):
-		return now // The update reset the drifted property to the template's value, because some APIs take all properties with every update.
+		// The property had drifted, and now has the template's value again. Some APIs take all properties with every update, so an update
+		// can reset a property that did not change in the template.
+		return now
 	}
 	return was
 }
@@ -143,7 +145,8 @@ func (u update) mergeTags(name string, was, now any) any {
 	merged := map[string]any{}
 	for _, key := range collections.UnionKeys(old, live) {
 		written := text(sentBefore[key]) != text(sent[key])
-		// When any tag changes, Cloud Control replaces the whole tag list. This removes the tags that were previously accepted as drift.
+		// When any tag changes, Cloud Control replaces the whole tag list. That also removes the tags that are not in the template, even if
+		// the user has accepted them with `drift --accept`.
 		overwritten := live[key] == nil && sent[key] == nil && text(sentBefore) != text(sent)
 		if written || overwritten || foreignTag().MatchString(key) || sent[key] != nil && covers(sent[key], live[key]) {
 			put(merged, key, live[key])
@@ -196,12 +199,15 @@ func (u update) mergeItems(name string, was, now any) any {
 	}
 	for _, want := range sent {
 		if (len(old) == 0 || !among(sentBefore, want)) && !slices.ContainsFunc(live, func(item any) bool { return t.satisfies(path, want, item) }) {
-			return now // Use the whole live list. AWS has reformatted the new item, so it can't be distinguished from an item added outside of Slipway.
+			// No live item matches an item that the update added, so AWS has reformatted it. It can't be told apart from an item that was
+			// added outside of Slipway, so the whole live list becomes the baseline.
+			return now
 		}
 	}
 	merged := slices.DeleteFunc(slices.Clone(live), func(item any) bool { return !declared(sent, item) && !among(old, item) })
 	for _, item := range old {
-		// The SDK providers read back only the inline policies that the template declares. They do not read policies that were accepted as drift.
+		// A provider that calls IAM directly reads only the inline policies that the template declares. A policy that the user accepted
+		// with `drift --accept` is therefore missing from the live list, but must stay in the baseline.
 		accepted := name == "Policies" && !u.byCloudControl() && !declared(sentBefore, item)
 		if (declared(sent, item) || accepted) && !among(merged, item) {
 			merged = append(merged, item)

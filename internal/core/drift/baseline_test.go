@@ -116,7 +116,7 @@ func TestAPropertyThatCouldNotBeReadIsNotTakenForRemoved(t *testing.T) {
 
 func TestAnUpdateMovesTheBaselineOnlyForWhatItChanges(t *testing.T) {
 	const tagA, tagB, byHand = `{"Key":"a","Value":"1"}`, `{"Key":"b","Value":"2"}`, `{"Key":"by","Value":"hand"}`
-	// The field "ahead" is the live model before the update, or "-" if that model was not read. The field "live" is the model after the
+	// In each case, "ahead" has the resource's properties in AWS before the update, or "-" if they were not read. "live" has them after the
 	// update.
 	for name, c := range map[string]struct{ typeName, sentBefore, observed, sent, ahead, live, want string }{
 		"a value of the template": {"Logs::LogGroup", `"RetentionInDays":30`, "=", `"RetentionInDays":30,"Tags":[` + tagA + `]`,

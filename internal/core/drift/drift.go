@@ -43,7 +43,7 @@ func Properties(found []Difference) []string {
 	return collections.SortUnique(list)
 }
 
-// Subject is a resource from the state, together with the information needed to compare the resource with its live model.
+// Subject is a resource to check for drift. It has the resource's entry in the state, and the other information that the comparison needs.
 type Subject struct {
 	*state.Resource
 	// Dependents has the resources of the same stack that depend on this resource, and the resources of other stacks that are attached to it
@@ -159,9 +159,9 @@ func (s Subject) added(name string, now any) ([]Difference, Gap) {
 	return []Difference{{Path: name, Actual: now}}, Gap{}
 }
 
-// removed checks a property that is in the baseline, but in neither the template nor the live model. Its absence is drift only if the
-// provider is known to read the property. Providers omit some properties that the template does not set, and a baseline written by another
-// tool has extra properties.
+// removed checks a property that was recorded earlier (in the baseline), but is now in neither the template nor the response from AWS. Its
+// absence is drift only if the provider is known to read the property. Otherwise there are harmless explanations: providers skip some
+// properties that the template does not set, and other tools record properties that Slipway does not read.
 func (s Subject) removed(name string, was any) ([]Difference, Gap) {
 	switch complete, _ := s.Baseline(); {
 	case !complete, off(was):
@@ -194,8 +194,8 @@ func off(v any) bool {
 	return v == nil || v == false || v == "false"
 }
 
-// asSent reports whether a property's live value equals the template's value. Such a value is never drift, because the baseline may have
-// been read too early or incompletely.
+// asSent reports whether a property's live value equals the template's value. Such a value is never drift, even if it differs from the
+// value recorded after the deploy (the baseline). That value may have been read too early or incompletely.
 func (s Subject) asSent(name string, live any) bool {
 	t := s.shape()
 	path := []string{name}
@@ -239,8 +239,8 @@ func differences(found []Difference, path string, was, now any) []Difference {
 	return append(found, Difference{Path: path, Expected: was, Actual: now})
 }
 
-// restrictTo restricts a live value to the fields that were sent, because services add fields. For a field that was sent as a dynamic
-// reference, it returns the reference, because the live field holds the resolved value.
+// restrictTo returns a live value with only the fields that were sent to AWS, because services add fields of their own. If a field was sent
+// as a dynamic reference ({{resolve:...}}), the result has that reference in place of the resolved value.
 func restrictTo(sent, live any) any {
 	switch sent := sent.(type) {
 	case string:

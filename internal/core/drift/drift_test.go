@@ -19,8 +19,8 @@ func parsed(t *testing.T, members string) (v map[string]any) {
 	return v
 }
 
-// subject returns a resource with every kind of dependent that affects drift. An observed argument of "=" makes the baseline equal to the
-// sent properties, and "-" means no baseline.
+// subject returns a resource to check for drift. Its Dependents include each kind of resource that can affect the comparison. observed is
+// the baseline (the expected properties): "=" means the same as sent, and "-" means that there is no baseline.
 func subject(t *testing.T, typeName, sent, observed string) Subject {
 	if observed == "=" {
 		observed = sent

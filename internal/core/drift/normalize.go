@@ -84,8 +84,8 @@ func (s shape) normalizeObject(path []string, v map[string]any) any {
 	out := map[string]any{}
 	for name, field := range v {
 		if s.isReplica(path) && off(field) {
-			// Skip the disabled features of a global table replica. If the template omits a feature, drift detection reads the feature's
-			// status, but the read after a deploy does not. The baseline therefore lacks that status.
+			// Skip the disabled features of a global table replica, so that they don't show as drift. If the template omits a feature, a
+			// drift check reads the feature's status, but the values that were recorded after the deploy lack it.
 			continue
 		}
 		if field = s.normalize(below(path, name), field); field != nil && !(s.isTags(path) && foreignTag().MatchString(name)) {

@@ -24,9 +24,9 @@ func (s Subject) setBy(name string) string {
 	return ""
 }
 
-// mayBeAddedBy guesses who set a live property that is in neither the template nor the baseline. It returns "AWS" or the type of another
-// resource, or "" if the property can only have been added outside of Slipway. It returns any plausible source, because the property would
-// otherwise count as drift, and a revert would remove it.
+// mayBeAddedBy guesses who set a property that exists in AWS but is in neither the template nor the recorded baseline. It returns "AWS" or
+// the type of another resource. It returns "" if the property can only have been added outside of Slipway. A plausible guess is enough,
+// because "" makes the property count as drift, and a revert would then remove it.
 func (s Subject) mayBeAddedBy(name string) string {
 	facts := resourcetype.Of(s.ResourceType)
 	objectLock := text(s.Properties["ObjectLockEnabled"]) == text(true) || s.Properties["ObjectLockConfiguration"] != nil
@@ -34,7 +34,8 @@ func (s Subject) mayBeAddedBy(name string) string {
 		return "AWS"
 	}
 	if slices.Contains(itemLists, name) || s.shape().isTags([]string{name}) {
-		return "" // No other resource explains these list items, because the items of other resources have already been filtered out.
+		// The items that other resources added to this list were filtered out earlier, so no resource explains the remaining ones.
+		return ""
 	}
 	service := s.ResourceType[:strings.LastIndex(s.ResourceType, ":")+1]
 	for _, r := range s.Dependents {

@@ -1,6 +1,8 @@
-// Package inboxnotice lets the trigger Lambda function tell the planner that an app was uploaded to an inbox. Any caller can supply the
-// input of a Step Functions execution, so the planner trusts only the notice that the trigger has stored in the state bucket. A notice is
-// kept until its run has ended, so that the janitor function can find an upload whose execution was never started.
+// Package inboxnotice stores notices in the state bucket. A notice says that an app was uploaded to an inbox, an S3 prefix where each
+// upload starts a deploy. The trigger Lambda function writes the notice, and the planner function reads it. The planner can't trust the
+// input of its Step Functions execution instead, because any caller can supply that input.
+//
+// A notice is kept until its run has ended. That lets the janitor function find an upload whose execution was never started.
 package inboxnotice
 
 import (

@@ -36,9 +36,10 @@ type File struct {
 	OnlyAccount string `json:"onlyAccount,omitempty"`
 	// Simulated is true if the plan is for simulated AWS.
 	Simulated bool `json:"simulated,omitempty"`
-	// Assembly is the directory of the cloud assembly, and Stacks are the artifact IDs of the stacks to deploy.
-	Assembly string   `json:"assembly"`
-	Stacks   []string `json:"stacks"`
+	// Assembly is the directory of the cloud assembly.
+	Assembly string `json:"assembly"`
+	// Stacks are the artifact IDs of the stacks to deploy.
+	Stacks []string `json:"stacks"`
 	// Options holds the flags to use when the plan is deployed.
 	Options request.Options `json:"options"`
 	// Parameters has the values of the parameters that are not NoEcho, by artifact ID and name.
@@ -60,7 +61,7 @@ func Read(ctx context.Context, path string) (File, error) {
 		err = format.Document{Member: "version", Newest: Version}.Decode(path, body, &struct{}{})
 	}
 	if err == nil {
-		err = input.DecodeKnown(body, &f) // An unknown key might be an option, so reject it instead of ignoring it.
+		err = input.DecodeKnown(body, &f) // An unknown key might be an option that affects the deploy, so it is an error.
 	}
 	if err == nil && (len(f.Stacks) == 0 || len(f.Plan) == 0 || slices.ContainsFunc(f.Plan, func(v plan.StackView) bool { return v.Outline == nil })) {
 		err = errors.New("it lacks stacks, plan, or the outline of a stack")

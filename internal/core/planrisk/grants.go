@@ -51,8 +51,8 @@ func Grants(v plan.StackView) []Grant {
 	return grants
 }
 
-// ValueSource describes where a value comes from. A plan refers to another stack's value as "export:Name" or
-// "output:Stack|Region|Name".
+// ValueSource turns a plan's reference to another stack's value into readable text. "export:Name" becomes "export Name", and
+// "output:Stack|Region|Name" becomes "output Name of stack Stack".
 func ValueSource(ref string) string {
 	if name, ok := strings.CutPrefix(ref, intrinsic.ExportPrefix); ok {
 		return "export " + name

@@ -55,8 +55,8 @@ func Of(list []plan.StackView) Risks {
 	return r
 }
 
-// actionInParent returns the action that the parent's plan has for a nested stack. For a stack without a parent in the list, it returns
-// ActionUpdate, because deploying the stack counts as an update.
+// actionInParent returns what the parent stack's plan does to the nested stack v, such as create or delete it. If v has no parent in the
+// list, it returns ActionUpdate, because deploying the stack counts as an update.
 func actionInParent(v plan.StackView, list []plan.StackView) diff.Action {
 	parent := slices.IndexFunc(list, func(p plan.StackView) bool {
 		return v.Nested != nil && p.Stack == v.Nested.Parent && p.Account == v.Account && p.Region == v.Region

@@ -21,7 +21,7 @@ type Queue struct {
 	Clock   clock.Clock
 	// Name distinguishes the control planes that share a state bucket.
 	Name string
-	// Limit is the total capacity, in concurrent invocations. It is at least 2.
+	// Limit is the total number of concurrent Lambda invocations that the queue can grant to runs. It is at least 2.
 	Limit int
 	// Granted is called for each waiting run that has been granted capacity.
 	Granted func(ctx context.Context, runID string)
