@@ -73,8 +73,8 @@ func (s savedRequests) completeCommand(runID, line string) (string, bool) {
 	return r.completeCommand(s.cmd.Root(), line), true
 }
 
-// planID returns the ID under which the appRequest of a saved plan is stored. The ID has the form of a run ID, so that the entries for
-// plans and for runs sort together by age and the oldest are removed first.
+// planID returns the ID under which the command-line arguments of a saved plan are stored. Like a run ID, it starts with a timestamp. The
+// files for plans and for runs therefore sort together by age, and the oldest can be removed first.
 func planID(file planfile.File) string {
 	return state.DeploymentRunID(file.CreatedAt, uint32(file.CreatedAt.Nanosecond()))
 }

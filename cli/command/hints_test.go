@@ -77,7 +77,8 @@ func TestASuggestedCommandIsAboutTheSameAppAndStacks(t *testing.T) {
 	}
 }
 
-// The app has the stacks "line" and "other", and only runs with the right context. Each suggested command is run as it is printed.
+// The app has the stacks "line" and "other", and fails unless it gets the context value stage=blue. The test runs each command that Slipway
+// suggests, exactly as it is printed.
 func TestSuggestedCommandsConcernTheSameStacks(t *testing.T) {
 	t.Parallel()
 	p := newProject(t)

@@ -46,7 +46,8 @@ To take over a whole CloudFormation stack, use "slipway migrate".`,
 				return err
 			}
 			return env.changeOwners(cmd.Context(), global, args, f.ownershipFlags, t, question, func(_ Plane, d desired) error {
-				// For a migration, this type assertion fails. The input is then empty, so there are no resources to resolve.
+				// If the command migrates a CloudFormation stack, the input has another type and this assertion fails. The variable in is
+				// then empty, so there are no resource addresses to resolve.
 				in, _ := t.input.(tasks.ImportInput)
 				return resolveImports(env.declaredResources(d.asm, d.stacks), in.Resources)
 			})

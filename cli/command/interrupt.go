@@ -82,8 +82,8 @@ func (env *environment) cancelOnInterrupt(ctx context.Context, plane Plane, runI
 	}
 }
 
-// watchOrCancel follows a run as the watch function does. The first Ctrl-C cancels the run and sets the interrupted result, but the run is
-// still followed to its end. After a second Ctrl-C, watchOrCancel returns errInterrupted at once.
+// watchOrCancel follows a run's events until the run ends. The first Ctrl-C cancels the run, but watchOrCancel keeps following it and then
+// returns with interrupted set to true. After a second Ctrl-C, it returns errInterrupted at once.
 func (env *environment) watchOrCancel(ctx context.Context, plane Plane, follower *views.Follower, runID string) (root runlog.Header, interrupted bool, err error) {
 	watching, leave := context.WithCancelCause(context.WithoutCancel(ctx))
 	defer leave(nil)

@@ -4,7 +4,8 @@ package command
 
 import "golang.org/x/sys/unix"
 
-// leadsProcessGroup reports whether this process leads a process group in the session of another process, such as an interactive shell.
+// leadsProcessGroup reports whether this process is the leader of its process group, but not of its session. An interactive shell starts
+// commands in that way, whereas the commands of a script stay in the script's process group.
 func leadsProcessGroup() bool {
 	session, err := unix.Getsid(0)
 	return err == nil && unix.Getpgrp() == unix.Getpid() && session != unix.Getpid()

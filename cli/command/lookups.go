@@ -15,16 +15,16 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/synth"
 )
 
-// These timeouts limit the lookup of the app's default account in a command that does not open a Plane. The timeout for instance role
-// credentials is short, because outside EC2 the metadata service may never respond.
+// These timeouts limit how long a command may take to find the app's default account, if the command has no Plane to ask. The timeout for
+// EC2 instance role credentials is short, because outside EC2 the metadata service may never respond.
 const (
 	identityTimeout = 10 * time.Second
 	instanceTimeout = time.Second
 )
 
-// lookups configures the app's context lookups. They go to the sandbox with --local. Otherwise they go to AWS with the caller's own
-// credentials, even if a control plane runs the deploy. AWS is called only when the app needs a value, or to identify the account if plane
-// is nil.
+// lookups configures the CDK app's context lookups. With --local, the simulated AWS serves them. Otherwise they go to AWS with the user's
+// own credentials, even if a control plane runs the deploy. AWS is called only when the app needs a value. If plane is nil, AWS is also
+// called to find out the default account.
 func (env *environment) lookups(opts *synth.Options, plane Plane, g globalFlags) {
 	if g.Local || plane != nil && plane.Capabilities().Simulation != nil {
 		opts.Lookup, opts.Account = lookup.Local(), cmp.Or(opts.Account, sandbox.DefaultAccount)

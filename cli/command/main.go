@@ -55,7 +55,7 @@ type environment struct {
 	evidence func(globalFlags) diagnosis.Fetcher
 	// json is true if the command prints a JSON document.
 	json bool
-	// mode holds the flags that are added to suggested commands.
+	// mode holds the flags, such as --local, that are added to the commands that Slipway suggests in its messages.
 	mode modeFlags
 	// requests stores the app flags of earlier runs, so that suggested commands can repeat those flags.
 	requests savedRequests
@@ -68,10 +68,11 @@ type environment struct {
 	warned shownWarnings
 	// settings are the cdk.json settings that are in effect.
 	settings appliedSettings
-	// The fields "global" and "app" hold the flags with which the app is run when an address must be looked up. The field "addressed"
-	// caches the stacks and resources of that app.
-	global    *globalFlags
-	app       appFlags
+	// global holds the global flags. They are needed to run the CDK app when a construct path must be resolved to a stack or a resource.
+	global *globalFlags
+	// app holds the app's flags, for the same purpose.
+	app appFlags
+	// addressed caches the stacks and resources that were found by running the app.
 	addressed *addressedApp
 	// ownOutput detects the files that the app itself writes. It is set only while the watch command runs an app.
 	ownOutput *ownOutput
@@ -79,12 +80,14 @@ type environment struct {
 	atPrompt bool
 	// advised is true once the user was told how to speed up the app.
 	advised bool
-	// waited measures the elapsed time that a command reports. If it is nil, the command reports the duration of its run instead.
+	// waited measures how long the user has waited, which the command prints at the end. If it is nil, the command prints the duration of
+	// its run instead.
 	waited *stopwatch
 	// interrupts reports a second Ctrl-C. It is nil if the command handles no signals.
 	interrupts *interrupts
-	// stop cancels the command. The field "unfinished" holds the advice to print if the credentials expire while a run is being followed.
-	stop       context.CancelCauseFunc
+	// stop cancels the command.
+	stop context.CancelCauseFunc
+	// unfinished is the advice to print if the credentials expire while the command is following a run.
 	unfinished string
 }
 

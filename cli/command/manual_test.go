@@ -87,7 +87,7 @@ func unlistedTable(root *cobra.Command) string {
 		}
 		cmd.LocalNonPersistentFlags().VisitAll(func(f *pflag.Flag) {
 			for _, why := range f.Annotations[unlisted] {
-				if f.Name == "state-account" { // This flag has the same meaning in every command.
+				if f.Name == "state-account" { // This flag means the same in every command, so its row names no command.
 					rows = append(rows, fmt.Sprintf("|`--%s`|%s|\n", f.Name, why))
 				} else {
 					rows = append(rows, fmt.Sprintf("|`%s --%s`|%s|\n", name, f.Name, why))
@@ -112,7 +112,7 @@ func visitCommands(cmd *cobra.Command, visit func(*cobra.Command)) {
 		switch {
 		case !isListed(sub) || sub.Name() == "help":
 		case sub.HasAvailableSubCommands():
-			if sub.Use != sub.Name() { // the subcommand takes its own arguments
+			if sub.Use != sub.Name() { // This command has subcommands, but also takes arguments of its own.
 				visit(sub)
 			}
 			visitCommands(sub, visit)

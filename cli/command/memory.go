@@ -10,8 +10,8 @@ import (
 // initialMemoryLimit is the initial soft memory limit. The garbage collector runs more often as the process approaches it.
 const initialMemoryLimit = 270 << 20
 
-// large is the live heap size above which collections are expensive. GOGC is then raised, so that the heap can grow up to the memory limit
-// between collections.
+// large is the size of the live heap above which garbage collection is expensive. Above this size, saveMemory raises GOGC, so that the heap
+// can grow up to the memory limit between collections.
 const large = 40 << 20
 
 // saveMemory limits memory use for large stacks to about 1.5 times the live heap. Go's default is twice the live heap, but Slipway runs on

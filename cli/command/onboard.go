@@ -161,8 +161,8 @@ func (f *onboardFlags) complete(g globalFlags) error {
 	return f.Check()
 }
 
-// localPlane identifies the control plane in the account being onboarded. If the control plane's descriptor can't be read from SSM,
-// localPlane assumes the names that the bootstrap command would choose.
+// localPlane describes the control plane that is installed in the account being onboarded. It reads the control plane's SSM parameter to
+// find the state bucket. If that read fails, it assumes the bucket name that `slipway bootstrap` would choose.
 func (env *environment) localPlane(ctx context.Context, cfg aws.Config, g globalFlags, account string) (*bootstrap.Installation, error) {
 	cfg.Region = cmp.Or(g.PlaneRegion, cfg.Region)
 	in := &bootstrap.Installation{Plane: g.Plane, Account: account, Region: cfg.Region}
@@ -207,8 +207,8 @@ func (env *environment) onboard(ctx context.Context, cfg aws.Config, f *onboardF
 			ARN: role.ARN, Inline: role.Base, Policies: role.Policies, Boundary: role.Boundary, Region: f.Regions[0], Qualifier: f.Qualifier,
 		})
 		env.streams.Diagnostics(append(roleWarnings(doc.ExecutionRole), roleNameWarning(role)...))
-		// If the plan changes the role, a dry run prints no admission rule. The rule contains the external ID, and the real run may generate a
-		// different ID.
+		// doc.Rule is the rule for the admission policy that lets deploys use this role. It contains the role's external ID. A dry run that
+		// would create or change the role omits the rule, because the real run may generate a different ID.
 		if !f.DryRun || plan.Steps[0].Action == onboarding.Keep {
 			doc.Rule = role.Rule(f.Account)
 		}
@@ -262,8 +262,9 @@ func (env *environment) printOnboarded(doc views.OnboardDocument, role *onboardi
 	return views.WriteJSON(env.streams.Out, doc.Rule)
 }
 
-// roleNameWarning warns if the role's name would prevent a control plane with default parameters from assuming the role. The control
-// plane's actual parameters can't be read from this account.
+// roleNameWarning warns if a control plane in another account may not be allowed to assume the role. A control plane may assume only roles
+// that match its ExecutionRoleNames parameter. That parameter can't be read from this account, so the role's name is compared with the
+// parameter's default.
 func roleNameWarning(role *onboarding.Role) diag.Diagnostics {
 	if role.PlaneAccount == "" {
 		return nil

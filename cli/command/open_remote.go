@@ -59,8 +59,8 @@ func prepareInstallation(cmd *cobra.Command, g *globalFlags) error {
 	case given("plane-region") && g.Region != g.PlaneRegion:
 		return usage(name+" works in one region, but --region and --plane-region differ", "Leave out one of them.")
 	}
-	// The doctor command checks all accounts and changes nothing. It therefore ignores an account that comes from an environment variable
-	// meant for deploys.
+	// Unless --account is on the command line, the doctor command ignores g.Account. The value then comes from an environment variable that
+	// is meant for deploys, and doctor checks all accounts without changing anything.
 	if g.Account == "" || name == "doctor" && !given("account") {
 		return nil
 	}

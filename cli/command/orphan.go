@@ -47,7 +47,8 @@ RESOURCE is a logical ID, NESTED/ID in a nested stack, or a construct path.`,
 // that construct.
 func (env *environment) resolveOrphans(ctx context.Context, plane Plane, d desired, addresses []string) (ids []string, err error) {
 	declared := env.declaredResources(d.asm, d.stacks)
-	// The run can resolve logical IDs and full construct paths itself. For those addresses, the user needs no permission to read the state.
+	// Logical IDs and full construct paths are passed on unchanged, because the run can resolve them itself. The state is read only for
+	// other addresses, so only those require permission to read it.
 	hasPaths := bytes.Contains(d.stacks[0].Template, []byte(`"aws:cdk:path"`))
 	isPlain := func(address string) bool {
 		path := strings.TrimSuffix(address, "/") + "/"
@@ -56,7 +57,7 @@ func (env *environment) resolveOrphans(ctx context.Context, plane Plane, d desir
 		})
 	}
 	deployed := env.readResources(ctx, plane, d.stacks, slices.DeleteFunc(slices.Clone(addresses), isPlain))
-	// State written by cdkd or by an earlier release has no construct paths.
+	// Take the construct paths from the templates. State that was written by an earlier release, or by the cdkd tool, does not record them.
 	paths := map[string]string{}
 	for _, r := range declared {
 		paths[r.String()] = r.Path

@@ -9,8 +9,9 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/runlog"
 )
 
-// needsNoPlanRun reports whether a deploy can skip the separate plan run because it needs no approval. The command then shows the plan
-// that the deploy run computes. Stacks with container images are always planned first, because submitting the deploy builds the images.
+// needsNoPlanRun reports whether a deploy can start without a separate run that computes the plan first. That is possible if the deploy
+// needs no approval. The command then shows the plan that the deploy itself computes. Stacks with container images are always planned
+// first, because submitting the deploy builds the images.
 func needsNoPlanRun(plane Plane, stacks []*assembly.Stack, f changeFlags, c change) bool {
 	decided := f.Yes && !f.DryRun && f.keepsStateful == "" && c.checkSavedPlan == nil
 	hasImages := slices.ContainsFunc(stacks, func(s *assembly.Stack) bool {
@@ -19,9 +20,9 @@ func needsNoPlanRun(plane Plane, stacks []*assembly.Stack, f changeFlags, c chan
 	return decided && c.command == runlog.CommandDeploy && plane.Capabilities().OwnPlan != nil && !hasImages
 }
 
-// submitAndPlan submits a deploy and returns the plan that the deploy run computes. Planning errors are reported in the same way as for a
-// plan run. If the user interrupts the wait, the result contains no plans. The caller must then follow the run, so that the run gets
-// cancelled.
+// submitAndPlan starts a deploy, and returns the plan that the deploy computes before it changes anything. Planning errors are reported as
+// if the plan had been requested separately. If the user presses Ctrl-C during the wait, the result contains no plans. The caller must
+// still follow the run, because the code that follows a run also cancels it.
 func (env *environment) submitAndPlan(ctx context.Context, plane Plane, asm *assembly.Assembly, stacks []*assembly.Stack, sub run.Submission) (planned, error) {
 	env.streams.Working("Planning " + subject(stacks))
 	sub.ShowPlan = true

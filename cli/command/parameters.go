@@ -44,7 +44,7 @@ func (f *parameterFlags) register(fs *pflag.FlagSet) {
 type given struct {
 	stack, key, value string
 	from              string // the flag that supplied the value, for error messages
-	// targets holds the stacks that the value is meant for. The resolve method finds them from the address in the stack field.
+	// targets holds the stacks that the value is meant for. parameterFlags.resolve fills it in from the address in the stack field.
 	targets []*assembly.Stack
 }
 
@@ -183,7 +183,8 @@ func (f parameterFlags) readFlags() ([]given, error) {
 		if !found || key == "" || prefixed && stack == "" {
 			d := diag.Diagnostic{Severity: diag.Error, Summary: "--parameters takes KEY=VALUE or STACK:KEY=VALUE", Next: "For example: --parameters Size=3"}
 			if found || len(f.Values) > 1 {
-				// Don't quote the argument, because it may be a secret value without its key.
+				// Identify the argument by its position instead of quoting it. The user may have typed a secret value and forgotten its
+				// key.
 				d.Detail = "number " + strconv.Itoa(i+1) + " has neither form"
 			}
 			return nil, diag.Diagnostics{d}
@@ -211,7 +212,8 @@ func (f parameterFlags) readFile(ctx context.Context, stacks []*assembly.Stack) 
 	if err != nil {
 		return nil, nil, diag.Diagnostics{{Severity: diag.Error, Summary: "the parameters file can't be read", Detail: err.Error(), Next: "Give --parameters-file a JSON file."}}
 	}
-	// If a stack is named "Parameters", the key "Parameters" refers to that stack.
+	// A top-level key "Parameters" normally indicates CodePipeline's file format. But if the app has a stack named "Parameters", the key
+	// refers to that stack.
 	if _, noSuchStack := (given{stack: "Parameters"}).stacks(stacks); noSuchStack != nil {
 		if body, tags, err = fromCodePipeline(f.File, body); err != nil {
 			return nil, nil, err
@@ -260,7 +262,7 @@ func parseParameters(body []byte) (list []given, problem string) {
 		}
 		for i, e := range entries {
 			if e.UsePreviousValue && e.ParameterValue == nil {
-				continue // A parameter that is given no value keeps its previous value by default.
+				continue // Skip the entry. A parameter without a value keeps its previous value anyway.
 			}
 			value, ok := scalar.Text(e.ParameterValue)
 			if e.ParameterKey == "" || !ok {

@@ -20,8 +20,9 @@ import (
 // running it.
 type deployInspector func(ctx context.Context, plane Plane, d desired, c change) error
 
-// beforeDeploy makes cmd accept the same arguments as the deploy command, and the deploy flags that determine what is deployed. When cmd
-// runs, it prepares a deploy, but calls the given callback instead of deploying.
+// beforeDeploy sets up cmd as a command that inspects a deploy without running it, such as plan. cmd gets the arguments of the deploy
+// command, and those of its flags that determine what is deployed. When cmd runs, it prepares the deploy and passes it to the callback
+// named instead.
 func beforeDeploy(env *environment, global *globalFlags, cmd *cobra.Command, instead deployInspector) {
 	deploy, f := deployCommand(env, global)
 	f.change.inspect = instead
@@ -115,7 +116,8 @@ func (env *environment) planFile(ctx context.Context, plane Plane, d desired, c 
 		Version: planfile.Version, CreatedAt: env.clock.Now().UTC(), Simulated: plane.Capabilities().Simulation != nil,
 		Assembly: d.asm.Dir, Options: c.options, Parameters: map[string]map[string]string{},
 	}
-	// Another job in the pipeline may check out the project in a different directory.
+	// Store the assembly's path relative to the working directory if possible. The CI job that deploys the plan may check out the project
+	// in a different directory.
 	if here, err := os.Getwd(); err == nil {
 		if below, err := filepath.Rel(here, d.asm.Dir); err == nil && filepath.IsLocal(below) {
 			file.Assembly = filepath.ToSlash(below)

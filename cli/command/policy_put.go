@@ -94,7 +94,8 @@ func (env *environment) putPolicy(ctx context.Context, stored *storedPolicy, fil
 	return nil
 }
 
-// auditPolicy records who has stored a policy. The record has only the digest, because every caller can read the audit trail.
+// auditPolicy writes an audit record that says who has stored an admission policy. The record has only the policy's SHA-256 digest and not
+// its text, because every user of the control plane can read the audit trail.
 func (env *environment) auditPolicy(ctx context.Context, stored *storedPolicy, body []byte) diag.Diagnostics {
 	now := env.clock.Now()
 	id := run.NewRunID(now)

@@ -57,7 +57,8 @@ func (env *environment) withPolicy(ctx context.Context, g *globalFlags, f func(*
 	return use(env.remotePolicy(ctx, *g))
 }
 
-// localPolicy returns the admission policy in the local database. The sandbox can resolve only IAM roles to principal IDs.
+// localPolicy returns the admission policy for --local, which is stored in the local database. IAM roles are the only principals whose IDs
+// can be looked up in the simulated AWS.
 func localPolicy(ctx context.Context, plane Plane) (*storedPolicy, error) {
 	account, region, err := plane.Identity(ctx)
 	lookup := func(ctx context.Context, kind, name string) (string, error) {

@@ -149,7 +149,8 @@ func TestOnlyAnExpiredPreviewIsCollected(t *testing.T) {
 		w.synth(name, oneQueue)
 		w.expect(0, "deploy --yes --expires 2d --preview "+name)
 	}
-	// Remove the stack's state, and then deploy a permanent stack with the same name. The preview's index still lists that name.
+	// Remove the state of the preview's stack, and then deploy a permanent stack with the same name. The preview's own list of stacks still
+	// has that name.
 	w.expect(0, "state rm reused --yes")
 	w.expect(0, "deploy --yes")
 

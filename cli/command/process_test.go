@@ -216,7 +216,7 @@ func TestCtrlCTwiceExitsAndTheNextDeployRecovers(t *testing.T) {
 	t.Parallel()
 	p := newProject(t)
 	x := p.begin(slow("deploy", "--verbose")...)
-	x.until("creating line/B") // Without an operation in progress, the first interrupt would end the run at once.
+	x.until("creating line/B") // Wait until a create is in progress. Otherwise the first Ctrl-C would end the run at once.
 	x.interrupt()
 	x.until("Press Ctrl-C again")
 	x.interrupt()

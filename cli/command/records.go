@@ -12,7 +12,7 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/state"
 )
 
-// redactInstanceID redacts the stack's instance ID in a state file.
+// redactInstanceID returns a state file in which every occurrence of its "stackInstanceId" value is replaced with "<withheld>".
 func redactInstanceID(record []byte) []byte {
 	var head struct {
 		ID string `json:"stackInstanceId"`
@@ -23,8 +23,8 @@ func redactInstanceID(record []byte) []byte {
 	return bytes.ReplaceAll(record, []byte(head.ID), []byte("<withheld>"))
 }
 
-// stackOutputs reads a stack's outputs from its state. It omits the entries for export names, which the state also has
-// (docs/state-format.md#outputs-and-exports).
+// stackOutputs reads a stack's outputs from its state. The state also stores each exported value a second time, under its export name
+// (docs/state-format.md#outputs-and-exports). stackOutputs omits those copies.
 func stackOutputs(ctx context.Context, files stackstate.Files, template []byte) (map[string]any, error) {
 	rec, _, err := files.Load(ctx)
 	if errors.Is(err, state.ErrNotFound) {
@@ -42,7 +42,8 @@ func stackOutputs(ctx context.Context, files stackstate.Files, template []byte) 
 	outputs := map[string]any{}
 	for name, v := range rec.Outputs {
 		_, written := declared.Outputs[name]
-		// An output that Fn::ForEach generates does not appear by name in the template.
+		// An output that Fn::ForEach generates does not appear by name in the template. So also keep every name that is known not to be an
+		// export name.
 		made := rec.ExportNames != nil && !slices.Contains(rec.ExportNames, name)
 		if written || made {
 			outputs[name] = diff.OutputText(v)

@@ -67,8 +67,9 @@ func TestReleasedInterfacesStayCompatible(t *testing.T) {
 	}
 }
 
-// nowGlobal reports whether a line of a released interface listing describes a per-command flag that has since become global, with the
-// same type and default. It does not check that the command still exists, because the listing has a separate line for the command.
+// nowGlobal reports whether a flag that one command had in an earlier release is now a global flag with the same type and default. line
+// describes the flag in that release, as in "flag slipway deploy --NAME …", and now has the lines for the current code. Whether the command
+// still exists is checked separately, because the command has a line of its own.
 func nowGlobal(line string, now []string) bool {
 	command, flag, _ := strings.Cut(line, " --")
 	return strings.HasPrefix(command, "flag ") && slices.Contains(now, "flag slipway --"+flag)
@@ -318,8 +319,8 @@ func targetLines(t *testing.T) []string {
 	return lines
 }
 
-// withoutUnpromisedTargets returns the interface lines that were added since the last release, except for the make targets that the README
-// does not mention.
+// withoutUnpromisedTargets filters the lines that describe features added since the last release. It removes a line such as "make TARGET"
+// unless the README mentions that target.
 func withoutUnpromisedTargets(added []string, readme string) []string {
 	var promised []string
 	for _, m := range regexp.MustCompile("(?m)(?:^ *|`|\\$ )(make [a-z-]+)").FindAllStringSubmatch(readme, -1) {

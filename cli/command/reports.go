@@ -19,7 +19,8 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/diag"
 )
 
-// reportPlans lists the commands that can write a CI report about a plan, and reportRuns those that can write one about a run.
+// reportPlans lists the commands that can write a CI report about a plan. reportRuns lists the commands that can write a CI report about a
+// run.
 var (
 	reportPlans = []string{"plan", "diff", "deploy", "watch", "destroy", "rollback"}
 	reportRuns  = []string{"deploy", "watch", "destroy", "rollback", "runs watch"}
@@ -95,7 +96,8 @@ func addReportFlags(root *cobra.Command, env *environment) {
 	}
 }
 
-// guardLog prevents GitHub's runner from interpreting names and messages as workflow commands.
+// guardLog filters the command's output, so that GitHub Actions can't mistake a resource name or an error message for a workflow command
+// such as "::error::".
 func (r *reports) guardLog(cmd *cobra.Command, streams *views.Streams) {
 	if r.annotate {
 		r.runner = streams.Err.Writer
@@ -109,8 +111,9 @@ func (r *reports) guardLog(cmd *cobra.Command, streams *views.Streams) {
 	}
 }
 
-// logFilteredCommands lists the commands whose standard output guardLog filters. Their output is human-readable, and may quote text from templates or
-// from AWS. Other commands may print the content of a file, so their output must not be altered.
+// logFilteredCommands lists the commands whose standard output is filtered, so that GitHub Actions finds no workflow commands in it. These
+// commands print text for people, which may quote templates or AWS. Other commands may print the content of a file, which must not be
+// altered.
 var logFilteredCommands = slices.Concat(reportPlans, reportRuns, []string{"rehearse", "show", "outputs", "events", "runs show", "state show", "rollout show", "diagnose", "drift"})
 
 // prepare checks that each report can be written, before the command changes anything. It truncates the files, so that no old report
