@@ -74,8 +74,8 @@ func (a *Approval) toRequest() *request.Approval {
 	}
 }
 
-// isRequester reports whether an approver counts as the principal who requested the run. The part of an ID after the colon is a
-// session name, which the caller usually chooses.
+// isRequester reports whether an approver is the same principal that requested the run. The ID of a role session has the form
+// "AROA…:session-name". Callers can usually choose that name, so it is ignored unless TrustSessionNames is set.
 func (a Approval) isRequester(approver, requester string) bool {
 	if !a.TrustSessionNames {
 		approver, _, _ = strings.Cut(approver, ":")

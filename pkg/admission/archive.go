@@ -19,7 +19,7 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/upload"
 )
 
-// archive is an upload that is being read.
+// archive is an uploaded zip file of a cloud assembly, opened for reading from S3.
 type archive struct {
 	object   *upload.Object
 	reader   *upload.Reader
@@ -65,8 +65,8 @@ func (a *archive) assembly() (*assembly.Assembly, error) {
 	return asm, nil
 }
 
-// missingAssets reports the images and command-generated files that the stacks need but that were not uploaded. separateImages has the images
-// that were uploaded outside the archive.
+// missingAssets returns an error for each asset that the control plane would have to build itself: a container image, or a file that a
+// command generates, that the caller did not upload. separateImages has the images that were uploaded outside the archive.
 func (a *archive) missingAssets(stacks []*assembly.Stack, separateImages map[string]string) diag.Diagnostics {
 	var diags diag.Diagnostics
 	for _, s := range stacks {
@@ -158,7 +158,7 @@ func (s *source) open(ctx context.Context) (*archive, error) {
 			return nil, err
 		}
 	}
-	// An object version is immutable, but in an unversioned bucket the archive may have been replaced since admission.
+	// Check the digest again. If the bucket is not versioned, someone may have overwritten the archive since the upload was accepted.
 	return a, a.reader.Verify(s.from.Digest)
 }
 

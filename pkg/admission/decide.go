@@ -28,7 +28,7 @@ func (w Who) String() string {
 	return w.Principal
 }
 
-// Ask is a caller's request for one stack.
+// Ask is the question that is put to the admission policy: may this caller run this command on this stack?
 type Ask struct {
 	Who     Who
 	Command runlog.Command
@@ -42,8 +42,8 @@ type Ask struct {
 	Own string
 }
 
-// migrated returns the name of the CloudFormation stack that a migration would take over and delete. For other commands it returns the
-// stack's own name.
+// migrated returns the name of the CloudFormation stack that the migrate command would take over and then delete. That name can differ from
+// a.Stack.Name. For any other command, it returns a.Stack.Name.
 func (a Ask) migrated() string {
 	var in tasks.HandoverInput
 	// A decoding error can be ignored here, because the run rejects such input later.
@@ -65,8 +65,8 @@ func Changes(command runlog.Command) bool {
 	return !slices.Contains(reading, command)
 }
 
-// condition is one requirement that a rule must meet. The unmetReason message explains why a single rule fails the requirement. The
-// rejection message is returned to the caller if all of the caller's rules fail it.
+// condition is one requirement that a policy rule must meet to allow a request. Its unmetReason field says why one rule fails the
+// requirement. Its denialMessage field is the error that the caller gets if all of the caller's rules fail it.
 type condition struct {
 	holds                      func(Rule) bool
 	unmetReason, denialMessage string

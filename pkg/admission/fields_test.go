@@ -32,8 +32,8 @@ func fieldsOf(t reflect.Type, into map[string]bool) {
 	}
 }
 
-// harmlessFields lists the request fields that a caller can set, except for the options that a rule must allow explicitly. Each entry explains
-// why a caller can't use the field to gain permissions beyond the admission policy.
+// harmlessFields lists the request fields that a caller can set. Each key is a reason why the fields in its value can't give the caller
+// more than the admission policy allows. The dangerous options, which a rule must allow by name, are not listed.
 var harmlessFields = map[string]string{
 	"a rule must allow it": `admission.Submission: command of stacks region account role
 		admission.Stack: id name account region

@@ -9,8 +9,8 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/upload"
 )
 
-// These constants limit the number and length of the warnings and errors reported for an upload, so that they fit easily in the run's
-// header.
+// These constants limit the number and length of the warnings and errors reported for an upload. The messages are stored with the run's
+// status in one DynamoDB item, and must fit there easily.
 const (
 	maxFindings      = 20
 	maxFindingLength = 500

@@ -16,13 +16,14 @@ import (
 // CommandApprove is the command that lets a rule's principals approve or reject rollouts of the rule's stacks.
 const CommandApprove runlog.Command = "approve"
 
-// RolloutKey returns the key to which a caller uploads a message about a rollout.
+// RolloutKey returns the S3 key to which a caller uploads a command for a rollout (a staged deploy to several environments).
 func RolloutKey(who, id string) string {
 	return layout.RolloutMessage.Key(who, id)
 }
 
-// Grant holds the permissions that the policy currently gives to the sender of a rollout message. A rollout keeps running long after the
-// message was sent, so the rollout checks the policy again before each action. A denial is returned as diag.Diagnostics.
+// Grant holds what the admission policy currently allows a caller who has uploaded a command for a rollout (a staged deploy to several
+// environments). That caller is called the sender. A rollout runs long after the upload, so it checks the policy again before each action.
+// The methods return a denial as diag.Diagnostics.
 type Grant struct{ a uploadAdmission }
 
 // Grant returns the permissions of the principal who uploaded the message at key. It fails if the policy has no rule for that principal.
@@ -85,8 +86,8 @@ func (g *Grant) Origin(origin string) error {
 	return nil
 }
 
-// Function returns the role under which the sender may invoke a Lambda function in an account. The role parameter is the requested role.
-// If it is "", the policy determines the role.
+// Function checks that the rollout's sender may invoke a Lambda function in an account, and returns the IAM role to invoke it with.
+// The role parameter requests a specific role. If it is "", the admission policy chooses one.
 func (g *Grant) Function(arn, account, role string) (run.Role, error) {
 	for _, r := range g.a.policy.Rules {
 		if found := r.role(Ask{Stack: runlog.StackRef{Account: account}, Role: role}); found != nil && matches(r.Functions, arn) {
@@ -96,8 +97,8 @@ func (g *Grant) Function(arn, account, role string) (run.Role, error) {
 	return run.Role{}, g.denied("none of your rules has " + clip(arn) + " among its functions, and a role of its account")
 }
 
-// Request builds a run's request as if the sender had submitted it. The assembly and the stacks come from the Submission, and the command
-// and the parameters come from the run.Submission. Environment-agnostic stacks are deployed to the given account.
+// Request builds the engine's request for a run that a rollout starts on the sender's behalf. The s parameter supplies the cloud assembly
+// and the stacks. The sub parameter supplies the command and the stack parameters. Environment-agnostic stacks go to the given account.
 func (g *Grant) Request(ctx context.Context, s Submission, sub run.Submission, account string) (run.Request, error) {
 	a := g.a
 	a.runID = s.RunID
@@ -124,8 +125,8 @@ func (g *Grant) RequestFrom(ctx context.Context, asm *assembly.Assembly, s Submi
 	return req, asRejection(err)
 }
 
-// WithUploadsOf returns a grant that reads archives and images from another caller's uploads. The key parameter is the S3 key of a message
-// from that caller.
+// WithUploadsOf returns a copy of g that has the same permissions, but reads the archives and images that another caller uploaded.
+// That caller is identified by key, the S3 key of any message that they uploaded.
 func (g *Grant) WithUploadsOf(key string) *Grant {
 	other := *g
 	if p, ok := parseUploadKey(key); ok {

@@ -15,7 +15,8 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/upload"
 )
 
-// inbox builds the deploy request for an archive in an inbox, with the options from the archive's slipway.json.
+// inbox builds the deploy request for a cloud assembly that was uploaded to an inbox (an S3 prefix where every upload starts a deploy).
+// The options come from the file slipway.json in the archive.
 func (a *uploadAdmission) inbox(ctx context.Context) (run.Request, error) {
 	if a.command != runlog.CommandDeploy {
 		return run.Request{}, rejection("an inbox is for deploys", "the run is a "+string(a.command), "")
@@ -74,8 +75,8 @@ func (a *uploadAdmission) inbox(ctx context.Context) (run.Request, error) {
 	return req, nil
 }
 
-// setsWaitForLock reports whether slipway.json sets waitForLock. By default, an inbox deploy waits for the lock as long as possible,
-// because no user is present to retry the deploy.
+// setsWaitForLock reports whether slipway.json sets waitForLock. If it doesn't, a deploy started by an upload waits for the stack's lock as
+// long as possible, because no user is present to retry the deploy.
 func setsWaitForLock(body []byte) bool {
 	var parsed struct {
 		Options struct {

@@ -47,7 +47,7 @@ const policyVersion = 1
 type Policy struct {
 	Version int    `json:"version"`
 	Rules   []Rule `json:"rules"`
-	// Plans are the policies that check the plan of every deploy and destroy, regardless of which rule allowed the request.
+	// Plans are CEL expressions that can refuse the planned changes of a deploy or destroy. They apply whichever rule allowed the request.
 	Plans []plan.Policy `json:"plans,omitempty"`
 	// CloudControl selects the resource types that every run sends through Cloud Control: "all", "AWS::S3::Bucket" or "AWS::RDS::*".
 	CloudControl provider.TypePatterns `json:"cloudControl,omitempty"`
@@ -60,10 +60,11 @@ type Policy struct {
 type Rule struct {
 	// Name is a human-readable label for the rule. It does not affect what the rule allows.
 	Name string `json:"name,omitempty"`
-	// Principals identifies callers by their aws:userid. "AIDA…" matches a user, and "AROA…:*" matches all sessions of a role. Inboxes lists
-	// inbox names. If both lists are empty, the rule matches no caller.
+	// Principals lists callers by their aws:userid. "AIDA…" matches a user, and "AROA…:*" matches all sessions of a role.
+	// If Principals and Inboxes are both empty, the rule matches no caller.
 	Principals []string `json:"principals,omitempty"`
-	Inboxes    []string `json:"inboxes,omitempty"`
+	// Inboxes lists inboxes by name. An inbox is an S3 prefix where every uploaded cloud assembly starts a deploy.
+	Inboxes []string `json:"inboxes,omitempty"`
 	// Stacks lists the names of the allowed stacks. If the list is empty, the rule allows no stack.
 	Stacks []string `json:"stacks"`
 	// Accounts are the accounts that the stacks may be deployed to. The default is the control plane's own account.
@@ -79,10 +80,11 @@ type Rule struct {
 	// Options lists the dangerous options that the rule allows. An option is dangerous if it destroys data or bypasses a protection. "*"
 	// allows all such options.
 	Options []string `json:"options,omitempty"`
-	// Functions are the ARNs of the Lambda functions that rollouts may invoke, using the rule's role in the function's account. Origins are
-	// the origins to which rollouts may send events and probes, such as "https://*.example.com".
+	// Functions are the ARNs of the Lambda functions that a rollout (a staged deploy to several environments) may invoke. A function is
+	// invoked with the entry of Roles that is in the function's account.
 	Functions []string `json:"functions,omitempty"`
-	Origins   []string `json:"origins,omitempty"`
+	// Origins are the HTTP origins to which a rollout may send events and probes, such as "https://*.example.com".
+	Origins []string `json:"origins,omitempty"`
 	// Approval requires another principal to approve the plan of a run under this rule. The run waits for the approval.
 	Approval *Approval `json:"approval,omitempty"`
 	// Previews restricts the rule to previews, which are temporary deployments that expire. It also limits their lifetime and their number.
@@ -130,8 +132,8 @@ func knownCommands() []string {
 	return known
 }
 
-// guardedOptions returns a map with an entry for each dangerous option, meaning an option that a rule must allow explicitly. The entry is true if
-// the option is set in o.
+// guardedOptions returns the names of the dangerous options, which a rule must allow explicitly. Each name maps to true if o uses that
+// option.
 func guardedOptions(o run.Options) map[string]bool {
 	return map[string]bool{
 		"forceStatefulRecreation": o.ForceStatefulRecreation,

@@ -15,8 +15,8 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/runlog"
 )
 
-// Previews holds the settings of a rule that is restricted to previews. Such a rule allows changes only to stacks that belong to a
-// preview. Rules without these settings never allow a preview to be deployed.
+// Previews restricts a policy rule to previews, which are temporary groups of stacks that expire. Such a rule allows changes only to the
+// stacks of a preview. A rule without this setting never allows deploying a preview.
 type Previews struct {
 	// MaxLife is the maximum value of --expires, such as "7d".
 	MaxLife string `json:"maxLife"`
@@ -43,8 +43,8 @@ func (p *Previews) maxTTL() time.Duration {
 	return life
 }
 
-// previewConditions returns the preview-related conditions that a rule must meet. Separately, the engine checks that a request for a
-// preview changes only that preview's stacks. The engine holds each stack's lock during that check.
+// previewConditions returns what a rule must allow, as far as previews (temporary groups of stacks) are concerned. It trusts the request's
+// claim to be for a preview. The engine verifies later, under each stack's lock, that only that preview's stacks change.
 func (a Ask) previewConditions() []condition {
 	const none = "none of your rules for the stack allows "
 	group := a.Options.Group
@@ -61,9 +61,9 @@ func (a Ask) previewConditions() []condition {
 	return []condition{{func(r Rule) bool { return r.Previews == nil }, "it is only for previews", none + describeCommand(a) + " outside a preview"}}
 }
 
-// admitGroup checks the side effects of a deploy against the policy. For each stack that the deploy prunes (removes from its group), a rule
-// must allow destroying that stack. A deploy also extends the lifetime of all stacks in its preview, so the caller needs a rule for each of
-// those stacks.
+// admitGroup checks what a deploy of a named group of stacks does to stacks that it does not deploy. If it prunes (destroys) a stack that
+// has left the group, a rule must allow destroying that stack. If the group is a preview, the deploy postpones the expiry of all its
+// stacks, so the caller needs a rule for each of them.
 func (a *uploadAdmission) admitGroup(ctx context.Context, req *run.Request) error {
 	group := req.Options.Group
 	if group.Name == "" || !(run.Submission{Command: req.Command, Of: req.Of}).Deploys() {

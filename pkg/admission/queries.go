@@ -27,7 +27,8 @@ func (*Desk) Handles(command runlog.Command) bool {
 	return command == tasks.Approve || command == tasks.StateList || command == tasks.StackView || command == tasks.Audit
 }
 
-// Answer implements run.Queries. A query has a run ID, and its response is stored in the Task field of that run's Report.
+// Answer implements run.Queries. It handles a command that deploys nothing, such as listing stacks or approving a run. It writes the
+// response to S3 for the caller, in the Task field of a Report. If the command approves or rejects a run, it returns that run's ID.
 func (d *Desk) Answer(ctx context.Context, runID string, command runlog.Command, ref run.UploadRef) (changed string, err error) {
 	a, sub, err := d.query(ctx, runID, command, ref)
 	if err != nil {
@@ -57,7 +58,7 @@ func (d *Desk) Answer(ctx context.Context, runID string, command runlog.Command,
 	return changed, d.Reports.Finished(ctx, run.Request{RunID: runID, From: ref.Key}, request.TaskReport{Body: body})
 }
 
-// query reads the admission policy and the uploaded submission for a command that the Desk handles itself, such as a cancellation.
+// query reads the admission policy and the caller's uploaded request. It serves the commands that deploy nothing, such as cancel.
 func (d *Desk) query(ctx context.Context, runID string, command runlog.Command, ref run.UploadRef) (*uploadAdmission, Submission, error) {
 	p, ok := parseUploadKey(ref.Key)
 	if !ok || p.who.Principal == "" {

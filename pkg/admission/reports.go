@@ -14,12 +14,13 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/run/request"
 )
 
-// Report is the result that the control plane returns to the caller of a run. See ReportKey.
+// Report is the JSON document in which the control plane returns a run's result to the caller. It is stored in S3 at ReportKey.
 type Report struct {
 	RunID string `json:"runId"`
-	// Plans are the redacted plans of a plan run. Outputs are the stack outputs after a stack's run.
-	Plans   []plan.StackView `json:"plans,omitempty"`
-	Outputs map[string]any   `json:"outputs,omitempty"`
+	// Plans lists the planned changes of each stack, with secrets redacted.
+	Plans []plan.StackView `json:"plans,omitempty"`
+	// Outputs has the stack's outputs after its run.
+	Outputs map[string]any `json:"outputs,omitempty"`
 	// Task is the result of a command that operates on a stack's state.
 	Task request.TaskReport `json:"task,omitzero"`
 }
@@ -41,8 +42,8 @@ type ReportAPI interface {
 	PutObject(context.Context, *sdk.PutObjectInput, ...func(*sdk.Options)) (*sdk.PutObjectOutput, error)
 }
 
-// Reports writes each report under the caller's own prefix, which no other caller can read. Uploads to an inbox get no report, because
-// their senders only have permission to upload.
+// Reports writes the result of each run to S3 under the caller's own prefix, which no other caller can read. It writes nothing for a deploy
+// that was started by an upload to an inbox prefix, because such an uploader has no permission to read.
 type Reports struct {
 	API     ReportAPI
 	Bucket  string
@@ -61,7 +62,7 @@ func (r *Reports) Deployed(ctx context.Context, req run.Request, runID string, o
 	return r.write(ctx, req, Report{RunID: runID, Outputs: outputs})
 }
 
-// Finished writes the result of a task, such as a command that operates on a stack's state, as a Report for the caller.
+// Finished writes the result of a command such as `slipway state pull` to S3, as a Report for the caller.
 func (r *Reports) Finished(ctx context.Context, req run.Request, report request.TaskReport) error {
 	return r.write(ctx, req, Report{RunID: req.RunID, Task: report})
 }

@@ -33,7 +33,8 @@ func (a *uploadAdmission) review(ctx context.Context, sub Submission) (approval.
 	notWaiting := rejection("run "+clip(sub.Run)+" is not waiting for approval", "it does not exist, needs none, has been decided, or has ended",
 		"`slipway runs list` shows the runs that wait.")
 	req, err := a.admitter.requestOf(ctx, sub, notWaiting)
-	if err == nil && req.Root != "" { // this is a child run, so check the policy against the top-level run that the caller submitted
+	// A run with a Root is one stack's part of a larger run. Check the policy against that larger run, which the caller submitted.
+	if err == nil && req.Root != "" {
 		req, err = engine.Request(ctx, req.Root)
 	}
 	if err != nil {
@@ -93,7 +94,7 @@ func digestOf(runID string, stacks []runlog.StackRef) string {
 // reviewable returns the stacks that the caller may review. It uses the current policy, so that an approver who has been removed from the
 // policy can't approve runs that were already waiting.
 func (a *uploadAdmission) reviewable(req run.Request, asked approval.Request) (mine []runlog.StackRef, err error) {
-	from, _ := parseUploadKey(req.From) // an invalid key matches no rule
+	from, _ := parseUploadKey(req.From) // an error can be ignored, because an invalid key yields a caller that no rule matches
 	me := a.uploadKey.who.Principal
 	why := "it needs no approval"
 	for _, s := range asked.Stacks {
@@ -113,8 +114,8 @@ func (a *uploadAdmission) reviewable(req run.Request, asked approval.Request) (m
 			mine = append(mine, s)
 		}
 	}
-	// The report of a task, such as a state command, can't be split by stack. Its reviewer must therefore be allowed to review all of the
-	// stacks.
+	// A command that edits the state shows its changes as one document (asked.Task.Body), which can't be split by stack. The reviewer of such
+	// a command must therefore be allowed to review all of its stacks.
 	if len(mine) == 0 || len(asked.Task.Body) > 0 && len(mine) < len(asked.Stacks) {
 		return nil, rejection("you may not review run "+req.RunID, why, "Ask an approver whom the admission policy names.")
 	}

@@ -11,8 +11,9 @@ import (
 
 var roleName = lazy.Regexp(`^([\w+=,.@-]+/)*[\w+=,.@-]{1,64}$`)
 
-// expandRoles expands each role that is specified by name into one role per account of the rule. A rule with such a role must not have
-// wildcards in its accounts, because anybody could create a role with that name in their own account and receive the external ID.
+// expandRoles replaces each role that has a name instead of an ARN with one ARN for each of the rule's accounts. Those accounts must not
+// contain wildcards. Otherwise anybody could create a role with that name in their own account, and learn the external ID when Slipway
+// assumes the role.
 func (r *Rule) expandRoles() error {
 	if !slices.ContainsFunc(r.Roles, func(role Role) bool { return role.Name != "" }) {
 		return nil

@@ -8,9 +8,9 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/runlog"
 )
 
-// Scheduled returns the role for a scheduled check of a stack. The role comes from the first rule that allows any principal to detect
-// drift on the stack. Failing that, it comes from the first rule that allows deploying the stack. ok is false if neither rule exists. The
-// "own" parameter is the control plane's account.
+// Scheduled returns the IAM role for a scheduled drift check of a stack. Such a check has no caller, so the principals of the rules are
+// ignored. The role comes from the first rule that allows drift detection on the stack, or else from the first that allows deploying it. ok
+// is false if neither exists. The "own" parameter is the control plane's account.
 func (p Policy) Scheduled(stack runlog.StackRef, own string) (role *run.Role, ok bool) {
 	anybody := Policy{Rules: slices.Clone(p.Rules)}
 	for i := range anybody.Rules {

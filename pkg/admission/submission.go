@@ -70,29 +70,32 @@ type Submission struct {
 	Account string `json:"account,omitempty"`
 	// Role selects one of the execution roles that the policy allows.
 	Role string `json:"role,omitempty"`
-	// Parameters holds the parameter values by stack ID and parameter name. Sealed holds the NoEcho values as encrypted JSON of the same
-	// shape. The encryption uses the control plane's vault key, and binds the ciphertext to this submission's S3 key.
+	// Parameters holds the stack parameter values, by stack ID and then by parameter name.
 	Parameters map[string]map[string]string `json:"parameters,omitempty"`
-	Sealed     []byte                       `json:"sealed,omitempty"`
+	// Sealed holds the NoEcho parameter values as encrypted JSON, in the same shape as Parameters. It is encrypted with the control plane's
+	// key for secrets, and can be decrypted only for a submission at the same S3 key.
+	Sealed []byte `json:"sealed,omitempty"`
 	// Run is the run to cancel or to review.
 	Run string `json:"run,omitempty"`
 
-	// Protocol is the protocol version that both the caller and the control plane support (see descriptor.Protocol). The fields below require
-	// protocol 1, because a control plane of release 0.2.0 rejects unknown keys.
+	// Protocol is the protocol version that both the caller and the control plane support (see descriptor.Protocol). A caller sends the
+	// fields below only if it is at least 1, because a control plane of release 0.2.0 rejects keys that it does not know.
 	Protocol int `json:"protocol,omitempty"`
 	// Commit is the git commit of the app, for the audit trail.
 	Commit string `json:"commit,omitempty"`
-	// ShowPlan asks the deploy to report the plan that it computes. It applies only if the deploy is not bound to an earlier plan run.
+	// ShowPlan asks the deploy to return the plan that it computes. It has no effect if the deploy applies an earlier plan (PlanRun).
 	ShowPlan bool `json:"showPlan,omitempty"`
-	// Decision is the input of tasks.Approve, Search is the input of tasks.Audit, and View is the input of tasks.StackView.
+	// Decision is the reviewer's approval or rejection, if Command is tasks.Approve.
 	Decision *approval.Decision `json:"decision,omitempty"`
-	Search   *audit.Filter      `json:"search,omitempty"`
-	View     *stackview.Query   `json:"view,omitempty"`
+	// Search selects the audit records to return, if Command is tasks.Audit.
+	Search *audit.Filter `json:"search,omitempty"`
+	// View is the web console's query, if Command is tasks.StackView.
+	View *stackview.Query `json:"view,omitempty"`
 }
 
 // Stack is one stack of a submission.
 type Stack struct {
-	// ID is assembly.Stack.ID.
+	// ID identifies the stack within the cloud assembly (see assembly.Stack.ID).
 	ID                    string   `json:"id"`
 	Name                  string   `json:"name,omitempty"`
 	DisplayName           string   `json:"displayName,omitempty"`

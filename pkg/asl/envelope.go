@@ -30,8 +30,8 @@ func (v *visit) addResponseMetadata(response map[string]any, length int, headers
 	return response
 }
 
-// requestID returns the request ID for the state's current service call. The ID is derived from the execution and the call's position in
-// the history, so a replay gets the same ID.
+// requestID makes up the request ID for the state's current service call. The ID is a hash of the execution and the call's position in the
+// history, so the same execution always gets the same IDs.
 func (v *visit) requestID() string {
 	h := fmt.Sprintf("%x", v.digest())
 	return h[:8] + "-" + h[8:12] + "-4" + h[13:16] + "-a" + h[17:20] + "-" + h[20:32]

@@ -46,8 +46,8 @@ func cut(s string, limit int) string {
 // failure is an error of a state or an execution. Retry and Catch rules are matched against it.
 type failure struct {
 	name, cause string
-	// at is the ID of the event that reports the failure. It is 0 for States.Runtime, because that error appears only in the ExecutionFailed
-	// event.
+	// at is the ID of the history event that reports the failure, such as TaskFailed. It is 0 for States.Runtime, which has no event of its
+	// own and appears only in ExecutionFailed.
 	at int64
 }
 

@@ -36,8 +36,8 @@ type Executor struct {
 	Store Store
 	// Clock provides the timestamps of events, and the delays of Wait states and retries. Required.
 	Clock clock.Clock
-	// Timeouts is the clock for TimeoutSeconds. It defaults to the Clock field. If that field holds an accelerated clock such as
-	// clock.Scaled, the default is clock.Real instead, because functions run in real time.
+	// Timeouts is the clock for TimeoutSeconds. It defaults to Clock, unless Clock is sped up (clock.Scaled). It then defaults to the real
+	// clock, because the invoked functions don't run any faster and would time out too early.
 	Timeouts clock.Clock
 	// Rand is the source of jitter and of generated execution names. If it is nil, a randomly seeded source is used.
 	Rand rand.Source
