@@ -38,8 +38,9 @@ func (e *DeniedError) Error() string { return e.Action + " is denied: " + e.Err.
 // Unwrap returns the error of the service.
 func (e *DeniedError) Unwrap() error { return e.Err }
 
-// VersionsOf returns a store's Versioned interface, or nil if the store keeps no versions. It unwraps every wrapper that has the method
-// Unwrap() Store. Bypassing a cache is safe, because versions never change. A write that a wrapper has not sent yet is not listed.
+// VersionsOf returns a store's Versioned interface, or nil if the store keeps no versions. It looks through wrappers, such as caches, by
+// calling their method Unwrap() Store. Bypassing a cache is safe, because versions never change. However, the versions don't include a
+// write that a wrapper has not sent yet.
 func VersionsOf(store Store) Versioned {
 	for {
 		if versioned, ok := store.(Versioned); ok {

@@ -7,9 +7,11 @@ import (
 	"github.com/slipway-cdk/slipway/internal/util/collections"
 )
 
-// Awaited returns the groups of running operations that other operations are waiting for. When a whole group has finished, a waiting
-// operation may become ready. There is one group of IDs for each waiting operation that is blocked only by running operations. The
-// operations in w.Start count as running. Waiting operations in the cleanup phase are ignored, and duplicate groups are left out.
+// Awaited returns the groups of running operations that other operations are waiting for. For example, if C waits only for A and B, and
+// both are running, one group is [A, B]. Once a whole group has finished, a waiting operation may become ready.
+//
+// The operations in w.Start count as running. An operation yields no group if it is in the cleanup phase, or if it waits for one that has
+// not started. Duplicate groups are left out.
 func Awaited(p Plan, states map[string]OpState, w Wave) [][]string {
 	inFlight := collections.Set(w.Start)
 	for id, s := range states {

@@ -13,7 +13,8 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/template"
 )
 
-// OldSuffix and UndoSuffix are the ID suffixes of cleanup operations and rollback operations.
+// OldSuffix ends the ID of an operation that cleans up a replaced resource, as in "Queue.old". UndoSuffix ends the ID of an operation that
+// rolls a change back, as in "Queue.undo".
 const (
 	OldSuffix  = ".old"
 	UndoSuffix = ".undo"
@@ -23,8 +24,8 @@ const (
 type Role struct {
 	// Old is true if the operation removes a resource that was replaced, or that an earlier run left behind.
 	Old bool
-	// Undo is true if the operation reverts an earlier operation. If Old is also true, it removes the replacement resource that the earlier
-	// operation created.
+	// Undo is true if the operation reverts an earlier operation. If Old is true too, the earlier operation replaced a resource, and this one
+	// deletes the replacement.
 	Undo bool
 }
 
@@ -59,8 +60,8 @@ type Leftover struct {
 	Policy       string
 	// RunID is the run that left the resource behind.
 	RunID string
-	// DeleteFirst is true if the leftover must be deleted before the resource is recreated, instead of in the cleanup phase. It is set if the
-	// leftover comes from a failed create, or has the name that the new resource needs.
+	// DeleteFirst is true if the leftover must be deleted before its logical ID gets a new resource, instead of in the cleanup phase. That is
+	// the case if the leftover comes from a failed create, or has the name that the new resource needs.
 	DeleteFirst bool
 	// Retain is true if the leftover stays in AWS and Slipway only stops tracking it.
 	Retain bool
@@ -86,8 +87,9 @@ func Build(in Input) Plan {
 	return p
 }
 
-// deletedFirst plans the deletion of each leftover resource that blocks a create or a replacement. It makes the blocked operation wait for
-// that deletion. It also returns the leftovers that remain for the cleanup phase.
+// deletedFirst handles the resources that an earlier run left behind. If one of them blocks a create or a replacement, deletedFirst plans
+// its deletion and makes the blocked operation wait for that. It returns those deletions, and the leftovers that remain for the cleanup
+// phase.
 func deletedFirst(ops []Operation, leftovers []Leftover) (first []Operation, rest []Leftover) {
 	for _, l := range leftovers {
 		i := slices.IndexFunc(ops, func(op Operation) bool {
@@ -163,8 +165,8 @@ func dependencies(in Input) *graph.Graph {
 	return g
 }
 
-// cleanup plans the removals. It orders the removals by the dependencies in the state, because those describe the old resources. The
-// template's dependencies add further ordering constraints.
+// cleanup plans the removal of deleted, replaced and leftover resources. It orders the removals mainly by the dependencies in the state,
+// because the state describes the old resources. The template's dependencies add further ordering constraints.
 func cleanup(in Input) []Operation {
 	c := newRemovals()
 	for _, change := range in.Changes {
@@ -211,8 +213,8 @@ func cleanup(in Input) []Operation {
 		}
 	}
 	if len(ids) > 0 {
-		// Apply the state's dependencies to the leftovers too, because another resource may still refer to a leftover instead of its
-		// replacement.
+		// Order the resources that earlier runs left behind by the state's dependencies too. Another resource may still refer to such a
+		// leftover instead of its replacement.
 		c.orderByState(in.Record, true)
 	}
 	for _, e := range in.DeleteEdges {
@@ -268,7 +270,7 @@ type removals struct {
 	byResource map[string][]string
 	ids        map[string]bool
 	g          *graph.Graph
-	// soft has the edges that are dropped first to break a cycle.
+	// soft is the set of ordering constraints that are dropped first if the constraints form a cycle. Each is a pair of operation IDs.
 	soft map[[2]string]bool
 }
 
@@ -324,7 +326,8 @@ func (c *removals) beforeOperation(op, then string) {
 }
 
 // operations returns the operations with their dependencies. State entries from different deploys can contradict each other and form a
-// cycle. A cycle is broken at an edge in c.soft, if possible. If the resulting order is wrong, providers retry on the "in use" errors.
+// cycle. To break a cycle, it drops a constraint, preferably one in c.soft. If the resulting order is wrong, a delete fails with an "in
+// use" error and is retried.
 func (c *removals) operations() []Operation {
 	for {
 		cycles := c.g.Cycles()

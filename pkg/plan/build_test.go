@@ -13,7 +13,7 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/template"
 )
 
-// list renders a plan, one operation per line: "replace B forward <A".
+// list renders a plan with one operation per line. For example, "replace B forward <A" replaces B in the forward phase and depends on A.
 func list(p Plan) string {
 	var lines []string
 	for _, op := range p.Operations {
@@ -35,7 +35,7 @@ func list(p Plan) string {
 	return strings.Join(lines, "\n")
 }
 
-// deps parses a dependency list such as "B:A C:A,B".
+// deps parses a dependency list. For example, "B:A C:A,B" says that B depends on A, and that C depends on A and B.
 func deps(text string) map[string][]string {
 	out := map[string][]string{}
 	for _, word := range strings.Fields(text) {
@@ -245,14 +245,14 @@ func TestBuildRollback(t *testing.T) {
 		t.Errorf("irreversible: %v", undo.Irreversible)
 	}
 
-	// An operation that changed nothing is not reverted, but its dependents are still reverted before its dependencies.
+	// If the operation on B changed nothing, it is not reverted. C depends on A through B, so C is still reverted before A.
 	done["B"] = Outcome{}
 	undo = BuildRollback(p, done)
 	if got := undo.Operations[len(undo.Operations)-1]; got.ID != "A.undo" || !slices.Contains(got.DependsOn, "C.undo") {
 		t.Errorf("A is undone after %v", got.DependsOn)
 	}
 
-	// A failed update may have changed something. A failed create leaves nothing for the rollback to revert.
+	// The update of C and the create of A have both failed. Only the update is reverted, because it may have changed something.
 	undo = BuildRollback(p, map[string]Outcome{"C": {Touched: true}, "A": {Touched: true}})
 	if got := list(undo); got != "update C.undo rollback" {
 		t.Errorf("failures are undone by:\n%s", got)

@@ -2,10 +2,9 @@ package plan
 
 import "slices"
 
-// Chain returns a sequence of operations that can run one after another, independently of all other work. The sequence starts after a
-// running operation, whose ID is the "head" argument. The "limit" argument is the sequence's maximum length. Each entry is the only
-// operation that becomes ready when its predecessor succeeds. The accept function is called with each predecessor and candidate, and can
-// end the chain by returning false.
+// Chain returns operations that can run one after another without waiting for any other work. The sequence follows the running operation
+// with the ID "head", and has at most "limit" entries. Each entry is the only operation that becomes ready when the one before it succeeds.
+// Chain calls accept with the previous operation and the next candidate, and ends the sequence if accept returns false.
 func (o *Order) Chain(head string, states map[string]OpState, limit int, accept func(before, op Operation) bool) []string {
 	ops := o.plan.Operations
 	chain := []int{o.index[head]}

@@ -7,9 +7,9 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/template"
 )
 
-// PolicyDelay is how long a run waits after an IAM policy change before it runs code under that policy. IAM is eventually consistent,
-// and code that is denied access fails with its own error message, so a retry can't recognize the cause. AWS documents no upper bound;
-// this is the usual delay plus a margin.
+// PolicyDelay is how long a run waits after an IAM policy change before it runs code that needs the policy, such as a custom resource's
+// handler. IAM is eventually consistent, so the code could be denied access at first. Slipway can't simply retry, because such code fails
+// with its own error message, which hides the cause. AWS documents no upper bound, so this is the usual delay plus a margin.
 // https://docs.aws.amazon.com/IAM/latest/UserGuide/troubleshoot.html#troubleshoot_general_eventual-consistency
 const PolicyDelay = 10 * time.Second
 

@@ -27,7 +27,7 @@ type DeploymentStack struct {
 	// ID identifies the stack in the deployment. It defaults to Name.
 	ID   string
 	Name string
-	// ChildRun is the run that the operation starts.
+	// ChildRun is the ID of the separate run that works on this stack. The stack's operation in the deployment starts that run.
 	ChildRun string
 	// DependsOn lists the IDs or names of the stacks to wait for. Stacks that are not in the deployment are ignored.
 	DependsOn []string
@@ -60,7 +60,8 @@ func BuildDeployment(in DeploymentInput) Plan {
 		}
 	}
 	ids := make([]string, len(in.Stacks))
-	called := map[string][]string{} // maps each stack ID or name that DependsOn may use to its operation IDs
+	// A stack's DependsOn may name another stack by ID or by name. The map "called" translates either to operation IDs.
+	called := map[string][]string{}
 	taken := map[string]bool{}
 	for i, s := range in.Stacks {
 		name := cmp.Or(s.ID, s.Name)

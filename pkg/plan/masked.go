@@ -24,8 +24,9 @@ func redactedReason(path string) string {
 	return "the value that Properties." + path + " had is a secret and is not kept"
 }
 
-// Unrestorable returns the path of a redacted secret that would be needed to restore a resource, or "" if there is none. A nested stack
-// needs no properties, because it replays its own rollback journal.
+// Unrestorable returns the path of a property that prevents restoring a resource from its state, or "" if there is none. Such a property is
+// a secret that the state stores only as "***". The result is always "" for a nested stack, which is restored from its own rollback
+// journal.
 func Unrestorable(was *state.Resource) string {
 	if was == nil || nestedStack(was) {
 		return ""

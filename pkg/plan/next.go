@@ -6,11 +6,11 @@ import (
 	"time"
 )
 
-// MaxItems is the maximum number of operations in one wave. They are the items of the state machine's Map state, whose input must stay
-// well under 256 KiB.
+// MaxItems is the maximum number of operations in one wave (a set of operations that start together). A wave becomes the items of a Step
+// Functions Map state, whose input must stay well under 256 KiB.
 const MaxItems = 200
 
-// MapWidth is how many items of a wave the state machine works on at once.
+// MapWidth is how many operations the Step Functions Map state works on at once.
 const MapWidth = 40
 
 // Status is the progress of an operation, as Next sees it.
@@ -19,7 +19,7 @@ type Status string
 // The statuses. An operation without a state is waiting.
 const (
 	StatusWaiting   Status = ""
-	StatusRunning   Status = "running" // started; polled or retried once NotBefore is reached
+	StatusRunning   Status = "running" // The operation has started. It is polled or retried at the time OpState.NotBefore.
 	StatusSucceeded Status = "succeeded"
 	StatusFailed    Status = "failed" // the failure is final; an operation that will be retried has StatusRunning
 	StatusSkipped   Status = "skipped"
@@ -35,8 +35,8 @@ type OpState struct {
 	Status Status
 	// NotBefore is the earliest useful time for the next poll. Zero means now.
 	NotBefore time.Time
-	// Patient is true if the provisioner that polls the operation first sleeps until NotBefore. A wave may then include the operation
-	// before its poll is due.
+	// Patient is true if the worker that polls the operation can itself sleep until NotBefore. The operation may then be handed to that
+	// worker before its poll is due.
 	Patient bool
 }
 
@@ -44,13 +44,14 @@ type OpState struct {
 type Options struct {
 	// Now is the current time. A poll is due once its NotBefore is reached.
 	Now time.Time
-	// Concurrency limits the operations in flight, counting both the new and the running ones. If it is 0, or MapWidth or more, the only
-	// limit is the concurrency of the state machine's Map state.
+	// Concurrency limits the operations in flight, counting both the new and the running ones. The value 0 sets no limit, and neither does a
+	// value of MapWidth or more. The concurrency of the Step Functions Map state is then the only limit.
 	Concurrency int
 	// KeepGoing makes the run continue after a failure, with the operations that don't depend on the failed one. The cleanup and rollback
 	// phases always continue, because skipping their operations would leave resources behind.
 	KeepGoing bool
-	// Ahead is how early a wave may include an operation whose next poll is not due yet. It applies only if OpState.Patient is set.
+	// Ahead is how long before its due time a poll may be handed out. It applies only to operations whose worker sleeps until the due time
+	// (OpState.Patient).
 	Ahead time.Duration
 	// Stop prevents new operations from starting in any phase. Running operations are polled until they end, and the rest are then skipped.
 	Stop bool
@@ -70,16 +71,17 @@ type Wave struct {
 	// each list, the operations with the most dependents come first, and ties are in plan order.
 	Start []string
 	Poll  []string
-	// Skip lists the operations that will never run, in plan order. Either a dependency has failed or was skipped, or the run is ending early.
-	// The Because field maps each skipped operation to the ID of the failed operation that caused the skip, if any.
-	Skip    []string
+	// Skip lists the operations that will never run, in plan order. Either a dependency has failed or was skipped, or the run is ending
+	// early.
+	Skip []string
+	// Because maps each skipped operation to the ID of the failed operation that caused the skip, if any.
 	Because map[string]string
-	// Stopped has the operations in Skip that depend on no failed operation. The run ended before their turn.
+	// Stopped has the operations in Skip that are skipped only because the run ended early. None of their dependencies has failed.
 	Stopped map[string]bool
 	// Wait is how long to wait until a poll is due, when there is nothing else to do and Done is false.
 	Wait time.Duration
-	// Waiting counts the operations that have not started and are not in Start, Poll or Skip. Running operations may still unblock them. The
-	// count is 0 once nothing new will start.
+	// Waiting counts the operations that have not started and are not in Start, Poll or Skip. They may still start in a later wave. The count
+	// is 0 once nothing new will start.
 	Waiting int
 	// Delayed counts the operations that would be ready if Options.Delays did not hold them back.
 	Delayed int
@@ -152,8 +154,8 @@ func (o *Order) Next(states map[string]OpState, opts Options) Wave {
 			early = append(early, op.ID)
 		}
 	}
-	// If the wave has room, include polls that are not due yet. Their pollers sleep until the due time. That is faster than waiting between
-	// waves, because such a wait lasts a whole number of seconds.
+	// If the wave has room, include polls that are not due yet. Their workers sleep until the due time. That is faster than making the state
+	// machine wait before the next wave, because it can wait only for whole seconds.
 	if len(w.Start)+len(w.Poll)+len(early) <= MapWidth {
 		w.Poll = append(w.Poll, early...)
 	}
@@ -210,10 +212,10 @@ func (w *Wave) inPlanOrder(n *choice) {
 type choice struct {
 	*Order
 	status []Status
-	// blocked marks the waiting operations that will never run. For each of them, the cause field has the ID of the failed operation that
-	// blocks it.
+	// blocked is true for each waiting operation that will never run.
 	blocked []bool
-	cause   []string
+	// cause has, for each blocked operation, the ID of the failed operation that blocks it.
+	cause []string
 	// failed is true if any operation has failed. forwardFailed is true if a forward operation has failed or was skipped. forwardDone is true
 	// if all forward operations have succeeded.
 	failed, forwardFailed, forwardDone bool
@@ -286,8 +288,8 @@ func (n *choice) spreadFailures() {
 	}
 }
 
-// limit sorts and truncates the wave's lists. The operation with the most dependents comes first. At equal rank a poll comes before a
-// start, because it may finish work that is in progress.
+// limit sorts and truncates the wave's lists. The operation with the most dependents comes first. In a tie, polling a running operation
+// comes before starting a new one, because a poll may finish work that is in progress.
 func (n *choice) limit(w *Wave, running int, opts Options) {
 	rank := n.ranks()
 	type candidate struct {

@@ -10,7 +10,8 @@ import (
 	"pgregory.net/rapid"
 )
 
-// ops parses "a b<a c<a,b x!<a". Each word is an operation, "<" introduces its dependencies, and "!" puts it in the cleanup phase.
+// ops builds a plan from a text such as "a b<a c<a,b x!<a". Each word is an operation. "c<a,b" means that c depends on a and b, and "x!"
+// puts x in the cleanup phase.
 func ops(text string) Plan {
 	p := Plan{Version: Version}
 	for _, word := range strings.Fields(text) {

@@ -7,8 +7,8 @@ import "slices"
 type Order struct {
 	plan  Plan
 	index map[string]int
-	// needs and after hold each operation's DependsOn and After lists, as indexes into the plan. An ID that is not in the plan gets the
-	// sentinel index "unknown".
+	// needs and after have each operation's DependsOn and After lists, as indexes into the plan's operations. An ID that is not in the plan
+	// is stored as the constant "unknown".
 	needs, after [][]int
 	dependents   [][]int
 	// following caches the results of the successors method. It is computed on first use.

@@ -16,7 +16,8 @@ type Outline struct {
 	After []string `json:"after,omitempty"`
 	// Obstacles lists name conflicts and quotas that would be exceeded, if those checks were run.
 	Obstacles diag.Diagnostics `json:"obstacles,omitempty"`
-	// Needs lists the permissions required over the stack's whole lifecycle. It is set only in a rehearsal.
+	// Needs lists the IAM permissions required over the stack's whole lifecycle. It is set only in a rehearsal (a dry run that checks names,
+	// quotas and permissions).
 	Needs []Need `json:"needs,omitempty"`
 }
 
@@ -28,8 +29,8 @@ type Need struct {
 	Actions   []string `json:"actions"`
 	// Resources lists the ARN patterns that the actions apply to. A pattern may contain wildcards, or be just "*".
 	Resources []string `json:"resources"`
-	// Listed is true if the actions come from the resource type's schema. The schema does not say under which conditions a handler uses each
-	// action.
+	// Listed is true if the actions were copied from the handler permissions in the resource type's schema. Some may be unnecessary, because
+	// the schema does not say when a handler uses each action.
 	Listed bool `json:"listed,omitempty"`
 }
 

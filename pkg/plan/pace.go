@@ -14,9 +14,9 @@ const (
 	shrink = 0.5
 )
 
-// Pace limits the rate at which operations of one service start while that service throttles requests. It is the state of a token bucket,
-// carried over from one wave to the next. The planner keeps this state because provisioners are separate processes, and only the planner
-// sees all of them. The zero value sets no limit.
+// Pace limits how fast operations of one AWS service start while that service throttles requests. It is the state of a token bucket,
+// carried over from one wave of operations to the next. The workers that call AWS are separate processes, so the planner, which sees all
+// their results, keeps this state. The zero value sets no limit.
 type Pace struct {
 	// PerSecond is the rate. Zero means no limit.
 	PerSecond float64 `json:"perSecond"`
@@ -28,10 +28,12 @@ type Pace struct {
 // Limited reports whether there is a rate limit.
 func (p Pace) Limited() bool { return p.PerSecond > 0 }
 
-// Learn returns the pace after a wave of duration d, using additive increase and multiplicative decrease. The "throttled" and "taken"
-// arguments count the operations that the service throttled and accepted. The first throttled wave sets the rate to half the accepted rate,
-// and each later throttled wave halves it again. A wave without throttling adds one operation per second, and the limit is lifted when the
-// rate reaches MapWidth.
+// Learn returns the adjusted rate limit after a wave of operations that lasted d. "throttled" counts the operations that the service
+// throttled, and "taken" counts those that it accepted.
+//
+// The method is additive increase and multiplicative decrease. The first throttled wave sets the limit to half the rate that the service
+// accepted. Each later throttled wave halves the limit. A wave without throttling raises the limit by one operation per second. The limit
+// is lifted when it reaches MapWidth.
 func (p Pace) Learn(throttled, taken int, d time.Duration) Pace {
 	switch {
 	case throttled > 0 && !p.Limited():

@@ -30,8 +30,8 @@ const (
 // Action is what an operation does.
 type Action string
 
-// The actions of operations. ActionForget removes a retained resource from the state. ActionRecord updates a resource's entry in the
-// state, such as its DeletionPolicy. Neither calls AWS.
+// The actions of operations. Two of them change only the state and don't call AWS. ActionForget removes a retained resource from the state.
+// ActionRecord updates something in a resource's state entry, such as its DeletionPolicy.
 const (
 	ActionCreate  Action = "create"
 	ActionUpdate  Action = "update"
@@ -59,9 +59,13 @@ const (
 
 // Operation is one step of a plan.
 type Operation struct {
-	// ID is unique in the run. It is the logical ID, or "{logicalId}.old" for the cleanup of a replaced resource. In a rollback it is
-	// "{logicalId}.undo", "{logicalId}.{n}.undo" if the resource is reverted several times, or "{logicalId}.undo.old" for the removal
-	// of a replacement. In a deployment it is "asset.{hash}" or "stack.{name}".
+	// ID is unique in the run. For a resource with the logical ID "Queue", the ID is normally "Queue". "Queue.old" cleans up the old resource
+	// after a replacement.
+	//
+	// In a rollback, "Queue.undo" reverts a change, and "Queue.undo.old" removes a replacement. If the resource is reverted several times,
+	// the ID has the form "Queue.{n}.undo".
+	//
+	// In a deployment of several stacks, the ID is "asset.{hash}" or "stack.{name}".
 	ID        string        `json:"id"`
 	Kind      OperationKind `json:"kind"`
 	Action    Action        `json:"action"`
@@ -84,14 +88,14 @@ type Operation struct {
 	// DeleteFirst is true if the old resource and its replacement can't coexist. The operation itself deletes the old resource before
 	// it creates the new one, and there is no cleanup operation for it.
 	DeleteFirst bool `json:"deleteFirst,omitempty"`
-	// Policy applies when this operation or its rollback removes the resource. It is Delete, Retain, Snapshot, RetainExceptOnCreate, or "" if
-	// no policy is specified.
+	// Policy is the DeletionPolicy or UpdateReplacePolicy that applies when this operation or its rollback removes the resource. It is
+	// Delete, Retain, Snapshot, RetainExceptOnCreate, or "" if no policy is specified.
 	Policy string `json:"policy,omitempty"`
 	// PhysicalID identifies the resource that a cleanup or a rollback works on, if it is known at planning time.
 	PhysicalID string `json:"physicalId,omitempty"`
 	// Undoes is the id of the operation that this one reverts.
 	Undoes string `json:"undoes,omitempty"`
-	// ChildRun is the run that a stack operation starts.
+	// ChildRun is set for an operation on a whole stack. It is the ID of the separate run that the operation starts for that stack.
 	ChildRun string `json:"childRun,omitempty"`
 }
 
@@ -132,7 +136,7 @@ type StackView struct {
 	Unchanged int `json:"unchanged"`
 	// Undecided says why the stack's diff can't be computed until another stack is deployed. If it is set, the view lists no changes.
 	Undecided string `json:"undecided,omitempty"`
-	// Replay says, for a rollback, what happens to each entry of the stack's rollback journal.
+	// Replay is set for a rollback. It says whether and how each change in the stack's rollback journal is reverted.
 	Replay []Entry `json:"replay,omitempty"`
 	// Nested is set for a nested stack. The view of a nested stack is listed after its parent's.
 	Nested *NestedView `json:"nested,omitempty"`

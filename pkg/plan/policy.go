@@ -10,8 +10,9 @@ import (
 type Policy struct {
 	// Name identifies the policy in error messages.
 	Name string `json:"name"`
-	// CEL is an expression that can use the variables "command", "stack", "changes", "outputs" and "broadened". The plan is allowed if the
-	// expression returns true or an empty list of violating changes.
+	// CEL is a Common Expression Language expression. It can use the variables "command", "stack", "changes", "outputs" and "broadened" (the
+	// IAM and security group changes that may allow more than before). It returns either a boolean or a list of the changes that violate the
+	// policy. The plan is allowed if the result is true or an empty list.
 	CEL string `json:"cel"`
 }
 

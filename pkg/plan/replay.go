@@ -14,20 +14,20 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/state"
 )
 
-// ReplayInput is the input for planning the replay of a rollback journal.
+// ReplayInput is the input of BuildReplay, which plans how to revert the changes that are recorded in a rollback journal.
 type ReplayInput struct {
 	Journal *state.Journal
 	// Record is the stack's current state, or nil if it has none.
 	Record *state.Record
 	// Leftovers are the resources that earlier runs did not clean up.
 	Leftovers []Leftover
-	// Lives reports whether a replaced resource still exists. The function OldHalves lists the resources that need this check.
+	// Lives reports whether the old resource of a replacement still exists in AWS. The function OldHalves lists the resources to check.
 	Lives func(*state.Resource) bool
 	// RevertFailed makes the replay revert failed operations too. A failed update is reverted as if it had applied the properties that it
 	// attempted. Any resource that a failed create left behind is deleted.
 	RevertFailed bool
-	// Force skips journal entries whose revert needs a secret that is not stored. The resource stays as it is, and the entry is removed from
-	// the journal.
+	// Force skips a journal entry if reverting it needs a secret that the state does not store. The resource stays as it is, and the entry is
+	// removed from the journal.
 	Force bool
 	// Orphans are resources that the replay must leave unchanged in AWS. If the journal records the creation of such a resource, the replay
 	// only removes the resource from the state.
