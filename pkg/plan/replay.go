@@ -36,20 +36,20 @@ type ReplayInput struct {
 	Types schema.Registered
 }
 
-// Replay is the plan for replaying a rollback journal.
+// Replay is a plan that reverts the changes in a rollback journal, which lists what failed or interrupted deploys have changed.
 type Replay struct {
 	Plan Plan `json:"plan"`
-	// Entries says what happens to each entry of the journal, newest segment first.
+	// Entries says what happens to each change in the journal. The changes of the newest deploy come first.
 	Entries []Entry `json:"entries"`
-	// Undone has the journal entries that the replay reverts, keyed by the Undoes field of the reverting operation.
+	// Undone describes the changes that the plan reverts. To find the change that an operation reverts, look up the operation's Undoes field.
 	Undone map[string]Undone `json:"undone,omitempty"`
-	// Segments identifies the segments of the journal, oldest first.
+	// Segments identifies the journal's segments, oldest first. A segment has the changes of one deploy.
 	Segments []SegmentID `json:"segments"`
-	// Initial is true if the oldest segment comes from the stack's first deploy.
+	// Initial is true if the oldest changes in the journal come from the stack's first deploy.
 	Initial bool `json:"initial,omitempty"`
 }
 
-// SegmentID identifies a segment of a rollback journal.
+// SegmentID identifies a segment of a rollback journal. A segment has the changes of one failed or interrupted deploy.
 type SegmentID struct {
 	RunID     string `json:"runId,omitempty"`
 	Timestamp int64  `json:"timestamp"`
@@ -61,10 +61,10 @@ func IDOf(seg state.Segment) SegmentID {
 	return SegmentID{RunID: seg.RunID, Timestamp: seg.Timestamp, Reason: seg.Reason}
 }
 
-// Fate is what a replay does with an entry of the journal.
+// Fate is what a rollback does with one change that is recorded in the rollback journal.
 type Fate string
 
-// The values of Fate. Only EntryLost means that a change that should have been reverted stays in place.
+// The values of Fate. Only EntryLost is a problem: the change should be reverted, but stays in place.
 const (
 	EntryUndone   Fate = "undo"
 	EntryReverted Fate = "reverted" // the entry was already reverted
@@ -74,7 +74,7 @@ const (
 
 // Entry describes one journal entry and what the replay does with it.
 type Entry struct {
-	// Segment is the index of the entry's segment in Replay.Segments.
+	// Segment identifies the deploy that made the change. It is an index into Replay.Segments.
 	Segment   int    `json:"segment"`
 	LogicalID string `json:"logicalId"`
 	Type      string `json:"type"`
@@ -96,17 +96,19 @@ type Undone struct {
 	Before *state.Resource `json:"before,omitempty"`
 	// PhysicalID identifies the resource that the operation created or changed.
 	PhysicalID string `json:"physicalId,omitempty"`
-	// Failed is true if the operation failed. For an update, Attempted then has the properties that it may have applied.
-	Failed    bool           `json:"failed,omitempty"`
+	// Failed is true if the operation failed.
+	Failed bool `json:"failed,omitempty"`
+	// Attempted has the properties that a failed update may have applied.
 	Attempted map[string]any `json:"attempted,omitempty"`
 }
 
-// BuildReplay plans the rollback of the operations in a rollback journal, newest segment first, by the rules of BuildRollback
-// (docs/state-format.md#rollback-journal). A replay is idempotent. It skips an entry that was already reverted, whose resource is no
-// longer in the state, or whose logical ID now belongs to another resource.
+// BuildReplay plans the rollback of the changes in a rollback journal, by the rules of BuildRollback
+// (docs/state-format.md#rollback-journal). It reverts the newest deploy first. The rollback is idempotent, because it skips three kinds of
+// change: those that were already reverted, those whose resource is no longer in the state, and those whose logical ID now belongs to
+// another resource.
 //
-// Independent operations run in parallel. Their order follows the dependencies in the state. If several segments changed a resource,
-// the newer change is reverted first.
+// Independent operations run in parallel. Their order follows the dependencies in the state. If several deploys changed a resource, the
+// newer change is reverted first.
 func BuildReplay(in ReplayInput) Replay {
 	r := &replay{in: in, now: map[string]*state.Resource{}, revertCount: map[string]int{}}
 	r.out.Undone = map[string]Undone{}
@@ -146,7 +148,8 @@ func OldHalves(j *state.Journal) []*state.Resource {
 	return out
 }
 
-// replaced reports whether an update was a replacement. cdkd's journal format records both as updates.
+// replaced reports whether a journal entry of the type "update" was really a replacement. The journal format, which Slipway shares with the
+// tool cdkd, has no separate type for replacements.
 func replaced(op state.CompletedOperation) bool {
 	was := op.PreviousState
 	if op.Properties != nil && customresource.HandlerChanges(was, op.ResourceType, op.Properties) {
@@ -287,8 +290,8 @@ func (r *replay) update(segment int, op state.CompletedOperation, current *state
 	r.planRevert(segment, undone, current.DeletionPolicy, old, reason)
 	r.now[id] = was
 	if old == oldGone || old == oldConflicts {
-		// The recreated resource's physical ID is not known yet. Keep its old state entry, because older segments of the journal still
-		// refer to this resource.
+		// The rollback recreates the old resource, whose new physical ID is not known yet. Keep its old state entry, because the journal
+		// entries of earlier deploys still refer to it.
 		again := *was
 		r.now[id] = &again
 	}

@@ -108,7 +108,7 @@ func TestAFailedRevertBlocksOnlyDeletionsOfResourcesInUse(t *testing.T) {
 		t.Errorf("starts %v, skips %v", w.Start, w.Skip)
 	}
 
-	// An operation that failed in the deploy does not block the rollback.
+	// B depends on A, but B's create did not succeed. The rollback deletes A without waiting for B.
 	undo := BuildRollback(ops("A B<A"), map[string]Outcome{"A": {Succeeded: true}})
 	if got := formatRollback(undo); got != "delete A.undo" {
 		t.Errorf("got %q, want delete A.undo", got)
@@ -127,7 +127,7 @@ func TestAfterDoesNotRequireSuccess(t *testing.T) {
 	for given, want := range map[string]string{
 		"":             "",
 		"a=s b=r":      "",
-		"a=f b=f":      "d", // c will never run
+		"a=f b=f":      "d", // b has failed, so c will never run, and d need not wait for it
 		"a=k b=s c=s":  "d",
 		"a=s b=s c=r":  "",
 		"a=f b=s c=f":  "d",

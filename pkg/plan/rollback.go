@@ -11,8 +11,8 @@ import (
 type Outcome struct {
 	// Succeeded is true if the operation succeeded and changed something. It is false for an update that changed nothing.
 	Succeeded bool
-	// Touched is true for an update that may have changed something before it failed. A failed create is not reverted. Instead, any resource
-	// that it left behind is cleaned up by physical ID.
+	// Touched is true for a failed update that may have changed something, and that the rollback therefore reverts. It does not apply to a
+	// failed create: any resource that such a create left behind is cleaned up separately, by physical ID.
 	Touched bool
 	// Gone is true for a replacement that failed after it had deleted the old resource.
 	Gone bool
@@ -113,8 +113,9 @@ const (
 	oldMissing // the old resource is deleted, and there is no replacement
 )
 
-// revertOperations returns the operation that reverts op. If the replacement must exist until the old resource is recreated, a second
-// operation then removes the replacement. replacePolicy is the UpdateReplacePolicy of the replacement.
+// revertOperations returns the one or two operations that revert op. There are two if op replaced a resource that has since been deleted:
+// the first recreates the old resource, and the second removes the replacement. If the two resources can't coexist, a single operation does
+// both. replacePolicy is the UpdateReplacePolicy of the replacement.
 func revertOperations(op Operation, id string, old oldStatus, replacePolicy string) []Operation {
 	back := Operation{
 		ID: id, Kind: KindResource, Action: op.Action, Phase: PhaseRollback,
@@ -154,16 +155,17 @@ func asReplacementRemoval(op Operation, replacePolicy string) Operation {
 	return op
 }
 
-// revertGroup is the rollback of one operation.
+// revertGroup has the operations that together revert one earlier operation.
 type revertGroup struct {
 	// node is the reverted operation's node in the dependency graph.
 	node string
-	// segment orders the rollbacks of several runs. A later run has a higher number and is reverted first.
+	// segment numbers the run that made the change, for a rollback that reverts several runs. A later run has a higher number and is reverted
+	// first.
 	segment int
 	// ops has one or two operations. If there are two, the first recreates the old resource and the second removes the replacement.
 	ops []Operation
-	// allowsDependencyDeletes is true if the resource's dependencies may be deleted even if this rollback fails. It is set if the operation being reverted
-	// is an update that failed.
+	// allowsDependencyDeletes is true if the rollback may delete this resource's dependencies even if reverting this resource fails. It is
+	// set when the change to revert is an update that itself failed.
 	allowsDependencyDeletes bool
 }
 
@@ -175,9 +177,9 @@ func (u *revertGroup) recreates() bool {
 	return u.ops[0].Action == ActionCreate || u.ops[0].Action == ActionReplace
 }
 
-// arrange sorts the rollback operations in reverse dependency order. A deletion runs only if the rollbacks of the resource's dependents
-// succeed. Other operations only wait for those rollbacks to end, so that one failure does not block everything else. A resource is
-// recreated before its dependents are reverted. The graph must have no cycle.
+// arrange sorts the rollback operations in reverse dependency order, so a resource normally waits until its dependents have been reverted.
+// A deletion runs only if those reverts succeed. Any other operation runs even if they fail, so that one failure does not block everything
+// else. A resource that must be recreated is the exception: it comes before its dependents. The graph must have no cycle.
 func arrange(undos []*revertGroup, order *graph.Graph) []Operation {
 	byNode := map[string][]*revertGroup{}
 	for _, u := range undos {
@@ -229,9 +231,11 @@ func arrange(undos []*revertGroup, order *graph.Graph) []Operation {
 	return ops
 }
 
-// dependents returns the rollbacks that run before u because their resources depend on u's resource. For each dependent resource, it
-// considers the rollbacks that revert the same run as u or a later run, and picks the one that executes last. If a resource has no such
-// rollback, the search continues with that resource's dependents.
+// dependents returns the reverts that u must wait for, because their resources depend on u's resource. It returns at most one revert per
+// dependent resource.
+//
+// A resource may have several reverts, one for each run that changed it. Only those for u's run or a later run count, and the one that
+// executes last is returned. If a resource has none, the search continues with that resource's own dependents.
 func dependents(order *graph.Graph, u *revertGroup, byNode map[string][]*revertGroup) []*revertGroup {
 	var out []*revertGroup
 	seen := map[string]bool{u.node: true}

@@ -1,5 +1,5 @@
-// Package plane defines the interface that the three modes implement: a control plane (package remote), --direct (package direct) and
-// --local (package local). The command line uses the modes through this interface.
+// Package plane defines the interface through which the command line runs deploys. Three modes implement it: a control plane hosted in AWS
+// (package remote), this process calling AWS itself (--direct, package direct) and a simulated AWS (--local, package local).
 package plane
 
 import (
@@ -24,7 +24,7 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/unused"
 )
 
-// Plane executes runs in one of the three modes.
+// Plane executes runs, such as deploys, in one of three modes: through a control plane in AWS, with --direct, or with --local.
 type Plane interface {
 	// Identity returns the account and region that environment-agnostic stacks go to.
 	Identity(ctx context.Context) (account, region string, err error)
@@ -35,7 +35,7 @@ type Plane interface {
 	Wait(ctx context.Context, runID string) (runlog.Header, error)
 	// Cancel asks a run to stop, as run.Engine.Cancel does. If no process is executing the run any more, Cancel recovers the run.
 	Cancel(ctx context.Context, runID, by string) error
-	// PlanViews returns the redacted plans that a plan run has computed, in stack order.
+	// PlanViews returns the redacted plans that a planning-only run has computed, in stack order.
 	PlanViews(ctx context.Context, runID string) ([]plan.StackView, error)
 	// Log returns the run log.
 	Log() runlog.Store
@@ -49,46 +49,48 @@ type Plane interface {
 
 // Capabilities are the features and settings that only some modes have. A nil or zero field means that the mode lacks it.
 type Capabilities struct {
-	// Reports gives callers the results of runs in a mode where callers can't read the state, such as a control plane.
+	// Reports returns the results of runs, such as stack outputs. It is set in a mode where callers can't read the state themselves, such as
+	// a control plane.
 	Reports Reports
-	// Queries is set for a control plane that is newer than release 0.2.0.
+	// Queries serves requests that don't start a run, such as listing stacks. It is set for a control plane that is newer than release 0.2.0.
 	Queries Queries
 	// RunLinks returns the AWS console URLs of a run. It is set in a mode that executes runs in AWS.
 	RunLinks func(runlog.Header) RunLinks
-	// OwnPlan waits for the plan of a deploy that was submitted with ShowPlan. If the deploy ends without a plan, OwnPlan returns only the
-	// header of the closed run. A mode provides OwnPlan if computing the plan in a separate run would take noticeably longer.
+	// OwnPlan waits for the plan that a deploy computes for itself, if the deploy was submitted with ShowPlan. If the deploy ends without a
+	// plan, OwnPlan returns only the run's header. A mode provides OwnPlan if a separate run just for the plan would take noticeably longer.
 	OwnPlan func(ctx context.Context, runID string) (runlog.Header, []plan.StackView, error)
 	// WatchDelays registers a callback for messages about delays. The callback is called when the client waits for a throttled control plane,
 	// or for the recovery of a run.
 	WatchDelays func(notice func(message string))
-	// Simulation gives access to the sandbox, in a mode that deploys to it.
+	// Simulation gives access to the simulated AWS (the sandbox), in a mode that deploys to it.
 	Simulation *Simulation
-	// Carry executes a detached run to its end. It is set in modes in which a local process executes the runs. SettleDead recovers the runs
-	// whose process has died.
-	Carry      func(ctx context.Context, runID string) error
+	// Carry executes a run to its end, after the command that submitted the run has detached from it. It is set in modes in which a local
+	// process executes the runs.
+	Carry func(ctx context.Context, runID string) error
+	// SettleDead recovers the runs whose process has died.
 	SettleDead func(ctx context.Context) error
 	// Dead lists the runs whose process has died, without recovering them.
 	Dead func(ctx context.Context) ([]runlog.Header, error)
-	// TaskReport returns the report of a command that works on state, after its run has ended.
+	// TaskReport returns the result of a finished run whose command works on a stack's state instead of deploying it.
 	TaskReport func(ctx context.Context, runID string) (request.TaskReport, error)
 	// Rollouts manages rollouts, which deploy a version to several environments in stages.
 	Rollouts Rollouts
-	// RolloutQueries is nil for a control plane of release 0.2.0.
+	// RolloutQueries reads the plans and deployed versions of rollouts. It is nil for a control plane of release 0.2.0.
 	RolloutQueries RolloutQueries
 	// RolloutPaused reports whether the process that was executing an unfinished rollout has exited. It is nil for a control plane.
 	RolloutPaused func(ctx context.Context, id string) (bool, error)
-	// Ready waits for the lookups that began when the plane was opened, and returns their diagnostics.
+	// Ready waits for the background lookups that began when this Plane was opened, and returns their diagnostics.
 	Ready func(ctx context.Context) (diag.Diagnostics, error)
 	// WarmUp does the preparations for a deploy that can overlap with the app's synthesis. It stops when ctx ends. It returns an error only
 	// if no deploy can succeed.
 	WarmUp func(ctx context.Context) error
-	// WatchUploads registers progress callbacks. Before each upload, the plane calls watch(), which returns two functions. The plane calls
-	// sent() with the uploaded and total byte counts, and end() when the upload is over.
+	// WatchUploads registers a function, watch, that is called before each upload and returns two callbacks for that upload. The callback
+	// "sent" receives the uploaded and total byte counts. The callback "end" is called when the upload is over.
 	WatchUploads func(watch func() (sent func(done, total int64), end func()))
-	// Explain adds the underlying cause to an error of the plane, if the cause is known. It also works after Close.
+	// Explain takes an error that this Plane has returned, and adds the underlying cause if that is known. It also works after Close.
 	Explain func(error) error
-	// Published lists the asset storage that belongs to this Plane alone. Every stack that uses this storage keeps its state in this Plane's
-	// store.
+	// Published lists the places where only this Plane publishes assets. Every stack that uses those assets has its state in this Plane's
+	// store, so the gc command can tell which assets are unused.
 	Published func(ctx context.Context) ([]unused.Storage, error)
 	// FunctionLogs returns the reader of a stack's log groups, in a mode that has credentials for the stack. It also works after Close.
 	FunctionLogs func(stack runlog.StackRef) functionlogs.Reader
@@ -96,7 +98,7 @@ type Capabilities struct {
 	Clock clock.Clock
 	// FollowEvery is the minimum interval between polls of a run, in a mode where each poll is a request.
 	FollowEvery time.Duration
-	// Remembers is true if this process can poll the runs that it submitted without sending any request.
+	// Remembers is true if this process keeps the runs that it submitted in memory, so that polling them sends no request.
 	Remembers bool
 }
 
@@ -114,9 +116,10 @@ type Reports interface {
 	Link(runID string, command runlog.Command) string
 }
 
-// Queries are the requests that a control plane serves without running a stack. A denial is returned as diag.Diagnostics.
+// Queries are the requests that a control plane serves without starting a run. If a request is denied, the error is a diag.Diagnostics.
 type Queries interface {
-	// Review stores a decision on a run that waits for approval, and returns the request with the plans that the caller may see.
+	// Review stores an approver's decision on a run that waits for approval. It returns the approval request, with the plans that the caller
+	// may see.
 	Review(ctx context.Context, runID, caller string, d approval.Decision) (approval.Request, error)
 	// Stacks lists the deployed stacks that the admission policy lets the caller access.
 	Stacks(ctx context.Context) ([]stacklist.Entry, error)

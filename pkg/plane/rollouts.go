@@ -16,9 +16,9 @@ type Rollouts interface {
 	Begin(ctx context.Context, o *spec.Order, secrets spec.Secrets, asm *assembly.Assembly) error
 	Decide(ctx context.Context, id string, d spec.Decision) error
 	Cancel(ctx context.Context, id, by string) error
-	// Attend is called repeatedly while a command follows a rollout. In a mode where local processes execute rollouts, the calling process
-	// takes over a rollout that no process is executing. Attend reports whether this process is working on the rollout. The result is false
-	// once the rollout has ended, and while the rollout waits for a decision.
+	// Attend is called repeatedly while a command shows a rollout's progress. In a mode where local processes execute rollouts, Attend makes
+	// this process take over the rollout if no process is executing it. It reports whether this process is working on the rollout. The result
+	// is false once the rollout has ended, and while the rollout waits for a decision.
 	Attend(ctx context.Context, id string) (bool, error)
 	// Detach makes a rollout continue without this process.
 	Detach(ctx context.Context, id string) error

@@ -45,7 +45,7 @@ func Table() map[string]Price {
 		Put:        {"S3", 0.005 / 1e3, "PUT, COPY, POST or LIST", "https://aws.amazon.com/s3/pricing/"},
 		Get:        {"S3", 0.0004 / 1e3, "GET or HEAD", "https://aws.amazon.com/s3/pricing/"},
 		KeyUse:     {"KMS", 0.03 / 1e4, "request", "https://aws.amazon.com/kms/pricing/"},
-		// Each of a key's first two rotations adds this price again.
+		// The monthly price of a key rises by this amount after each of its first two rotations.
 		Key:       {"KMS", 1, "key and month", "https://aws.amazon.com/kms/pricing/"},
 		Alarm:     {"CloudWatch", 0.10, "alarm and month", "https://aws.amazon.com/cloudwatch/pricing/"},
 		Dashboard: {"CloudWatch", 3, "dashboard and month (three are free)", "https://aws.amazon.com/cloudwatch/pricing/"},

@@ -83,7 +83,8 @@ func reading(_ context.Context, c *mapped.Call, d mapped.Doc) error {
 	d["KeyAlgorithm"] = strings.ReplaceAll(mapped.Text(d, "KeyAlgorithm"), "-", "_")
 	d["ValidationMethod"] = mapped.Text(d, "DomainValidationOptions/0/ValidationMethod")
 	d["DomainValidationOptions"] = nil
-	// ACM automatically adds DomainName to the subject alternative names. Leave it out, unless the resource's properties list it there too.
+	// ACM automatically adds DomainName to the subject alternative names. Remove it from the names that were read, unless the resource's
+	// SubjectAlternativeNames property lists it too.
 	added := direct.Without(direct.Texts(d["DomainName"]), direct.Texts(c.Known("SubjectAlternativeNames")))
 	d["SubjectAlternativeNames"] = direct.Without(direct.Texts(d["SubjectAlternativeNames"]), added)
 	return nil
@@ -127,10 +128,11 @@ func (r calls) level(ctx context.Context, c *mapped.Call) (direct.Level, error) 
 	return direct.Settled, nil
 }
 
-// remove deletes a certificate. If only other accounts use the certificate, remove waits for them to release it. The endpoint of a custom
-// domain name runs in an account that AWS owns, and that endpoint keeps the certificate for up to 15 minutes after the domain name is
-// deleted. The first attempt waits 12 minutes, and the engine's retries add three. If a resource in this account uses the certificate, only
-// the engine's retries apply.
+// remove deletes a certificate. If only other accounts still use the certificate, remove waits for them to release it. This happens with
+// custom domain names, whose endpoints run in an account that AWS owns. Such an endpoint keeps the certificate for up to 15 minutes after
+// the domain name is deleted. To cover that time, the first attempt waits 12 minutes, and the engine's ordinary retries add three.
+//
+// If a resource in this account uses the certificate, remove returns the error at once, and only the ordinary retries apply.
 func (r calls) remove(ctx context.Context, c *mapped.Call) error {
 	deleteErr := r.Do(ctx, c, r.Delete, nil)
 	if awscall.Code(deleteErr) != "ResourceInUseException" || c.Attempt > 1 || c.Since("in use") > 12*time.Minute {

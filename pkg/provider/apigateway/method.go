@@ -46,8 +46,8 @@ func method() mapped.Kind {
 		}
 		return mapped.Absent(r.Do(ctx, c, "DeleteIntegration", nil))
 	}))
-	// An interrupted create may have added only some of the method's responses. The responses are therefore ignored when deciding whether this
-	// operation created the method.
+	// To find out whether an existing method came from this operation, the provider compares it with the template. Leave the method's
+	// responses out of that comparison, because an interrupted create may have added only some of them.
 	find := k.Find
 	k.Find = func(ctx context.Context, c *call) (direct.Found, error) {
 		found, err := find(ctx, c)
@@ -68,8 +68,8 @@ func methodFields(p doc) (fs fields) {
 	return fs
 }
 
-// responses builds a step that replaces the method responses or integration responses at the given property path. The step ignores
-// AlreadyExists, because an earlier call of this operation must have created that response.
+// responses builds a step that replaces the method responses or integration responses at the given property path. The step deletes the
+// existing responses first. It ignores AlreadyExists when it adds one, because only an earlier try of the same step can have created it.
 func responses(r *mapped.Resource, path, put, remove string) mapped.Step {
 	return func(ctx context.Context, c *call) error {
 		var existing []string
@@ -94,8 +94,8 @@ func responses(r *mapped.Resource, path, put, remove string) mapped.Step {
 	}
 }
 
-// integrationResponses writes the integration responses and then checks that they exist, because a PutIntegration request that arrives
-// late would remove them.
+// integrationResponses writes the integration responses, and then checks that they exist. The check is needed because an earlier
+// PutIntegration request may reach AWS late and remove them.
 func integrationResponses(ctx context.Context, r *mapped.Resource, c *call) error {
 	const path = "Integration/IntegrationResponses"
 	wanted := direct.Texts(direct.Dig(c.Properties, path+"/*/StatusCode"))

@@ -22,13 +22,13 @@ type patchMode int
 const (
 	scalar   patchMode = iota // "replace" only; a removed value is replaced by its default
 	variable                  // "replace" and "remove"
-	limit                     // "add" sets the first value; later changes work as in the scalar mode
+	limit                     // The first value needs "add". Later changes use "replace", as for scalar.
 	entry                     // "add", "replace" and "remove"
 	member                    // "add" and "remove" of a list item, by value
 )
 
-// field is a value at a patch path. Fields under a common parent path form a group. When the last field of a group is removed, the patch
-// removes the parent path.
+// field is one value of a resource, with the path that a patch uses for it. Fields under a common parent path, such as
+// "/accessLogSettings", form a group. When the last field of a group is removed, the patch removes the parent path.
 type field struct {
 	patchMode                        patchMode
 	path, value, defaultValue, group string
@@ -45,10 +45,12 @@ func (f field) key() string {
 // fields is a resource flattened to its patch paths.
 type fields []field
 
-// scalars adds an object's scalar fields under a group's path. The words argument is a space-separated list. Each word is "Property", or
-// "Property:path" if the path is not the property name in lower camel case. A suffix says what happens when the property is removed from
-// the template. "=X" resets it to the default X, and "=kept" leaves its value in AWS. "=rollback:X" also leaves the value, except that a
-// rollback resets it to X.
+// scalars adds an object's scalar properties to fs, under the parent path "group". The argument "words" lists the properties, separated by
+// spaces. For example, "ApiKeySourceType:apiKeySource=HEADER" gives a property, its patch path and its default. Without ":path", the path
+// is the property's name in lower camel case.
+//
+// The part after "=" says what happens when the property is removed from the template. "=X" resets the property to X. "=kept" leaves its
+// value in AWS. "=rollback:X" also leaves the value, except that a rollback resets it to X.
 func (fs *fields) scalars(group string, object any, words string) {
 	for word := range strings.FieldsSeq(words) {
 		word, defaultValue, _ := strings.Cut(word, "=")
@@ -91,9 +93,9 @@ func (fs fields) index() map[string]*field {
 	return out
 }
 
-// patch returns the operations that apply the template's changes to the live resource. It removes a value only if the previous template had
-// that value, and removes values in the reverse order of the previous template's fields. It checks the live values, because the service
-// rejects adding or removing a value twice.
+// patch returns the operations that apply the template's changes to the live resource. It removes only values that the previous template
+// had, in the reverse of their order in "before". It checks the live values, because the service rejects adding a value that exists, or
+// removing one that doesn't.
 func patch(before, desired, live fields, undoing bool) (operations []any) {
 	had := before.index()
 	wanted := desired.index()
@@ -125,8 +127,8 @@ func patch(before, desired, live fields, undoing bool) (operations []any) {
 	return operations
 }
 
-// patched builds the update step (a facet) for a group of properties. Create sets the properties, and an update changes them by sending
-// patches to the given API operation.
+// patched builds the step that updates a group of properties, by sending patches to the given API operation. A create skips this step,
+// because the create call already sets the properties.
 func patched(r *mapped.Resource, operation, properties string, of func(doc) fields) mapped.Facet {
 	return mapped.Facet{Properties: strings.Fields(properties), Created: true, Put: func(ctx context.Context, c *call) error {
 		live, err := r.Read(ctx, c)

@@ -64,7 +64,7 @@ func laterStageFields(p doc) (fs fields) {
 	fs.scalars("", p, "ClientCertificateId")
 	fs.scalars("/accessLogSettings", p["AccessLogSetting"], "DestinationArn Format")
 	for _, setting := range mapped.List(p, "MethodSettings") {
-		// Resource paths in templates are already escaped, except for the root path.
+		// Templates already escape the slashes in a resource path as "~1". Only the root path "/" still has to be escaped.
 		path := cmp.Or(strings.TrimPrefix(cmp.Or(mapped.Text(setting, "ResourcePath"), "*"), "/"), "~1")
 		fs.scalars("/"+path+"/"+cmp.Or(mapped.Text(setting, "HttpMethod"), "*"), setting,
 			"CacheDataEncrypted:caching/dataEncrypted=rollback:false CacheTtlInSeconds:caching/ttlInSeconds=rollback:300 CachingEnabled:caching/enabled=rollback:false "+

@@ -71,8 +71,8 @@ func planFields(p doc) (fs fields) {
 		fs.members("/apiStages", stageOf(s))
 		methods := mapped.Object(s, "Throttle")
 		for _, name := range slices.Sorted(maps.Keys(methods)) {
-			// In this patch path, the method's resource path is not escaped. It also has no leading slash, unless it is the API's root
-			// resource.
+			// In this patch path, the method's resource path is not escaped and has no leading slash: "/pets/GET" becomes "pets/GET". A method of
+			// the root resource, such as "//GET", stays as it is.
 			path := name
 			if !strings.HasPrefix(name, "//") {
 				path = strings.TrimPrefix(name, "/")

@@ -55,7 +55,7 @@ func apiID(c *call) *string {
 	return &id
 }
 
-// partID returns the ID of a stage, route or integration, without the API ID that Cloud Control adds as a prefix.
+// partID returns the ID of a stage, route or integration. If the physical ID has Cloud Control's form "apiId|id", it returns the last part.
 func partID(c *call) *string {
 	id := c.PhysicalID[strings.LastIndexByte(c.PhysicalID, '|')+1:]
 	return &id
