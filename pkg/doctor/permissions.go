@@ -76,8 +76,8 @@ func (x *checkRun) permissionsAdvice(has bool) string {
 	return "docs/direct.md lists the bucket permissions that --direct needs."
 }
 
-// principal converts a caller's ARN to the ARN of the IAM user or role. A session ARN omits the role's path. The simulation therefore
-// fails for a role with a path, and the check falls back to listing the bucket.
+// principal converts a caller's ARN to the ARN of the IAM user or role. The ARN of an assumed-role session omits the role's path, so the
+// result is wrong for a role that has a path. IAM's policy simulator then fails, and the permissions check lists the state bucket instead.
 func principal(caller string) (string, bool) {
 	parts := strings.SplitN(caller, ":", 6)
 	if len(parts) != 6 {

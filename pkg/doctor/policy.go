@@ -46,7 +46,8 @@ func (x *checkRun) policy(ctx context.Context, objects objectstore.Store, d desc
 	}
 }
 
-// policyWriter warns of an execution role whose own policies let it replace the admission policy. It does not consider the bucket's policy.
+// policyWriter warns if an execution role's own policies let it overwrite or delete the admission policy (the file in S3 that says who may
+// deploy). It does not consider the bucket policy.
 func (x *checkRun) policyWriter(role string, g iampolicy.Grants) {
 	if x.planeBucket == "" {
 		return
@@ -87,8 +88,8 @@ func (x *checkRun) unboundedIAM(role string, g iampolicy.Grants) {
 	}
 }
 
-// withoutKeyGuard removes the statement that denies access to the control plane's KMS key. The statement is irrelevant to users' stacks.
-// If it were kept, its condition would make the permission check inconclusive for all other KMS keys.
+// withoutKeyGuard removes an execution role's Deny statement for the control plane's KMS key. That statement is irrelevant to users'
+// stacks. If it were kept, its condition would make the permission check inconclusive for all other KMS keys.
 func withoutKeyGuard(g iampolicy.Grants) iampolicy.Grants {
 	g.Policies = collections.Map(g.Policies, func(d iampolicy.Document) iampolicy.Document {
 		d.Statement = slices.DeleteFunc(slices.Clone(d.Statement), func(s iampolicy.Statement) bool { return s.Sid == bootstrap.GuardSid+"Key" })

@@ -29,7 +29,7 @@ func (x *checkRun) release(d descriptor.Descriptor) {
 func (x *checkRun) concurrency(ctx context.Context, d descriptor.Descriptor) {
 	const name = "concurrency"
 	if d.AccountConcurrency == 0 {
-		return // this release of the control plane has no concurrency limit
+		return // An older control plane has no concurrency limit to compare.
 	}
 	now, err := bootstrap.AccountConcurrency(ctx, x.Config)
 	if err != nil {

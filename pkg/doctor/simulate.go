@@ -56,7 +56,8 @@ func (x *checkRun) simulate(ctx context.Context, source string, needed []iampoli
 	return out, nil
 }
 
-// contextFor returns a request context that satisfies a statement's conditions. Keys that are used with a set operator become lists.
+// contextFor returns condition keys and values that satisfy a statement's conditions, for IAM's policy simulator. A key that is used with
+// ForAllValues or ForAnyValue gets a list of values.
 func (x *checkRun) contextFor(s iampolicy.Statement) []types.ContextEntry {
 	entries := []types.ContextEntry{
 		{ContextKeyName: aws.String("aws:userid"), ContextKeyType: types.ContextKeyTypeEnumString, ContextKeyValues: []string{x.userID}},
@@ -79,8 +80,8 @@ func (x *checkRun) contextFor(s iampolicy.Statement) []types.ContextEntry {
 	return entries
 }
 
-// example turns a pattern from a required permission into a concrete value for the simulator. It fills in wildcards and ${aws:userid}. The
-// pattern itself would not match a caller's policy that is narrower than the pattern, or that spells out the caller's ID.
+// example turns a pattern into a concrete value for IAM's policy simulator. It replaces "*" with "doctor", and ${aws:userid} with the
+// caller's ID. Simulating the pattern itself would be denied if the caller's policy is narrower than the pattern, or spells out the ID.
 func (x *checkRun) example(pattern string) string {
 	return strings.ReplaceAll(strings.ReplaceAll(pattern, "${aws:userid}", x.userID), "*", "doctor")
 }

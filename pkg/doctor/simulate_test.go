@@ -23,7 +23,7 @@ import (
 // (https://docs.aws.amazon.com/IAM/latest/APIReference/API_SimulatePrincipalPolicy.html). It returns one result per page.
 type simulator struct {
 	*testing.T
-	policies map[string][]iampolicy.Document // by the principal's ARN
+	policies map[string][]iampolicy.Document // keyed by the principal's ARN
 	missing  []string                        // condition keys that a policy asks for and the request does not have
 	pages    int
 }

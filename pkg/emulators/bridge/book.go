@@ -36,10 +36,10 @@ type Call struct {
 	Received int `json:"received"`
 	// Assumed is true if the function made the call with an assumed role instead of its own.
 	Assumed bool `json:"assumed,omitempty"`
-	// Needs lists the IAM permissions that the call requires, if it was made with the function's own credentials. If the permissions could not
-	// be determined, the Unread field gives the reason.
-	Needs  []iampolicy.Call `json:"needs,omitempty"`
-	Unread string           `json:"unread,omitempty"`
+	// Needs lists the IAM permissions that the call requires, if it was made with the function's own credentials.
+	Needs []iampolicy.Call `json:"needs,omitempty"`
+	// Unread explains why the required permissions could not be determined. It is empty if they could.
+	Unread string `json:"unread,omitempty"`
 }
 
 // callLog records invocations and calls in the order in which they end.
@@ -73,7 +73,7 @@ func (k *callLog) countConsistencyError() {
 	k.consistencyErrors++
 }
 
-// Book lists the invocations and AWS calls that a bridge has recorded.
+// Book lists the Lambda invocations that a Bridge has run, and the AWS calls that the functions have made.
 type Book struct {
 	Invocations []Invocation `json:"invocations"`
 	Calls       []Call       `json:"calls"`

@@ -53,14 +53,14 @@ type Bridge struct {
 	callLog callLog
 	kills   kills
 
-	base    context.Context // cancelled when the bridge is closed
+	base    context.Context // cancelled when Bridge.Close is called
 	closing context.CancelFunc
 	work    sync.WaitGroup
 
 	mu      sync.Mutex
 	closed  bool
 	running int
-	pools   map[string]*pool // by ARN and version
+	pools   map[string]*pool // keyed by the function's ARN and version
 	logs    sync.Mutex
 }
 
@@ -115,8 +115,8 @@ type Result struct {
 	ErrorType string
 	// Log is the last 4 KB of the process's output during the invocation.
 	Log []byte
-	// Duration is the time from the delivery of the event to the response. Init is set after a cold start, and is the time that the process
-	// took to request its first event.
+	// Duration is the time from the delivery of the event to the response.
+	// Init is the time that a new process took to request its first event. It is set only after a cold start.
 	Duration, Init time.Duration
 	// Cold is true for a cold start.
 	Cold bool
@@ -242,7 +242,8 @@ func (b *Bridge) returnToPool(f Function, p *process, r Result) (Result, error) 
 	return r, nil
 }
 
-// take returns an idle process, or nil. It kills processes that have an outdated configuration.
+// take removes an idle process from the function's pool and returns it, or returns nil if there is none. If the function's configuration
+// has changed, take first kills the idle processes.
 func (b *Bridge) take(f Function) *process {
 	key := f.ARN + f.version()
 	definition := f.definition()

@@ -23,9 +23,10 @@ type bridgeFixture struct {
 	bridge   *Bridge
 	clock    *clock.Fake
 	function Function
-	// arrived receives the name of each point at which a process pauses. The process continues when the test closes the "opened" channel.
+	// arrived receives a name whenever the function's process pauses. The name says where it has paused.
 	arrived chan string
-	opened  chan struct{}
+	// opened is closed by the test to let the paused process continue.
+	opened chan struct{}
 }
 
 func newBridgeFixture(t *testing.T, opts Options, environment ...string) *bridgeFixture {
@@ -169,9 +170,11 @@ func TestFailuresOfAFunction(t *testing.T) {
 		lives    bool
 	}{
 		{"fail", "Own.Kind", true},
-		{"panic", "string", false}, // the Go runtime reports the type of the panic value and exits
+		// Lambda's Go runtime reports the type of the panic value as the error type, and then exits.
+		{"panic", "string", false},
 		{"exit", ErrorExit, false},
-		{"large", ErrorTooLarge, false}, // the Go runtime exits when its response is rejected
+		// Lambda's Go runtime exits when its response is rejected as too large.
+		{"large", ErrorTooLarge, false},
 	} {
 		t.Run(c.do, func(t *testing.T) {
 			tr := newBridgeFixture(t, Options{})
@@ -216,7 +219,7 @@ func TestAProcessThatDoesNotStart(t *testing.T) {
 		running := tr.begin(`{}`)
 		<-tr.arrived
 		tr.clock.Advance(initLimit)
-		<-tr.arrived // the process was restarted, and the function's own timeout now applies
+		<-tr.arrived // The process has been restarted. This attempt is limited by the function's timeout, not by initLimit.
 		tr.clock.Advance(30 * time.Second)
 		if r := <-running; r.ErrorType != ErrorTimeout {
 			t.Errorf("it said %s", r.Payload)

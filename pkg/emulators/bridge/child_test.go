@@ -82,7 +82,8 @@ func handler(ctx context.Context, in struct{ Do, Word string }) (any, error) {
 	return nil, fmt.Errorf("nobody knows how to %q", in.Do)
 }
 
-// protocol misuses the Runtime API, and returns the API's responses as the invocation's result.
+// protocol acts as a faulty Lambda runtime: it sends invalid requests to the Runtime API. It returns the HTTP statuses of those requests as
+// the invocation's result.
 func protocol() {
 	_, id := get()
 	second, _ := get()

@@ -36,7 +36,7 @@ type Front struct {
 	mux       *http.ServeMux
 }
 
-// NewFront returns a Front that forwards other requests to rest. If rest is nil, they get a 404.
+// NewFront returns a Front for b. Requests that the Front does not serve itself are forwarded to rest, or get a 404 if rest is nil.
 func NewFront(b *Bridge, rest *Gateway, logger *slog.Logger) *Front {
 	f := &Front{bridge: b, rest: rest, logger: logger, functions: map[string]Function{}, mux: http.NewServeMux()}
 	if f.logger == nil {
@@ -120,7 +120,7 @@ func (f *Front) invoke(w http.ResponseWriter, r *http.Request) {
 	}
 	payload, err := io.ReadAll(io.LimitReader(r.Body, int64(limit)+1))
 	if err != nil {
-		return // the caller is gone
+		return // The client has disconnected.
 	}
 	if len(payload) == 0 {
 		payload = []byte("{}")
@@ -248,7 +248,8 @@ type Outcome struct {
 	Log           string `json:"log,omitempty"`
 }
 
-// invokeAny invokes a function whose configuration is in the request. It responds with 428 if the code archive must be uploaded first.
+// invokeAny serves POST /bridge/invoke. The request contains the function's whole configuration, so the function need not be registered.
+// The response has status 428 if the function's code archive must be uploaded first.
 func (f *Front) invokeAny(w http.ResponseWriter, r *http.Request) {
 	var order Order
 	if err := json.NewDecoder(r.Body).Decode(&order); err != nil {

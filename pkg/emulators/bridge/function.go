@@ -29,7 +29,8 @@ type Function struct {
 	MemoryMB int `json:"memory,omitempty"`
 	// TimeoutSeconds is 3 when 0, as in Lambda.
 	TimeoutSeconds int `json:"timeout,omitempty"`
-	// Environment overrides the variables that the bridge sets, except the address of the Runtime API and the endpoint.
+	// Environment has the function's environment variables. They override the default variables, except for the address of the Runtime API
+	// and the AWS endpoint.
 	Environment map[string]string `json:"environment,omitempty"`
 	// Code is the SHA-256 of the function's archive, in hex. The archive is added by AddCode.
 	Code string `json:"code"`
@@ -59,7 +60,7 @@ func (f Function) regionAndAccount() (region, account string) {
 func (f Function) definition() string {
 	b, err := json.Marshal(f)
 	if err != nil {
-		panic(err) // strings and numbers always encode
+		panic(err) // Marshal can't fail, because a Function has only strings and numbers.
 	}
 	return digestOf(b)
 }

@@ -111,7 +111,7 @@ func (g *Gateway) forward(w http.ResponseWriter, r *http.Request, function strin
 	}
 	c := Call{Function: function, Sent: len(sent)}
 	c.Service, c.Operation = faultproxy.Name(r, sent)
-	asked := r.Clone(r.Context()) // record the original request, because the guard may rewrite the signature
+	asked := r.Clone(r.Context()) // Keep a copy for the call log, because g.guard may rewrite the request's signature.
 	g.mu.Lock()
 	book := g.callLog
 	kills := g.kills
@@ -142,8 +142,8 @@ func (g *Gateway) forward(w http.ResponseWriter, r *http.Request, function strin
 	kills.called(function)
 }
 
-// authorize records the permissions that the call needs. Unless a function has assumed a role, its access key ID is its account ID (see
-// Bridge.environment).
+// authorize sets c.Needs to the IAM permissions that the call requires. For a call made under an assumed role, it only sets c.Assumed. The
+// access key ID tells the two cases apart: a function's own key is its account ID (see Bridge.environment).
 func (c *Call) authorize(r *http.Request, body []byte) {
 	s, ok := calls.SignatureOf(r)
 	if !ok {
@@ -167,9 +167,9 @@ func (c *Call) authorize(r *http.Request, body []byte) {
 
 var accountID = regexp.MustCompile(`^[0-9]{12}$`)
 
-// send forwards a request, relays the response, and records the outcome in c. If the callback "denied" returns a denial for the response's
-// status, send responds with that denial instead. The result "unheard" is true if the call failed because of simulated eventual
-// consistency.
+// send forwards a request to the emulator, relays the response, and records the outcome in c. It passes the response's status to the
+// callback "denied". If the callback returns an error response, send relays that instead. The result "unheard" is true if the call failed
+// because of simulated eventual consistency.
 func (g *Gateway) send(w http.ResponseWriter, r *http.Request, sent []byte, denied func(status int) *denial, c *Call) (unheard bool, err error) {
 	out, err := http.NewRequestWithContext(r.Context(), r.Method, strings.TrimSuffix(g.target.String(), "/")+r.URL.RequestURI(), bytes.NewReader(sent))
 	if err != nil {

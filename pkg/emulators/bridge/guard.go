@@ -22,15 +22,14 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/iampolicy/calls"
 )
 
-// guard authorizes calls as IAM does. It uses the policies that the emulator stores for the functions' own and assumed roles. If calls.Of
-// does not support a request, or iampolicy.Parse does not support a policy, the guard allows the call and records the reason in
-// Call.Unread.
+// guard allows or denies AWS calls as IAM does. It reads the policies of the caller's role from the emulator. Some requests (see calls.Of)
+// and some policies (see iampolicy.Parse) are not supported. In those cases the call is allowed, and Call.Unread gives the reason.
 type guard struct {
 	roles roles
 	clock clock.Clock
 
 	mu       sync.Mutex
-	sessions map[string]session // by access key
+	sessions map[string]session // keyed by access key ID
 }
 
 // session describes the temporary credentials of a role that was assumed through the gateway.
@@ -40,8 +39,7 @@ type session struct {
 	tags map[string]string
 }
 
-// denial is the error for a call that is not allowed. If the code field is empty, the caller's policies have denied the call, and the
-// response is the service's usual access denied error.
+// denial is the error response to a call that is not allowed. An empty code stands for the service's usual access denied error.
 type denial struct {
 	status        int
 	code, message string
@@ -100,9 +98,11 @@ func (g *guard) signer(ctx context.Context, r *http.Request, function string) (c
 	return caller{role: role, account: s.AccessKey}, err == nil, err
 }
 
-// authorize authorizes a request. It returns a callback, which in turn returns a denial if the request is not allowed, and nil otherwise. The
-// gateway invokes the callback twice: with status 0 before forwarding the request, and then with the status of the emulator's response. If
-// the guard can't decide, it records the reason in c. This method also rewrites the signature of a presigned request for the emulator.
+// authorize returns a callback that checks a request against IAM policies. The callback returns an error response if the request is not
+// allowed, and nil otherwise. The gateway calls it with status 0 before forwarding the request. It calls it again with the emulator's
+// status, because a 404 response can require additional permissions.
+//
+// If the check is inconclusive, the reason is recorded in c. If the request is presigned, authorize also moves its signature into a header.
 func (g *guard) authorize(r *http.Request, body []byte, function string, c *Call) func(status int) *denial {
 	if no := g.organization(r, body); no != nil {
 		return func(int) *denial { return no }
@@ -175,8 +175,8 @@ func (g *guard) allows(ctx context.Context, by caller, needs []iampolicy.Call, k
 	return nil, nil
 }
 
-// trusted reports whether an AssumeRole call is allowed, given the target role's trust policy and the decision of the caller's own
-// policies.
+// trusted reports whether an AssumeRole call is allowed. It combines the target role's trust policy with "own", which is the result of
+// evaluating the caller's own policies.
 func (g *guard) trusted(ctx context.Context, by caller, need iampolicy.Call, own iampolicy.Decision, body []byte) (bool, error) {
 	if own.By != nil && !own.Allowed {
 		return false, nil // an explicit deny overrides the trust policy
@@ -252,8 +252,9 @@ func moveSignatureToHeader(r *http.Request, by caller) {
 	r.URL.RawQuery = q.Encode()
 }
 
-// versioned replaces the action of each read from an inbox with s3:GetObjectVersion. On AWS these reads need that action, because the
-// bucket is versioned and every S3 event includes a version ID. The emulators' events have no version ID.
+// versioned replaces s3:GetObject with s3:GetObjectVersion for objects under "inbox/", the prefix where an upload starts a deploy. On AWS,
+// the S3 event for such an upload has a version ID, because the bucket is versioned. Reading that version needs s3:GetObjectVersion. The
+// emulators' events have no version ID, so their reads would otherwise be checked against the wrong action.
 func versioned(needs []iampolicy.Call) []iampolicy.Call {
 	for i, c := range needs {
 		if _, key, _ := strings.Cut(c.Resource, "/"); c.Action == "s3:GetObject" && strings.HasPrefix(key, "inbox/") {

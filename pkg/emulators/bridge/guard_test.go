@@ -32,7 +32,7 @@ import (
 
 const guarded = "111122223333"
 
-// guardedRoles has the permissions and the trust policy of each role in this test's emulator.
+// guardedRoles maps the name of each IAM role in this test to two strings: its permission statements and its trust policy statement.
 var guardedRoles = map[string][2]string{
 	"worker": {
 		`{"Effect":"Allow","Action":["s3:GetObject"],"Resource":"arn:aws:s3:::state/own/*"},{"Effect":"Allow","Action":"sts:AssumeRole","Resource":"arn:aws:iam::` + guarded + `:role/stranger"},

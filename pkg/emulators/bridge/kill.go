@@ -8,9 +8,9 @@ import (
 // kills tracks the AWS calls at which invocations are to be killed.
 type kills struct {
 	mu sync.Mutex
-	// at lists the sequence numbers of the AWS calls that have yet to trigger a kill, in ascending order. The field "calls" counts the AWS
-	// calls since KillAt was called.
-	at      []int
+	// at lists the sequence numbers of the AWS calls that have yet to trigger a kill, in ascending order.
+	at []int
+	// calls counts the AWS calls since the last call to KillAt.
 	calls   int
 	serving []*process
 }
@@ -38,8 +38,8 @@ func (b *Bridge) serve(p *process, e Event) (r Result, delivered bool) {
 	return r, delivered
 }
 
-// called counts an AWS call made by a function. If a kill is due but the function has no running invocation, the kill is postponed to the
-// next call.
+// called counts an AWS call made by a function. If KillAt has chosen this call, called kills the function's running invocations. If there
+// are none, the kill is postponed to the next AWS call.
 func (k *kills) called(function string) {
 	k.mu.Lock()
 	defer k.mu.Unlock()

@@ -10,8 +10,8 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/iampolicy/calls"
 )
 
-// lockedDown is the account ID prefix that turns on an organization's guardrails for an account. Like service control policies, the
-// guardrails apply to every caller.
+// lockedDown is an account ID prefix. In accounts whose ID starts with it, the gateway simulates an organization's service control policies
+// (guardrails), which apply to every caller.
 const lockedDown = "7777"
 
 // organization returns the denial of a request that breaks a guardrail, or nil.

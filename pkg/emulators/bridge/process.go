@@ -31,7 +31,7 @@ type process struct {
 	initTook   time.Duration
 
 	firstPoll chan struct{}    // closed when the process requests its first event
-	events    chan *invocation // read by the handler of invocation/next
+	events    chan *invocation // read by the handler of the Runtime API's /invocation/next
 	exited    chan struct{}    // closed when the process has exited
 
 	mu       sync.Mutex
@@ -176,7 +176,7 @@ func (p *process) ready(ctx context.Context, limit time.Duration, requestID stri
 func (p *process) serve(ctx context.Context, e Event) (r Result, delivered bool) {
 	timeout := p.function.timeout()
 	inv := &invocation{Event: e, outcome: make(chan Result, 1)}
-	p.log.take() // earlier output does not belong to this invocation
+	p.log.take() // Discard earlier output, so that it is not attributed to this invocation.
 	began := p.clock.Now()
 	expired, stop := after(ctx, p.clock, timeout)
 	defer stop()
@@ -238,7 +238,7 @@ func (p *process) alive() bool {
 
 // kill kills the process and its children.
 func (p *process) kill() {
-	if p.alive() { // after an exit, the PID may have been reused
+	if p.alive() { // Don't signal a process that has exited, because its PID may have been reused.
 		_ = syscall.Kill(-p.cmd.Process.Pid, syscall.SIGKILL)
 	}
 }
@@ -259,7 +259,7 @@ func after(ctx context.Context, clk clock.Clock, d time.Duration) (expired chan 
 func failed(requestID, kind, message string) Result {
 	payload, err := json.Marshal(map[string]string{"errorType": kind, "errorMessage": "RequestId: " + requestID + " Error: " + message})
 	if err != nil {
-		panic(err) // strings always encode
+		panic(err) // Marshal can't fail for a map of strings.
 	}
 	return Result{RequestID: requestID, Payload: payload, FunctionError: "Unhandled", ErrorType: kind}
 }

@@ -71,7 +71,7 @@ func (r *roles) of(ctx context.Context, account, region, function string) (strin
 	})
 }
 
-// read returns a role.
+// read returns an IAM role and its policies, from the cache or from the emulator.
 func (r *roles) read(ctx context.Context, roleARN string) (attached.Role, error) {
 	ctx = context.WithoutCancel(ctx)
 	return readCached(r, &r.known, roleARN, func() (attached.Role, error) {

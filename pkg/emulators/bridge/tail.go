@@ -12,7 +12,8 @@ import (
 // (https://docs.aws.amazon.com/lambda/latest/api/API_Invoke.html).
 const tailSize = 4 << 10
 
-// tail is the log of a process. It is a file, so output that was written before a response can be read as soon as the response arrives.
+// tail collects the output of a process in a file. Because it is a file, everything that the process wrote before its response can be read
+// as soon as that response arrives.
 type tail struct {
 	file *os.File
 	out  io.Writer   // receives every line, with the function's name; may be nil
