@@ -114,8 +114,8 @@ func LeaveOut(t *testing.T, capabilities []Capability) func(t *testing.T) {
 	}
 }
 
-// Unless builds the result of a probe. It returns "" if the emulator has the capability. Otherwise it returns the argument "saw", which
-// describes what the probe observed.
+// Unless builds the return value of a Capability.Probe function. It returns "" if "has" is true, meaning that the emulator has the
+// capability. Otherwise it returns "saw", a description of what the emulator did instead.
 func Unless(has bool, saw string) string {
 	if has {
 		return ""

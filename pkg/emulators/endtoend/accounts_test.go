@@ -85,8 +85,8 @@ func (e *multiAccountApp) write(name, text string) string {
 	return name
 }
 
-// synthesize writes a version of the app for the given environments. If e.failing is set, the stack "db" in the dev account's first region
-// changes a parameter and then fails.
+// synthesize writes a version of the app for the given environments. If e.failing is set, one stack is written to fail after it has changed
+// an SSM parameter. That stack is "db" in the dev account's first region.
 func (e *multiAccountApp) synthesize(version string, environments ...string) {
 	parameter := func(name, value string) string {
 		return `{"Type": "AWS::SSM::Parameter", "Properties": {"Name": "/NAME/` + name + `", "Type": "String", "Value": ` + value + `}}`

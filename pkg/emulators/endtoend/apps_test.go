@@ -32,13 +32,13 @@ import (
 // appsVariable is the environment variable with the path of examples/apps. Run install.sh in that directory first.
 const appsVariable = "SLIPWAY_TEST_APPS"
 
-// example is one of the example apps. The app writes the SSM parameter /apps/NAME. The parameter's value is the app's message, followed by
-// text that matches the field "rest".
+// example is one of the example apps. Each app writes the SSM parameter /apps/NAME. Its value is the app's message, a space, and text that
+// matches the regular expression in the field "rest".
 type example struct {
 	name, rest string
 	// secret is true if the app takes a Password parameter and stores it in /apps/login.
 	secret bool
-	// published checks and then deletes the assets that are listed in the parameter's value.
+	// published checks that the app's assets were published, and then deletes them. The value of /apps/NAME lists the assets.
 	published func(w *world, words []string)
 }
 
@@ -73,8 +73,8 @@ func TestAppsAreSynthesizedAsByTheCDKAndLiveInEveryMode(t *testing.T) {
 	}
 }
 
-// synthesized returns the assembly of each version of an app, keyed by the version's message. The third version is broken. The first
-// version's assembly must equal the CDK CLI's output.
+// synthesized synthesizes three versions of an app and returns their directories, keyed by "one", "two" and "three". Version "three" fails
+// to deploy. The function also checks that the CDK CLI synthesizes the same files for version "one".
 func synthesized(t *testing.T, u user, dir, context string) map[string]string {
 	t.Helper()
 	caches := strings.Fields(string(user{program: "go"}.must(t, "env", "GOCACHE", "GOMODCACHE")))
@@ -142,7 +142,7 @@ func (app example) runLifecycle(w *world, u user, mode string, versions map[stri
 		}
 		return r
 	}
-	// deploy deploys a version, and checks that the message and the password then match wantLive.
+	// deploy deploys a version of the app. It then checks that the message and the password in SSM are those of the version wantLive.
 	deploy := func(want runlog.Result, version, wantLive string, more ...string) result {
 		w.Helper()
 		if app.secret {

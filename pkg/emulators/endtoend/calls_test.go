@@ -19,8 +19,8 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/iampolicy/calls"
 )
 
-// callsVariable is the environment variable that sets an output directory. The Lambda functions' AWS calls are written to the file
-// calls.jsonl there, and their unused permissions to the file "unused".
+// callsVariable is the environment variable that sets an output directory. The tests write two files there: "calls.jsonl" lists the Lambda
+// functions' AWS calls, and "unused" lists the permissions that the functions never used.
 const callsVariable = "SLIPWAY_TEST_CALLS"
 
 // recordedCalls collects the AWS calls of the installed functions and the policies of the functions' roles. Calls are keyed by their JSON encoding,
@@ -112,8 +112,8 @@ func (w *world) checkCallsAgainstPolicies() {
 			if err != nil {
 				w.Fatal(err)
 			}
-			// A principal that is listed in a role's trust policy needs no permission of its own to assume the role. The bridge has already checked
-			// the trust policy.
+			// A principal that is listed in a role's trust policy needs no permission of its own to assume the role. The call succeeded, so it
+			// has already passed the test proxy's check of the trust policy.
 			trusted := strings.HasPrefix(need.Action, "sts:") && c.Status == http.StatusOK
 			if !d.Allowed && !trusted {
 				refused[fmt.Sprintf("%s may not %s on %s %v, and does", part, need.Action, need.Resource, need.Context)] = true
@@ -131,7 +131,7 @@ func (w *world) checkCallsAgainstPolicies() {
 	}
 }
 
-// called reports whether a function has made a call under its own role.
+// called reports whether the given Lambda function, such as "planner", has made an AWS call under its own role.
 func called(part string) bool {
 	recordedCalls.mu.Lock()
 	defer recordedCalls.mu.Unlock()

@@ -28,9 +28,9 @@ type cost struct {
 	Executions int `json:"executions"`
 	// Transitions is the number of state transitions, including those within waves.
 	Transitions int `json:"stateTransitions"`
-	// Waits is the number of times that an execution waited for running operations. Each wait takes three transitions ("Wait", "Plan next
-	// wave", "What next") and one planner invocation. The emulator shortens each wait to a tenth of its duration, so there are fewer waits on
-	// AWS.
+	// Waits is the number of times that a Step Functions execution waited for running operations. Each wait costs one invocation of the
+	// planner function and three transitions ("Wait", "Plan next wave", "What next"). The emulator's waits are ten times shorter than on AWS,
+	// so it needs more of them.
 	Waits     int              `json:"waits"`
 	Functions map[string]*used `json:"functions"`
 	// Calls counts the functions' AWS calls, by service and operation.
@@ -89,7 +89,8 @@ func (w *world) count(root runlog.Header) cost {
 	c := cost{Resources: root.Counts.Created, Functions: map[string]*used{}, Calls: map[string]map[string]int{}, BytesRead: map[string]int{}}
 	for _, h := range w.runs(root.RunID) {
 		if h.Inline {
-			// The only stack of a deployment runs inline, in the deployment's execution, which is counted already.
+			// If a deployment has only one stack, the stack's run shares the deployment's Step Functions execution. Don't count that execution
+			// twice.
 			continue
 		}
 		c.Executions++
@@ -101,7 +102,7 @@ func (w *world) count(root runlog.Header) cost {
 	for _, i := range book.Invocations {
 		name := strings.TrimPrefix(i.Function, w.prefix+"-")
 		if name == i.Function || name == "janitor" {
-			continue // the janitor sweeps every five minutes, even if nothing is deployed
+			continue // The janitor (the cleanup function) runs every five minutes, so it is not part of a deploy's cost.
 		}
 		u := c.Functions[name]
 		if u == nil {
@@ -136,8 +137,8 @@ func (w *world) count(root runlog.Header) cost {
 	return c
 }
 
-// transitions counts the state transitions of an execution. Inside a Map, the emulator reports only tasks and not states, so each item
-// counts as a Choice and a Task.
+// transitions counts the state transitions of a Step Functions execution. The emulator's history omits the states inside a Map and shows
+// only their tasks. Each Map item is therefore counted as two transitions: a Choice and a Task.
 func (w *world) transitions(arn string) (n, waits int) {
 	w.Helper()
 	entered, tasks, scheduled := 0, 0, 0

@@ -23,8 +23,8 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/iampolicy/calls"
 )
 
-// issuer simulates STS and SSO in front of the bridge. All the credentials that it has issued expire when a stack's second queue is about
-// to be created.
+// issuer is a proxy that simulates STS and SSO, and forwards all other requests. When it sees the second CreateQueue request, all the
+// credentials that it has issued so far expire.
 type issuer struct {
 	account string
 	next    http.Handler
@@ -67,7 +67,7 @@ func (i *issuer) respond(w http.ResponseWriter, r *http.Request, body []byte, si
 	if strings.HasSuffix(r.Header.Get("X-Amz-Target"), ".CreateQueue") {
 		i.queues++
 		i.expired = i.queues >= 2
-		_ = i.writeProcess() // If this write fails, the deploy fails too.
+		_ = i.writeProcess() // The error can be ignored, because a failed write makes the deploy fail.
 	}
 	form, _ := url.ParseQuery(string(body))
 	action := form.Get("Action")

@@ -38,7 +38,7 @@ func TestTheGuidesShowWhatTheirCommandsPrint(t *testing.T) {
 	emulated.Require(t, emulated.MiniStack, "it has no accounts by access key")
 	for _, page := range guidetest.AWSPages {
 		if page == pipelineGuide {
-			continue // this guide is run while the control plane from installGuide exists
+			continue // This guide needs a control plane, so the subtest for installGuide runs it.
 		}
 		t.Run(filepath.Base(page), func(t *testing.T) {
 			t.Parallel()
@@ -77,12 +77,12 @@ func newReader(t *testing.T) *reader {
 	for _, name := range []string{"aws", "cdk", "zip"} {
 		r.Install(name, filepath.Join(suite, ".venv", "bin", "python"), filepath.Join(suite, "endtoend", "testdata", "standin.py"), name)
 	}
-	// bootstrap finds the control plane's assembly where `make synth` writes it.
+	// `slipway bootstrap` looks for the control plane's cloud assembly in infra/cdk.out, where `make synth` writes it.
 	r.Save("infra/cdk.json", "{}")
 	if err := os.Symlink(requireEnv(t, planeVariable), filepath.Join(r.Dir, "infra", "cdk.out")); err != nil {
 		t.Fatal(err)
 	}
-	// The other guides refer to the execution policy of installGuide.
+	// installGuide has its reader save an IAM policy as stacks.json. The other guides assume that this file exists.
 	r.Save("stacks.json", guidetest.Saved(t, r.page(installGuide), "stacks.json"))
 	return r
 }

@@ -136,7 +136,7 @@ func (a *handlersApp) assume(name, actions string) user {
 	return u.with("AWS_ACCESS_KEY_ID="+*session.AccessKeyId, "AWS_SECRET_ACCESS_KEY="+*session.SecretAccessKey, "AWS_SESSION_TOKEN="+*session.SessionToken)
 }
 
-// succeeds returns the result of a call, and ends the test if the call has failed.
+// succeeds unwraps a call's result and error, as in succeeds(client.Get(...))(t). It ends the test if the error is not nil.
 func succeeds[T any](result T, err error) func(*testing.T) T {
 	return func(t *testing.T) T {
 		t.Helper()
@@ -192,7 +192,7 @@ func (a *handlersApp) updateUnderAnOlderRole() {
 	a.expectNoSecretVersions("the scrub")
 }
 
-// secretVersions returns the keys of the object versions in the state bucket that contain custom resource responses or vault entries.
+// secretVersions returns the keys of the object versions in the state bucket that contain custom resource responses or encrypted secrets.
 func (a *handlersApp) secretVersions() (keys []string) {
 	pages := sdk.NewListObjectVersionsPaginator(a.s3, &sdk.ListObjectVersionsInput{Bucket: new(handlersBucket)})
 	for pages.HasMorePages() {

@@ -37,7 +37,8 @@ func TestAStackComesFromCloudFormationAndGoesBackThroughThePlane(t *testing.T) {
 		"Kid":{"Type":"AWS::CloudFormation::Stack","Metadata":{"aws:asset:path":"kid.json"},
 			"Properties":{"TemplateURL":"https://s3.us-east-1.amazonaws.com/` + assets + `/kid.json","Parameters":{"Word":{"Ref":"Word"}}}}},
 		"Outputs":{"Jobs":{"Value":{"Ref":"Jobs"},"Export":{"Name":"` + stack + `"}}}}`
-	asm := assemblyFromTemplate(t, stack, kid) // the real templates are written below, after this call has loaded the assembly
+	// The template passed here is only a placeholder. The real templates are written below, after the assembly is loaded.
+	asm := assemblyFromTemplate(t, stack, kid)
 	cfn := client.Client{API: cloudformation.NewFromConfig(w.cfg), S3: s3.NewClient(w.cfg, region), Account: account}
 	err := errors.Join(
 		os.WriteFile(filepath.Join(asm.Dir, "template.json"), []byte(source), 0o600),

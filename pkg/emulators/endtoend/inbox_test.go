@@ -93,7 +93,8 @@ func TestAnAssemblyInAnInboxIsDeployedOnceDespiteDuplicateEvents(t *testing.T) {
 		t.Fatal(err)
 	}
 
-	// EventBridge delivers the event to the trigger. The test then delivers it twice more.
+	// EventBridge delivers the upload's event to the trigger function, which starts the deploy. The test then delivers the same event twice
+	// more.
 	notice := take()
 	var event trigger.Event
 	if err := json.Unmarshal(notice, &event); err != nil {

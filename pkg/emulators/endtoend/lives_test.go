@@ -101,8 +101,8 @@ func testLifecycle(t *testing.T, shared *world) {
 	}
 }
 
-// nestedAccessKey deploys and destroys a nested stack with a secret attribute, which the provisioner has to encrypt under its own role. The
-// deploy needs an approval, and the role's sessions carry a source identity.
+// nestedAccessKey deploys and destroys a nested stack with an IAM access key. The provisioner function has to encrypt the key's secret
+// under its own role. The deploy also needs an approval, and assumes the execution role with a source identity.
 func (w *world) nestedAccessKey() {
 	w.Helper()
 	dir := assemblyDir(w.T, "Keys"+randomHex(3), `{"Resources":{"Inner":{"Type":"AWS::CloudFormation::Stack",

@@ -24,7 +24,8 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/runlog"
 )
 
-// lockedDownAccount is a new account with the guardrails of bridge/organization.go. Clients that use cfg are not subject to the guardrails.
+// lockedDownAccount is a new account with the simulated service control policies of bridge/organization.go. Clients that use the field cfg
+// are exempt from those policies.
 type lockedDownAccount struct {
 	*testing.T
 	id    string

@@ -164,7 +164,8 @@ func setUp(t *testing.T, machines *sfn.Client, prefix string, values map[string]
 		case "AWS::Lambda::Function":
 			environment := map[string]string{}
 			for variable := range r.Properties.Environment.Variables {
-				environment[variable] = values[variable] // variables that the test does not set stay empty, like optional ones
+				// Variables that are missing from "values" are left empty, as optional variables would be.
+				environment[variable] = values[variable]
 			}
 			archive, err := os.ReadFile(filepath.Join(dir, fmt.Sprint(r.Metadata["aws:asset:path"])))
 			if err != nil {

@@ -180,8 +180,8 @@ func (p previewUser) kill(stack string, deploy []string) {
 	}
 }
 
-// expire moves the expiry of every preview into the past. It then destroys the previews, through the janitor on a control plane and with
-// `slipway gc` in the other modes.
+// expire makes every preview (a temporary group of stacks) expire, and then destroys the expired previews. On a control plane, the janitor
+// function destroys them. In the other modes, `slipway gc` does.
 func (p previewUser) expire() {
 	states := p.plane.Engine.States
 	if p.mode == "local" {

@@ -34,7 +34,7 @@ func slipwayIn(t *testing.T, home, plane string, args ...string) (out, errOut []
 	return u.run(t, args...)
 }
 
-// user runs a program in a folder.
+// user simulates a person who runs a command-line program, with a working directory and environment variables.
 type user struct {
 	program, dir string
 	env          []string
@@ -122,7 +122,7 @@ func (u user) changes(t *testing.T, want runlog.Result, args ...string) (result,
 	return r, nil
 }
 
-// guestbook runs a command for the example's stacks.
+// guestbook runs a Slipway command on all stacks of the guestbook example app, and checks the result.
 func (w *world) guestbook(want runlog.Result, command string, more ...string) result {
 	w.Helper()
 	r, err := changes(w.T, w.prefix, want, append([]string{command, "--all", "--app", `"` + requireEnv(w.T, guestbookVariable) + `"`}, more...)...)

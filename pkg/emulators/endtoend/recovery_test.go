@@ -85,7 +85,7 @@ var goneResource = regexp.MustCompile(`"(\w+) \(AWS::[\w:]+\) is gone"`)
 
 func (r *recovery) loseTableAndFunctions() {
 	ctx, bucket := r.Context(), []string{"--state-bucket", r.descriptor.StateBucket}
-	// Take the stack's lock to simulate an unfinished run. That run's header is lost when the table is deleted.
+	// Take the stack's lock to simulate an unfinished run. The DynamoDB table is deleted next, so no record of that run exists.
 	if _, err := r.plane.Engine.States.Acquire(ctx, r.stack, region, state.Owner("me@host", "20260101T000000000Z-0123abcd"), "deploy"); err != nil {
 		r.Fatal(err)
 	}
@@ -204,7 +204,7 @@ func (r *recovery) loseRegion() {
 	r.change(r.admin, "bootstrap", "--assembly", requireEnv(r.T, planeVariable), "--state-bucket", r.descriptor.StateBucket, "--destroy", "--no-execution-role")
 	before := r.iamOf(account, prodID)
 	admin.must(r.T, "policy", "put", filepath.Join(saved, "policy.json"), "--yes")
-	// The standby control plane has a different key, so its first deploy sees the secret as changed.
+	// The standby control plane has a different key for secrets, so its first deploy treats the unchanged secret as changed.
 	if c := r.deploy(admin, "60"); c.Updated != 1 || c.Unchanged != 1 {
 		r.Errorf("the first deploy from the other region: %+v", c)
 	}

@@ -90,7 +90,8 @@ func TestAnAlarmReturnsProductionToItsPreviousVersion(t *testing.T) {
 		failed := r.start("v4", guardedFlow, "FAILED")
 		r.setAlarm("eu", alarmtypes.StateValueOk)
 		retried := r.rollout(r.colleague(), "SUCCEEDED", "retry", failed.ID)
-		// Only a control plane identifies callers by their credentials.
+		// The retry must be attributed to the colleague. That is checked only on a control plane (mode == nil), because the other modes don't
+		// identify callers by their credentials.
 		if retried.Version != failed.ID || mode == nil && retried.Caller == failed.Caller {
 			r.Errorf("%s has deployed version %s, want another caller than %s and version %s", retried.Caller, retried.Version, failed.Caller, failed.ID)
 		}
@@ -123,7 +124,8 @@ func (r release) failInProduction(version, previous string) (events []string) {
 	r.rollout(r.user, "", "approve", id)
 	log := r.plane.Engine.Log
 	if r.mode != nil {
-		log = &objects.Store{Objects: r.plane.Engine.Objects} // --direct has its run log in the state bucket
+		// With --direct, the run log is stored in the state bucket.
+		log = &objects.Store{Objects: r.plane.Engine.Objects}
 	}
 	r.until("production bakes", func(ctx context.Context) (bool, error) {
 		var s eventlog.Summary
@@ -143,7 +145,8 @@ func (r release) failInProduction(version, previous string) (events []string) {
 	r.wantDeployed("v1", "us", "eu")
 	r.wantListed("eu "+previous+" DEPLOYED", "staging "+id+" DEPLOYED", "us "+previous+" DEPLOYED")
 	for _, e := range ended.Events {
-		if e.Type != eventlog.RunStarted && e.Type != eventlog.Warned { // Killing an invocation can add events of these two types.
+		// Skip these two event types, because killing a Lambda invocation can add more of them.
+		if e.Type != eventlog.RunStarted && e.Type != eventlog.Warned {
 			events = append(events, e.Type+":"+e.Data.Environment)
 		}
 	}
@@ -282,9 +285,9 @@ func (r release) wantNoSecrets() {
 	}
 }
 
-// repeatWithKills repeats the release until enough invocations have been killed at random AWS calls. The "calls" argument is the number of
-// AWS calls in a release without kills. Each kill causes retries, which add calls. The kill points are therefore spread over twice that
-// number, and some are never reached.
+// repeatWithKills repeats the release, killing Lambda invocations at random AWS calls, until enough have been killed. "calls" is the number
+// of AWS calls in a release without kills. The calls to kill at are drawn from 0 to 2*calls, because retries after a kill add calls. A
+// release may end before it reaches all of them.
 func (r release) repeatWithKills(calls int, previous string, want []string) {
 	seed, err := strconv.ParseUint(cmp.Or(os.Getenv("SLIPWAY_KILL_SEED"), "0"), 10, 64)
 	r.check(err)

@@ -55,7 +55,7 @@ func TestAnAppWithThreeStagesIsRevertedToItsResources(t *testing.T) {
 			e.Fatalf("the rollout has failed for %+v", f)
 		}
 
-		// The bad version renames a parameter, drops the table, and gets another image from SSM.
+		// The bad version changes the logical ID of an SSM parameter and drops the table. It also reads a different "image" value from SSM.
 		r.putParameter(prodAccount, "image", "bad")
 		bake := ", {type: com.slipway.steps.bake, environment: prod, seconds: 1}"
 		bad := r.rollStages("FAILED", "Renamed", false, "{moves: {Web.Page: Web.Renamed}, onDrift: revert}", bake)

@@ -19,8 +19,8 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/runlog"
 )
 
-// chains returns an assembly of one stack with layers of queues. Each queue depends on two in the previous layer, so each layer takes a
-// wave.
+// chains returns an assembly of one stack with "length" layers of "width" queues. Each queue depends on two queues in the previous layer,
+// so the layers are created one after another.
 func chains(t *testing.T, stack string, length, width int) *assembly.Assembly {
 	t.Helper()
 	var resources []string

@@ -19,8 +19,9 @@ import (
 // releaseVariable is the environment variable with the path of the directory in which release.sh has built a release.
 const releaseVariable = "SLIPWAY_TEST_RELEASE"
 
-// Two runs are open when the upgrade begins. The first is in the middle of a long chain of waves. The second waits for a lock until the
-// upgrade is over, so all of its waves use the old release's state machine with the upgraded functions.
+// Two deploys are unfinished when the upgrade of the control plane begins. The first is partway through a long series of dependent
+// resources. The second waits for a lock until the upgrade is over. All of its work is therefore done by the old release's state machine
+// with the upgraded Lambda functions.
 func TestAnUpgradeFinishesTheRunsThatTheReleaseHasOpen(t *testing.T) {
 	release := os.Getenv(releaseVariable)
 	if release == "" {

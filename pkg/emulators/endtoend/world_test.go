@@ -38,7 +38,7 @@ const (
 	bridgeVariable = "SLIPWAY_TEST_BRIDGE"
 	// programVariable is the path of the CLI binary.
 	programVariable = "SLIPWAY_TEST_PROGRAM"
-	// planeVariable is the path of the control plane's own assembly, whose functions are built for this machine.
+	// planeVariable is the path of the cloud assembly that installs the control plane. Its Lambda functions are built for this machine.
 	planeVariable = "SLIPWAY_TEST_PLANE"
 	// guestbookVariable is the path of the built guestbook app.
 	guestbookVariable = "SLIPWAY_TEST_GUESTBOOK"
@@ -57,7 +57,7 @@ type world struct {
 	*testing.T
 	cfg        aws.Config
 	descriptor controlplane.Descriptor
-	// plane is the engine with full permissions, which the tests use to read state.
+	// plane gives the tests direct access to the control plane's engine, with full permissions. They use it to read state.
 	plane    *controlplane.Plane
 	machines *sfn.Client
 	// caller is the control plane's client. If it is nil, the fixture submits runs through the engine and starts their executions itself.
