@@ -12,10 +12,12 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/secret"
 )
 
-// mayStorePlain reports whether an assembly may be stored unencrypted, after the attempt to store it encrypted has failed with err. That is
-// allowed if access was denied and no template mentions NoEcho. Users of --direct therefore need access to the encryption key only if they
-// have NoEcho parameters. A control plane stores no asset sources, so it passes nil as the file system. The result is then false, because a
-// control plane always has a key.
+// mayStorePlain reports whether an assembly may be stored unencrypted after encrypting it has failed with err. That is allowed if access
+// was denied and no template mentions NoEcho. Users of --direct therefore need access to the encryption key only if they have NoEcho
+// parameters.
+//
+// The argument whole holds all files of the assembly. A control plane stores no asset sources, so it passes nil, and the result is false. A
+// control plane always has a key, so it never needs to store an assembly unencrypted.
 func mayStorePlain(err error, asm *assembly.Assembly, whole fs.FS) bool {
 	hasSecret := func(body []byte) bool { return bytes.Contains(body, []byte("NoEcho")) }
 	if whole == nil || awscall.Code(err) != "AccessDeniedException" ||
@@ -35,7 +37,8 @@ func mayStorePlain(err error, asm *assembly.Assembly, whole fs.FS) bool {
 	return err == nil && !found
 }
 
-// unencrypted is the Sealer of a version that is stored in plain text. It computes no digests.
+// unencrypted is a Sealer that returns its input unchanged. It is used for an assembly that is stored in plain text. It computes no
+// digests.
 type unencrypted struct{ secret.Sealer }
 
 func (unencrypted) Seal(_ context.Context, plain []byte, _ string) ([]byte, error) { return plain, nil }

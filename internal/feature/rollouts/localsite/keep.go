@@ -54,8 +54,8 @@ func cannotKeep(why, next string) error {
 	return diag.Diagnostics{{Severity: diag.Error, Summary: "the assembly can't be kept for the rollout", Detail: why + ", and may change between the stages", Next: next}}
 }
 
-// filteredFS is a filtered view of an assembly's directory. At the top level it shows only the JSON files and the entries listed in the names
-// field. This hides the assets left over from earlier CDK syntheses.
+// filteredFS shows part of an assembly's directory, in order to hide the assets left over from earlier CDK syntheses. At the top level it
+// shows only the JSON files and the entries that are listed in names.
 type filteredFS struct {
 	fs.FS
 	names map[string]bool
@@ -90,8 +90,8 @@ func (s Site) Keep(ctx context.Context, o *spec.Order) error {
 	return kept.Of(s.Runs).PutAssembly(ctx, o.ID, asm, os.DirFS(asm.Dir))
 }
 
-// fetch returns the directory that contains a version's assembly, and reports whether the directory includes the assets. If this machine
-// has no such directory, fetch extracts the assembly from the state bucket.
+// fetch returns the directory that contains the assembly of a version (what one rollout deployed). It also reports whether the directory
+// includes the assets. If this machine has no such directory, fetch extracts the assembly from the state bucket.
 func (s Site) fetch(ctx context.Context, o *spec.Order, version string) (dir string, assets bool, err error) {
 	dir = s.folder(o.ID)
 	assets = true

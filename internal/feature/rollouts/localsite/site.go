@@ -1,5 +1,5 @@
-// Package localsite implements durable.Site for --local and --direct. A rollout may do whatever its caller may do. Its assembly is in the
-// state bucket, and each machine that runs the rollout has a copy in a directory.
+// Package localsite implements durable.Site for --local and --direct, where a rollout runs on the user's machine with the user's own
+// permissions. The rollout's assembly is stored in the state bucket. Each machine that runs the rollout also keeps a local copy.
 package localsite
 
 import (
@@ -23,8 +23,9 @@ type Site struct {
 	Runs *run.Engine
 	// Dir is the directory for local copies of assemblies. It has a subdirectory for each unfinished rollout.
 	Dir string
-	// Accounts is nil when AWS is simulated. CloudWatch returns a client that reads the alarms in a real AWS account and region.
-	Accounts   invoke.Accounts
+	// Accounts is nil when AWS is simulated.
+	Accounts invoke.Accounts
+	// CloudWatch returns a client that reads the alarms in a real AWS account and region.
 	CloudWatch func(as run.Acting) alarms.Reader
 }
 

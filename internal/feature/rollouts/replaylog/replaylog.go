@@ -27,10 +27,10 @@ import (
 const (
 	// fullPage is the size, in bytes, at which a page is full and is not written again.
 	fullPage = 32 << 10
-	// parallelReads is how many pages are read at once. The constant tries is the number of attempts to write a page. Writes are retried
-	// because the replay log is the only place where the result of a function call is stored.
+	// parallelReads is how many pages are read at once.
 	parallelReads = 32
-	tries         = 4
+	// tries is the number of attempts to write a page. Writes are retried because no other place stores the result of a function call.
+	tries = 4
 )
 
 // ErrConcurrentWrite means that another process has written the replay log since it was loaded.
@@ -39,9 +39,10 @@ var ErrConcurrentWrite = errors.New("another process has continued the rollout")
 // Entry is a completed call with its result.
 type Entry struct {
 	Seq int `json:"seq"`
-	// Step identifies the step that made the call, by its position in the flow. At is the call's location in the program.
-	Step []int  `json:"step,omitempty"`
-	At   string `json:"at"`
+	// Step is the position, in the flow file, of the step that made the call.
+	Step []int `json:"step,omitempty"`
+	// At is the call's location in the rollout's Starlark program.
+	At string `json:"at"`
 	rollout.Record
 }
 
@@ -51,7 +52,8 @@ type Pending struct {
 	Since time.Time `json:"since"`
 	// Jobs are the deployments, destroys or plans that carry out the call.
 	Jobs []*Job `json:"jobs,omitempty"`
-	// Run and Execution were stored by release 0.2.0, which had only one job per call. They correspond to the fields of Job.
+	// Run and Execution are set only in logs written by release 0.2.0, which had one job per call. They mean the same as Job.Run and
+	// Job.Execution.
 	Run       string `json:"run,omitempty"`
 	Execution string `json:"carrier,omitempty"`
 	// Warnings lists the warnings that the call has already emitted, so that they are not repeated.
@@ -63,27 +65,30 @@ type Pending struct {
 // Job is a deployment, destroy or plan that is performed for the call in progress. A job needs more than one run if a run is interrupted.
 type Job struct {
 	Key string `json:"key"`
-	// Run is the ID of the current run, and Execution is the name of the execution that submitted the run. Attempts counts the runs that were
-	// rejected because another run changed one of the stacks first. Crashes counts the runs that ended because a function crashed.
-	Run       string `json:"run,omitempty"`
+	// Run is the ID of the job's current run.
+	Run string `json:"run,omitempty"`
+	// Execution is the name of the execution that submitted the run.
 	Execution string `json:"execution,omitempty"`
-	Attempts  int    `json:"attempts,omitempty"`
-	Crashes   int    `json:"crashes,omitempty"`
+	// Attempts counts the runs that were rejected because another run changed one of the stacks first.
+	Attempts int `json:"attempts,omitempty"`
+	// Crashes counts the runs that ended because a function crashed.
+	Crashes int `json:"crashes,omitempty"`
 	// Warnings lists the warnings from the job's runs that have already been emitted as events.
 	Warnings []string `json:"warnings,omitempty"`
 	// States are the stack states that the run starts from, keyed by runlog.StackRef.String.
 	States map[string]State `json:"states,omitempty"`
-	// Done is true once the job has a result. Failure is nil if the job succeeded. If a deployment failed, Deployed lists the services that
-	// were deployed despite the failure.
-	Done     bool          `json:"done,omitempty"`
-	Failure  *spec.Failure `json:"failure,omitempty"`
-	Deployed []string      `json:"deployed,omitempty"`
-	// Partial is true if a state command did only part of its work.
+	// Done is true once the job has a result.
+	Done bool `json:"done,omitempty"`
+	// Failure is nil if the job succeeded.
+	Failure *spec.Failure `json:"failure,omitempty"`
+	// Deployed is set if a deployment failed. It lists the services (the flow's names for stacks) that were deployed despite the failure.
+	Deployed []string `json:"deployed,omitempty"`
+	// Partial is true if the job ran a command that works on a stack's state, and the command did only part of its work.
 	Partial bool `json:"partial,omitempty"`
 }
 
-// State identifies the state of a stack. Both fields are "" if the stack has no state. Content stays the same if the state file is merely
-// rewritten or moved.
+// State identifies one revision of a stack's state file. Content is a digest that, unlike ETag, stays the same if the file is merely
+// rewritten or moved. Both fields are "" if the stack has no state.
 type State struct {
 	ETag    string `json:"etag,omitempty"`
 	Content string `json:"content,omitempty"`
@@ -105,32 +110,35 @@ func (p *Pending) Running() (ids []string) {
 	return ids
 }
 
-// Plan is the plan for a step in one environment, or for one deployment of a revert (a spec.Return). The later deployment must follow this
-// plan.
+// Plan holds the changes that were planned in advance for a step in one environment, or for one deployment of a revert (a spec.Return).
+// When the deployment runs later, it must follow this plan.
 type Plan struct {
-	// Key identifies the step and the environment. Reply identifies the approval request that shows the plan. Reply is "" if the plan was
-	// created after the approval.
-	Key   string       `json:"key"`
+	// Key identifies the step and the environment.
+	Key string `json:"key"`
+	// Reply is the ID of the approval request that shows the plan. It is "" if the plan was created after the approval.
 	Reply string       `json:"reply"`
 	Step  rollout.Data `json:"step"`
-	// Run is the ID of the run that computed the plan. If there is no plan, Failure gives the reason. Version is set for a revert.
-	Run     string        `json:"run,omitempty"`
+	// Run is the ID of the run that computed the plan.
+	Run string `json:"run,omitempty"`
+	// Failure gives the reason if no plan could be computed.
 	Failure *spec.Failure `json:"failure,omitempty"`
-	Version string        `json:"to,omitempty"`
+	// Version is set only for a revert. It is the version to revert to.
+	Version string `json:"to,omitempty"`
 	// Blocked is the error that deploying this plan would fail with. The plan itself reports the problem only as a warning.
 	Blocked *spec.Failure `json:"blocked,omitempty"`
-	// Stacks are the step's stacks, and States are their states when they were planned.
+	// Stacks are the step's stacks.
 	Stacks []runlog.StackRef `json:"stacks"`
-	States map[string]State  `json:"states,omitempty"`
+	// States identifies the state that each stack had when the plan was computed.
+	States map[string]State `json:"states,omitempty"`
 }
 
 // Revert tracks the progress of reverting environments to their previous version.
 type Revert struct {
 	Returns []spec.Return `json:"returns"`
-	// Planned is true once every entry of Returns has a plan, and an approval has been requested if one is needed. Next
-	// is the index of the entry to deploy next.
+	// Planned is true once every entry of Returns has a plan, and an approval has been requested if one is needed.
 	Planned bool `json:"planned,omitempty"`
-	Next    int  `json:"next,omitempty"`
+	// Next is the index of the entry of Returns to deploy next.
+	Next int `json:"next,omitempty"`
 }
 
 // Open reports whether any entry of Returns is still to be deployed. r may be nil.
@@ -144,17 +152,18 @@ type Head struct {
 	// Revert is the progress of a revert. If a stage reverts on failure, the revert runs after the rollout's program. In a rollout started by
 	// `slipway rollout revert`, the revert runs instead of the program.
 	Revert *Revert `json:"revert,omitempty"`
-	// Logged is the number of events written to the run log. Sent is the number of events whose delivery to the callback URL has succeeded or
-	// been abandoned.
+	// Logged is the number of events written to the run log.
 	Logged int `json:"logged"`
-	Sent   int `json:"sent"`
-	// UnavailableSince is when the callback URL became unavailable. Retry is the time of the next delivery attempt.
+	// Sent is the number of events whose delivery to the callback URL has succeeded or been abandoned.
+	Sent int `json:"sent"`
+	// UnavailableSince is when the callback URL became unavailable.
 	UnavailableSince time.Time `json:"away,omitzero"`
-	Retry            time.Time `json:"retry,omitzero"`
-	// ProgramEnded is true once the rollout's Starlark program has succeeded or failed. Partial is true if some work was not completed, but
-	// the rollout did not fail as a result.
+	// Retry is the time of the next attempt to deliver an event to the callback URL.
+	Retry time.Time `json:"retry,omitzero"`
+	// ProgramEnded is true once the rollout's Starlark program has succeeded or failed.
 	ProgramEnded bool `json:"walked,omitempty"`
-	Partial      bool `json:"partial,omitempty"`
+	// Partial is true if some work was left incomplete, but that did not make the rollout fail.
+	Partial bool `json:"partial,omitempty"`
 }
 
 type page struct {

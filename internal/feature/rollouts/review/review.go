@@ -18,7 +18,8 @@ import (
 
 // Request is the open approval request of a rollout, with its plans.
 type Request struct {
-	// Reply identifies the approval request, so that a decision can refer to it. Reply is empty if the rollout is not waiting for an approval.
+	// Reply is the ID of the approval request, which an approver's decision refers to. It is empty if the rollout is not waiting for an
+	// approval.
 	Reply string `json:"reply,omitempty"`
 	Plans []Plan `json:"plans"`
 	// Reverted has one sentence for each environment that was reverted after an earlier stage of this rollout deployed it. The approver has to
@@ -37,8 +38,9 @@ type Plan struct {
 	Subject string `json:"subject,omitempty"`
 	// Locations are the accounts and regions of the stacks.
 	Locations []Location `json:"locations,omitempty"`
-	// Summary counts the changes, and Stacks lists them in full.
-	Summary  string           `json:"summary"`
+	// Summary counts the changes.
+	Summary string `json:"summary"`
+	// Stacks lists the changes in full, for each stack.
 	Stacks   []plan.StackView `json:"stacks"`
 	Warnings diag.Diagnostics `json:"warnings,omitempty"`
 	// Withheld is true if Stacks was left empty because the admission policy does not allow the caller to plan or approve these stacks.
@@ -59,8 +61,9 @@ type Location struct {
 // Notice announces an approval request to people who are not allowed to see the plans. It contains the numbers of changes, but no values.
 type Notice struct {
 	Rollout string `json:"rolloutId"`
-	// Message says why an approval is needed. Command is the command line that approves the request.
-	Message string       `json:"message"`
+	// Message says why an approval is needed.
+	Message string `json:"message"`
+	// Command is the command line that approves the request.
 	Command string       `json:"command"`
 	Caller  string       `json:"caller"`
 	Until   time.Time    `json:"until"`

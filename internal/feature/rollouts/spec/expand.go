@@ -11,11 +11,12 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/rollout"
 )
 
-// Expand sets the stacks of the spec from an assembly, and fills in the services that the flow does not list explicitly. Afterwards, each
-// environment that a built-in step uses lists its services by name, as the rollout's program and all drivers expect:
+// Expand copies the assembly's stacks into o.Stacks, and fills in the services that the flow does not list explicitly. A service is the
+// flow's name for a stack in one environment. The rollout's program and all drivers expect services to be listed by name, so Expand lists
+// them for each environment that a built-in step uses:
 //   - An environment without services gets the stacks of the CDK Stage with the same name. If there is no such Stage, it gets all stacks.
-//   - A pattern becomes one service for each stack that it matches.
-//   - If a destroy step names a service that is not in the app, the spec gets a Stack for it with Removed set.
+//   - A stack name pattern becomes one service for each stack that it matches.
+//   - If a destroy step names a service that is not in the app, o.Stacks gets an entry for it with Removed set.
 //
 // Expand ignores malformed input, because the rollout's program reports it. If a pattern matches no stack, the error is diag.Diagnostics.
 func (o *Order) Expand(asm *assembly.Assembly) error {
@@ -45,8 +46,8 @@ func (o *Order) Expand(asm *assembly.Assembly) error {
 	return nil
 }
 
-// declare adds an environment to a flow that has no list of environments. The environment must be defined in o.Environments. If the user
-// defined no environments, a CDK Stage with the same name is enough.
+// declare adds the named environment to a flow that does not list its environments. It does nothing unless o.Environments defines the name.
+// There is one exception: if the user configured no environments, it is enough that the app has a CDK Stage with that name (isStage).
 func (o *Order) declare(name string, isStage bool) {
 	given := Members(o.Environments)
 	if _, ok := given[name]; !ok {
@@ -119,8 +120,8 @@ func stackOfService(service string, settings any) string {
 	return service
 }
 
-// addServices adds a service for each stack that has no service yet. The service is named after the stack's construct ID, so that the name
-// is the same in every Stage. If the ID is ambiguous, the stack's path is used instead.
+// addServices adds a service (the flow's name for a stack) for each stack that has none yet. The service is named after the stack's
+// construct ID, so that the name is the same in every Stage. If the ID is ambiguous, the stack's path is used instead.
 func addServices(services map[string]any, stacks []*assembly.Stack) {
 	named := map[string]bool{}
 	count := map[string]int{}

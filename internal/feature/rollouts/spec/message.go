@@ -17,7 +17,8 @@ type Message struct {
 	Sealed   []byte    `json:"sealed,omitempty"`
 	Decision *Decision `json:"decision,omitempty"`
 	Cancel   bool      `json:"cancel,omitempty"`
-	// Query is QueryPlans or QueryVersions. The response is stored as a report for the caller, under the ID of this message.
+	// Query is QueryPlans or QueryVersions. The control plane stores its response under the ID of this message, where the caller can read
+	// it.
 	Query string `json:"query,omitempty"`
 }
 

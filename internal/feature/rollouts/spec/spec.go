@@ -1,5 +1,5 @@
 // Package spec defines the inputs of a rollout: its immutable spec (Order), its secrets, and the decisions on its approval requests. It
-// also resolves the services of a flow to stacks.
+// also finds the stack for each service. A service is the name by which a flow (the file of a rollout's steps) refers to a stack.
 package spec
 
 import (
@@ -19,15 +19,16 @@ import (
 // rollout has started.
 type Order struct {
 	ID string `json:"id"`
-	// Name is the name of the flow's file, and Caller is the user who started the rollout. Both are for display.
-	Name      string    `json:"name"`
+	// Name is the name of the flow's file. It is used for display.
+	Name string `json:"name"`
+	// Caller is the user who started the rollout. It is used for display.
 	Caller    string    `json:"caller"`
 	CreatedAt time.Time `json:"createdAt"`
 
-	// Drivers are the user's Starlark drivers, which implement step types. They are loaded in addition to the built-in driver. Hash identifies
-	// the Starlark program that the rollout started with.
+	// Drivers are the user's Starlark modules that implement step types. They are loaded in addition to the built-in driver.
 	Drivers []rollout.Driver `json:"drivers,omitempty"`
-	Hash    string           `json:"hash,omitempty"`
+	// Hash identifies the Starlark program that the rollout started with.
+	Hash string `json:"hash,omitempty"`
 	// Functions are the functions that drivers may call in addition to the built-in ones, by name.
 	Functions map[string]Function `json:"functions,omitempty"`
 
@@ -35,18 +36,19 @@ type Order struct {
 	Flow         any `json:"flow"`
 	Environments any `json:"environments"`
 	VersionSet   any `json:"versionSet"`
-	// Organization and Number are passed to the Starlark program as organization_id and rollout_id, and together form the rollout's canonical
-	// name. Number identifies the rollout to the server at the callback URL, and defaults to Order.ID.
+	// Organization is passed to the Starlark program as organization_id. Together with Number, it forms the rollout's canonical name.
 	Organization string `json:"organization"`
-	Number       string `json:"number,omitempty"`
+	// Number is the ID by which the server at the callback URL knows the rollout. It is passed to the Starlark program as rollout_id, and
+	// defaults to Order.ID.
+	Number string `json:"number,omitempty"`
 	// Callback is the URL of the event receiver, or "" if there is none.
 	Callback string `json:"callback,omitempty"`
 
 	Policies []Policy `json:"policies,omitempty"`
-	// ApprovalTimeout is how long the rollout waits for each approval, and PolicyTimeout is how long it waits for a policy's verdict. Both are
-	// in seconds.
+	// ApprovalTimeout is how many seconds the rollout waits for each approval.
 	ApprovalTimeout int `json:"approvalTimeout"`
-	PolicyTimeout   int `json:"policyTimeout"`
+	// PolicyTimeout is how many seconds the rollout waits for a policy's verdict.
+	PolicyTimeout int `json:"policyTimeout"`
 
 	// Stacks are the stacks of the assembly, dependencies first. StateFormat has the same meaning as in run.Options.
 	Stacks      []Stack `json:"stacks,omitempty"`
@@ -55,9 +57,9 @@ type Order struct {
 	// Settings are the default deploy options from cdk.json. A step's own options override them.
 	Settings map[string]any `json:"settings,omitempty"`
 
-	// Retry is set if this rollout retries a failed rollout. Revert is set if it reverts environments to an earlier version. In both cases,
-	// the caller omits the flow and the stacks, and the engine fills them in.
-	Retry  *Retry  `json:"retry,omitempty"`
+	// Retry is set if this rollout retries a failed rollout. The caller then omits the flow and the stacks, and the engine fills them in.
+	Retry *Retry `json:"retry,omitempty"`
+	// Revert is set if this rollout reverts environments to an earlier version. As with Retry, the engine fills in the flow and the stacks.
 	Revert *Revert `json:"revert,omitempty"`
 	// Start holds the values that the engine determined when the rollout started. It is nil for a rollout started by release 0.2.0.
 	Start *Start `json:"start,omitempty"`
@@ -74,10 +76,10 @@ type Retry struct {
 // Revert specifies which environments to revert to an earlier version.
 type Revert struct {
 	Environments []string `json:"environments"`
-	// Stack is needed if several apps have an environment with the same name. It selects the app that contains this stack. To is the version
-	// to revert to, or "" for the previous version.
+	// Stack selects an app by the name of one of its stacks. It is needed if several apps have an environment with the same name.
 	Stack string `json:"stack,omitempty"`
-	To    string `json:"to,omitempty"`
+	// To is the version to revert to, or "" for the previous version.
+	To string `json:"to,omitempty"`
 	// Review makes the rollout wait for approval even if no data is at risk.
 	Review bool `json:"review,omitempty"`
 }
@@ -105,9 +107,9 @@ type Return struct {
 	// To is the version that the stacks are reverted to.
 	To      string   `json:"to"`
 	Targets []Target `json:"targets"`
-	// Baseline is like Start.Baseline, but was taken when the revert was computed. Parameters holds the parameters that each stack had in the
-	// target version. Both maps have the same keys.
-	Baseline   map[string]string             `json:"baseline"`
+	// Baseline holds a digest of each stack's state, taken when the revert was computed. It is keyed by runlog.StackRef.String.
+	Baseline map[string]string `json:"baseline"`
+	// Parameters holds the parameters that each stack had in the version To. It has the same keys as Baseline.
 	Parameters map[string]*request.Inherited `json:"parameters"`
 	// Left lists the stacks that were added to the environment after the target version. The revert leaves them unchanged.
 	Left []runlog.StackRef `json:"left,omitempty"`
@@ -138,9 +140,9 @@ func (o *Order) Rank() string {
 // RankTime is the layout of the timestamp at the start of a rank (see Start.Rank).
 const RankTime = "20060102T150405.000"
 
-// RankAfter returns a rank (see Start.Rank) for the rollout that is greater than all the given ranks. A rank begins with a timestamp,
-// because earlier releases compare only timestamps. The timestamp is normally the rollout's start time. If clock skew would make the rank
-// too small, a later time is used.
+// RankAfter returns a rank (the sort key that orders rollouts by age) for this rollout that is greater than all the given ranks. A rank is
+// a timestamp followed by the rollout's ID. The timestamp comes first because earlier releases compare only timestamps. It is normally the
+// rollout's start time. If clock skew would make the rank too small, a later time is used.
 func (o *Order) RankAfter(others []string) string {
 	at := o.CreatedAt.UTC()
 	for _, rank := range others {
@@ -160,11 +162,11 @@ type Origin struct {
 	Role    string `json:"role,omitempty"`
 	// Roles maps account IDs to roles, and overrides Role in those accounts. Package submit has the same setting.
 	Roles map[string]string `json:"roles,omitempty"`
-	// Commit is the git commit of the app, for the audit trail. Subject is the first line of the commit message. Both are supplied by the
-	// caller.
-	Commit  string `json:"commit,omitempty"`
+	// Commit is the git commit of the app, for the audit trail. The caller supplies it.
+	Commit string `json:"commit,omitempty"`
+	// Subject is the first line of the commit message. The caller supplies it too.
 	Subject string `json:"subject,omitempty"`
-	// OwnStorage selects Slipway's own asset storage, as it does in package submit.
+	// OwnStorage is true if assets go to Slipway's own bucket and image repository, instead of those that `cdk bootstrap` creates.
 	OwnStorage bool `json:"ownStorage,omitempty"`
 	// Upload is the object key that the spec was uploaded to. The key proves who sent the spec. Assembly and Images are digests, as in
 	// admission.Submission.
@@ -239,8 +241,9 @@ func (o *Order) Program() []rollout.Driver {
 	return append([]rollout.Driver{rollout.Stacks()}, o.Drivers...)
 }
 
-// Arguments returns the arguments for the Starlark engine's main function. The callback token is a placeholder, because the program never
-// needs the real token. The placeholder is set even without a callback URL, because the program must still emit events for the run log.
+// Arguments returns the arguments for the Starlark engine's main function. They have a placeholder instead of the callback token, because
+// the program never needs the real token. The placeholder is passed even if there is no callback URL, so that the program still emits
+// events. The run log needs those events.
 func (o *Order) Arguments() map[string]any {
 	arguments := map[string]any{
 		"flow_definition": o.Flow, "environments": o.Environments, "version_set": o.VersionSet,

@@ -133,8 +133,8 @@ func (o *Order) DeploysFrom(position []int, t Target) bool {
 	})
 }
 
-// MayPrepare reports whether any of the steps may change something that the targets depend on. A deploy or destroy counts if it is in the
-// same account and region as a target. Function calls and the steps of custom drivers always count.
+// MayPrepare reports whether any of the steps may change something that the target stacks depend on. A deploy or destroy may do so if it is
+// in the same account and region as one of those stacks. A function call or a step of a custom driver always may.
 func (o *Order) MayPrepare(steps []Step, targets []Target) bool {
 	near := slices.DeleteFunc(o.Targets(), func(other Target) bool {
 		return !slices.ContainsFunc(targets, func(t Target) bool {
@@ -175,7 +175,7 @@ func (o *Order) locationsOf(environment string, targets []Target) (all []Locatio
 			all = append(all, Location{environment, t.Place.Account, t.Place.Region})
 		}
 	}
-	if all == nil { // an environment without stacks has a known location only if its settings specify one
+	if all == nil { // An environment without stacks has a known account and region only if its settings specify them.
 		where, _ := o.targetSettings(environment)
 		all = []Location{{environment, where["account"], where["region"]}}
 	}

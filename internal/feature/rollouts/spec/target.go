@@ -34,7 +34,7 @@ func StacksOf(asm *assembly.Assembly) []Stack {
 	return out
 }
 
-// Target is the stack, account and region that a flow's service resolves to in one environment.
+// Target is the stack, account and region that a service (a flow's name for a stack) refers to in one environment.
 type Target struct {
 	Environment string          `json:"environment"`
 	Service     string          `json:"service"`
@@ -108,8 +108,8 @@ func (o *Order) targetSettings(environment string) (map[string]string, error) {
 	return where, nil
 }
 
-// misspelt returns a key that is probably a misspelling of the named setting, or "". It looks for a value in that setting's format, such
-// as an account ID under a key other than "account". Ignoring such a typo would deploy production to the caller's own account.
+// misspelt returns a key that is probably a misspelling of the named setting, or "". It recognizes the key by the format of its value. For
+// example, it finds an account ID under "acount". Ignoring such a typo would deploy production to the caller's own account.
 func misspelt(name string, given map[string]any) string {
 	for _, field := range slices.Sorted(maps.Keys(given)) {
 		if forms[name].MatchString(fmt.Sprint(given[field])) {
