@@ -20,7 +20,7 @@ func collect(ctx context.Context, e *run.Engine, age time.Duration, begin bool) 
 	}
 	err = advance(ctx, e, "gc", func(pass *retention.Pass) (err error) {
 		if pass.Cutoff.After(e.Clock.Now().Add(-age)) {
-			*pass = retention.Pass{} // start over, because the retention period has been extended since this pass began
+			*pass = retention.Pass{} // Start over, because the retention period has been extended since this clean-up began.
 		}
 		if begin {
 			pass.Begin(e.Clock.Now(), age)

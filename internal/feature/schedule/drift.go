@@ -21,20 +21,20 @@ import (
 )
 
 const (
-	// period is the deduplication window for drift checks. EventBridge may deliver a request more than once, so all requests within one period
-	// map to the same runs.
+	// period is the deduplication window for drift checks. EventBridge may deliver a request more than once. All requests within one period
+	// therefore produce the same run IDs, so that no check runs twice.
 	period = time.Hour
 	// maxConcurrentChecks limits how many drift checks run at once. In addition, drift checks may use at most a tenth of the control plane's
 	// concurrency limit.
 	maxConcurrentChecks = 20
-	// pollEvery is the interval at which unfinished drift checks are polled. The constant patience is how long to wait for any check to end.
-	// If none ends in that time, the checks are probably queued behind deploys. The invocation then stops, and the next periodic invocation
-	// starts the remaining checks.
-	pollEvery       = 2 * time.Second
+	// pollEvery is the interval at which unfinished drift checks are polled.
+	pollEvery = 2 * time.Second
+	// capacityTimeout is how long to wait for any drift check to end. If none ends in that time, the checks are probably queued behind
+	// deploys. This Lambda invocation then stops, and the next periodic invocation starts the remaining checks.
 	capacityTimeout = 30 * time.Second
 )
 
-// round is the progress of one round of drift checks over all stacks.
+// round records the progress of checking every stack for drift once.
 type round struct {
 	// Hour is when this round of drift checks began. The run IDs of the checks are derived from this time.
 	Hour       time.Time `json:"hour,omitzero"`
@@ -46,8 +46,8 @@ type round struct {
 }
 
 // Drift begins a round of drift checks, unless an earlier round is unfinished. The round covers each deployed stack that has a rule in the
-// admission policy. Drift starts as many checks as the concurrency limits allow, and returns their run IDs. The last argument is the
-// control plane's account ID.
+// admission policy (the file that says who may deploy which stacks). Drift starts as many checks as the concurrency limits allow, and
+// returns their run IDs. The argument own is the control plane's account ID.
 func Drift(ctx context.Context, e *run.Engine, own string) (started []string, err error) {
 	err = advance(ctx, e, "drift", func(r *round) (err error) {
 		if hour := e.Clock.Now().UTC().Truncate(period); !r.Unfinished && hour.After(r.Hour) {
@@ -70,8 +70,7 @@ func ContinueDrift(ctx context.Context, e *run.Engine, own string) (started []st
 }
 
 // startChecks starts the remaining drift checks. If too many are running, it waits, but not beyond the given time. If a check fails to
-// start with a temporary error, the next invocation retries the same stack. Any other error does not keep the remaining checks from
-// starting.
+// start with a temporary error, the next invocation retries the same stack. After any other error, startChecks goes on to the next stack.
 func (r *round) startChecks(ctx context.Context, e *run.Engine, own string, until time.Time) (started []string, failures error) {
 	if !r.Unfinished {
 		return nil, nil
@@ -175,8 +174,8 @@ func start(ctx context.Context, e *run.Engine, stack run.StackRequest, hour time
 	if err != nil {
 		return "", err
 	}
-	// With only 32 random bits, the IDs of 5,000 daily checks would collide about once a year. The milliseconds in the ID's timestamp are
-	// therefore random too.
+	// A run ID has a timestamp and only 32 random bits, so the IDs of 5,000 daily checks would collide about once a year. A pseudorandom
+	// number of milliseconds is therefore added to the timestamp.
 	id := state.DeploymentRunID(hour.Add(time.Duration(binary.BigEndian.Uint16(sum[4:]))*time.Millisecond), binary.BigEndian.Uint32(sum[:]))
 	h, err := e.Submit(ctx, run.Request{
 		Version: run.RequestVersion, RunID: id, Command: tasks.Drift, Caller: run.Schedule, Region: stack.Region, Stacks: []run.StackRequest{stack},

@@ -21,8 +21,9 @@ import (
 const (
 	// A preview's expiry is announced during the last quarter of its lifetime, and at most maxNotice in advance.
 	maxNotice = 24 * time.Hour
-	// The pause after a failed destroy starts at firstPause and doubles up to maxDoublings times, to about four hours.
-	firstPause   = 4 * time.Minute
+	// firstPause is how long to wait before a failed destroy is retried for the first time.
+	firstPause = 4 * time.Minute
+	// maxDoublings is how many times the pause doubles after further failures. The longest pause is about four hours.
 	maxDoublings = 6
 	// maxStarts limits how many previews one periodic invocation starts to destroy.
 	maxStarts = 25
@@ -128,8 +129,8 @@ func (p Previews) record(ctx context.Context, g *stackgroup.Group, next stackgro
 	})
 }
 
-// start starts a preview's destroy run, which is already recorded in the index of stack groups. The run uses the roles that the control
-// plane assigned to the stacks when it admitted their deploy.
+// start starts the run that destroys a preview. The run's ID is already recorded in the index of stack groups. The run uses the IAM roles
+// that the control plane assigned to the stacks when it accepted their deploy.
 func (p Previews) start(ctx context.Context, g stackgroup.Group) (string, error) {
 	policy, err := admission.ReadPolicy(ctx, p.Engine.Objects)
 	if err != nil {

@@ -31,8 +31,8 @@ type Result struct {
 	Runs int `json:"runs,omitempty"`
 }
 
-// Continue works on the unfinished jobs for a few minutes. The string argument is the control plane's account ID. age is the retention
-// period for runs, as in Collect.
+// Continue works on the unfinished jobs for a few minutes. The argument own is the control plane's account ID. Runs that are older than age
+// are deleted, as in Collect.
 func Continue(ctx context.Context, e *run.Engine, own string, age time.Duration) (Result, error) {
 	var result Result
 	collected := make(chan error)

@@ -8,8 +8,8 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/runlog"
 )
 
-// groups returns the stack groups in which the caller may see every stack. The stacks' roles are omitted. If name is set, only that group
-// is returned, and it lists the stacks that would be deleted if the group were destroyed.
+// groups returns the stack groups in which the caller may see every stack. It omits the stacks' IAM roles. If name is set, only that group
+// is returned. The group then also lists the stacks that destroying it would delete.
 func (r Reader) groups(ctx context.Context, name string) ([]stackgroup.Group, error) {
 	index := stackgroup.Index{Objects: r.States.Objects, States: r.bucket()}
 	all, err := index.Read(ctx)

@@ -18,8 +18,9 @@ import (
 type Listing struct {
 	// Stacks lists the top-level stacks that have state or a lock.
 	Stacks []Entry `json:"stacks"`
-	// Admitted is the subset of Query.Stacks that the caller may see. Approves lists the stacks whose runs the caller may approve.
+	// Admitted is the subset of Query.Stacks that the caller may see.
 	Admitted []runlog.StackRef `json:"admitted,omitempty"`
+	// Approves lists the stacks whose runs the caller may approve.
 	Approves []runlog.StackRef `json:"approves,omitempty"`
 }
 

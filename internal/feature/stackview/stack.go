@@ -52,8 +52,9 @@ type Value struct {
 	Name        string `json:"name"`
 	Text        string `json:"text,omitempty"`
 	Description string `json:"description,omitempty"`
-	// Secret is true for a NoEcho parameter, whose value is not stored. Default is true for a parameter that has the template's default.
-	Secret  bool `json:"secret,omitempty"`
+	// Secret is true for a NoEcho parameter, whose value is not stored.
+	Secret bool `json:"secret,omitempty"`
+	// Default is true for a parameter whose value is the template's default.
 	Default bool `json:"default,omitempty"`
 }
 

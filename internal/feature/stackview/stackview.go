@@ -21,8 +21,8 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/state"
 )
 
-// Subject is the kind of information that a Query requests. The result is returned in the Response field with the same name as the
-// subject.
+// Subject is the kind of information that a Query requests. The result is in the Response field of the same name. For example, the result
+// for Changes is in Response.Changes.
 type Subject string
 
 // These are the kinds of information that a Query can request.

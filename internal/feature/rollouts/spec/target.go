@@ -176,8 +176,8 @@ func (o *Order) stack(environment, service string) (Stack, error) {
 	return named[0], nil
 }
 
-// Targets resolves the services of all environments to stacks, dependencies first. It omits services that match no stack. The rollout can
-// operate only on these targets.
+// Targets returns the stack, account and region of every service (a flow's name for a stack) in every environment, dependencies first. It
+// omits services that match no stack. The rollout can operate only on these targets.
 func (o *Order) Targets() []Target {
 	var out []Target
 	if o.Start != nil {

@@ -10,7 +10,7 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/state"
 )
 
-// Family has the states of a stack and of its nested stacks, by name.
+// Family holds the state of a stack and the states of its nested stacks, keyed by stack name.
 type Family map[string]*state.Record
 
 // Entry holds the last known state entry of a resource. It is kept because the resource may still exist in AWS after being removed from
@@ -19,15 +19,16 @@ type Entry struct {
 	Stack     string          `json:"stack"`
 	LogicalID string          `json:"logicalId"`
 	Resource  *state.Resource `json:"resource"`
-	// Rank is the spec.Order.Rank of the last rollout that found the resource in the state.
+	// Rank is the sort key (spec.Order.Rank) of the last rollout that found the resource in the state. Newer rollouts have greater ranks.
 	Rank string `json:"rank"`
-	// Left is true once the resource has been removed from the state. ByRevert is true if a revert removed it.
-	Left     bool `json:"left,omitempty"`
+	// Left is true once the resource has been removed from the state.
+	Left bool `json:"left,omitempty"`
+	// ByRevert is true if it was a revert that removed the resource.
 	ByRevert bool `json:"byRevert,omitempty"`
 }
 
-// retains reports whether a resource has a policy that can keep it in AWS after it is removed from the stack. Only such resources are ever
-// reused. A resource without such a policy is deleted on removal, so a resource that later has the same name belongs to somebody else.
+// retains reports whether a resource's DeletionPolicy or UpdateReplacePolicy can keep it in AWS after it leaves the stack. A later deploy
+// reuses only such resources. Any other resource is deleted on removal, so if its name exists again later, it belongs to somebody else.
 func retains(r *state.Resource) bool {
 	return diff.Retained(r.DeletionPolicy) || r.UpdateReplacePolicy == "Retain"
 }
@@ -81,8 +82,8 @@ func (r *Record) rememberedResources() map[string]bool {
 	return ids
 }
 
-// LeftByReverts returns the restore.Spec for a deploy that is not a revert. The spec lets the deploy reuse the resources that earlier
-// reverts retained. Otherwise, deploying a corrected version would cause name conflicts with those resources. The result is nil if there
+// LeftByReverts returns a restore.Spec that lets an ordinary deploy reuse the resources that earlier reverts removed from the stack but
+// retained in AWS. Without it, deploying a corrected version would cause name conflicts with those resources. The result is nil if there
 // are no such resources.
 func (r *Record) LeftByReverts() *restore.Spec {
 	spec := &restore.Spec{Stacks: map[string]restore.Stack{}}

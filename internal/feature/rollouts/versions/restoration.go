@@ -40,7 +40,8 @@ type Move struct {
 type Restoration struct {
 	// Specs holds the restore.Spec to put in each stack's request.
 	Specs map[runlog.StackRef]*restore.Spec
-	// Moves lists the resources whose stack or logical ID has changed since the earlier version. A refactor moves them back before the deploy.
+	// Moves lists the resources whose stack or logical ID has changed since the earlier version. They are moved back before the deploy, as
+	// `slipway refactor` would move them.
 	Moves []Move
 	// Obstacles describes the resources that have moved since the earlier version and can't be moved back.
 	Obstacles []string
@@ -49,8 +50,8 @@ type Restoration struct {
 // resourceKey identifies a resource by its account, region and restore.ID.
 type resourceKey struct{ account, region, id string }
 
-// Restoring computes the Restoration for a revert to the version with the given ID. The first slice holds the stacks to revert, whose
-// records list that version. The second slice holds the stacks that stay unchanged.
+// Restoring works out how stacks get back the resources that they had in the version with the given ID. The argument returning holds the
+// stacks to revert, all of which have had that version. The argument others holds the stacks that stay unchanged.
 func Restoring(id string, returning, others []Current) Restoration {
 	now := map[resourceKey][]Address{}
 	had := map[resourceKey]int{}
@@ -115,6 +116,6 @@ func (s Current) keyOf(id string) resourceKey {
 	return resourceKey{s.Record.Stack.Account, s.Record.Stack.Region, id}
 }
 
-// movable reports whether moving a resource to another stack or logical ID requires a refactor. It is false for a resource that represents
-// a setting of another resource (a slot). For such a resource, the deploy itself transfers the setting to the new address.
+// movable reports whether moving a resource to another stack or logical ID requires a refactor. It is false for a resource that is really a
+// setting of another resource, such as a queue's policy. The deploy itself transfers such a setting to the new stack or logical ID.
 func movable(r *state.Resource) bool { return len(resourcetype.Of(r.ResourceType).Slots) == 0 }

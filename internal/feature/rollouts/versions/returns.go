@@ -63,8 +63,8 @@ func splitByApp(stacks []Observed) (app, rest []Observed) {
 	return app, rest
 }
 
-// Latest returns the ID of the most recently started version among the stacks' current versions. It ignores a version that a stack still
-// has only because the stack had nothing to revert to when the rest of the app was reverted (see Version.Left).
+// Latest looks at the current version of each stack, and returns the ID of the one that was started most recently. It ignores a stack that
+// stayed behind in a revert of the app because it had no earlier version (see Version.Left).
 func Latest(stacks []Observed) string {
 	rank := func(o Observed) string {
 		if o.Versions[0].Left {
@@ -121,9 +121,9 @@ func Restore(stacks []Observed, to string) []spec.Return {
 // oneTimeOptions lists the options that grant a permission for a single deploy. A revert does not reuse them.
 var oneTimeOptions = []string{"forceStatefulRecreation", "group", "moves", "noRollback", "onDrift", "prune", "recreateVia", "removeProtection", "replace", "skipFinalSnapshot", "waitForLock"}
 
-// returnsTo normally returns a single deployment for all the stacks, because exports can change only together with their importers. It
-// returns several deployments only if the version was deployed to the stacks with different tags or under different environment names. In
-// that case, the most recently deployed stacks are reverted first.
+// returnsTo returns the deployments that revert the stacks to the version to. Normally a single deployment covers all the stacks, because
+// an export can change only together with the stacks that import it. Stacks get separate deployments only if they received that version
+// with different tags or under different environment names. The most recently deployed stacks are then reverted first.
 func returnsTo(stacks []Observed, to string, left []runlog.StackRef) []spec.Return {
 	slices.SortStableFunc(stacks, func(a, b Observed) int {
 		first, _ := a.Find(to)
@@ -160,7 +160,8 @@ func (o Observed) versionsCrossed(to Version) []Version {
 	if at := o.Index(to.ID); at >= 0 {
 		return o.Versions[:at]
 	}
-	to.Overwrote = false // the change that this version once overwrote is already gone, so don't warn about it
+	// If this version once overwrote a change made outside a rollout, that change is already gone, so don't warn about it.
+	to.Overwrote = false
 	return append(slices.DeleteFunc(slices.Clone(o.Versions), func(v Version) bool { return v.rank() < to.rank() }), to)
 }
 

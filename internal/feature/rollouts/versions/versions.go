@@ -29,10 +29,10 @@ type Record struct {
 	Stack runlog.StackRef `json:"stack"`
 	// App groups the stacks that rollouts have deployed together to an environment. Its value is the ID of the first such rollout.
 	App string `json:"app,omitempty"`
-	// Rollout is the ID of the newest rollout that has begun to change the stack, and Rank is that rollout's spec.Order.Rank. Older rollouts
-	// may no longer change the stack.
+	// Rollout is the ID of the newest rollout that has begun to change the stack. Older rollouts may no longer change the stack.
 	Rollout string `json:"rollout"`
-	Rank    string `json:"rank"`
+	// Rank is that rollout's sort key (spec.Order.Rank), which shows whether another rollout is older.
+	Rank string `json:"rank"`
 	// Runs lists the deployments of this stack that rollouts have requested and that may still be running.
 	Runs []string `json:"runs,omitempty"`
 	// Destroyed is true if the last step that a rollout began on the stack was a destroy.
@@ -49,9 +49,9 @@ type Record struct {
 	Discarding *Discarding `json:"discarding,omitempty"`
 }
 
-// Discarding identifies the state that a stack had before a revert began to discard a change made outside a rollout. It is needed because
-// the revert's run may fail after writing only the sidecar (the metadata file beside the state). The sidecar then lists that run as the
-// writer, although the state and its ETag still come from the outside change.
+// Discarding identifies a stack's state that was written outside a rollout, and that a revert has begun to overwrite. The revert's run may
+// fail after it has written only the sidecar (the metadata file beside the state). The sidecar then names that run as the writer, although
+// the state and its ETag still come from the outside change. Discarding makes it possible to recognize that case.
 type Discarding struct {
 	ETag    string `json:"etag"`
 	Content string `json:"content"`
@@ -62,24 +62,27 @@ type Version struct {
 	ID     string      `json:"id"`
 	Commit string      `json:"commit,omitempty"`
 	Target spec.Target `json:"target"`
-	// Options are the deploy step's options, and Began is the step's start time.
+	// Options are the options of the step that deployed this version.
 	Options map[string]any `json:"options,omitempty"`
-	Began   time.Time      `json:"began"`
+	// Began is the time at which that step started.
+	Began time.Time `json:"began"`
 	// Rank is the spec.Order.Rank of the rollout that began the deploy. Release 0.3.0 did not record it.
 	Rank string `json:"rank,omitempty"`
 	// DeployedAt is when the version was last deployed completely. It is zero while the deploy is running and after the deploy has failed.
 	DeployedAt time.Time `json:"deployedAt,omitzero"`
-	// Untouched is true if the deploy failed and left the stack unchanged. Before is a digest of the stack's state, taken before the deploy.
-	Untouched bool   `json:"untouched,omitempty"`
-	Before    string `json:"before,omitempty"`
-	// Unhealthy is true if the stage failed after the deploy. Left is true if the rest of the app was reverted from this version, but this
-	// stack had no earlier version to revert to.
+	// Untouched is true if the deploy failed and left the stack unchanged.
+	Untouched bool `json:"untouched,omitempty"`
+	// Before is a digest of the stack's state, taken before the deploy.
+	Before string `json:"before,omitempty"`
+	// Unhealthy is true if the deploy succeeded, but its stage (a group of rollout steps) failed afterwards.
 	Unhealthy bool `json:"unhealthy,omitempty"`
-	Left      bool `json:"left,omitempty"`
+	// Left is true if the rest of the app was reverted from this version, but this stack had no earlier version to revert to.
+	Left bool `json:"left,omitempty"`
 	// Fingerprint identifies the template and the parameters that the stack had after the deploy. If the stack's fingerprint differs later,
-	// the stack was deployed outside a rollout. Overwrote is true if there was such a deploy between the previous version and this one.
+	// the stack was deployed outside a rollout.
 	Fingerprint string `json:"fingerprint,omitempty"`
-	Overwrote   bool   `json:"overwrote,omitempty"`
+	// Overwrote is true if the stack was deployed outside a rollout between the previous version and this one.
+	Overwrote bool `json:"overwrote,omitempty"`
 	// Parameters holds the stack's parameter values after the deploy, including values inherited from an earlier deploy.
 	Parameters *request.Inherited `json:"parameters,omitempty"`
 	// Stacks holds snapshots of the stack and its nested stacks after the deploy, keyed by stack name. Release 0.3.0 did not record them.
@@ -141,8 +144,8 @@ type Result struct {
 	Stacks               map[string]restore.Snapshot
 }
 
-// Deployed records that a version in the record was deployed successfully. If the deploy was a revert, all later versions are marked as
-// reverted.
+// Deployed records that the version with the given ID was deployed successfully. The record must already list that version. If the deploy
+// was a revert, all later versions are marked as reverted.
 func (r *Record) Deployed(id string, left Result, now time.Time) {
 	target, known := r.Find(id)
 	if !known {
@@ -192,8 +195,8 @@ func sameSnapshots(a, b map[string]restore.Snapshot) bool {
 	return bytes.Equal(first, second)
 }
 
-// ForgetRepeated removes the previous version if it has the given ID and equals the current version. This keeps rollouts that change
-// nothing from evicting distinct versions from the record.
+// ForgetRepeated removes the previous version if it has the given ID and equals the current version. The record keeps only a few versions,
+// so rollouts that change nothing would otherwise push out the older versions that differ.
 func (r *Record) ForgetRepeated(id string) {
 	if id != "" && r.Repeats() == id {
 		r.Versions[0].Overwrote = r.Versions[1].Overwrote
@@ -227,10 +230,11 @@ type Deployed struct {
 	Account     string   `json:"account"`
 	Region      string   `json:"region"`
 	Stacks      []string `json:"stacks"`
-	// Version is the ID of the rollout that supplied the assembly. Commit is the git commit of the app.
-	Version string    `json:"version"`
-	Commit  string    `json:"commit,omitempty"`
-	Since   time.Time `json:"since,omitzero"`
+	// Version is the ID of the rollout that supplied the assembly.
+	Version string `json:"version"`
+	// Commit is the git commit of the app.
+	Commit string    `json:"commit,omitempty"`
+	Since  time.Time `json:"since,omitzero"`
 	// Status is normally DEPLOYED. It is INCOMPLETE if the deploy is running or has failed. It is UNHEALTHY if a later step in the same stage
 	// has failed. It is CHANGED if the stacks were deployed, destroyed or refactored outside a rollout.
 	Status string `json:"status"`

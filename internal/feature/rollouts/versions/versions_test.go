@@ -15,8 +15,12 @@ var (
 	tick  = time.Minute
 )
 
-// history simulates events on a stack in production. For a version named a, the event "a" is a successful deploy, "a!" is a failed deploy,
-// "a?" is a deploy whose stage fails later, and "<a" is a revert to that version. The event "hotfix" is a deploy outside a rollout.
+// history returns the version record that a stack in production has after the given events. For a version named a, the events are:
+//   - "a": a successful deploy
+//   - "a!": a failed deploy
+//   - "a?": a successful deploy whose stage fails later
+//   - "<a": a revert to that version
+//   - "hotfix": a deploy outside a rollout
 func history(stack string, events ...string) Observed {
 	o := Observed{Record: Record{Stack: runlog.StackRef{Account: "1", Region: "r", Name: stack}}}
 	for _, event := range events {
