@@ -11,9 +11,11 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/schema"
 )
 
-// renew refreshes the generated attributes that, according to the schema, change with this update. It increments numbers, and removes
-// other values so that they are generated again. It never changes a value that the caller supplied, and does nothing if no property
-// changes. The last argument lists the paths of the generated values; renew returns that list without the removed paths.
+// renew refreshes the generated attributes that, according to the schema, change with this update. It increments version numbers. It
+// removes other values from desired, so that they are generated again. It never changes a value that the caller supplied, and does nothing
+// if no property changes.
+//
+// filled lists the paths of the values that the sandbox generated. renew returns that list without the paths that it removed.
 func renew(t *schema.Type, before, desired map[string]any, filled []string) []string {
 	kept := slices.Clone(filled)
 	changed := func(property string) bool {

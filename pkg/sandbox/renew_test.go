@@ -80,7 +80,7 @@ func TestSuccessorKeepsTheFormat(t *testing.T) {
 	}
 }
 
-// A version resource gets the next version number of its parent.
+// A resource that represents a version of another resource gets that resource's next version number.
 func TestVersionsThatAreResourcesAreCounted(t *testing.T) {
 	b := newHarness(t, Options{})
 	hosted := func(profile, content string) string {

@@ -25,7 +25,7 @@ type ProgressEvent struct {
 	RetryAfter float64 `json:"RetryAfter,omitempty"`
 }
 
-// requestRow is the database row of an operation. It holds the outcome and the time at which the outcome becomes visible.
+// requestRow is the database row of an operation. The outcome is stored in advance, with the time from which clients can see it.
 type requestRow struct {
 	token       string
 	caller      Caller
@@ -63,14 +63,16 @@ func (r *requestRow) insert(tx *tx) error {
 		r.failure.message, r.model, r.resource, r.started, r.due)
 }
 
-// finished reports whether the outcome is visible.
+// finished reports whether the operation's simulated duration has passed, so that clients can see its outcome.
 func (r requestRow) finished(now time.Time) bool {
 	return r.status == statusCancelled || r.due <= millis(now)
 }
 
-// event returns the operation's progress. The `first` argument is true for the response that starts the operation. That response is always
-// IN_PROGRESS, because even instant operations are asynchronous. RetryAfter reflects the duration on real AWS. A client that divides the
-// delay by the sandbox's speed factor therefore polls just when the simulated operation ends.
+// event returns the operation's progress. first is true for the response to the request that starts the operation. That response is always
+// IN_PROGRESS, because even instant operations are asynchronous.
+//
+// RetryAfter is based on the time that would remain on real AWS. A client should divide that delay by speed, the factor by which the
+// sandbox is faster than AWS. The client then polls just when the simulated operation ends.
 func (r requestRow) event(now time.Time, first bool, speed float64) ProgressEvent {
 	e := ProgressEvent{
 		TypeName: r.typeName, Identifier: r.identifier, RequestToken: r.token, Operation: r.operation, EventTime: seconds(r.started),

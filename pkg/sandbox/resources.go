@@ -19,13 +19,15 @@ type resourceRow struct {
 	typeName   string
 	identifier string
 	route      route
-	// direct is the resource's ID in the service's own API. The `attributes` field holds the attributes that only that API returns.
-	direct     string
+	// direct is the resource's ID in the service's own API, which may differ from its identifier in Cloud Control.
+	direct string
+	// attributes holds the attributes that only the service's own API returns.
 	attributes map[string]any
 	model      map[string]any
-	// prior is the model from before the current update. Reads return this model until the time stored in the field "changed".
-	prior     map[string]any
-	filled    []string // the paths of the model's values that the sandbox generated
+	// prior holds the properties from before the latest update. Reads return them until the update finishes, at the time in changed.
+	prior map[string]any
+	// filled lists the paths of the values in model that the sandbox generated, such as an ARN.
+	filled    []string
 	createdAt int64
 	changed   int64
 	deletedAt sql.NullInt64
@@ -33,7 +35,7 @@ type resourceRow struct {
 
 const resourceColumns = `id, account, region, type, identifier, route, direct, answers, model, prior, filled, born, changed, gone`
 
-// scanResource reads a row of resourceColumns.
+// scanResource reads a resource from a database row. The query must select resourceColumns.
 func scanResource(scan func(...any) error) (resourceRow, error) {
 	var r resourceRow
 	var attributes, model, prior, filled string
@@ -192,7 +194,8 @@ func sweep(tx *tx, now time.Time) error {
 	return tx.exec(`DELETE FROM requests WHERE started < ?`, millis(now.Add(-requestTTL)))
 }
 
-// claimed is a unique name that a resource has reserved.
+// claimed is a name that one resource has reserved, so that no other resource of its type can use the name. space says where the name must
+// be unique: in one account and region, or everywhere. path is the property that holds the name.
 type claimed struct{ space, name, path string }
 
 func claimsOf(r *resourceRow, s *shape) []claimed {
@@ -263,8 +266,8 @@ func (r *resourceRow) dependents(tx *tx, t *schema.Type) ([]dependent, error) {
 			return nil, err
 		}
 	}
-	// A plain name counts as a reference only within the same account and region, and only if the schema says that the property refers to this
-	// type.
+	// A name, unlike an ARN or a generated ID, is not unique everywhere. It counts as a reference to r only within r's account and region,
+	// and only in a property that is known to refer to resources of r's type.
 	for _, v := range namesOf(t, r) {
 		if err := collect(`SELECT o.id, o.type, f.path, f.required FROM refs f JOIN resources o ON o.id = f.resource
 			WHERE f.value = ? AND f.resource <> ? AND f.relation = ? AND o.account = ? AND (? = '`+GlobalRegion+`' OR o.region = ?)`,
@@ -287,8 +290,8 @@ func (r *resourceRow) identityValues(tx *tx) ([]string, error) {
 	return out, err
 }
 
-// namesOf returns the names and IDs by which other resources may refer to r. If the identifier is composite, only its read-only parts are
-// included.
+// namesOf returns the names and IDs by which other resources may refer to r. If r's identifier consists of several properties, the result
+// includes only the read-only ones, which AWS generates.
 func namesOf(t *schema.Type, r *resourceRow) []string {
 	out := []string{r.identifier}
 	if len(t.PrimaryIdentifier) > 1 {
@@ -308,9 +311,9 @@ func namesOf(t *schema.Type, r *resourceRow) []string {
 	return out
 }
 
-// dangling returns a model's first reference to a sandbox resource that was deleted or is still being created. A resource that the sandbox
-// never created is assumed to exist elsewhere. References that the previous model already had are not checked again. For a create, the
-// previous model is nil.
+// dangling returns the first reference in model to a sandbox resource that was deleted or is still being created. A resource that the
+// sandbox never created is assumed to exist elsewhere. previous holds the properties from before an update, and is nil for a create.
+// References that are already in previous are not checked again.
 func (o *operation) dangling(model, previous map[string]any) (reference, bool, error) {
 	before := o.s.relations.references(o.t, previous)
 	for _, ref := range o.s.relations.references(o.t, model) {

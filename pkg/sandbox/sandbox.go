@@ -38,10 +38,11 @@ type Options struct {
 	Types func(name string) (*schema.Type, bool)
 }
 
-// instantWaits is the factor that shortens eventual consistency delays when operations are instant.
+// instantWaits is how many times shorter than on AWS the eventual consistency delays are if Options.Speed is 0 (instant operations).
 const instantWaits = 60
 
-// WaitSpeed returns the factor by which the sandbox's clients should shorten their waits. 0 means that they need not wait.
+// WaitSpeed returns the factor by which the sandbox's clients should shorten their waits. At 60, a client waits a second instead of a
+// minute. At 0, it need not wait at all.
 func (o Options) WaitSpeed() float64 {
 	if o.Eventual && o.Speed == 0 {
 		return instantWaits
@@ -52,14 +53,15 @@ func (o Options) WaitSpeed() float64 {
 // Sandbox is a simulated AWS in one SQLite file. Several processes may open one directory at once. All methods are
 // safe for concurrent use.
 type Sandbox struct {
-	db        *database
-	clock     clock.Clock
-	speed     float64
-	seed      uint64
-	eventual  bool
-	waits     float64
-	types     func(string) (*schema.Type, bool)
-	schemas   map[string][]byte // the schemas of the registered types
+	db       *database
+	clock    clock.Clock
+	speed    float64
+	seed     uint64
+	eventual bool
+	waits    float64
+	types    func(string) (*schema.Type, bool)
+	// schemas holds the JSON schemas that were loaded from the folder "types", by type name.
+	schemas   map[string][]byte
 	shapes    map[string]*shape
 	relations relations
 	latencies latencies
@@ -141,7 +143,8 @@ func (s *Sandbox) Close() error {
 
 func (s *Sandbox) now() time.Time { return s.clock.Now() }
 
-// withGenerator passes a new, empty generator to the callback. The generator's seed comes from the sandbox's random source.
+// withGenerator calls use with a new generator of IDs and names. The generator has no resource yet, only a random source that is seeded
+// from the sandbox's own.
 func (s *Sandbox) withGenerator(use func(*generator)) {
 	s.mu.Lock()
 	rng := rand.New(rand.NewPCG(s.rng.Uint64(), s.rng.Uint64()))

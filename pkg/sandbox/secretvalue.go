@@ -75,7 +75,7 @@ func secretText(arn string, model map[string]any) (string, bool) {
 	if text, ok := model["SecretString"].(string); ok {
 		return text, true
 	}
-	// GenerateSecretString yields a value that derives from the ARN, so every read returns the same one.
+	// The secret may have GenerateSecretString instead. The value is then computed from the ARN, so that every read returns the same one.
 	how, ok := model["GenerateSecretString"].(map[string]any)
 	if !ok {
 		return "", false

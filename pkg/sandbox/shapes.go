@@ -17,31 +17,34 @@ import (
 //go:embed shapes.txt
 var shapesTable string
 
-// rule says how one identifier or attribute is generated.
+// rule is a line of shapes.txt that says how to generate one identifier or attribute, such as "RestApiId = {alnum10}".
 type rule struct {
 	path     string
 	template string
-	// condition is the optional path of a property. The rule applies only if that property equals the field "value". If "value" is empty, the
-	// property only has to be set and not false. The field "unless" inverts the test.
+	// condition is the path of the property that decides whether the rule applies. If it is empty, the rule always applies.
 	condition string
-	value     string
-	unless    bool
+	// value is the value that this property must have. If value is empty, the property only has to be set and not false.
+	value string
+	// unless inverts the condition.
+	unless bool
 }
 
-// claim is a property whose value must be unique although it does not identify the resource.
+// claim is a property whose value must be unique, although it is not the resource's identifier. An example is the name of a resource that
+// has a random ID.
 type claim struct {
 	path   string
 	global bool
 }
 
-// shape is a type's entry in shapes.txt.
+// shape describes the formats of the identifiers and attributes of one resource type. It is parsed from the type's block in shapes.txt.
 type shape struct {
-	rules     []rule
-	claims    []claim
-	directAPI *directAPI // nil if the service's API has the same IDs and attributes as Cloud Control
+	rules  []rule
+	claims []claim
+	// directAPI describes the IDs and attributes in the service's own API. It is nil if they are the same as in Cloud Control.
+	directAPI *directAPI
 }
 
-// find returns the rule of a path.
+// find returns the rule that generates the identifier or attribute at path.
 func (s *shape) find(path string) (rule, bool) {
 	if s == nil {
 		return rule{}, false
@@ -130,13 +133,13 @@ type generator struct {
 	model  map[string]any
 	now    time.Time
 	rng    *rand.Rand
-	// label is the caller's name for the resource, or "".
+	// label is the name that the client passed to Client.Create, or "". It becomes part of the ID for types whose ID the client chooses.
 	label string
 	// sequence returns the next number for a key, starting at 1. It is used for revisions and versions.
 	sequence func(key string) (int, error)
-	// complete is true once the model is final, so that no more values may be generated. From then on, the field "physical" holds the
-	// resource's ID.
+	// complete is true once the model is final. No more values may be generated after that.
 	complete bool
+	// physical is the resource's ID. It is set once complete is true.
 	physical string
 
 	filled []string // the paths of generated values
@@ -144,8 +147,8 @@ type generator struct {
 	err    error
 }
 
-// fill completes the model. It first applies the rules, then generates the identifiers, and then every attribute in the schema. It returns
-// the paths that it wrote.
+// fill adds the values that AWS would generate to the model. It first applies the type's rules from shapes.txt. It then generates the
+// identifiers and attributes that are still missing. It returns the paths that it wrote.
 func (m *generator) fill() ([]string, error) {
 	m.busy = map[string]bool{}
 	if m.shape != nil {
@@ -186,8 +189,8 @@ func (m *generator) withheld(path string) bool {
 	}
 }
 
-// hasConditionalParts reports whether an object attribute has fields with conditional rules. If so, only the rules for its fields may fill
-// the attribute.
+// hasConditionalParts reports whether the attribute at path is an object in which some field exists only under a condition ("if …" in
+// shapes.txt). Such an object is never generated as a whole. It gets only the fields that have rules.
 func (m *generator) hasConditionalParts(path string) bool {
 	if m.shape == nil {
 		return false
@@ -217,7 +220,7 @@ func (m *generator) resolve(path string) {
 	m.write(path, m.typed(path, m.expand(r.template)))
 }
 
-// typed converts an expanded template to the type that the schema requires.
+// typed converts the text that a rule generated to the data type that the schema requires at path.
 func (m *generator) typed(path, text string) any {
 	kind := schema.KindString
 	if p := m.t.At(strings.Split(path, "/")); p != nil {
@@ -243,7 +246,7 @@ func (m *generator) typed(path, text string) any {
 	return text
 }
 
-// expand replaces the placeholders of a template.
+// expand replaces the placeholders in a template from shapes.txt, such as {region} or {alnum10}.
 func (m *generator) expand(template string) string {
 	var b strings.Builder
 	for {
@@ -284,8 +287,8 @@ func (m *generator) placeholder(name string) string {
 	return ""
 }
 
-// value returns the value at a path, and first applies the path's rule if necessary. If there is still no value and the argument "must" is
-// true, it generates a fallback.
+// value returns the model's value at path. If the value is missing, it first applies the rule that generates it. If the value is still
+// missing and must is true, it generates a generic one.
 func (m *generator) value(path string, must bool) string {
 	if !m.complete {
 		m.resolve(path)
@@ -300,7 +303,7 @@ func (m *generator) value(path string, must bool) string {
 	return getString(m.model, path)
 }
 
-// function applies a named function to a value.
+// function evaluates a placeholder of the form {fn:argument}, such as {lower:Name}.
 func (m *generator) function(fn, argument string) string {
 	switch fn {
 	case "lower":
@@ -320,7 +323,7 @@ func (m *generator) function(fn, argument string) string {
 			v = m.value(argument, true)
 		}
 		return strings.ReplaceAll(v, ".", "-")
-	case "record": // a record set's ID in the Route 53 API; the argument distinguishes sets with the same name
+	case "record": // the ID of a Route 53 record set; argument names the property that distinguishes sets with the same name
 		if m.value(argument, false) != "" && !slices.Contains(m.filled, argument) {
 			return m.expand("{Name}|{HostedZoneId}|{Type}|{" + argument + "}")
 		}
@@ -433,7 +436,8 @@ func (m *generator) builtin(name string) (string, bool) {
 		}
 		return "IGW", true
 	case "dbport":
-		// CloudFormation's handler gives a provisioned Aurora PostgreSQL cluster the port of MySQL. See pkg/provider/rds/cluster.go.
+		// A provisioned Aurora PostgreSQL cluster gets MySQL's port, 3306, because that is what CloudFormation's resource handler does. See
+		// pkg/provider/rds/cluster.go.
 		engine := getString(m.model, "Engine")
 		provisionedAurora := engine == "aurora-postgresql" && getString(m.model, "EngineMode") != "serverless"
 		if strings.Contains(engine, "postgres") && !provisionedAurora {

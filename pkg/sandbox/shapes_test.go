@@ -15,7 +15,7 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/schema"
 )
 
-// Without this test, a rule for a nonexistent type or path would go unnoticed.
+// Every type and property path in shapes.txt must exist in the schema. Otherwise a rule with a misspelled name would go unnoticed.
 func TestTheShapeTableNamesWhatTheSchemaHas(t *testing.T) {
 	shapes, err := parseShapes(shapesTable)
 	if err != nil {
@@ -76,7 +76,7 @@ func TestTheRelationTableNamesWhatTheSchemaHas(t *testing.T) {
 				t.Errorf("%s is no resource type", line.typeName)
 				continue
 			}
-			// The paths of references leave out the "*" of lists.
+			// The path of a reference leaves out the "*" that stands for a list's items. If "A/B" is not in the schema, try "A/*/B".
 			head, rest, nested := strings.Cut(line.path, "/")
 			p := typ.At(strings.Split(line.path, "/"))
 			if p == nil && nested {

@@ -12,8 +12,8 @@ var embeddedLatencies = sync.OnceValue(func() latencies {
 	return l
 })
 
-// Latency returns the median and the 90th percentile duration of an operation (CREATE, UPDATE or DELETE) on a type. The argument "by"
-// selects the API through which the operation runs.
+// Latency returns the median and the 90th percentile duration of an operation (CREATE, UPDATE or DELETE) on a type. The argument "by" names
+// the API that performs the operation: "cc-api" for Cloud Control, or "sdk" for the service's own API.
 func Latency(typeName, operation, by string, wait provider.WaitMode) (typical, slow time.Duration) {
 	if provider.IsCustom(typeName) {
 		by = string(routeCustom)

@@ -29,8 +29,8 @@ type version struct {
 	model  map[string]any
 }
 
-// keepVersion stores the version that an update creates. The version becomes visible at the due time. Version 1 is not stored until
-// version 2 is created.
+// keepVersion stores the new version that an update creates, if it changes a versioned property. Readers see the version from the time due.
+// A create stores no version, so the first such update also stores the original properties as version 1.
 func (r *resourceRow) keepVersion(tx *tx, next map[string]any, due int64) error {
 	if !slices.ContainsFunc(versionedBy(r.typeName), func(name string) bool { return !reflect.DeepEqual(r.model[name], next[name]) }) {
 		return nil

@@ -90,7 +90,8 @@ func TestEveryTypeDecodesAndIsClosed(t *testing.T) {
 	}
 }
 
-// A path that is not in the schema would never match a change.
+// The property paths that a type lists as create-only, read-only or write-only should exist in its schema. A path that does not exist would
+// never match a changed property.
 func TestReplacementPathsExist(t *testing.T) {
 	paths, lost := 0, 0
 	for _, name := range Names() {

@@ -82,9 +82,10 @@ func TestReplacementFollowsPathsDownwardsOnly(t *testing.T) {
 		"Rules/3/Port": ReplaceNever,
 		"Size":         ReplaceMaybe,
 		"Size/Min":     ReplaceMaybe,
-		"Size/Max":     ReplaceAlways, // the stricter service specification overrides the registry
-		"Kind/x":       ReplaceMaybe,
-		"Unheard":      ReplaceNever,
+		// Replacements (always) overrides ConditionalCreateOnly (maybe), because the stricter one wins.
+		"Size/Max": ReplaceAlways,
+		"Kind/x":   ReplaceMaybe,
+		"Unheard":  ReplaceNever,
 	} {
 		if got := one.Replacement(elements(path)); got != want {
 			t.Errorf("%s: %q, want %q", path, got, want)
@@ -153,8 +154,8 @@ func TestRefIsEitherOnePropertyOrSeveral(t *testing.T) {
 	}
 }
 
-// cdkd has a list of types that Cloud Control can't provision. The first list below has the types that still lack a create, read or delete
-// handler in the registry. The second list has the types that have since gained their handlers.
+// The types below come from cdkd, another tool that deploys CDK apps, which lists them as unsupported by Cloud Control. The types in the
+// first list still lack a create, read or delete handler in the CloudFormation registry. Those in the second list have gained them.
 func TestWhatCloudControlCanProvision(t *testing.T) {
 	for _, name := range strings.Fields(`
 		AWS::AppMesh::Mesh AWS::AppMesh::VirtualNode

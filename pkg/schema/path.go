@@ -72,8 +72,8 @@ func (t *Type) At(path []string) *Property {
 			return found
 		}
 	}
-	// Try each prefix of the path as a dotted attribute name. An attribute such as "MetadataConfiguration.Destination" can be nested in a
-	// writable property.
+	// The path is not among the writable properties, so look among the attributes. Their names are dotted, and may start with the name of a
+	// writable property, as in "MetadataConfiguration.Destination". Try each prefix of the path as such a name.
 	for n := len(path); n > 0; n-- {
 		if p := t.Attributes[strings.Join(path[:n], ".")]; p != nil {
 			if found := t.below(p, path[n:]); found != nil {
@@ -140,8 +140,8 @@ func (t *Type) RefPaths() []string {
 	return t.RefIdentifier
 }
 
-// AttributeFollows lists the properties whose update changes the named attribute. "*" means any property. A property with the
-// attribute's own name is implied and not listed.
+// AttributeFollows lists the properties whose update changes the named attribute. "*" means any property. An attribute also changes with
+// the property of the same name, but the result does not list that property.
 func (t *Type) AttributeFollows(name string) []string {
 	for {
 		if by := t.ChangedBy[name]; by != nil {

@@ -10,7 +10,10 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/provider/coverage"
 )
 
-// handlerWrites returns the IAM write actions of CloudFormation's handlers, by type and operation.
+// providerCalls reports whether the SDK provider of a type calls an IAM action during an operation. direct.txt does not say which operation
+// uses an action, so providerCalls decides by the action's verb. A delete is assumed to use only actions that remove something, a create
+// only the other actions, and an update both kinds. If CloudFormation's handler removes something during a create, or makes another kind of
+// write during a delete, the result is therefore false. Such a side effect needs review.
 func handlerWrites(t *testing.T) map[string]map[string][]string {
 	t.Helper()
 	data, err := os.ReadFile("testdata/writes.txt")
@@ -99,8 +102,8 @@ func TestEveryWriteOfAHandlerIsMadeOrExplained(t *testing.T) {
 	}
 }
 
-// TestEveryWriteOfAProviderIsAHandlersOrExplained is the opposite comparison. A write that CloudFormation's handlers are not allowed to make
-// can be a side effect that no template expects.
+// TestEveryWriteOfAProviderIsAHandlersOrExplained finds the write actions that an SDK provider calls, but that CloudFormation's handlers
+// have no permission for. Each needs an explanation in ownWrites, because it can be a side effect that no template expects.
 func TestEveryWriteOfAProviderIsAHandlersOrExplained(t *testing.T) {
 	used := map[int]bool{}
 	for _, name := range coverage.Load().Types() {
@@ -155,8 +158,8 @@ const (
 	tags               = "the tags of a resource go with it"
 )
 
-// explanations are tried in order. An entry with a literal reason, instead of one of the constants above, describes a difference from
-// CloudFormation.
+// explanations says why SDK providers omit write actions of CloudFormation's handlers. The first entry that matches applies. If an entry's
+// reason is a string literal and not one of the constants above, the provider really behaves differently from CloudFormation.
 var explanations = []explanation{
 	{"", "", `iam:(PassRole|CreateServiceLinkedRole)|kms:(CreateGrant|RetireGrant|RevokeGrant|Decrypt|Encrypt|ReEncrypt\w*|GenerateDataKey\w*)`, checked},
 	{"", "create", `ec2:DeleteTags|iam:UntagRole|rds:RemoveTagsFromResource|wafv2:UntagResource|dynamodb:DisableKinesisStreamingDestination|ec2:DisassociateIamInstanceProfile|s3:DeleteObject`, nothingToRemove},
@@ -235,7 +238,7 @@ var explanations = []explanation{
 	{"Route53::HostedZone", "update", "route53:UpdateHostedZoneTier", noProperty},
 	{"Route53::RecordSet|SNS::TopicPolicy|SQS::QueuePolicy", "delete", "route53:ChangeResourceRecordSets|sns:SetTopicAttributes|sqs:SetQueueAttributes", sameCall},
 
-	// The handler's permissions list API operation names in addition to the corresponding IAM action names.
+	// These are names of API operations. The handler's permissions list them in addition to the IAM actions that authorize those operations.
 	{"S3::Bucket", "", "s3:(PutBucketReplication|PutObjectLockConfiguration|DeleteBucket(Cors|Encryption|Lifecycle|Replication))", sameCall},
 	{"S3::Bucket", "", `s3:(\w+(Analytics|IntelligentTiering|Metrics|Table)Configuration|PutBucketAbac)|s3tables:\w+`, unhandled},
 	{"S3::Bucket", "", "s3:(PutBucketDefaultStorageClass|PutObjectAcl)", noProperty},

@@ -22,9 +22,9 @@ type Need struct {
 	Elsewhere bool
 }
 
-// directFile is the concatenation of the actions.txt files of all provider packages, so that this package need not import the providers.
-// One test regenerates the file, and another test compares it with the calls in the providers' source. pkg/provider/direct/README.md
-// describes the format.
+// direct parses direct.txt. The result maps a resource type and a key to the IAM actions that the type's SDK provider calls, separated by
+// spaces. The key says when they are needed: "" means always, a property path means if that property is set, and the constants below name
+// special situations. An action with the prefix "~", such as "~iam:PassRole", does not apply to the resource's own ARN.
 //
 //go:embed direct.txt
 var directFile string
@@ -57,8 +57,8 @@ const rarelyKey = "+rarely"
 // driftOnly is the key of the actions that only drift detection needs. A deploy does not require them.
 const driftOnly = "+drift"
 
-// The situations in which a resource needs permissions that its properties don't imply. The permissions table uses them as keys, alongside
-// property names.
+// These constants name situations in which a resource needs more permissions than its properties suggest. In direct.txt they appear as
+// keys, in the same place as property names.
 const (
 	// Shifted means that CodeDeploy shifts the traffic of a Lambda alias to a new version.
 	Shifted = "+shifted"
@@ -77,7 +77,7 @@ func On(occasion, typeName string) []Need {
 func Occasional(typeName string) []Need {
 	by := direct()[typeName]
 	needs := added(nil, typeName, by[rarelyKey]+by[driftOnly])
-	// Drift detection and imports also read the properties that a template leaves out.
+	// Drift detection and imports read every property, even one that the template leaves out. Add the read actions of all properties.
 	for _, key := range slices.Sorted(maps.Keys(by)) {
 		for action := range strings.FieldsSeq(by[key]) {
 			if !strings.HasPrefix(key, "+") && readsSetting().MatchString(action) && !strings.HasSuffix(action, ":GetObject") {
