@@ -36,7 +36,7 @@ const (
 // Property describes one property or nested value.
 type Property struct {
 	Kind PropertyKind `json:"k"`
-	// Ref is the key of an object's definition in Type.Definitions.
+	// Ref is set if the property is an object. It is the key under which Type.Definitions describes the object's fields.
 	Ref          string      `json:"r,omitempty"`
 	Elem         *Property   `json:"e,omitempty"`
 	Alternatives []*Property `json:"a,omitempty"`
@@ -50,9 +50,9 @@ type Property struct {
 	MaxItems     *int        `json:"xi,omitempty"`
 	// Unordered is true if the order of a list's items has no meaning (insertionOrder false).
 	Unordered bool `json:"u,omitempty"`
-	// RelationType and RelationProperty identify the resource type and property that the value refers to, such as "AWS::KMS::Key" and "Arn".
-	// They are set only if the registry has this information.
-	RelationType     string `json:"rt,omitempty"`
+	// RelationType is the resource type that the value refers to, such as "AWS::KMS::Key". It is set only if the registry names it.
+	RelationType string `json:"rt,omitempty"`
+	// RelationProperty is the property of that resource that the value holds, such as "Arn". It also comes from the registry.
 	RelationProperty string `json:"rp,omitempty"`
 }
 
@@ -86,21 +86,22 @@ type Type struct {
 	RefIdentifier []string `json:"ri,omitempty"`
 	// RefTemplate is the format of Ref if its values are not joined with "|", such as "${ClusterName}/${FargateProfileName}".
 	RefTemplate string `json:"rx,omitempty"`
-	// ChangedBy maps an attribute to the top-level properties that affect its value. A property with the same name as the attribute is not
-	// listed. "*" means that every update changes the attribute, for example a revision number.
+	// ChangedBy maps an attribute to the top-level properties that affect its value. "*" means that every update changes the attribute, as
+	// with a revision number. A property with the same name as the attribute also affects it, but is not listed.
 	ChangedBy  map[string][]string `json:"ch,omitempty"`
 	ReadOnly   []string            `json:"ro,omitempty"`
 	WriteOnly  []string            `json:"wo,omitempty"`
 	CreateOnly []string            `json:"co,omitempty"`
 	// ConditionalCreateOnly lists the paths for which the service decides whether a change needs a replacement.
 	ConditionalCreateOnly []string `json:"cc,omitempty"`
-	// Replacements holds additional replacement behavior, by path. The entries come from the service specification, unless the registry or the
-	// documentation contradicts the specification.
+	// Replacements says, for further property paths, whether a change replaces the resource. The entries come from the CDK's service
+	// specification (@aws-cdk/aws-service-spec), except where the CloudFormation registry or AWS's documentation contradicts it.
 	Replacements map[string]Replacement `json:"rs,omitempty"`
-	// Provisionable is true if Cloud Control can create, read and delete the type. Updatable is true if it has an update handler.
+	// Provisionable is true if Cloud Control can create, read and delete the type.
 	Provisionable bool `json:"cp,omitempty"`
-	Updatable     bool `json:"up,omitempty"`
-	Listable      bool `json:"ls,omitempty"`
+	// Updatable is true if the type has an update handler.
+	Updatable bool `json:"up,omitempty"`
+	Listable  bool `json:"ls,omitempty"`
 	// DeleteBeforeCreate is true if a replacement deletes the old resource first, because the two can't coexist (replacementStrategy
 	// delete_then_create).
 	DeleteBeforeCreate bool `json:"db,omitempty"`
@@ -109,8 +110,8 @@ type Type struct {
 	// ARN is the service specification's template of the resource's ARN:
 	// "arn:${Partition}:sqs:${Region}:${Account}:${QueueName}".
 	ARN string `json:"arn,omitempty"`
-	// Transform is the macro that replaces the type before anything is deployed, such as "AWS::Serverless-2016-10-31". Such a type accepts
-	// any property and any attribute.
+	// Transform names the macro that expands resources of this type into other resources before a deploy, such as
+	// "AWS::Serverless-2016-10-31". A type with a Transform accepts any property and any attribute.
 	Transform string `json:"tf,omitempty"`
 	// TagProperty is the property that holds the tags, "" when the type can't be tagged.
 	TagProperty string `json:"tg,omitempty"`

@@ -37,8 +37,8 @@ func (t *Type) SuggestAttribute(name string) string {
 	return ""
 }
 
-// closest ranks candidates by their edit distance from `name`, ignoring case. It drops a candidate whose distance exceeds a fifth of the
-// name's length. However, it always allows one edit, and two edits if the name is longer than four letters.
+// closest returns the candidates that are most similar to name, by edit distance and ignoring case. It drops candidates that need too many
+// edits. The limit is one edit for a name of up to 4 characters, two for up to 14, and one per five characters for a longer name.
 func closest(name string, candidates []string, most int) []string {
 	type ranked struct {
 		name     string
@@ -51,7 +51,7 @@ func closest(name string, candidates []string, most int) []string {
 	} else {
 		limit = max(limit, 1)
 	}
-	// Don't set MaxCost. With it, the library's banded search returns distances that are too small.
+	// Don't set the edit distance library's MaxCost option. With that option, the library returns distances that are too small.
 	var found []ranked
 	for _, candidate := range candidates {
 		if difference := len(candidate) - len(lower); difference > limit || -difference > limit {

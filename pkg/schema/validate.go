@@ -139,7 +139,7 @@ func (v *validator) owner(path []string) string {
 }
 
 func (v *validator) value(p *Property, value any, path []string) {
-	// A value that AWS::NoValue removed is null. The check of required properties covers it.
+	// A property that was set to AWS::NoValue is null here. If the property is required, the check for required properties reports it.
 	if value == nil || v.opaque(value) {
 		return
 	}
@@ -192,8 +192,8 @@ func (v *validator) list(p *Property, value any, path []string) {
 	}
 }
 
-// union accepts a value that any alternative accepts. Otherwise it reports the problems of the closest alternative, preferring a
-// matching JSON type and then the fewest problems.
+// union validates a value that may match any of several schemas. If the value matches none, union reports the problems for the closest
+// schema. It prefers a schema with the value's JSON type, and among those the one with the fewest problems.
 func (v *validator) union(p *Property, value any, path []string) {
 	var best []Problem
 	for _, alternative := range p.Alternatives {

@@ -26,7 +26,7 @@ var (
 	_ SecretsManagerAPI = (*secretsmanager.Client)(nil)
 )
 
-// AWS reads values from SSM and Secrets Manager. Its clients use the credentials of the stack's role in an account and region. The clients
+// AWS reads values from SSM and Secrets Manager. It reads them with the stack's role, in the stack's account and region. Its SDK clients
 // retry throttled requests themselves.
 type AWS struct {
 	SSM            func(ctx context.Context, in Where) (SSMAPI, error)

@@ -7,8 +7,9 @@ import (
 	"github.com/slipway-cdk/slipway/internal/model/layout"
 )
 
-// Filled lists the root runs whose vault is not empty. It considers only run IDs with the given prefix. The prefix should be narrow,
-// because Filled lists every object of the matching runs. A run ID starts with the time at which the run was requested.
+// Filled returns the IDs of the top-level runs that still have secrets in the vault. It considers only run IDs that start with ids. A run
+// ID starts with the time at which the run was requested, so the prefix selects a period. Keep the period short, because Filled lists every
+// object of the matching runs.
 func (v *Vault) Filled(ctx context.Context, ids string) ([]string, error) {
 	infos, err := v.Objects.List(ctx, layout.Secret.Prefix()+ids)
 	if err != nil {

@@ -10,13 +10,13 @@ const (
 	referenceClose = "}}"
 )
 
-// Handle returns a reference to item n of the list that a vault entry holds. The format is "{{slipway:vault:ID:N}}". A reference always
-// replaces a whole leaf of a JSON value.
+// Handle returns the placeholder that stands for a secret in stored files: "{{slipway:vault:ID:N}}". The vault entry with that ID holds a
+// list, and the secret is item n of the list. A placeholder always replaces a whole scalar of a JSON value, never part of a string.
 func Handle(entryID string, n int) string {
 	return referenceOpen + entryID + ":" + strconv.Itoa(n) + referenceClose
 }
 
-// ParseHandle parses a vault reference in the format of Handle.
+// ParseHandle parses a placeholder of the form "{{slipway:vault:ID:N}}", which stands for a secret in the vault.
 func ParseHandle(leaf any) (entryID string, n int, ok bool) {
 	s, isText := leaf.(string)
 	if !isText {
@@ -32,7 +32,8 @@ func ParseHandle(leaf any) (entryID string, n int, ok bool) {
 	return entryID, n, true
 }
 
-// Concealed returns v with every vault reference replaced by Mask. The state stores values in this form.
+// Concealed returns v with every secret's placeholder ("{{slipway:vault:ID:N}}") replaced by "***". A stack's state stores values in this
+// form.
 func Concealed(v any) any {
 	return Leaves(v, func(leaf any) any {
 		if _, _, ok := ParseHandle(leaf); ok {

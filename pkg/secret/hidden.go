@@ -5,11 +5,11 @@ import (
 	"io"
 )
 
-// Hidden wraps a secret from the time it is resolved until it is sealed. Printing or encoding it gives the mask. Only Reveal returns
+// Hidden wraps a secret from the time it is resolved until it is encrypted. Printing or encoding a Hidden gives "***". Only Reveal returns
 // the plain text.
 type Hidden struct{ value any }
 
-// Hide wraps leaves of v in Hidden values. The predicate selects the leaves to wrap.
+// Hide returns v with some of its scalars wrapped in Hidden. It wraps those for which hold returns true.
 func Hide(v any, hold func(leaf any) bool) any {
 	return Leaves(v, func(leaf any) any {
 		if hold(leaf) {

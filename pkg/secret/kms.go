@@ -45,8 +45,8 @@ var _ KMSAPI = (*kms.Client)(nil)
 
 var _ Sealer = (*KMS)(nil)
 
-// digestKeyObject is the name of the object that holds the encrypted digest key. This name is also the encryption context of every digest
-// key.
+// digestKeyObject is the name of the stored object that holds the encrypted HMAC key for digests. The name also serves as the KMS
+// encryption context, even for an HMAC key that is stored under another name.
 var digestKeyObject = layout.DigestKey.Key("")
 
 const contextName = "slipway:context"
@@ -95,8 +95,9 @@ func (k *KMS) Digest(ctx context.Context, context string, value []byte) (string,
 	return digest(k.digestKey, context, value), nil
 }
 
-// loadDigestKey returns the key for digests. The first control plane to use a state bucket encrypts the digest key with its own KMS key. A
-// control plane with a different KMS key can't decrypt that digest key, so it stores a separate digest key.
+// loadDigestKey returns the HMAC key for digests. Several control planes (installations of Slipway's deploy service) may share a state
+// bucket. The first of them stores the HMAC key, encrypted with its own KMS key. A control plane with a different KMS key can't decrypt
+// that object, so it stores a separate HMAC key.
 func (k *KMS) loadDigestKey(ctx context.Context) ([]byte, error) {
 	key, err := k.digestKeyAt(ctx, digestKeyObject)
 	if !foreignKey(err) {

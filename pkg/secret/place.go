@@ -12,7 +12,7 @@ import (
 //
 // Deprecated: Use [intrinsic.Resolver.ResolveMarked], which finds the secret parts of a value while it resolves the value.
 type Scope struct {
-	// Secret reports whether a parameter or attribute is secret. The name has the format that NameOf returns.
+	// Secret reports whether a parameter or attribute is secret. name is "Name" for a parameter, and "LogicalID.Attribute" for an attribute.
 	Secret func(name string) bool
 	// Conditions are the evaluated conditions: only the chosen branch of an Fn::If counts.
 	Conditions map[string]bool
@@ -33,16 +33,17 @@ type Place struct {
 	Path Path
 	// Secrets are the names of the secrets, sorted.
 	Secrets []string
-	// Others lists the expression's non-secret references, each as a separate expression.
+	// Others lists the references in the expression that are not secret. Each item is a Ref or an Fn::GetAtt.
 	Others []any
 	// Skeleton is the expression with everything but the secrets resolved. The resolved value can change only if Skeleton or one of the
-	// secrets changes. The Waits field lists the references that can't be resolved yet.
+	// secrets changes.
 	Skeleton any
-	Waits    []string
+	// Waits lists the references in the expression that can't be resolved yet.
+	Waits []string
 }
 
-// Walk calls the visitor for each Place in an unresolved value. It returns a copy of the value in which each Place holds the visitor's
-// result. The visitor can keep an expression by returning it unchanged. The input is not modified.
+// Walk finds each expression in v that uses a secret, and calls visit with the expression and its Place. It returns a copy of v in which
+// each such expression is replaced by the result of visit. To keep an expression, visit returns it unchanged. v is not modified.
 //
 // Deprecated: Use [intrinsic.Resolver.ResolveMarked], which finds the secret parts of a value while it resolves the value.
 func (s Scope) Walk(v any, visit func(Place, any) any) any { return s.walk(v, nil, visit) }

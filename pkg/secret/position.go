@@ -46,7 +46,7 @@ func Leaves(v any, f func(leaf any) any) any {
 	return jsonvalue.Map(v, f)
 }
 
-// Masked returns v with every leaf masked except null, which reveals nothing.
+// Masked returns v with every scalar replaced by "***". It keeps null, which reveals nothing.
 func Masked(v any) any {
 	return Leaves(v, func(leaf any) any {
 		if leaf == nil {

@@ -23,8 +23,8 @@ type Redactor struct {
 	parts *strings.Replacer
 }
 
-// NewRedactor returns a Redactor for two sets of secrets. Each leaf of the first argument is replaced with "***". The second argument maps
-// further secrets to their replacement texts.
+// NewRedactor returns a Redactor for two sets of secrets. The Redactor replaces each string and number in values with "***". It replaces
+// each key of named with the text that the key maps to.
 func NewRedactor(values []any, named map[string]string) *Redactor {
 	r := &Redactor{whole: map[string]string{}}
 	jsonvalue.Walk(values, nil, func(_ []string, leaf any) {
@@ -74,8 +74,8 @@ func encodedForms(v string) []string {
 		jsonText(quoted), jsonText(plain), quoted, plain, strings.Trim(strconv.QuoteToASCII(v), `"`),
 		url.QueryEscape(v), url.PathEscape(v), base64.StdEncoding.EncodeToString([]byte(v)), base64.URLEncoding.EncodeToString([]byte(v)),
 	}
-	// Inside a longer Base64 string, a value can start at any of three offsets, and its first and last characters depend on the surrounding
-	// bytes.
+	// The secret may be part of a longer text that was Base64-encoded. Base64 encodes groups of three bytes, so the secret has three
+	// encodings, depending on where in a group it starts. Drop the first and last characters if they also depend on the surrounding bytes.
 	for before := range 3 {
 		for _, encoding := range []*base64.Encoding{base64.RawStdEncoding, base64.RawURLEncoding} {
 			digits := encoding.EncodeToString(append(make([]byte, before), v...))
@@ -99,7 +99,7 @@ func jsonText(s string) string {
 // Empty reports whether there is nothing to mask.
 func (r *Redactor) Empty() bool { return r == nil || len(r.whole) == 0 }
 
-// Text masks a message.
+// Text returns s with every known secret redacted.
 func (r *Redactor) Text(s string) string {
 	if r.Empty() {
 		return s
@@ -110,7 +110,7 @@ func (r *Redactor) Text(s string) string {
 	return r.parts.Replace(s)
 }
 
-// Value redacts secrets of at least four characters from every leaf of a JSON value. It does not change keys.
+// Value redacts secrets from every scalar of a JSON value, but not from object keys. It ignores secrets shorter than four characters.
 func (r *Redactor) Value(v any) any {
 	if r.Empty() {
 		return v

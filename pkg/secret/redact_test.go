@@ -22,7 +22,7 @@ func TestTheRedactorMasksByValue(t *testing.T) {
 		"pw=from-the-store&hunter22": "pw={{resolve:x}}&***",
 		`"{\"v\":\"quo\\\"te\"}"`:    `"{\"v\":\"***\"}"`, // JSON in JSON
 		"/?v=quo%22te":               "/?v=***",
-		"Basic dXNlcjpodW50ZXIyMg==": "Basic dXNlcjp***g==", // user:hunter22
+		"Basic dXNlcjpodW50ZXIyMg==": "Basic dXNlcjp***g==", // the input is "user:hunter22" in Base64
 		"it was decoded":             "it was ***",
 	} {
 		if got := r.Text(in); got != want {

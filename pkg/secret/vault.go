@@ -12,7 +12,8 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/objectstore"
 )
 
-// Vault stores the secrets of a root run and its child runs, sealed, under opaque entry IDs. It is emptied when the root run ends.
+// Vault stores the secrets of a root run, such as a deploy of several stacks, and of the runs that it starts. Each entry is encrypted and
+// has an opaque ID. The vault is emptied when the root run ends.
 type Vault struct {
 	Objects objectstore.Store
 	Sealer  Sealer
@@ -21,7 +22,7 @@ type Vault struct {
 // ErrNotInVault means that the vault has no such entry. Either the vault was emptied, or the entry never existed.
 var ErrNotInVault = errors.New("the run vault does not have it")
 
-// ErrVaultUnread means that the vault's store has failed, so it is unknown whether the entry exists.
+// ErrVaultUnread means that a read from the vault's object store failed, so it is unknown whether the entry exists.
 var ErrVaultUnread = errors.New("its store has failed")
 
 func key(root, entryID string) string { return layout.Secret.Key(root, entryID) }

@@ -208,8 +208,8 @@ func TestAVaultKeepsSecretsOfItsRunAndIsEmptied(t *testing.T) {
 	}
 }
 
-// conflictsOnce is a store whose first Put returns a conflict error that belongs to a different write. A write-behind store can behave
-// this way.
+// conflictsOnce is a store whose first Put writes nothing and returns a conflict error. A store that writes in the background can do this:
+// it returns the error of an earlier write from a later call.
 type conflictsOnce struct {
 	objectstore.Store
 	done bool

@@ -21,20 +21,22 @@ type accessLog struct {
 	// submitted holds the stacks that users have selected for each deployment, keyed by deploymentOf(runID). It is needed because the
 	// control plane reads the state of these stacks during admission, before it stores the run's request.
 	submitted map[string][]runlog.StackRef
-	// creators records which account created each existing file. It covers only object keys that have no account prefix.
+	// creators maps each existing object key to the account that created the object. It covers only keys that have no account prefix.
 	creators map[string]string
-	// requesters maps each key to the process that last asked a write-behind store to write it.
+	// requesters maps each object key to the process that last requested a write to it. It is needed for write-behind stores, which perform
+	// the write later, in the background.
 	requesters map[string]*process
-	// deadRuns lists, for each process, the runs whose executions the process knows to have ended. The process may recover those runs.
+	// deadRuns lists, for each process, the runs whose Step Functions execution the process has found to have ended. The process may recover
+	// those runs.
 	deadRuns map[*process][]string
-	// partners maps each inline run to its deployment, and the deployment back to the run. An inline run is a stack's run that has no
-	// execution of its own. It shares the deployment's execution and function invocations.
+	// partners links each inline run and its parent deployment: the ID of either maps to the ID of the other. An inline run is a stack's run
+	// that has no Step Functions execution of its own. It shares the deployment's execution and function invocations.
 	partners map[string]string
-	// lastLegacyWrite has a timestamp for each stack that release 0.2.0 deployed. It marks the last write to the stack's old object keys, which have
-	// no account prefix. Process IDs only increase, so the ID of the newest process serves as the timestamp.
+	// lastLegacyWrite covers the stacks that release 0.2.0 deployed, whose object keys have no account prefix. For each stack, it records
+	// when one of those keys was last written. The time is given as the ID of the newest process, because process IDs only increase.
 	lastLegacyWrite map[runlog.StackRef]int
-	// accountFirstRecorded records when each sidecar first contained an account ID. It covers only object keys that have no account prefix. Process IDs
-	// only increase, so the ID of the newest process serves as the timestamp.
+	// accountFirstRecorded records when each sidecar (the metadata file next to a stack's state) first contained an account ID. It covers
+	// only keys that have no account prefix. The time is given as the ID of the newest process, because process IDs only increase.
 	accountFirstRecorded map[string]int
 	// searching is the set of processes that have searched the part of the bucket that has no account prefix. A search is a listing, or a read
 	// of the exports index.
@@ -76,7 +78,7 @@ func (a *accessLog) noteSubmission(runID string, stacks []runlog.StackRef) {
 	a.submitted[deploymentOf(runID)] = stacks
 }
 
-// noteInline checks whether a store call writes the header of an inline run, and if so records the run.
+// noteInline updates a.partners if the store call writes the header of an inline run, which shares its parent deployment's execution.
 func (a *accessLog) noteInline(c intercept.Call) {
 	h, _ := c.Entry.(runlog.Header)
 	if !h.Inline {
@@ -87,7 +89,8 @@ func (a *accessLog) noteInline(c intercept.Call) {
 	a.partners[h.RunID], a.partners[h.Parent] = h.Parent, h.RunID
 }
 
-// shareExecution reports whether two run IDs are equal, or identify a deployment and a stack's run that shares the deployment's execution.
+// shareExecution reports whether two runs use the same Step Functions execution. They do if they are the same run, or if one is a
+// deployment and the other is a stack's run that executes inline in that deployment.
 func (a *accessLog) shareExecution(one, other string) bool {
 	a.mu.Lock()
 	defer a.mu.Unlock()

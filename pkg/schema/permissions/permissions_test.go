@@ -49,7 +49,7 @@ var renamed = map[string]string{
 	"states:GetObject":                 "s3:GetObject", // reads the state machine's definition from S3
 }
 
-// dependentActions lists the dependent actions: permissions that a service requires when a different operation is called.
+// dependentActions lists IAM actions that no provider calls itself. A service requires them when the provider calls another operation.
 var dependentActions = map[string]string{
 	"codedeploy:GetApplicationRevision":      "CreateDeployment",
 	"codedeploy:GetDeploymentConfig":         "the same",
@@ -86,8 +86,8 @@ var (
 	verbs  = regexp.MustCompile(`^apigateway:(Create|Get|Update|Delete|Put)\w+$`)
 )
 
-// operationsIn returns the API operations that a source file uses, either by calling a client or by declaring them with the "mapped"
-// package.
+// operationsIn returns the API operations that a source file uses. The file may call an SDK client directly. It may also name the operation
+// in a string, and leave the call to the package "mapped".
 func operationsIn(source, prefix string) (names []string) {
 	for _, m := range called.FindAllStringSubmatch(source, -1) {
 		if m[1] != "Options" && m[1] != "Client" {
@@ -102,7 +102,8 @@ func operationsIn(source, prefix string) (names []string) {
 	return names
 }
 
-// TestTheActionsAreThoseThatTheProvidersDeclare generates direct.txt.
+// TestTheActionsAreThoseThatTheProvidersDeclare checks that direct.txt matches the actions.txt files of the provider packages. With
+// SLIPWAY_TEST_UPDATE=1, it regenerates direct.txt.
 func TestTheActionsAreThoseThatTheProvidersDeclare(t *testing.T) {
 	joined := "# Generated from actions.txt in the providers' packages by SLIPWAY_TEST_UPDATE=1 go test ./pkg/schema/permissions. DO NOT EDIT.\n"
 	declared := map[string]bool{}
@@ -130,8 +131,8 @@ func TestTheActionsAreThoseThatTheProvidersDeclare(t *testing.T) {
 
 var actionsLine = regexp.MustCompile(`^(AWS::\w+::\w+|  [+\w/]+:( ~?[a-z0-9-]+:\w+)+)$`)
 
-// TestDeclaredPermissionsMatchTheCallsOfSDKProviders reads the calls from the providers' source, and checks them against the table, service by
-// service.
+// TestDeclaredPermissionsMatchTheCallsOfSDKProviders finds the API calls in the providers' source code. For each service, it compares them
+// with the IAM actions in direct.txt.
 func TestDeclaredPermissionsMatchTheCallsOfSDKProviders(t *testing.T) {
 	var types []string
 	for dir, prefix := range services {
