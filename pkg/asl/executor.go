@@ -41,14 +41,14 @@ type Executor struct {
 	Timeouts clock.Clock
 	// Rand is the source of jitter and of generated execution names. If it is nil, a randomly seeded source is used.
 	Rand rand.Source
-	// Holder identifies this process. It is recorded in Execution.Holder.
+	// Holder identifies this process. It is stored with each execution, so that other processes can tell who runs the execution.
 	Holder string
 	// Ended, if set, is called whenever this executor observes the end of an execution. It corresponds to the event that Step Functions sends
 	// to EventBridge. It is called after the outcome is stored and before Wait returns. The callback may call Start, and must not block for
 	// long.
 	Ended func(Execution)
 	// Entering, if set, is called before an execution enters a state. The kind parameter is the state's Type, such as "Task". The execution
-	// waits until the call returns, so that a benchmark can simulate the latency of Step Functions.
+	// waits until the call returns. A benchmark can therefore sleep in the callback to simulate the latency of Step Functions.
 	Entering func(ctx context.Context, execution, state, kind string)
 
 	init    sync.Once
@@ -57,12 +57,15 @@ type Executor struct {
 	timers  clock.Clock
 	random  *rand.Rand
 	work    sync.WaitGroup // counts the running executions and function invocations
-	tokens  sync.Map       // the result channels of waiting tasks, by task token
+	// tokens maps each task token to the channel on which its task waits for the result of SendTaskSuccess.
+	tokens sync.Map
 
-	starting sync.Mutex // held while an execution is created and added to the runs map
+	// starting is locked while Start stores a new execution and adds it to the runs map.
+	starting sync.Mutex
 	mu       sync.Mutex
 	closed   bool
-	runs     map[string]*run // executions that are running or whose outcome is not stored yet, by ARN
+	// runs holds this executor's executions by ARN. An execution stays in the map until its outcome is stored.
+	runs map[string]*run
 }
 
 func (e *Executor) setup() {
@@ -252,7 +255,7 @@ func (e *Executor) Wake(arn string) {
 	if r := e.local(arn); r != nil {
 		select {
 		case r.woken <- struct{}{}:
-		default: // a wake-up is already pending
+		default: // the channel is full, because an earlier Wake has not been consumed yet
 		}
 	}
 }
@@ -301,7 +304,7 @@ func (e *Executor) Stop(ctx context.Context, arn, errorName, cause string) (Exec
 		if r.err == nil {
 			return r.final, nil
 		}
-		// The execution has ended in this process, but storing its outcome failed. Try again.
+		// The execution has ended in this process, but its outcome could not be stored. The code below records it as aborted instead.
 	}
 	now := e.Clock.Now()
 	o := Outcome{Status: StatusAborted, Error: errorName, Cause: cause, StoppedAt: now}

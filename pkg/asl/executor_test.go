@@ -27,7 +27,8 @@ func code(err error) string {
 // gate is a fake Lambda function that blocks until the test releases it.
 type gate struct {
 	entered, open chan struct{}
-	ended         atomic.Bool // whether the context had been cancelled by the time the function returned
+	// ended is true if the function's context had been cancelled by the time the function returned.
+	ended atomic.Bool
 }
 
 func newGate() *gate { return &gate{entered: make(chan struct{}, 100), open: make(chan struct{})} }
@@ -259,7 +260,7 @@ func twoProcesses(t *testing.T, f asl.Functions, definition string) (first, seco
 
 func TestAnotherProcessCanStopAndWait(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		// The other process stops the execution during the first invocation. Nothing after that may be recorded.
+		// The second process stops the execution while the first process is in its first Lambda invocation. The history must end there.
 		g := newGate()
 		first, second := twoProcesses(t, functions{"f": g.invoke}, `{"StartAt":"S","States":{"S":{"Type":"Task","Resource":"arn:aws:states:::lambda:invoke","Parameters":{"FunctionName":"f","Payload":{}},"Next":"S2"},"S2":{"Type":"Task","Resource":"arn:aws:states:::lambda:invoke","Parameters":{"FunctionName":"f","Payload":{}},"End":true}}}`)
 		x := begin(t, first, machineARN, "x", "")
@@ -400,7 +401,7 @@ func TestAScaledClockDoesNotShortenTimeouts(t *testing.T) {
 		Machines: map[string]*asl.Machine{machineARN: mustLoad(t, `{"StartAt":"W","States":{"W":{"Type":"Wait","Seconds":3600,"Next":"S"},"S":{"Type":"Task","Resource":"arn:aws:states:::lambda:invoke","Parameters":{"FunctionName":"f","Payload":{}},"TimeoutSeconds":890,"OutputPath":"$.Payload","End":true}}}`)},
 		Store:    asl.NewMemoryStore(), Clock: clock.Scaled{},
 		Functions: functions{"f": func(ctx context.Context, _ []byte) ([]byte, error) {
-			// Sleep for as long as the timeout would last on the scaled clock.
+			// Sleep for the task's whole timeout, but on the sped-up clock. The task would time out if its timeout used that clock too.
 			if err := (clock.Scaled{}).Sleep(ctx, 890*time.Second); err != nil {
 				return nil, err
 			}

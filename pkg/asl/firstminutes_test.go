@@ -15,17 +15,18 @@ import (
 	"github.com/slipway-cdk/slipway/statemachine"
 )
 
-// IAM is eventually consistent, so tasks that use a new role can fail with this error for the first few minutes.
+// roleNotPropagatedMessage is an error that tasks can get in the first minutes after their role was created. IAM is eventually consistent.
 const roleNotPropagatedMessage = "The principal states.amazonaws.com is not authorized to assume the provided role."
 
-// planner is a fake planner function whose response depends on the requested action. Before the time in its "until" field, it fails with
-// the error in its "name" field.
+// planner is a fake of the planner, the Lambda function that tells the state machine what to do next. It returns scripted responses for
+// each action. Until the duration in its "until" field has passed, it fails with the error type in its "name" field.
 type planner struct {
 	clock  func() time.Time
 	action string // the action that fails, or "" for all
 	name   string
-	fail   func() error // if set, supplies the error instead of the name field
-	until  time.Duration
+	// fail, if set, returns the error to fail with. The name field is then ignored.
+	fail  func() error
+	until time.Duration
 
 	mu        sync.Mutex
 	calls     map[string]int
@@ -61,8 +62,8 @@ func (p *planner) counts() map[string]int {
 	return maps.Clone(p.calls)
 }
 
-// failingCreateStore fails the first attempts to create the execution with a given name. The "times" field is the number of failures, and
-// "code" is their error code.
+// failingCreateStore is a store whose Create fails at first for one execution. The "execution" field names that execution. Create fails
+// "times" times, with the error code in "code", and then succeeds.
 type failingCreateStore struct {
 	asl.Store
 	execution, code string

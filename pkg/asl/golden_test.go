@@ -20,12 +20,13 @@ const (
 	settleARN = "arn:aws:states:eu-west-1:111122223333:stateMachine:settle"
 )
 
-// script returns scripted responses to function calls, in order. The response "!TYPE message" is a failure. An unscripted call fails the
-// test.
+// script is a fake for all Lambda functions, which returns prepared responses in order. A response of the form "!TYPE message" makes the
+// function fail with that error type and message. A call that has no prepared response fails the test.
 type script struct {
-	mu       sync.Mutex
-	calls    []string
-	response map[string][]string // keyed by the function's name and the requested operation or action
+	mu    sync.Mutex
+	calls []string
+	// response holds the prepared responses. A key is a function's name and the action or operation ID, such as "planner open".
+	response map[string][]string
 }
 
 func (s *script) Invoke(_ context.Context, function string, payload []byte) ([]byte, error) {
@@ -49,7 +50,8 @@ func (s *script) Invoke(_ context.Context, function string, payload []byte) ([]b
 	return []byte(response), nil
 }
 
-// startDates matches start and stop dates. These vary with jitter, because they depend on how many times the clock's Sleep was called.
+// startDates matches the start and stop dates in a history, which can't be compared with a golden file. The dates vary, because they depend
+// on how many times the fake clock's Sleep was called.
 var startDates = regexp.MustCompile(`(StartDate|StopDate)\\":\d+`)
 
 const (
@@ -57,7 +59,7 @@ const (
 	done = `{"kind":"DONE","runId":"r-1","decision":9}`
 )
 
-// wave returns a planner response that schedules one work item.
+// wave returns a response of the planner function that tells the state machine to run a wave (a batch of operations) with one item.
 func wave(n int, item string) string {
 	return fmt.Sprintf(`{"kind":"WAVE","runId":"r-1","decision":%d,"wave":%d,"epoch":1,"slice":20,"items":[%s]}`, n, n, item)
 }
@@ -69,7 +71,7 @@ func TestTheRunMachine(t *testing.T) {
 		name, input string
 		response    map[string][]string
 		want        string
-		others      []string // how the other executions ended
+		others      []string // the expected outcomes of the other executions that this one starts
 	}{
 		{"a deploy", `{"runId":"r-1"}`, map[string][]string{
 			"planner open":    {next},
@@ -156,7 +158,8 @@ func TestTheRunMachine(t *testing.T) {
 				}
 				id := strings.TrimPrefix(other.ARN, "arn:aws:states:eu-west-1:111122223333:execution:")
 				history := render(t, historyOf(t, e, other.ARN))
-				if strings.HasPrefix(id, "settle:") { // this execution has a generated name
+				// An execution of the "settle" machine has a generated name. Replace that name, so that the output is always the same.
+				if strings.HasPrefix(id, "settle:") {
 					name := other.Name
 					id = "settle:GENERATED"
 					text = strings.ReplaceAll(text, name, "GENERATED")

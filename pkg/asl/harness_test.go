@@ -137,7 +137,7 @@ func historyOf(t testing.TB, e *asl.Executor, arn string) []asl.Event {
 	return events
 }
 
-// envelope matches the SDK metadata that Step Functions adds to a response, including in quoted JSON.
+// envelope matches the SDK metadata that Step Functions adds to a response. It also matches inside a JSON string, where quotes are escaped.
 var envelope = regexp.MustCompile(`\\?"SdkHttpMetadata\\?":\{\\?"AllHttpHeaders\\?":\{[^}]*\},\\?"HttpHeaders\\?":\{[^}]*\},\\?"HttpStatusCode\\?":200\},\\?"SdkResponseMetadata\\?":\{[^}]*\},`)
 
 var requestID = regexp.MustCompile(`Request ID: [0-9a-f]{8}-[0-9a-f]{4}-4[0-9a-f]{3}-a[0-9a-f]{3}-[0-9a-f]{12}`)

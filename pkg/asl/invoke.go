@@ -35,7 +35,7 @@ func (v *visit) invoke(arguments map[string]any) (any, error) {
 		return nil, context.Cause(v.ctx)
 	case a = <-responses:
 	case <-ctx.Done():
-		// The context is also cancelled right after the function responds, so check for a response first.
+		// ctx ends on a timeout, but it is also cancelled right after the function responds. The call is late only if there is no response.
 		select {
 		case a = <-responses:
 		default:

@@ -46,7 +46,7 @@ func decodeStrict(text []byte) (any, error) {
 	if err != nil || keysInValue(v) == keysInText(text) {
 		return v, err
 	}
-	// Reading token by token is slow, but identifies the duplicate key.
+	// The text has more keys than the decoded value, so a key is duplicated. Decode again token by token, which is slow, to find it.
 	d := json.NewDecoder(bytes.NewReader(text))
 	d.UseNumber()
 	return strictValue(d)

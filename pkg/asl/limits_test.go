@@ -19,7 +19,8 @@ func TestDataAtTheLimitPassesAndOverItFails(t *testing.T) {
 	}
 	const some = 200000
 	x, _ := execute(t, invoke(), "{}", functions{"f": returns(text(some))})
-	envelope := len(x.Output) - some // the size of the metadata around a payload
+	// envelope is the number of bytes of metadata that lambda:invoke adds around a function's response.
+	envelope := len(x.Output) - some
 	for _, test := range []struct {
 		name       string
 		definition string

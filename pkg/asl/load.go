@@ -47,9 +47,10 @@ func Load(definition []byte, substitutions map[string]string) (*Machine, error) 
 type loader struct {
 	substitutions map[string]string
 	problems      []error
-	seen          map[string]bool // the state names found so far, anywhere in the machine
-	inMap         bool
-	hasToken      bool // true while loading the Parameters of a task that waits for a task token
+	// seen has the state names found so far. A name must be unique in the whole machine, including the states inside a Map.
+	seen     map[string]bool
+	inMap    bool
+	hasToken bool // true while loading the Parameters of a task that waits for a task token
 }
 
 func (l *loader) addProblem(state, format string, args ...any) {
@@ -99,7 +100,7 @@ func (l *loader) machine(v any) *Machine {
 	return m
 }
 
-// scope reads StartAt and States, and checks the transitions between the states.
+// scope reads the StartAt and States fields of a machine or of a Map's item processor. It also checks the transitions between the states.
 func (l *loader) scope(where string, o *object) scope {
 	sc := scope{startAt: o.needText("StartAt"), states: map[string]*state{}}
 	states := o.needObject("States")
@@ -180,7 +181,7 @@ func (s *state) targets() []target {
 	return all
 }
 
-// path parses a path. It rejects a path into the context object unless contextAllowed is set.
+// path parses a JSONPath. A path that starts with $$ (the context object) is an error unless contextAllowed is set.
 func (l *loader) path(state, field, text string, contextAllowed bool) path {
 	if strings.HasPrefix(text, "States.") {
 		l.addProblem(state, "%s calls an intrinsic function: %s is not supported", field, strings.SplitN(text, "(", 2)[0])

@@ -11,9 +11,10 @@ import (
 // object is a reader for one JSON object in a state machine definition. It reports each invalid field when the field is read. Its done
 // method reports the fields that were never read.
 type object struct {
-	l      *loader
-	state  string // the name of the state, for error messages
-	what   string // describes the object in error messages; "" if the object is the state itself
+	l     *loader
+	state string // the name of the state, for error messages
+	// what names this object in error messages. It is "" if the object is the state itself, rather than a part of the state.
+	what   string
 	fields map[string]any
 	read   map[string]bool
 }

@@ -63,8 +63,7 @@ func (l *loader) textOrPath(s *state, o *object, field string) (string, *path) {
 	return "", new(l.path(s.name, field+"Path", o.text(field+"Path"), false))
 }
 
-// transition reads a state's Next or End field. Exactly one of the two must be present. It also reads the path fields that are common to
-// all states with a transition.
+// transition reads a state's Next or End field. Exactly one of the two must be present. It also reads InputPath and OutputPath.
 func (l *loader) transition(s *state, o *object) {
 	s.inputPath, s.outputPath = o.path("InputPath"), o.path("OutputPath")
 	s.next = o.text("Next")

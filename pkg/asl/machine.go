@@ -36,7 +36,8 @@ type state struct {
 	kind kind
 	next string // "" for a terminal state
 
-	inputPath, outputPath *path // nil if the definition sets the path to null; the input or output is then an empty object
+	// Each of these paths is nil if the definition sets it to null. The state's input or output is then an empty object.
+	inputPath, outputPath *path
 	resultPath            *path // nil if ResultPath is null, in which case the result is discarded
 	parameters            *template
 	resultSelector        *template
@@ -67,7 +68,7 @@ type state struct {
 	result    any
 	hasResult bool
 
-	// Fields of a Fail state. If a path is set, it overrides the corresponding literal text.
+	// Fields of a Fail state. errorPath, if set, is used instead of failError, and causePath instead of failCause.
 	failError, failCause string
 	errorPath, causePath *path
 }

@@ -37,8 +37,8 @@ func (v *visit) mapItems() (doc, error) {
 	if err := v.add(Event{Type: MapStateSucceeded}); err != nil {
 		return doc{}, err
 	}
-	// As in Step Functions, the previousEventId of both MapStateExited and MapStateSucceeded points to the event that ended the last
-	// iteration.
+	// The add call above has changed v.last, so set it again. In Step Functions, the previousEventId of MapStateExited is not
+	// MapStateSucceeded. It is the event that ended the last iteration.
 	v.last = its.last
 	return v.result(its.results)
 }
@@ -62,7 +62,7 @@ func (v *visit) mapFailed(err error) error {
 // iterations tracks the iterations of one attempt of a Map state.
 type iterations struct {
 	visit  *visit
-	data   any // the Map's effective input
+	data   any // the Map state's input, after InputPath is applied
 	ctx    context.Context
 	cancel context.CancelCauseFunc
 
@@ -74,8 +74,8 @@ type iterations struct {
 
 // run starts the iterations and waits for all of them. It returns the first failure.
 func (its *iterations) run(items []any) error {
-	// This channel is a semaphore that limits the concurrent iterations. A finished iteration sends the ID of its last event, and the next
-	// iteration uses that ID as its previousEventId.
+	// This channel is a semaphore that limits the concurrent iterations. Its values are event IDs. A finished iteration puts in the ID of its
+	// last event. The iteration that takes its place uses that ID as its previousEventId.
 	capacity := make(chan int64, its.visit.state.concurrency)
 	for range cap(capacity) {
 		capacity <- its.visit.last
@@ -119,7 +119,7 @@ func (its *iterations) fail(err error) {
 	its.cancel(errSibling)
 }
 
-// isFirst stores err if it is the first failure, and reports whether it was.
+// isFirst stores err as the Map's failure and returns true, unless another iteration has already failed.
 func (its *iterations) isFirst(err error) bool {
 	its.mu.Lock()
 	defer its.mu.Unlock()

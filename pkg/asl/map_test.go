@@ -106,7 +106,7 @@ func TestMapLimitsConcurrencyAndKeepsTheOrder(t *testing.T) {
 	}
 }
 
-// chains checks that IDs are consecutive, and that every event has a valid previous event.
+// chains checks that the event IDs of a history are consecutive, and that every event's previousEventId is valid.
 func chains(t *testing.T, events []asl.Event) {
 	t.Helper()
 	for i, e := range events {
@@ -163,8 +163,8 @@ func TestMapFailsWithItsFirstIteration(t *testing.T) {
 		if cancelled.Load() {
 			t.Error("the function of another iteration was cancelled")
 		}
-		// An iteration can be aborted between two states. In that case, no state was running, so the history has no StateAborted event for the
-		// iteration.
+		// There may be fewer TaskStateAborted events than aborted iterations. An iteration that is aborted between two states has no running
+		// state to abort.
 		if failed, aborted, states := count(events, asl.MapIterationFailed), count(events, asl.MapIterationAborted), count(events, asl.TaskStateAborted); failed != 1 || count(events, asl.MapStateFailed) != 1 || states == 0 || states > aborted {
 			t.Errorf("history: %s", render(t, events))
 		}
@@ -216,7 +216,7 @@ func TestAMapIsRetriedAsAWhole(t *testing.T) {
 func TestTransitionsAreFast(t *testing.T) {
 	began := time.Now()
 	_, events := execute(t, mapping(invokeItem, `"MaxConcurrency":40`), items(200), functions{"f": echo})
-	// This limit is generous enough for a busy machine. A lost wake-up or polling would still exceed it.
+	// Five seconds is enough even on a busy machine. The executor would still exceed it if it polled, or if it missed a signal to continue.
 	if took := time.Since(began); took > 5*time.Second {
 		t.Errorf("200 items took %v", took)
 	}
@@ -238,7 +238,8 @@ func BenchmarkTransition(b *testing.B) {
 	const loop = `{"StartAt":"A","States":{"A":{"Type":"Pass","Next":"B"},"B":{"Type":"Choice","Choices":[{"Variable":"$.a","IsPresent":true,"Next":"A"}],"Default":"C"},"C":{"Type":"Succeed"}}}`
 	e := newExecutor(b, nil, map[string]*asl.Machine{machineARN: mustLoad(b, loop)})
 	for i := 0; b.Loop(); i++ {
-		outcome(b, e, machineARN, strconv.Itoa(i), `{"a":1}`) // reaches the history size limit after 12,499 transitions
+		// The machine loops until its history is full, which takes 12,499 transitions.
+		outcome(b, e, machineARN, strconv.Itoa(i), `{"a":1}`)
 	}
 	b.ReportMetric(float64(b.Elapsed().Nanoseconds())/float64(b.N)/12499, "ns/transition")
 }

@@ -36,7 +36,8 @@ func TestEveryTaskOutsideAWaveOutlastsAnHourOfThrottling(t *testing.T) {
 				continue
 			}
 			want := []string{"Lambda.TooManyRequestsException", "Slipway.Throttled"}
-			if !strings.HasSuffix(s.Resource, "waitForTaskToken") { // a waitForTaskToken task handles server errors by catching them and waiting, instead of retrying
+			// A waitForTaskToken task does not retry server errors. It catches them and goes to a Wait state instead.
+			if !strings.HasSuffix(s.Resource, "waitForTaskToken") {
 				want = append(want, "Lambda.ServiceException", "Lambda.SdkClientException", "Slipway.Unavailable")
 			}
 			if strings.Contains(s.Resource, "startExecution") {
@@ -45,7 +46,7 @@ func TestEveryTaskOutsideAWaveOutlastsAnHourOfThrottling(t *testing.T) {
 					"StepFunctions.SdkClientException",
 				}
 			}
-			// The retries must last at least 100 minutes. Divide by 2, because full jitter halves the delays on average.
+			// The retries must last at least 100 minutes. With full jitter, the average delay is half of MaxDelaySeconds.
 			if len(s.Retry) == 0 || !slices.Equal(s.Retry[0].ErrorEquals, want) || s.Retry[0].MaxAttempts*s.Retry[0].MaxDelaySeconds/2 < 100*60 {
 				t.Errorf("the retriers of %q are %+v", name, s.Retry)
 			}

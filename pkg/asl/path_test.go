@@ -71,7 +71,8 @@ func TestAPathThatFindsNothingReportsWhereItEnds(t *testing.T) {
 }
 
 func TestAValueIsPutAtAPath(t *testing.T) {
-	for _, test := range []struct{ data, path, want string }{ // want is "!" if setting the path should return a conflict error
+	// If setting the path should fail, want is "!" followed by the error message.
+	for _, test := range []struct{ data, path, want string }{
 		{`{"a":1}`, "$", `"v"`},
 		{`{"a":1}`, "$.b", `{"a":1,"b":"v"}`},
 		{`{"a":1}`, "$.a", `{"a":"v"}`},

@@ -17,8 +17,8 @@ var errHistoryFull = errors.New("history is full")
 type recorder struct {
 	store Store
 	arn   string
-	// lost is called when the store reports that the execution has ended or no longer exists, which means that another process has stopped
-	// it.
+	// lost is called if another process has stopped the execution. The recorder learns that when the store rejects a write because the
+	// execution has ended or no longer exists.
 	lost func()
 
 	mu             sync.Mutex
@@ -27,7 +27,8 @@ type recorder struct {
 	sealed         bool
 	outcomeUnknown bool // true if a write returned an error but may still have succeeded
 
-	wake    chan struct{} // signals the background writer that events are pending; has a buffer of 1
+	// wake tells the background writer that there are events to write. It has a buffer of 1.
+	wake    chan struct{}
 	stopped chan struct{}
 	idle    chan struct{} // closed when the writer has returned
 }
