@@ -197,7 +197,8 @@ func (r *reports) writeFile(path string, file io.Writer) (err error) {
 		_, err = io.WriteString(file, r.Comment(r.markdownValues))
 	case path == r.trace:
 		_, err = file.Write(r.Trace(r.tracing))
-	case r.Plans != nil: // Without a plan the report stays empty, because counts of zero would wrongly suggest that nothing changes.
+	// This is the GitLab report. Without a plan it stays empty, because counts of zero would wrongly suggest that nothing changes.
+	case r.Plans != nil:
 		err = views.WriteJSON(file, r.GitLab())
 	}
 	return err

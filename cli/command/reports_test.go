@@ -185,7 +185,7 @@ func TestTheExampleRolesTrustOneRepository(t *testing.T) {
 		}
 		p.slipway(&record, "state", "show", "line")
 		for _, role := range []string{"Plan", "Deploy"} {
-			// A trust policy has no Resource, so add one for the evaluation.
+			// A trust policy has no Resource element. Add "Resource": "*", so that the test can evaluate it like any other IAM policy.
 			trust, err := iampolicy.Parse(bytes.ReplaceAll(record.Resources[role+"Role"].Properties["AssumeRolePolicyDocument"], []byte(`"Effect"`), []byte(`"Resource": "*", "Effect"`)))
 			if err != nil {
 				t.Fatal(err)

@@ -103,8 +103,9 @@ func (s scope) journals(ctx context.Context, plane Plane) ([]runlog.StateAddress
 	return s.list(ctx, states, states.ListJournals, "")
 }
 
-// onlyJournaled returns the single stack that has changes to roll back, if there is one. After a complete rollback, a stack's rollback
-// journal still lists the failed operations. They count as changes to roll back only with --revert-failed.
+// onlyJournaled chooses the stack to roll back if the user names none: the single stack whose rollback journal (its list of changes to
+// revert) has work left. After a complete rollback, the journal still lists the operations that failed. Those count as work only with
+// --revert-failed.
 func (s scope) onlyJournaled(ctx context.Context, plane Plane, revertFailed bool) ([]*assembly.Stack, error) {
 	if plane.Capabilities().Reports != nil {
 		return s.named(ctx, plane, nil)
@@ -159,8 +160,8 @@ func (s scope) journaled(ctx context.Context, plane Plane, names []string) ([]*a
 	return stacks, nil
 }
 
-// named resolves stack names when a control plane is used. The CLI can't read rollback journals in that mode, so the run checks whether
-// each stack has a journal.
+// named resolves the names of the stacks to roll back, if the command uses a control plane. In that mode the CLI can't read a stack's
+// rollback journal (its list of changes to revert). The run checks later whether each stack has one.
 func (s scope) named(ctx context.Context, plane Plane, names []string) ([]*assembly.Stack, error) {
 	if len(names) == 0 {
 		return nil, diag.Diagnostics{{

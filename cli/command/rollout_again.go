@@ -88,9 +88,10 @@ To roll back a single failed deploy, use "slipway rollback".`,
 	return cmd
 }
 
-// versionOf returns the version that a rollout deployed. The version is the rollout's own ID, except that a retry keeps the version of the
-// rollout that it repeats. An unabbreviated rollout ID is accepted even if the rollout has expired from the run log, because a stack may
-// still record that version.
+// versionOf returns the ID of the app version that the rollout named by word deployed. A version's ID is normally the ID of that rollout. A
+// retry instead keeps the version ID of the rollout that it repeats.
+//
+// A full rollout ID is accepted even if that rollout has expired from the run log, because a stack may still record the version.
 func (env *environment) versionOf(ctx context.Context, p Plane, word string) (id string, err error) {
 	id = word
 	if word == "" {

@@ -14,10 +14,11 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/state"
 )
 
-// checkRollout rejects an invalid rollout before anything is stored or uploaded. It sets the account and the region of o.Origin.
+// checkRollout rejects an invalid rollout before anything is stored or uploaded. It also sets the account and the region of o.Origin.
 //
-// checkRollout returns nil for an invalid flow if the rollout itself will reject that flow before the first step. Scripts and --callback
-// endpoints expect such a flow to be reported as a failed rollout. See flowcheck.LeftToRollout.
+// Some errors in the flow (the file that lists the rollout's steps) would also make the rollout itself fail before its first step. For
+// those, checkRollout returns nil and lets the rollout start. Scripts and --callback endpoints expect to see a failed rollout in that case.
+// See flowcheck.LeftToRollout.
 func (env *environment) checkRollout(ctx context.Context, p Plane, o *spec.Order, asm *assembly.Assembly, secrets spec.Secrets) (err error) {
 	if o.Origin.Account, o.Origin.Region, err = p.Identity(ctx); err != nil {
 		return err
@@ -26,13 +27,14 @@ func (env *environment) checkRollout(ctx context.Context, p Plane, o *spec.Order
 	if len(problems) == 0 {
 		return nil
 	}
-	rejected, err := engineProblems(ctx, *o, false, func(string) {}) // discard the drivers' output; if the rollout starts, it prints the same output
+	// Discard what the drivers (Starlark modules that add step types) print. If the rollout starts, it prints the same text.
+	rejected, err := engineProblems(ctx, *o, false, func(string) {})
 	failure, failed := errors.AsType[*isolated.Failure](err)
 	if err != nil && !failed && !errors.Is(err, rollout.ErrCalls) {
 		return err
 	}
-	// If the child process that runs the drivers died, don't rely on the rollout to reject the flow. The driver may succeed next time, and
-	// the rollout would then run despite the problems.
+	// Let the rollout start only if it is certain to fail on these problems itself. failure.Lost means that the child process of the
+	// Starlark checks died. That may not happen again, and the rollout would then run despite the problems.
 	if flowcheck.LeftToRollout(o, len(rejected) > 0 || failed && !failure.Lost) {
 		return nil
 	}
@@ -44,7 +46,8 @@ func appProblems(ctx context.Context, p Plane, o *spec.Order, asm *assembly.Asse
 	return slices.Concat(flowcheck.Parameters(o, asm, secrets.Parameters, previousValues(ctx, p)), flowcheck.Bakes(o, asm))
 }
 
-// engineProblems runs the checks of the Starlark engine and the drivers. It returns only the first problem, unless all is true.
+// engineProblems returns the problems that the rollout's Starlark code finds: the engine that interprets the steps, and the drivers
+// (modules that add step types). It returns only the first problem, unless all is true.
 func engineProblems(ctx context.Context, o spec.Order, all bool, printed func(string)) ([]rollout.Data, error) {
 	o.ID = "0"
 	return rollout.Validation{All: all, Functions: builtin.Offline(&o)}.Problems(o.Arguments(), func(host rollout.Host, arguments map[string]any) error {
@@ -52,8 +55,9 @@ func engineProblems(ctx context.Context, o spec.Order, all bool, printed func(st
 	})
 }
 
-// previousValues returns a function that reports whether a deployed stack's sidecar has a value for a parameter. The function returns true
-// if p is nil or the state can't be read. With a control plane, the CLI can never read the state.
+// previousValues returns a function that reports whether a deployed stack has a stored value for a template parameter. If the function
+// can't find out, it returns true. That happens if p is nil or the state can't be read, which is always the case if the command uses a
+// control plane.
 func previousValues(ctx context.Context, p Plane) flowcheck.Previous {
 	return func(stack spec.Target, parameter string) bool {
 		if p == nil {

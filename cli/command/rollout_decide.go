@@ -90,8 +90,8 @@ func (env *environment) checkOnlyWaiting(ctx context.Context, p Plane, command s
 		"Name one: `slipway runs "+command+" ROLLOUT`. `slipway runs show ROLLOUT` prints its plans.")
 }
 
-// reviewPlans prints the plans that are awaiting approval. If the last argument is true, it then prompts for confirmation. It skips the
-// prompt if there are no plans and no environment was reverted while the rollout waited.
+// reviewPlans prints the plans that are awaiting approval. If asks is true, it then prompts for confirmation, but only if there is
+// something to review: a plan, or an environment that was reverted while the rollout waited.
 func (env *environment) reviewPlans(ctx context.Context, p Plane, r *views.RolloutDocument, asks bool) error {
 	if err := readPlans(ctx, p, r); err != nil {
 		return err

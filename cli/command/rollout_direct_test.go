@@ -118,7 +118,8 @@ func TestAnotherMachineRejectsADirectRolloutAndAThirdRetriesIt(t *testing.T) {
 	u.wantResource(fakeaws.Account + " eu-central-1 web second")
 }
 
-// The documented IAM policy for --direct grants access to the encryption key only if the user needs NoEcho parameters.
+// The documented IAM policy for --direct makes access to the encryption key optional: only users of NoEcho parameters need it. So a rollout
+// without secrets must work if that access is denied.
 func TestADirectRolloutNeedsTheKeyOnlyForSecrets(t *testing.T) {
 	u := newStagedApp(t)
 	u.cloud.Handle("ssm", http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {

@@ -114,11 +114,11 @@ func yamlAsJSON(body []byte) ([]byte, error) {
 	return format.Marshal(value)
 }
 
-// expandedSize estimates the size of a YAML value after its aliases are expanded. It stops counting just above the file size limit. The
-// known map caches the size of each anchor.
+// expandedSize estimates the size of a YAML value after its aliases are expanded. The result is capped at limits.Settings+1, which is
+// enough to show that the value is too large. known caches the size of each anchor.
 func expandedSize(n *yaml.Node, known map[*yaml.Node]int) int {
 	if n.Kind == yaml.AliasNode {
-		return known[n.Alias] // The size is 0 for a recursive anchor; the decoder rejects those.
+		return known[n.Alias] // An alias inside its own anchor counts as 0. The YAML decoder rejects such an alias later.
 	}
 	size := len(n.Value) + 1
 	for _, child := range n.Content {

@@ -203,8 +203,8 @@ func (f *flowFlags) values(o *spec.Order) (map[string][]given, error) {
 	return values, nil
 }
 
-// versionsOf builds a version set from the digests of the stacks' templates. The digests also cover the assets, because the templates
-// contain the asset hashes.
+// versionsOf describes which version of each stack the rollout deploys. A stack's version is the SHA-256 digest of its template. The digest
+// also changes if an asset changes, because the template contains the asset hashes.
 func versionsOf(stacks []*assembly.Stack) any {
 	services := []any{}
 	for _, s := range stacks {

@@ -155,9 +155,9 @@ func TestARolloutKilledThirtyTimesFinishes(t *testing.T) {
 	}
 }
 
-// killed runs a test scenario: it rolls out the guestbook app, with a function call after each deploy, and kills the process at random
-// moments. It returns the number of kills. If a kill interrupts the function call, the rollout fails rather than call the function twice.
-// In that case, killed returns 0.
+// killed rolls out the guestbook app, with a smoke test function after each deploy, and kills the process at random moments. It returns the
+// number of kills. If a kill interrupts the smoke test, the rollout fails instead of calling the function a second time, and killed returns
+// 0.
 func (e *example) killed(app string, most int, draw func(time.Duration) time.Duration) (kills int) {
 	ctx := e.Context()
 	for _, in := range []string{"staging", "production"} {
@@ -176,7 +176,8 @@ func (e *example) killed(app string, most int, draw func(time.Duration) time.Dur
 		before := len(r.Events)
 		r.ID, err = findRollout(ctx, p, "latest")
 		e.must(errors.Join(err, (&environment{clock: clock.Real{}}).readNewRolloutEvents(ctx, p, r)))
-		// Adapt the time before the next kill to this machine's speed, so that each process runs just long enough to make some progress.
+		// life is how long the next process may run before it is killed. It grows while the rollout makes no progress, and shrinks after
+		// progress. This adapts the test to the machine's speed.
 		life = life * 5 / 4
 		if len(r.Events) > before {
 			life /= 3
@@ -201,8 +202,8 @@ func (e *example) killed(app string, most int, draw func(time.Duration) time.Dur
 	return kills
 }
 
-// live runs a command, and reports whether the command was killed. If the last argument is true, it kills the command once the given
-// duration has passed since the command's first output.
+// live runs a command, and reports whether the command was killed. If mortal is true, it waits for the command's first output, and kills
+// the command after a further delay of d.
 func (e *example) live(cmd *exec.Cmd, d time.Duration, mortal bool) bool {
 	said, err := cmd.StderrPipe()
 	e.must(errors.Join(err, cmd.Start()))

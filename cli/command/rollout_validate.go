@@ -67,8 +67,8 @@ its drivers. It deploys nothing. It reports the first problem and its location, 
 	return cmd
 }
 
-// flowProblems returns either the first problem of a rollout or all of its problems. Problems found by the engine come first, and problems
-// with parameters come last.
+// flowProblems returns the problems of a rollout: all of them if all is true, and otherwise only the first. Problems that the rollout
+// engine finds come first, and problems with template parameters come last.
 func (env *environment) flowProblems(ctx context.Context, o *spec.Order, parameters []rollout.Data, all bool) ([]rollout.Data, error) {
 	for _, p := range o.Policies {
 		if err := policy.Check(ctx, p); p.Language != "" && err != nil {
@@ -95,7 +95,8 @@ func driverDiagnostic(err error) error {
 		return nil
 	}
 	d := diag.Diagnostic{Severity: diag.Error, Summary: "the drivers can't be used", Detail: err.Error(), Next: "Correct the driver."}
-	if strings.HasSuffix(d.Detail, rollout.ErrNoDeploy.Error()) { // Compare the text, because the error may come from a child process.
+	// Compare the text instead of using errors.Is, because the error may come from a child process.
+	if strings.HasSuffix(d.Detail, rollout.ErrNoDeploy.Error()) {
 		d.Next = "Register its step types in a function deploy(): register(\"com.example.steps.roll\", run = …)."
 	}
 	return diag.Diagnostics{d}

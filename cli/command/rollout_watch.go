@@ -68,16 +68,18 @@ func (env *environment) followRollout(ctx context.Context, p Plane, r *views.Rol
 	return exitOf(runlog.Result(r.Status))
 }
 
-// offerPlans calls readPlans for a command that can continue without the plans. If the read fails, it only prints a warning.
+// offerPlans adds to r the plans that are awaiting approval. If they can't be read, it only prints a warning, because the command can
+// continue without them.
 func (env *environment) offerPlans(ctx context.Context, p Plane, r *views.RolloutDocument) {
 	if err := readPlans(ctx, p, r); err != nil {
 		env.streams.Diagnostics(diag.Diagnostics{{Severity: diag.Warning, Summary: "the plans of the approval can't be read", Detail: err.Error()}})
 	}
 }
 
-// leaveRollout lets the rollout continue without this process. It prints "Rollout", the rollout's ID and the text in the argument "done".
-// If the user has just approved or rejected an approval request, the last argument identifies that request. leaveRollout then waits up to
-// 30 seconds for the request to close, so that the next command does not see it as pending.
+// leaveRollout lets the rollout continue without this process. It prints a line of the form "Rollout <ID> <done>."
+//
+// answered identifies the approval request that the user has just approved or rejected, if any. leaveRollout waits up to 30 seconds for
+// that request to close, so that the next command does not see it as pending.
 func (env *environment) leaveRollout(ctx context.Context, p Plane, r *views.RolloutDocument, done, answered string) error {
 	if !env.json {
 		env.streams.Text("Rollout %s %s.", r.ID, done)

@@ -38,7 +38,8 @@ put {"context": {"slipway": {"mode": "direct"}}} into cdk.json.`,
 		CompletionOptions:  cobra.CompletionOptions{DisableDefaultCmd: true},
 		PersistentPreRunE: func(cmd *cobra.Command, _ []string) error {
 			env.streams.Verbose, env.json = global.Verbose, wantsJSON(cmd)
-			env.streams.Quiet, _ = cmd.Flags().GetBool("quiet") // diff and synth define their own --quiet, with a wider meaning.
+			// Look up --quiet by name, because diff and synth define their own --quiet flag with a wider meaning.
+			env.streams.Quiet, _ = cmd.Flags().GetBool("quiet")
 			env.mode, global.login = modeFlagsOf(cmd), &login{end: env.stop}
 			if env.streams.InTerminal {
 				global.login.ask = func(question string) (string, error) { return env.streams.AskText(cmd.Context(), question) }

@@ -64,7 +64,8 @@ func (s scope) resolveRun(ctx context.Context, log runlog.Store, word string) (r
 		return h, fmt.Errorf("listing the runs of stack %s: %w", word, err)
 	}
 	if of = changes(of); len(of) > 0 {
-		// The user may have passed --region only to locate the control plane. Filter by region only if the stack has runs in that region.
+		// Filter the runs by region only if the stack has runs in that region. Otherwise the user may have passed --region only to say
+		// where the control plane is.
 		if inRegion := slices.DeleteFunc(slices.Clone(of), func(h runlog.Header) bool { return !s.has(h.Stack) }); len(inRegion) > 0 {
 			of = inRegion
 		}
@@ -88,7 +89,8 @@ func (s scope) resolveRun(ctx context.Context, log runlog.Store, word string) (r
 			found = append(found, h)
 		}
 	}
-	// A deployment's ID shares its prefix with the run IDs of its stacks, so one prefix can match them all. Prefer the deployment.
+	// A deploy has a parent run (the deployment) and one run for each stack. Their IDs start alike, so one prefix can match them all. In
+	// that case, choose the parent run.
 	if roots := slices.DeleteFunc(slices.Clone(found), func(h runlog.Header) bool { return h.Kind != runlog.KindDeployment }); len(roots) == 1 {
 		if !slices.ContainsFunc(found, func(h runlog.Header) bool { return h.Root != roots[0].RunID }) {
 			found = roots

@@ -105,7 +105,8 @@ func (env *environment) expiredRun(ctx context.Context, plane Plane, word string
 	return found[0], nil
 }
 
-// withRequesters attaches each deployment's audit record to the runs of its stacks.
+// withRequesters adds to each entry the audit record that says who requested the run. The run of a single stack has no such record of its
+// own, so the record is taken from its parent run.
 func withRequesters(ctx context.Context, log runlog.Store, entries []views.RunEntry, listed []runlog.Header) error {
 	byID := map[string]runlog.Header{}
 	for _, h := range listed {

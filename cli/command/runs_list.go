@@ -46,7 +46,8 @@ has the runs that have expired from the run log.`,
 			return env.withPlane(ctx, global, func(plane Plane) error {
 				stack := runlog.StackRef{}
 				if f.Stack != "" {
-					env.scope.region = "" // the user may have passed --region only to locate the control plane
+					// Don't filter by region, because the user may have passed --region only to say where the control plane is.
+					env.scope.region = ""
 					within, name, err := env.lookUpStack(ctx, plane, f.Stack)
 					if err != nil {
 						return err

@@ -103,8 +103,8 @@ func (env *environment) review(ctx context.Context, plane Plane, h runlog.Header
 	return nil
 }
 
-// runToReview returns the run to approve or reject, with its deployment's audit record attached. If h is a deployment that has already
-// started, the result is the run of the stack that is waiting for approval.
+// runToReview returns the run to approve or reject. If h covers several stacks and has already started, the result is the run of the stack
+// that is waiting for approval. A stack's run gets the audit record of its parent run attached.
 func runToReview(ctx context.Context, log runlog.Store, h runlog.Header) (runlog.Header, error) {
 	if h.Kind == runlog.KindDeployment && h.Status == runlog.StatusOpen {
 		stacks, err := log.ListRuns(ctx, runlog.Filter{Root: h.RunID})

@@ -85,7 +85,7 @@ func describeRun(ctx context.Context, log runlog.Store, h runlog.Header, home di
 		doc.Next = strings.Join(cancellationAdvice(h, stacks, home), "\n")
 	}
 	for _, s := range stacks {
-		// Read the header again, because the list is eventually consistent.
+		// Read the header again. The copy in stacks came from a listing, which is eventually consistent and may be out of date.
 		s, err := log.Header(ctx, s.RunID)
 		if err != nil {
 			return doc, fmt.Errorf("reading the header of run %s: %w", s.RunID, err)
@@ -108,7 +108,8 @@ func nextStep(h runlog.Header, stacks []runlog.Header) string {
 		return "An approver can run `slipway runs approve " + waiter.RunID + "` until " + w.ApprovalUntil.Format(time.RFC3339) + "."
 	case w != nil && w.Reason != "":
 		return "It waits: " + w.Reason + ". `slipway runs watch " + h.RunID + "` follows it, `slipway cancel " + h.RunID + "` ends it."
-	case h.Result == runlog.ResultPartial && h.Epoch == 0 && len(h.Diagnostics) > 0: // the run was for an upload that a newer upload has superseded
+	// The run was skipped: an uploaded cloud assembly triggered it, but a newer upload has superseded that one.
+	case h.Result == runlog.ResultPartial && h.Epoch == 0 && len(h.Diagnostics) > 0:
 		return h.Diagnostics[0].Next
 	case h.Status != runlog.StatusClosed:
 		return "`slipway runs watch " + h.RunID + "` follows it, `slipway cancel " + h.RunID + "` ends it."

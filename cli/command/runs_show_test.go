@@ -12,7 +12,8 @@ func TestARejectedDeployIsNotReportedAsContinuing(t *testing.T) {
 	if next := nextStep(h, nil); !strings.HasPrefix(next, "Nothing was deployed.") {
 		t.Errorf("the advice for a deploy without stack runs is %q", next)
 	}
-	h.Waves = 1 // a listing of the deployment's child runs may be out of date
+	// Waves > 0 shows that the deploy has begun. The list of its stacks' runs is still empty, as an out-of-date listing could be.
+	h.Waves = 1
 	if next := nextStep(h, nil); !strings.Contains(next, "continues from the saved state") {
 		t.Errorf("the advice for a deploy that has begun is %q", next)
 	}

@@ -19,7 +19,8 @@ import (
 // scope limits the lookup of deployed stacks to an account and region. An empty field matches everything.
 type scope struct {
 	account, region string
-	// stateAccount is the account assumed for state that does not record one. The default is the bucket's own account.
+	// stateAccount says which account an old state file belongs to, if the file itself records no account. The default is the state
+	// bucket's own account.
 	stateAccount string
 }
 
@@ -90,8 +91,8 @@ func (s scope) locks(ctx context.Context, states stackstate.Bucket, name string)
 	return s.list(ctx, states, func(ctx context.Context) ([]runlog.StateAddress, error) { return states.ListLocks(ctx, name) }, name)
 }
 
-// oneAccount returns an error if the stack name is used in more than one account. It considers the deployed stacks and the stacks in the
-// last argument.
+// oneAccount returns an error if stacks with the given name exist in more than one account. It considers the deployed stacks, and also the
+// stacks in found.
 func (s scope) oneAccount(ctx context.Context, states stackstate.Bucket, name string, found []runlog.StateAddress) error {
 	deployed, err := s.deployed(ctx, states, name)
 	if all := identities(slices.Concat(found, deployed)); err != nil || addrs.Of(all...).SeveralAccounts() {
@@ -134,9 +135,10 @@ func (s scope) noState(ctx context.Context, states stackstate.Bucket, name strin
 	return fmt.Errorf("%w: %w", errNoState, diag.Diagnostics{d})
 }
 
-// guess resolves a stack name when a control plane is used, because the CLI can't list state in that mode. It assumes that the stack is in
-// the control plane's account, unless the scope specifies an account. If the run log shows a stack of that name in another account, the
-// user must specify the account. The run log alone can't determine the account, because old runs expire.
+// guess chooses the account and region of a named stack if the command uses a control plane, where the CLI can't list state files. It
+// assumes the control plane's account, unless the scope specifies one. If recent runs show a stack of that name in another account, guess
+// fails and the user must specify the account. It can't simply take the account from those runs, because older runs in yet another account
+// may have expired.
 func (s scope) guess(ctx context.Context, plane Plane, name string) (runlog.StackRef, error) {
 	own, region, err := plane.Identity(ctx)
 	ref := runlog.StackRef{Account: cmp.Or(s.account, own), Region: cmp.Or(s.region, region), Name: name}

@@ -24,7 +24,7 @@ import (
 func TestMain(m *testing.M) {
 	isolated.Serve()
 	if os.Getenv(processTest) != "" {
-		os.Exit(Main()) // a test runs this binary as the command itself
+		os.Exit(Main()) // Another test has started this binary to act as the slipway command.
 	}
 	if filepath.Base(os.Args[0]) != "slipway" {
 		_ = os.Unsetenv("GITHUB_ACTIONS") // The tested commands must not report to the real CI job.
@@ -55,12 +55,13 @@ func TestMain(m *testing.M) {
 			env.streams.Out.Writer = io.MultiWriter(env.streams.Out.Writer, &stdout)
 			code := execute(ctx, env, os.Args[1:])
 			stop()
-			// Validate every document from the real engine against its schema. State files are exempt, because the scripts supply their own as test
-			// data.
+			// If the script uses the real engine instead of the fake, validate the command's JSON output against its schema. Skip the
+			// commands that print a state file, because the scripts supply their own state files as test data.
 			if env.json && os.Getenv("SIMULATED") != "" && !slices.Contains(documents["record"].commands, strings.Join(os.Args[1:3], " ")) {
 				if _, err := documentOf(os.Args[1:], code, stdout.Bytes()); err != nil {
 					fmt.Fprintln(os.Stderr, err)
-					code = 1 - min(code, 1) // Invert the exit code, so that the script fails.
+					// Turn success into failure and failure into success, so that the script fails whichever it expects.
+					code = 1 - min(code, 1)
 				}
 			}
 			os.Exit(code)

@@ -58,8 +58,8 @@ func secretForms(v any) object {
 	}
 }
 
-// sentForms returns the values that AWS must receive for the expressions of secretForms. Note that an intrinsic function operates on the
-// text of a dynamic reference, not on its resolved value.
+// sentForms returns the values that AWS must receive for the expressions of secretForms. A dynamic reference is resolved after the
+// intrinsic functions. So Fn::Base64, for example, encodes the text "{{resolve:…}}" and not the secret.
 func sentForms(kind string, round int) map[string]string {
 	v := secretOf(kind, round)
 	encoded, part := v, strings.Split(v, "&")[0]
@@ -83,12 +83,12 @@ func secretsApp(round int) object {
 		resources[kind+"Custom"] = object{"Type": "Custom::Reader", "Properties": object{
 			"ServiceToken": function, "Round": object{"Ref": "Round"}, "Nested": object{"List": []any{v, secretForms(v)}},
 		}}
-		if kind != "Answer" { // an export name can't depend on a resource
+		if kind != "Answer" { // The kind "Answer" is a custom resource's response, and an export name can't depend on a resource.
 			outputs[kind+"Named"] = object{"Value": object{"Ref": "Round"}, "Export": object{"Name": object{"Fn::Join": []any{"", []any{kind, v}}}}}
 		}
 		for form, v := range secretForms(v) {
-			// Give each workgroup the secret in only one form. If an error quotes that value, the text then can't be confused with another value in
-			// the same request.
+			// Create a separate workgroup for each form of the secret. If an error message quotes the secret, the quoted text then can't be
+			// confused with another form in the same request.
 			resources[kind+form+"Group"] = object{"Type": "AWS::Athena::WorkGroup", "DependsOn": []any{kind + "Function", kind + "Custom"}, "Properties": object{
 				"Name": kind + form, "Description": v, "State": object{"Ref": "State"},
 				"Tags": []any{object{"Key": "round", "Value": object{"Ref": "Round"}}, object{"Key": "secret", "Value": v}},
@@ -280,7 +280,8 @@ func TestASecretIsFoundNowhereButInTheCallToAWS(t *testing.T) {
 	}
 	var db *sql.DB
 	for i, c := range []struct {
-		round   int // the version of the secrets to use in the template and for the VALUES placeholder in the command line
+		// round selects the version of the secrets. It applies to the template and to the word VALUES in the command line.
+		round   int
 		refuses bool
 		command string
 		code    int
@@ -292,7 +293,8 @@ func TestASecretIsFoundNowhereButInTheCallToAWS(t *testing.T) {
 		{1, false, "deploy App --yes VALUES EVENTS", exitDone, "SUCCEEDED", 1},
 		{1, false, "deploy App --yes --json VALUES EVENTS", exitDone, `"unchanged": 43`, 0},
 		{1, false, "diff App --json", exitDone, `"differences": false`, 0},
-		{1, false, "deploy App --yes --json --parameters State=DISABLED", exitDone, `"updated": 30`, 1}, // the secrets are not passed again
+		// This deploy must keep the secrets, although they are not passed again.
+		{1, false, "deploy App --yes --json --parameters State=DISABLED", exitDone, `"updated": 30`, 1},
 		{1, false, "deploy App --yes --parameters Given=x" + marker, exitFailed, "AllowedPattern", 0},
 		{2, false, "deploy Source --yes VALUES", exitDone, "SUCCEEDED", 0},
 		{2, false, "diff App --json VALUES", exitDone, `"differences": true`, 0},

@@ -24,8 +24,8 @@ import (
 // not in effect.
 type appliedSettings struct {
 	profile, region, requireApproval string
-	// tags holds the stack tags from cdk.json. They are used by commands that have no --tags flag but compare the app with the deployed
-	// stacks.
+	// tags holds the stack tags from cdk.json. Some commands compare the app with the deployed stacks but have no --tags flag. Those
+	// commands take the tags from here.
 	tags map[string]string
 }
 
@@ -48,7 +48,8 @@ func (env *environment) applySettings(cmd *cobra.Command, g *globalFlags) error 
 	hasApp := cmd.Flags().Lookup("app") != nil
 	if err != nil {
 		if !hasApp && (g.Local || command == "doctor" || command == "sandbox") {
-			return nil // these commands change nothing in AWS, and may be needed while the project is broken
+			// Ignore the invalid settings. These commands change nothing in AWS, and the user may need them while the project is broken.
+			return nil
 		}
 		return err
 	}
@@ -88,8 +89,8 @@ func (env *environment) applyMode(cmd *cobra.Command, g *globalFlags, settings s
 	}
 	for _, name := range []string{"local", "direct", "plane"} {
 		named := cmd.Flags().Changed(name) || env.getenv("SLIPWAY_"+strings.ToUpper(name)) != ""
-		// Turning off a different mode does not override cdk.json. For example, if cdk.json selects the sandbox, SLIPWAY_DIRECT=0 must not send
-		// the deploy to AWS.
+		// A flag or variable that only turns off some other mode does not override cdk.json. For example, if cdk.json sets the mode to
+		// "local", SLIPWAY_DIRECT=0 must not send the deploy to AWS.
 		turnsOffAnother := name != mode && (name == "local" && !g.Local || name == "direct" && !g.Direct)
 		if named && !turnsOffAnother {
 			return nil
@@ -165,8 +166,9 @@ func (env *environment) applyDeploySettings(cmd *cobra.Command, settings *synth.
 	return nil
 }
 
-// checkNotMoved returns an error if the "profile" or "region" of cdk.json would send a deployed stack to another account or region.
-// Earlier releases ignored both settings, so a deploy would create a second copy and a destroy would miss the stack.
+// checkNotMoved returns an error if the "profile" or "region" setting in cdk.json points to a different account or region than the one in
+// which a stack is already deployed. Earlier releases ignored both settings, so they may have deployed the stack elsewhere. Without this
+// check, a deploy would create a second copy, and a destroy would miss the stack.
 func (env *environment) checkNotMoved(ctx context.Context, plane Plane, g globalFlags, asm *assembly.Assembly, stacks []*assembly.Stack) error {
 	if env.settings.profileAndRegion() == "" {
 		return nil
@@ -208,7 +210,8 @@ func (env *environment) checkNotMoved(ctx context.Context, plane Plane, g global
 	}
 	var moved diag.Diagnostics
 	for _, s := range fresh {
-		// Even a stack with an explicit env may have moved, because the app may take that env from CDK_DEFAULT_ACCOUNT and CDK_DEFAULT_REGION.
+		// Check stacks with an explicit env too. The app may take that env from CDK_DEFAULT_ACCOUNT and CDK_DEFAULT_REGION, which the
+		// settings change.
 		now := targetOf(s, env.home)
 		for _, was := range deployed {
 			sameStack := was.Name == now.Name &&

@@ -9,9 +9,11 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/diag"
 )
 
-// chooseWithStages is like chooseStacks, but also applies the rules for CDK Stages. In the CDK CLI, --all and '*' select only top-level
-// stacks. Slipway also selects the stacks in Stages, except for Stages that belong to a pipeline, and reports each difference from the CDK
-// CLI. If Slipway has already deployed a pipeline's Stage, every command except destroy selects that Stage too.
+// chooseWithStages is like chooseStacks, but also applies the rules for CDK Stages.
+//
+// In the CDK CLI, --all and '*' select only top-level stacks. Slipway also selects the stacks inside Stages, and tells the user about this
+// difference. It leaves out a Stage that belongs to a pipeline, unless Slipway has already deployed that Stage. The destroy command leaves
+// it out even then.
 func (env *environment) chooseWithStages(ctx context.Context, plane Plane, asm *assembly.Assembly, patterns []string, opts assembly.SelectOptions) ([]*assembly.Stack, error) {
 	asm.AssignAccount(env.scope.account)
 	implied := impliedStacks(asm, patterns, env.withDefaultEnvironment(opts))

@@ -63,8 +63,8 @@ func (env *environment) moveInput(ctx context.Context, plane Plane, outermost *a
 	if ok {
 		in.To = to.LogicalID
 	} else if err == nil && mayBeID(in.To) {
-		// Don't assume that the target is a logical ID. It could be a construct name, and a wrong logical ID would make the next deploy delete the
-		// resource.
+		// The target looks like a logical ID, but the app has no such resource, and it could be a construct name instead. Fail, because
+		// moving the resource to a wrong logical ID would make the next deploy delete it.
 		err = usage("the app has no resource "+in.To+" in stack "+in.Stack, "To rename it anyway, give both resources by their logical IDs. FROM is "+in.From+".")
 	}
 	return in, err

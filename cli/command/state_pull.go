@@ -44,8 +44,8 @@ func (env *environment) pullAddress(ctx context.Context, global *globalFlags, ad
 	return body, err
 }
 
-// pull reads a stack's state file. With a control plane, it has to start a run for this. The other modes read the file directly, because a
-// run's report would store another copy of the state.
+// pull reads a stack's state file. If the command uses a control plane, pull must start a run that returns the file. With --local and
+// --direct it reads the file directly, because a run would store another copy of the state as its result.
 func (env *environment) pull(ctx context.Context, plane Plane, within scope, stack string) ([]byte, error) {
 	if plane.Capabilities().Reports == nil {
 		files, err := within.find(ctx, statesOf(plane), stack)
