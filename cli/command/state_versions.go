@@ -49,8 +49,8 @@ It needs S3 versioning on the state bucket, so it does not work with --local.`,
 	return cmd
 }
 
-// withVersionedStack is like withStack, for a stack whose state may have been deleted. The callback also receives the list of stacks to
-// put in the task's request.
+// withVersionedStack is like withStack, but also accepts a stack whose current state file has been deleted. It calls do with the stack's
+// name, and with a list that holds the stack's top-level stack. The caller puts that list in the request for the run.
 func (env *environment) withVersionedStack(ctx context.Context, global *globalFlags, address string, do func(Plane, string, []*assembly.Stack) error) error {
 	return env.withStack(ctx, global, address, func(plane Plane, stack string) error {
 		ref := state.Ref{Stack: state.OutermostStack(stack), Region: env.scope.region}

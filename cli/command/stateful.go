@@ -10,20 +10,21 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/plan"
 )
 
-// statefulAtRisk lists the stateful resources that the plans replace or remove from a stack. It also lists each deployed stack whose plan
-// can't rule out such a change. Retained resources are included, because the app no longer uses their data.
+// statefulAtRisk lists the stateful resources that the plans replace or remove from a stack. That includes resources with a Retain policy:
+// their data survives, but the app no longer uses it. If the plan of a deployed stack can't rule out such a change, the stack itself is
+// listed.
 func statefulAtRisk(list []plan.StackView, c change) []string {
 	return views.RisksOf(list).AtRisk(func(d diff.Change) bool {
-		// For an update, the plan does not say whether the resource is stateful. An update may turn out to replace a stateful resource, but the
-		// engine allows that only with ForceStatefulRecreation.
+		// The plan does not say whether an updated resource is stateful. During the deploy, an update may turn out to need a replacement.
+		// The engine replaces a stateful resource in that case only if ForceStatefulRecreation is set, so only then is every update a risk.
 		return d.Stateful || d.Action == diff.ActionUpdate && c.options.ForceStatefulRecreation
 	})
 }
 
-// approveStateful asks for confirmation before the watch command or --hotswap deploys a plan that puts stateful resources at risk. In the
-// CDK CLI, these two features never delete a resource. --yes and --require-approval therefore don't skip this prompt.
+// approveStateful asks for confirmation before the watch command or --hotswap deletes or replaces a stateful resource. Users don't expect
+// that, because these two features never delete a resource in the CDK CLI. So neither --yes nor --require-approval skips this prompt.
 func (env *environment) approveStateful(ctx context.Context, p planned, f changeFlags, atRisk []string) error {
-	if f.JSON || env.streams.Quiet && f.Yes { // the plan has not been printed
+	if f.JSON || env.streams.Quiet && f.Yes { // With these flags the plan has not been printed yet, so print it now.
 		env.streams.Plan(env.streams.Err, p.views, views.Summary)
 	}
 	d := diag.Diagnostic{

@@ -31,7 +31,8 @@ func TestACommandReportsHowLongTheUserHasWaited(t *testing.T) {
 			streams: &views.Streams{Out: views.Stream{Writer: &out}, Err: views.Stream{Writer: io.Discard}, In: slowAnswer{wall}, InTerminal: true},
 			getenv:  func(string) string { return "" }, clock: &clock.Fake{AutoAdvance: true}, waited: startStopwatch(wall),
 			open: func(context.Context, globalFlags) (Plane, error) {
-				wall.Advance(7 * time.Second) // this delay must be counted, although the run has not started yet
+				// Opening the Plane takes 7 seconds. The reported time must include them, although the run has not started yet.
+				wall.Advance(7 * time.Second)
 				return onePlan(create), nil
 			},
 		}

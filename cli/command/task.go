@@ -142,8 +142,10 @@ func (o taskOutcome[R]) end(env *environment, asJSON bool) error {
 	return exitOf(o.Header.Result)
 }
 
-// changeState shows a task's dry run, asks for confirmation, and runs the task against the same version of the state. --yes skips the dry
-// run. The show callback prints a report and returns true if the report has any changes.
+// changeState runs a command that edits a stack's state. It first shows a dry run and asks for confirmation, and then applies the edit to
+// the same version of the state. --yes skips the dry run.
+//
+// show prints the result of either run, and returns true if that result contains any changes.
 func changeState[R any](ctx context.Context, env *environment, plane Plane, t taskCall, f taskFlags, question string, show func(io.Writer, R) bool) error {
 	t.options.WaitForLock = int(f.WaitForLock.Seconds())
 	t.dryRun = f.DryRun || !f.Yes

@@ -49,8 +49,8 @@ func mergeCommands(root *cobra.Command) {
 	}
 }
 
-// acceptRolloutIDs makes cmd accept a rollout ID as well as a run ID. For a rollout ID, cmd delegates to the second command. The second
-// command's flags are also added to cmd.
+// acceptRolloutIDs makes cmd accept a rollout ID as well as a run ID. If cmd is given a rollout ID, it runs forRollouts instead. The flags
+// of forRollouts are added to cmd for that purpose.
 func acceptRolloutIDs(cmd, forRollouts *cobra.Command) {
 	cmd.Use += "|ROLLOUT"
 	var borrowed []*pflag.Flag

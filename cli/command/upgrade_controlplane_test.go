@@ -82,8 +82,8 @@ func (u *upgrade) uploadsAreReadable() {
 	}
 }
 
-// openRunsFinish lets the current Lambda functions finish the executions that the old release started: a deploy, a second deploy that is
-// waiting for the lock, and a migration from CloudFormation.
+// openRunsFinish checks that the current control plane code finishes the Step Functions executions that the old release started. They are a
+// deploy, a second deploy that is waiting for the lock, and a migration from CloudFormation.
 func (u *upgrade) openRunsFinish() {
 	open, err := u.plane.Engine.Log.ListRuns(u.Context(), runlog.Filter{Open: true})
 	u.check(err)
@@ -106,8 +106,8 @@ func (u *upgrade) openRunsFinish() {
 	u.change("deploy interrupted migrated migrating"+releasedPassword, runlog.Counts{Unchanged: 8})
 }
 
-// olderInboxUploadIsSkipped sends an S3 event for an inbox upload. The event's sequencer makes it older than the upload that the old
-// release deployed, so it must be skipped.
+// olderInboxUploadIsSkipped sends an S3 event for an upload to the inbox (the S3 prefix where each uploaded assembly starts a deploy).
+// According to the event's sequencer, the upload is older than the one that the old release deployed, so it must be skipped.
 func (u *upgrade) olderInboxUploadIsSkipped() {
 	if h := u.notifyInbox("01"); h.Result != runlog.ResultPartial {
 		u.Errorf("the run of an older upload ended as %s: %v", h.Result, h.Diagnostics)

@@ -88,7 +88,8 @@ func (u *upgrade) waitingRunsAreApproved() {
 	}
 	u.wantResource(releasedHome + "worker fetched")
 	u.run("destroy reviewed throttled --yes")
-	u.wantResource(releasedHome + "throttled small") // The state command has removed this resource from its stack.
+	// This resource survives the destroy, because the approved state command removed it from the stack's state.
+	u.wantResource(releasedHome + "throttled small")
 
 	time.Sleep(time.Minute) // The test runs in virtual time, so this returns at once.
 	if queue := string(u.onlyObject(u.plane.Engine.Objects, "slipway/queues/")); strings.Contains(queue, `"runId"`) {

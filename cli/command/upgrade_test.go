@@ -29,7 +29,7 @@ import (
 
 const (
 	releasedPassword = " --parameters Password=" + releases.Password
-	// releasedHome is the caller's own account and region, formatted as at the start of a line from upgrade.resources.
+	// releasedHome is the prefix "account region " with which upgrade.resources lists a resource in the caller's own account and region.
 	releasedHome = fakeaws.Account + " " + fakeaws.Region + " "
 )
 
@@ -86,8 +86,9 @@ func TestUpgradeOfARolloutWithDirect(t *testing.T) {
 	})
 }
 
-// A rollout is stale if its stack has been changed by something else. Release 0.2.0 stored no baseline to compare the stack with, so the
-// check of its rollouts relies on the time of the change.
+// A rollout is stale if something else has changed its stack in the meantime. Later releases detect that by comparing the stack with what
+// the rollout recorded about it. Release 0.2.0 recorded nothing to compare with, so for its rollouts Slipway goes by the time of the
+// change.
 func TestUpgradeOfAStaleRollout(t *testing.T) {
 	const production = releases.PartnerAccount + " eu-central-1 service "
 	for name, destroyed := range map[string]bool{"deployed": false, "destroyed": true} {
@@ -105,8 +106,8 @@ func TestUpgradeOfAStaleRollout(t *testing.T) {
 				u.destroyService(releases.PartnerAccount, "eu-central-1")
 			}
 			if destroyed && u.since("0.3.0") {
-				// The stack was created and then destroyed, so it matches the rollout's baseline again and the rollout does not detect the change. See
-				// docs/known-bugs.md.
+				// The stack was created and then destroyed while the rollout waited. It is absent again, just as the rollout recorded it,
+				// so the rollout does not detect the change. See docs/known-bugs.md.
 				u.backgroundExit = exitDone
 				u.waitingRolloutFinishes()
 				return
@@ -290,8 +291,8 @@ func (u *upgrade) deployedStacksHaveNoChanges() {
 	}
 }
 
-// ownAccountGetsTheKeyOfAnother deploys a stack named "partner" to the caller's own account. The new stack's state key is already in use:
-// release 0.2.0 stored the partner account's stack of the same name under that key.
+// ownAccountGetsTheKeyOfAnother deploys a stack named "partner" to the caller's own account. The S3 key that its state file would normally
+// get is already in use. Release 0.2.0 used that key for a stack with the same name in the partner account.
 func (u *upgrade) ownAccountGetsTheKeyOfAnother() {
 	app := u.appWith("partner", "service", fakeaws.Account, fakeaws.Region)
 	u.change("deploy partner --app "+app+releasedPassword, runlog.Counts{Created: 1})
@@ -310,7 +311,7 @@ func (u *upgrade) savedPlanDeploys() {
 	before, _ := filepath.Glob(rehearsals) // Glob fails only for a malformed pattern.
 	u.change("deploy --plan plan.json", runlog.Counts{Updated: 1})
 	u.wantResource(releasedHome + "planned large")
-	// A deploy deletes the saved rehearsal of its plan after reading it.
+	// The deploy must have read the estimate that `slipway rehearse` saved for this plan. It deletes that file after reading it.
 	if after, _ := filepath.Glob(rehearsals); len(before) != 1 || len(after) != 0 {
 		u.Errorf("the rehearsals were %v before the deploy, and are %v after it", before, after)
 	}
@@ -341,8 +342,8 @@ func (u *upgrade) appWith(stack, template, account, region string) string {
 	return app
 }
 
-// retainedResourcesStayListed checks that the old release's entries in retained.json are preserved. It adds an entry, because Slipway reads
-// that file only when it adds entries.
+// retainedResourcesStayListed checks that the entries that the old release wrote to retained.json are preserved. Slipway reads that file
+// only in order to add to it, so the test adds an entry and then looks for both the old and the new one.
 func (u *upgrade) retainedResourcesStayListed() {
 	u.withStores(func(states *state.Store, _ runlog.Store) {
 		u.check(states.KeepRetained(u.Context(), "retained", fakeaws.Region, []state.Retained{{LogicalID: "Later", PhysicalID: "later"}}))
@@ -421,8 +422,8 @@ func (u *upgrade) lookupIsNotRepeated() {
 	}
 }
 
-// lastAccountIsRecognized checks that the file that caches the last account ID is still understood. Slipway rewrites the file only if it
-// does not match the credentials' account, so the file must stay untouched.
+// lastAccountIsRecognized checks that Slipway can still read the file in which the old release cached the last account ID. Slipway rewrites
+// that file unless it finds the credentials' account there. An unchanged modification time therefore proves that it understood the file.
 func (u *upgrade) lastAccountIsRecognized() {
 	file, old := filepath.Join(processDir(), "account"), time.Unix(1e9, 0)
 	u.check(os.Chtimes(file, old, old))

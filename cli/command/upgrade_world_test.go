@@ -45,14 +45,16 @@ type upgrade struct {
 	// dir holds the extracted archive. Its "project" subdirectory is the working directory.
 	dir   string
 	clock clock.Clock
-	// The fields "cloud" and "sandbox" are nil with --local. The field "plane" is nil without a control plane.
-	cloud   *fakeaws.Cloud
+	// cloud is the fake AWS. It is nil with --local.
+	cloud *fakeaws.Cloud
+	// sandbox simulates the deployed resources. It is nil with --local too.
 	sandbox *sandbox.Sandbox
-	plane   *fakeplane.Plane
+	// plane is the fake control plane. It is nil with --local and --direct.
+	plane *fakeplane.Plane
 	// who optionally sets the caller identity for requests to the control plane. Setting it also upgrades the descriptor, which is the SSM
 	// parameter that describes the control plane.
 	who string
-	// background counts the commands that stand in for detached processes.
+	// background tracks the goroutines that simulate detached slipway processes.
 	background sync.WaitGroup
 	// backgroundExit is the expected exit code of the background commands.
 	backgroundExit int

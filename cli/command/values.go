@@ -55,8 +55,8 @@ func withValues(list diag.Diagnostics, stacks []*assembly.Stack, given map[strin
 	return list
 }
 
-// mayBeIn reports whether stack s may be in the given account. An empty account matches every stack. A stack without an account matches,
-// unless another stack with the same name specifies the given account.
+// mayBeIn reports whether stack s may be in the given account. If account is empty, every stack matches. An environment-agnostic stack
+// matches too, unless the list all has another stack with the same name that is explicitly in that account.
 func mayBeIn(s *assembly.Stack, account string, all []*assembly.Stack) bool {
 	named := func(other *assembly.Stack) bool { return other.Name == s.Name && other.Account == account }
 	return account == "" || named(s) || s.Account == "" && !slices.ContainsFunc(all, named)

@@ -9,8 +9,8 @@ import (
 	"slices"
 )
 
-// This file has the app that a random walk edits: stacks A and B, and a stack nested in A. B imports from A. Both accounts have
-// the same stacks under the same names.
+// This file has the app that the random walk tests edit and deploy at random. The app has the stacks A and B, and a stack nested in A. B
+// imports values from A. The same stacks are deployed under the same names to two accounts.
 
 const (
 	walkNested = "A~N"
@@ -39,11 +39,11 @@ type walkResource struct {
 	id, stack  string
 	customName string
 	version    int
-	// otherShape changes a property that requires replacement: the key of a table, or whether a queue is FIFO.
+	// otherShape selects the second of two values for a property that requires replacement: a table's key, or whether a queue is FIFO.
 	otherShape     bool
 	retain, secret bool
-	// source is the resource whose physical ID this resource uses as its value. The reference is a Ref within a stack, or an export from stack
-	// A to stack B.
+	// source, if set, is another resource whose physical ID this resource uses as a property value. Within one stack, the template uses a
+	// Ref. A resource in stack B imports the ID from stack A.
 	source *walkResource
 }
 
@@ -81,7 +81,8 @@ func (r *walkResource) literal() any {
 
 func (a *walkApp) render(r *walkResource, outputs jsonObject) jsonObject {
 	properties := jsonObject{r.value: r.literal()}
-	// Fn::Base64 hides the physical ID, so that the sandbox does not consider the source resource to be in use.
+	// Wrap references in Fn::Base64. If the simulated AWS saw the plain physical ID, it would treat the referenced resource as being in
+	// use.
 	switch source := a.reads(r); {
 	case r.secret:
 		properties[r.value] = jsonObject{"Ref": "Password"}
@@ -116,8 +117,8 @@ func (a *walkApp) render(r *walkResource, outputs jsonObject) jsonObject {
 	return out
 }
 
-// write writes the assembly and the parameters file to dir. The second argument selects a stack to fail: that stack gets a resource that
-// fails after all the others.
+// write writes the assembly and the parameters file to dir. If failing names a stack, that stack gets an extra resource whose creation
+// fails after all the other resources are done.
 func (a *walkApp) write(dir, failing string) error {
 	resources, outputs := map[string]jsonObject{"A": {}, "B": {}, walkNested: {}}, jsonObject{}
 	for _, r := range a.resources {

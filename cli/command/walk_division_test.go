@@ -12,16 +12,16 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/state"
 )
 
-// dividedWalk is a random walk that deploys successive versions of a resource graph. Each walk uses one particular division of the graph
-// into stacks.
+// dividedWalk is a randomized test that deploys successive versions of a graph of dependent resources. Its division field says which stack
+// each resource belongs to.
 type dividedWalk struct {
 	*walkWorld
 	graph    *division.Graph
 	division division.Division
 }
 
-// forEachDivision runs a random walk for each seed. Each pair of consecutive seeds uses the same resource graph and the same edits, but
-// divides the graph into stacks differently.
+// forEachDivision runs one randomized test for each seed. Seeds come in pairs, such as 2 and 3. Both seeds of a pair use the same resources
+// and the same edits, but distribute the resources over stacks differently.
 func forEachDivision(t *testing.T, take func(*dividedWalk, *rand.Rand)) {
 	for _, seed := range walkSeeds(t) {
 		t.Run(fmt.Sprint(seed), func(t *testing.T) {

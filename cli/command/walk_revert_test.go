@@ -47,7 +47,8 @@ type revertResource struct {
 	table, retain bool
 	// shape is the value of a property that requires replacement. size is the value of a property that is updated in place.
 	shape, size int
-	// reads is how a topic reads the SSM parameter: not at all, through a template parameter, or with a dynamic reference.
+	// reads selects how a topic reads the SSM parameter: not at all, through a template parameter, or with a dynamic reference. A revert
+	// must restore the value that the topic had.
 	reads int
 }
 
@@ -229,7 +230,8 @@ func (w *revertWalk) remembered() []string {
 			count[id] += len(slices.DeleteFunc(slices.Clone(d.Stacks), func(name string) bool { return name == "Extra" }))
 		}
 	}
-	// Version IDs that were created within the same second sort randomly, so sort the IDs by their position in the walk's log.
+	// Keep the versions that both original stacks have. Sort them in the order in which the test created them, because IDs from the same
+	// second don't sort by age.
 	ids := slices.DeleteFunc(slices.Collect(maps.Keys(count)), func(id string) bool { return count[id] < 2 })
 	position := func(id string) int { return slices.Index(w.log, "that is version "+id) }
 	slices.SortFunc(ids, func(a, b string) int { return position(a) - position(b) })

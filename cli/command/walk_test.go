@@ -23,7 +23,7 @@ var (
 
 // regressionWalks lists the seeds that have exposed a bug. Whenever another seed exposes a bug, add it here.
 var regressionWalks = []uint64{
-	1452, // A nested stack adopted an orphan and was rolled back. A later destroy left its state behind.
+	1452, // A nested stack adopted a retained resource and was rolled back. A later destroy left the nested stack's state behind.
 }
 
 // walkSeeds returns the seeds that the flags choose, or else a few fixed ones and regressionWalks.
@@ -67,8 +67,8 @@ type walk struct {
 	*walkWorld
 	app walkApp
 	rng *rand.Rand
-	// kept holds the physical IDs that must not change, by resource and account. It covers the resources that no edit has replaced since the
-	// last successful deploy.
+	// kept holds the physical IDs that the next deploy must not change, by resource and account. A resource is listed if no edit since the
+	// last successful deploy requires its replacement.
 	kept map[*walkResource]map[string]string
 }
 
@@ -157,7 +157,7 @@ func (w *walk) rename(r *walkResource) {
 		}
 	}
 	if !moved {
-		w.replace(r) // keeping a custom name would cause a name conflict
+		w.replace(r) // The next deploy creates a new resource. If that kept the old one's custom name, the names would conflict.
 	}
 }
 
@@ -201,8 +201,8 @@ func (w *walk) withApp(failing string, args ...string) []string {
 		for _, account := range walkAccounts {
 			for _, id := range w.held[walkPlace{account, r.stack, r.id}] {
 				at := walkPlace{account: account, id: id}
-				// Record the template's retention policy now. A replacement applies that policy to the old resource, even if the state does
-				// not have the policy yet.
+				// Record the template's retention policy before the command runs. If the command replaces the resource, it applies that
+				// policy to the old resource, even though the state does not have the policy yet.
 				w.released[at], w.deletable[at] = w.released[at] || r.retain, w.deletable[at] || !r.retain
 			}
 		}

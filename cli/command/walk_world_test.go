@@ -28,8 +28,7 @@ import (
 // walkFailing is the logical ID of the resource whose create always fails.
 const walkFailing = "Failing"
 
-// walkPlace identifies a resource in an account, either by stack and logical ID, or by physical ID. In the second case, the stack field is
-// empty.
+// walkPlace identifies a resource in an account. If stack is set, id is a logical ID in that stack. If stack is empty, id is a physical ID.
 type walkPlace struct{ account, stack, id string }
 
 type walkWorld struct {
@@ -37,22 +36,24 @@ type walkWorld struct {
 	dir   string
 	plane Plane
 	log   []string
-	// live holds the properties of the sandbox's resources. The next field, current, holds the physical IDs that the state records.
-	live    map[walkPlace]jsonObject
+	// live holds the properties of each resource that exists in the simulated AWS.
+	live map[walkPlace]jsonObject
+	// current holds the physical ID that the state records for each logical ID.
 	current map[walkPlace]string
 	// held lists each resource's physical IDs in the state, including those of replaced resources that await deletion.
 	held map[walkPlace][]string
 	// released is the set of resources that may exist without belonging to a stack, because a retention policy or a command removed them from
 	// the state.
 	released map[walkPlace]bool
-	// deletable has an entry for every resource that has been in the state. The value is true if the resource ever had a policy other than
-	// Retain.
+	// deletable has an entry for every resource that has ever been in the state. The value is true if a deploy was ever allowed to delete
+	// the resource, because its policy was not Retain.
 	deletable map[walkPlace]bool
 
 	mu sync.Mutex
-	// protected makes every delete of an existing resource fail. The sent field records the last command's delete requests.
+	// protected makes every delete of an existing resource fail.
 	protected bool
-	sent      []provider.Request
+	// sent records the delete requests of the last command.
+	sent []provider.Request
 }
 
 // keptOpen is a Plane that stays open across commands, because opening a Plane takes longer than most commands do.
@@ -150,8 +151,8 @@ func (w *walkWorld) change(args ...string) (code int, all string) {
 	return code, all
 }
 
-// planDeletes reports whether the plans include the delete in req. isCurrent is true if the logical ID currently refers to that physical
-// resource.
+// planDeletes reports whether the plans announce the delete request req. isCurrent is true if req deletes the resource that the logical ID
+// currently refers to, and false if it deletes an old resource left from a replacement.
 func planDeletes(views []plan.StackView, req provider.Request, isCurrent bool) bool {
 	return slices.ContainsFunc(views, func(v plan.StackView) bool {
 		return v.Account == req.Account && slices.ContainsFunc(v.Changes, func(c diff.Change) bool {
@@ -224,7 +225,7 @@ func (w *walkWorld) readState(files stackstate.Files, owners map[walkPlace]strin
 	for _, old := range sidecar.Cleanup {
 		at := walkPlace{account: files.Account, id: old.Resource.PhysicalID}
 		if owners[at] == files.Name+"/"+old.LogicalID {
-			continue // the replaced resource is in use again; its pending deletion is dropped when the state is next saved
+			continue // The old resource of a replacement is in use again. Slipway drops its pending deletion when it next saves the state.
 		}
 		if owners[at] != "" {
 			w.broken("%s in account %s belongs to %s, and awaits deletion in %s", at.id, at.account, owners[at], files.Name)

@@ -8,8 +8,9 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/runlog"
 )
 
-// shownWarnings is a views.Renderer that records the warnings in a run's events. Only planning warnings are emitted as events. Later
-// warnings, such as a failure to delete an old resource, appear only in the run's header.
+// shownWarnings records the warnings that appeared in a run's events, so that they are not printed again at the end. It is a
+// views.Renderer. Only warnings from planning appear as events. Later ones, such as a failure to delete an old resource, appear only in the
+// run's header.
 type shownWarnings map[[2]string]bool
 
 // Events implements views.Renderer.

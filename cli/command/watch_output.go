@@ -9,17 +9,18 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/assembly"
 )
 
-// ownOutput detects files that the app or its build writes into the project, so that they don't trigger another deploy.
+// ownOutput detects files that the CDK app or its build writes into the project, so that the watch command does not redeploy because of
+// them.
 //
-// The file system does not record which process wrote a file. A change while the app is running may be a user's edit that the app missed,
-// so the app is run again. If a file changes during two consecutive runs, it is treated as the app's output, unless it has also changed
-// while the app was not running.
+// The file system does not record which process wrote a file. If a file changes while the app is running, the user may have edited it too
+// late for that run, so the app is run again. If the file changes during the second run too, it is treated as the app's output. The
+// exception is a file that has also changed while the app was not running.
 type ownOutput struct {
 	// pending returns the files that have changed since the last call.
 	pending func(context.Context) ([]string, error)
 	streams *views.Streams
-	// The field "previous" has the files that changed during the app's last run. The field "edited" has the files that triggered a deploy.
-	// The field "reported" has the files that a notice has already mentioned.
+	// previous has the files that changed while the app last ran. edited has the files whose changes have triggered a deploy. reported has
+	// the files that the user has already been told about.
 	previous, edited, reported map[string]bool
 }
 

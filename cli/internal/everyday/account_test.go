@@ -58,8 +58,8 @@ func newAccount(t *testing.T, emulator string) *account {
 	t.Cleanup(func() { _ = proxy.Close() }) // no request is in flight by then, so the error can be ignored
 	a := &account{
 		t: t, id: fmt.Sprintf("10%010d", crc32.ChecksumIEEE([]byte(t.Name()))), dir: t.TempDir(), emulator: emulator,
-		// Start an hour ahead of real time. This clock follows the time in request signatures, and the test's own requests, which are
-		// signed in real time, must not advance it.
+		// This clock advances to the signing time of each request. Start it an hour ahead of real time, so that the test's own requests,
+		// which are signed with the real time, don't advance it.
 		clock: clock.NewFake(time.Now().UTC().Add(time.Hour).Truncate(time.Second)),
 		log:   must(os.Create(filepath.Join(logs(t), filepath.Base(t.Name())+".log"))),
 	}
@@ -128,7 +128,8 @@ func (a *account) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 		a.serve(answer, r, c)
 	}
 	maps.Copy(w.Header(), answer.Header())
-	w.Header()["Date"] = nil // the SDK would use the Date header to correct for clock skew
+	// Omit the Date header. The SDK would treat its difference from the program's virtual time as clock skew, and correct for it.
+	w.Header()["Date"] = nil
 	w.WriteHeader(answer.Code)
 	_, _ = answer.Body.WriteTo(w) // the client may have disconnected
 }
