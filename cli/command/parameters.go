@@ -66,7 +66,7 @@ func (f parameterFlags) resolve(ctx context.Context, stacks []*assembly.Stack) (
 			continue
 		}
 		// A value that is meant for a stack in one account must not be applied to a stack of the same name in another account.
-		named, _ := g.stacks(stacks) // the assign function reports unknown stacks
+		named, _ := g.stacks(stacks) // Ignore the error. If no stack has this name, assign reports that later.
 		if g.stack == "" || len(named) < 2 {
 			continue
 		}

@@ -47,8 +47,7 @@ type revertResource struct {
 	table, retain bool
 	// shape is the value of a property that requires replacement. size is the value of a property that is updated in place.
 	shape, size int
-	// reads selects how a topic reads the SSM parameter: not at all, through a template parameter, or with a dynamic reference. A revert
-	// must restore the value that the topic had.
+	// reads is how a topic reads the SSM parameter: not at all, through a template parameter, or with a dynamic reference.
 	reads int
 }
 
