@@ -112,7 +112,7 @@ func (r *recorder) unrecorded(events []Event) []Event {
 	return events[min(len(recorded), len(events)):]
 }
 
-// seal stops the background writer. Afterwards, r.last no longer changes, and r.unwritten returns the unwritten events.
+// seal stops the background writer and closes the history to new events. The events that are still queued are available from r.unwritten.
 func (r *recorder) seal() {
 	close(r.stopped)
 	<-r.idle

@@ -28,7 +28,8 @@ type run struct {
 	// ended is set once the execution's outcome is stored. The "done" channel is closed later, after the Executor.Ended callback has run.
 	ended atomic.Bool
 	done  chan struct{}
-	final Execution // the finished execution; valid once the "done" channel is closed, if err is nil
+	// final is the finished execution. It is valid only after the "done" channel is closed, and only if err is nil.
+	final Execution
 	err   error
 }
 
@@ -73,12 +74,15 @@ func (r *run) drive() {
 	default:
 		// The executor is closed. Store the remaining events, which help to recover the execution.
 		if rest := r.history.unwritten(); len(rest) > 0 {
-			_ = r.e.Store.AppendHistory(context.Background(), r.record.ARN, rest) // the execution is abandoned whether or not this write succeeds
+			// an error is ignored, because the executor is closing either way
+			_ = r.e.Store.AppendHistory(context.Background(), r.record.ARN, rest)
 		}
 		r.err = ErrClosed
 	}
 	if r.err == nil {
-		r.ended.Store(true) // Set this before calling Executor.Ended. A caller woken by that callback would otherwise see a running execution and wait again.
+		// Set this flag before r.e.report calls the Executor.Ended callback. Otherwise a caller that the callback wakes would find the
+		// execution still running, and would wait again.
+		r.ended.Store(true)
 		r.e.report(r.final)
 		r.e.mu.Lock()
 		delete(r.e.runs, r.record.ARN)
@@ -164,7 +168,7 @@ type item struct {
 	value any
 }
 
-// walk runs the states of a scope from its start to its end. It returns the output and the ID of the last event.
+// walk runs the states of a machine, or of one Map iteration, from StartAt to the end. It returns the output and the ID of the last event.
 func (r *run) walk(ctx context.Context, sc *scope, in doc, last int64, it *item) (doc, int64, error) {
 	for name := sc.startAt; ; {
 		v := &visit{run: r, ctx: ctx, state: sc.states[name], raw: in, last: last, item: it}

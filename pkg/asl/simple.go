@@ -49,8 +49,8 @@ func (v *visit) wait() (doc, error) {
 	return v.output(data)
 }
 
-// secondsAt reads a SecondsPath. The value is a whole number of seconds, written as a JSON number or a string. Unlike a Wait state's
-// Seconds field, the value is limited only by the range of time.Duration.
+// secondsAt returns the duration at a Wait state's SecondsPath. The value is a whole number of seconds, as a JSON number or a string.
+// The maximum for a literal Seconds field does not apply to it.
 func (v *visit) secondsAt(p path, data any) (time.Duration, error) {
 	found, ok := lookup(p, data, v.context)
 	if !ok {

@@ -41,7 +41,7 @@ type Execution struct {
 	StoppedAt time.Time `json:"stopDate,omitzero"`
 
 	// Holder identifies the process that runs the execution. If that process dies, the execution keeps StatusRunning and never finishes.
-	// The creator of the Executor chooses the format of this name and decides how to detect a dead process.
+	// This package does not interpret the value. The code that sets Executor.Holder is responsible for detecting dead processes.
 	Holder string `json:"holder,omitempty"`
 }
 

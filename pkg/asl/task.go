@@ -169,7 +169,8 @@ func (v *visit) startExecutionSync(of TaskDetails, arguments map[string]any) (an
 	case e.base.Err() != nil:
 		return nil, ErrClosed
 	case v.ctx.Err() == nil && ctx.Err() == nil && !errors.Is(err, errHistoryFull):
-		// The store is unavailable. The child execution keeps running, and a retry of this task finds that execution.
+		// Waiting for the child execution failed because the store is unavailable. Leave the child running, so that a retry of this task can
+		// wait for it again.
 		return nil, v.serviceFailure(err)
 	}
 	if _, stopErr := e.Stop(e.base, child.ARN, "", ""); stopErr != nil && v.ctx.Err() == nil {

@@ -20,7 +20,7 @@ func invoking(fields ...string) string {
 		more(fields) + `}` + catchState(fields) + `}}`
 }
 
-// catchState returns the definition of a state named "Caught", if one of the fields refers to that state.
+// catchState returns the JSON of a state named "Caught" if one of the task's fields, such as Catch, mentions it. Otherwise it returns "".
 func catchState(fields []string) string {
 	if !strings.Contains(more(fields), `"Caught"`) {
 		return ""
@@ -102,7 +102,7 @@ func TestCatchMatchesErrorNames(t *testing.T) {
 	if x.Error != "States.Runtime" || calls != 1 || count(events, asl.TaskSucceeded) != 1 {
 		t.Errorf("a path to nothing: %s after %d calls", summary(x), calls)
 	}
-	// A ResultPath that leads into a non-object raises an error that can be caught like any other.
+	// The ResultPath $.a.b can't be applied, because $.a is a number. That error can be caught like any other.
 	x, _ = execute(t, invoking(`"ResultPath":"$.a.b"`, `"Catch":[{"ErrorEquals":["States.ReferencePathConflict"],"ResultPath":"$.e","Next":"Caught"}]`), `{"a":1}`, functions{"f": echo})
 	if want := `SUCCEEDED {"caught":{"a":1,"e":{"Cause":"Unable to apply ReferencePath $.a.b to input 1","Error":"States.ReferencePathConflict"}}}`; summary(x) != want {
 		t.Errorf("a result that does not fit: %s", summary(x))
@@ -163,7 +163,7 @@ func TestRetryBacksOff(t *testing.T) {
 			if d := cmp.Diff(test.slept, e.Clock.(*jumpingClock).sleeps()); d != "" {
 				t.Errorf("sleeps: %s", d)
 			}
-			// A retry is scheduled after the failure, without leaving the state.
+			// In the history, each retry's TaskScheduled event must directly follow a TaskFailed event. The state is not exited in between.
 			events := historyOf(t, e, x.ARN)
 			for i, ev := range events {
 				if ev.Type == asl.TaskScheduled && i > 3 && (events[i-1].Type != asl.TaskFailed || ev.PreviousEventID != events[i-1].ID) {

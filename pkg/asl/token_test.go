@@ -41,7 +41,7 @@ func TestATaskWaitsForItsToken(t *testing.T) {
 			x := begin(t, e, arn, "x", test.input)
 			synctest.Wait()
 			time.Sleep(test.after)
-			_ = answer() // the execution's outcome shows whether the callback was accepted
+			_ = answer() // an error is ignored, because the check below fails if the callback was wrongly rejected
 			if x, err := e.Wait(t.Context(), x.ARN); err != nil || !strings.HasPrefix(summary(x), test.want) {
 				t.Errorf("it ends as %s, %v; want %s", summary(x), err, test.want)
 			}

@@ -23,9 +23,10 @@ type visit struct {
 	entered int64 // the ID of the StateEntered event
 	since   time.Time
 	last    int64 // the ID of the most recent event
-	// timeout and token are the timeout and the task token of a task's current attempt. Each is zero if the task does not use it.
+	// timeout is the timeout of a task's current attempt, or 0 if it has none.
 	timeout time.Duration
-	token   string
+	// token is the task token of the current attempt, or "" if the task does not wait for a callback.
+	token string
 	// retries counts the state's retries so far.
 	retries int64
 }
@@ -196,8 +197,8 @@ func (v *visit) encodeResult(result any, of string) (doc, error) {
 	return v.encodeWithinLimit(result, "The state/task '"+of+"' returned a result")
 }
 
-// encodeWithinLimit encodes data and checks the size limit. If the data is too large, the error is States.DataLimitExceeded, and its cause starts
-// with the origin string.
+// encodeWithinLimit encodes data as JSON, and returns States.DataLimitExceeded if it is too large. The origin parameter is the start of
+// that error's message, and says where the data came from.
 func (v *visit) encodeWithinLimit(data any, origin string) (doc, error) {
 	d, err := newDoc(data)
 	if err != nil {
@@ -232,8 +233,8 @@ func (v *visit) withRetryAndCatch(work func() (doc, error)) (doc, string, error)
 	}
 }
 
-// retry reports whether to retry after a failure, and returns the delay. The "tried" slice holds the number of retries so far for each
-// Retry entry.
+// retry reports whether to retry after a failure, and returns the delay. tried[i] counts the retries made so far under rule i of the
+// state's Retry list.
 func (v *visit) retry(f *failure, tried []int) (time.Duration, bool) {
 	for i, r := range v.state.retriers {
 		if !f.matches(r.errors) {

@@ -19,9 +19,9 @@ func (a *Assembly) AssignAccount(account string) {
 	}
 }
 
-// DependsOnAmong returns the names in DependsOn, adjusted for a deploy of only the selected stacks. A dependency that is not selected may
-// have the same name as a selected stack in another account or region. Such a name is omitted, because the deploy would otherwise wait for
-// the wrong stack.
+// DependsOnAmong returns the names of the stacks that s must wait for when only the selected stacks are deployed. It is DependsOn without
+// misleading names. For example, s depends on "Db" in us-east-1, but only another "Db" in eu-west-1 is selected. "Db" is then omitted,
+// because the deploy would otherwise wait for the wrong stack.
 func (s *Stack) DependsOnAmong(selected []*Stack) []string {
 	return slices.DeleteFunc(slices.Clone(s.DependsOn), func(name string) bool {
 		named := slices.DeleteFunc(slices.Clone(selected), func(other *Stack) bool { return other.Name != name })
@@ -32,10 +32,9 @@ func (s *Stack) DependsOnAmong(selected []*Stack) []string {
 	})
 }
 
-// InOneAccount resolves a literal name that may match several stacks. The caller passes the candidates, which are the stacks whose name,
-// path or artifact ID equals that name. If they are all in one account, they are all returned. Otherwise InOneAccount returns the stack
-// that matches by path or ID, or an error that lists the candidates. The home parameter is the default account for stacks that don't
-// specify one.
+// InOneAccount makes sure that a name does not select stacks in several accounts. The matches parameter has the stacks with that name,
+// construct path or artifact ID. If they are all in one account, it returns them all. Otherwise it returns the single stack with that path
+// or ID, or else an error that lists them. The home parameter is the account of the stacks that don't specify one.
 func InOneAccount(name string, matches []*Stack, home string) ([]*Stack, error) {
 	account := func(s *Stack) string { return cmp.Or(s.Account, home) }
 	if !slices.ContainsFunc(matches, func(s *Stack) bool { return account(s) != account(matches[0]) }) {
@@ -65,7 +64,7 @@ func (o SelectOptions) inAccount(stacks []*Stack) []*Stack {
 	return slices.DeleteFunc(slices.Clone(stacks), func(s *Stack) bool { return o.Account != "" && cmp.Or(s.Account, o.Account) != o.Account })
 }
 
-// narrow filters the stacks that match a pattern, according to the account-related options.
+// narrow takes the stacks that match a pattern, and keeps those that the options Account, OtherAccounts and Unambiguous allow.
 func (o SelectOptions) narrow(pattern string, matches []*Stack) ([]*Stack, error) {
 	if len(matches) == 0 {
 		return nil, nil

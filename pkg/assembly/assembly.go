@@ -29,16 +29,18 @@ type Assembly struct {
 
 // Stack is one deployable stack.
 type Stack struct {
-	// ID is the artifact ID, which is unique within the assembly. DisplayName is the construct path as the CDK shows it. Name is the physical
-	// stack name.
-	ID          string
+	// ID is the artifact ID, which is unique within the assembly.
+	ID string
+	// DisplayName is the construct path as the CDK shows it, such as "Prod/Web".
 	DisplayName string
-	Name        string
+	// Name is the physical stack name, such as "Prod-Web".
+	Name string
 	// Account and Region are empty when the stack is environment-agnostic.
 	Account string
 	Region  string
-	// TemplatePath is absolute. Template is the content of that file, as JSON in UTF-8.
-	TemplatePath          string
+	// TemplatePath is the absolute path of the stack's template file.
+	TemplatePath string
+	// Template is the content of the template file, as JSON in UTF-8.
 	Template              []byte
 	Parameters            map[string]string
 	Tags                  map[string]string
@@ -61,7 +63,7 @@ type Stack struct {
 
 	// deps are the stacks that the names in DependsOn refer to.
 	deps []*Stack
-	// files maps object keys to the sources of the stack's file assets, including templates.
+	// files maps the S3 key of each of the stack's file assets, including templates, to the asset's local source.
 	files map[string]fileSource
 	// stage is the construct path of the innermost Stage around the stack.
 	stage string
@@ -93,15 +95,15 @@ type Asset struct {
 	ID          string
 	Kind        AssetKind
 	DisplayName string
-	// Path is the absolute path of the source: a file, or a directory to zip. For an image it is the build directory or the image archive.
-	// For a file that a command generates, it is the location inside the assembly at which the file is stored for an upload.
+	// Path is the absolute path of the asset's source: a file, or a directory to zip. For an image, it is the build directory or the tarball.
+	// If a command generates the file, Path is where the generated file is put before the assembly is uploaded to a control plane.
 	Path string
 	// Packaging is "file" or "zip".
 	Packaging    string
 	Executable   []string
 	Destinations []Destination
-	// Image holds an image asset's build settings from the manifest. The settings may contain secrets, so they are not serialized to JSON. Use
-	// ReadImageBuild to get them in the manifest's order.
+	// Image holds an image asset's build settings from the manifest. The settings may contain secrets, so they are not serialized to JSON. A
+	// map loses the order of settings such as build arguments. ReadImageBuild returns them in order.
 	Image map[string]any `json:"-"`
 	// Manifest is the absolute path of the asset manifest. It is set only for images and for files that a command generates.
 	Manifest string `json:",omitempty"`

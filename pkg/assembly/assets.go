@@ -125,7 +125,7 @@ func (r *reader) fileAsset(manifest, id string, f fileAsset) (Asset, error) {
 		return a, badAsset(id, fmt.Sprintf("its packaging %q is neither file nor zip", a.Packaging))
 	}
 	if len(a.Executable) > 0 {
-		// The command's output is published unchanged.
+		// A command generates this asset. The file that it produces is uploaded as it is, and never zipped.
 		a.Manifest = manifest
 		a.Packaging = "file"
 		a.Path = filepath.Join(r.root, fmt.Sprintf("made.%x", sha256.Sum256([]byte(id))))
@@ -211,8 +211,8 @@ func label(a Asset) string {
 	return cmp.Or(a.DisplayName, a.ID)
 }
 
-// annotations reads two things from a stack's metadata: construct annotations, such as those from Annotations.of(…).addWarning, and tags
-// that appear only in the metadata. It adds an error if the stack uses legacy asset parameters.
+// annotations reads a stack's metadata. It collects the constructs' messages, such as those from Annotations.of(…).addWarning, and the
+// stack tags that appear only there. It adds an error message if the stack passes assets through template parameters, a legacy mechanism.
 func (r *reader) annotations(dir string, s *Stack, a *artifact) error {
 	metadata := a.Metadata
 	if a.AdditionalMetadata != "" {

@@ -6,8 +6,8 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/construct"
 )
 
-// constructsOf builds the construct tree from a stack's metadata. Older CDK versions record a stack trace only if CDK_DEBUG is set, and
-// store the trace in the metadata entry for the logical ID.
+// constructsOf builds the construct tree from a stack's metadata. It takes each construct's source location from a stack trace in the
+// "aws:cdk:creationStack" entry. Older CDK versions put the trace in the "aws:cdk:logicalId" entry, and only if CDK_DEBUG is set.
 func constructsOf(metadata ordered[[]metadataEntry]) *construct.Tree {
 	notes := make([]construct.Note, len(metadata))
 	for i, at := range metadata {

@@ -11,16 +11,17 @@ import (
 
 // files reads the files of an assembly by their absolute paths. The zero value reads the disk.
 type files struct {
-	// fsys, if set, is read instead of the disk. The root field holds the path that corresponds to the top directory of fsys.
+	// fsys, if set, is read instead of the disk.
 	fsys fs.FS
+	// root is the absolute path that stands for the top directory of fsys.
 	root string
 }
 
 // fsRoot is the virtual directory of an assembly that is read from an fs.FS.
 const fsRoot = string(filepath.Separator) + "assembly"
 
-// ReadFS is like Read for an fs.FS. Paths in the result begin with Assembly.Dir, which does not exist on disk. Rel converts them to
-// names in fsys.
+// ReadFS is like Read, but reads from an fs.FS. The paths in the result begin with Assembly.Dir, a made-up directory that is not on disk.
+// Assembly.Rel converts such a path to a name in fsys.
 func ReadFS(fsys fs.FS) (*Assembly, error) {
 	return read(fsRoot, files{fsys: fsys, root: fsRoot}, false)
 }

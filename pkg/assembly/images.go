@@ -79,8 +79,8 @@ func (c cacheOption) option() CacheOption {
 	return CacheOption{Type: c.Type, Params: settings(c.Params)}
 }
 
-// ReadImageBuild reads an image asset's build settings from its manifest on disk. The settings may contain secrets, so they are kept
-// separate from Asset values, which are included in requests.
+// ReadImageBuild reads an image asset's build settings from its manifest on disk. The settings may contain secrets. They are therefore not
+// in the JSON form of an Asset, which becomes part of a deploy request.
 func ReadImageBuild(a Asset) (ImageBuild, error) {
 	var m struct {
 		DockerImages ordered[struct {
@@ -133,8 +133,8 @@ func archived(executable []string) string {
 	return ""
 }
 
-// archive locates the tarball of an image asset. The CDK writes the tarball's path relative to the shared asset directory. For a stack in
-// a Stage, that directory is an ancestor of the Stage's directory.
+// archive returns the path of an image asset's tarball. It looks in dir first, and then in the assembly's top directory. For a stack in a
+// Stage, the CDK writes the path relative to that top directory, where all assets are kept, and not to the Stage's directory.
 func (r *reader) archive(dir, name, what string) (string, error) {
 	path, err := resolve(r.root, dir, name, what)
 	if err == nil && r.files.stat(path) != nil && dir != r.root {

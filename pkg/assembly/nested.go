@@ -8,8 +8,8 @@ import (
 	"strings"
 )
 
-// Nested takes the path and the content of a nested stack's template, where s is the root stack. It finds the stacks that this template
-// nests in turn, and returns the paths of their templates by logical ID. Like Read, Nested fails if a template is missing or outside the
+// Nested finds the stacks that are nested inside a nested stack, and returns the paths of their templates by logical ID. The s parameter is
+// the root stack. The path and body parameters are the nested stack's template. Nested fails if a template is missing or outside the
 // assembly.
 func (a *Assembly) Nested(s *Stack, path string, body []byte) (map[string]string, error) {
 	r := reader{root: a.Dir, files: a.files}
@@ -20,8 +20,8 @@ func (a *Assembly) Nested(s *Stack, path string, body []byte) (map[string]string
 // fileSource is the source of a file asset: a path that is relative to the directory of its manifest.
 type fileSource struct{ dir, path string }
 
-// sourceAt returns the file asset whose object key appears at the end of a TemplateURL. The URL is an expression that contains the key as
-// literal text.
+// sourceAt returns the local file that a nested stack's TemplateURL refers to. The URL is an expression such as Fn::Join. sourceAt searches
+// the expression's text for a string that ends with the S3 key of one of the stack's file assets.
 func (s *Stack) sourceAt(url json.RawMessage) (found fileSource) {
 	for _, key := range slices.Sorted(maps.Keys(s.files)) {
 		if strings.Contains(string(url), "/"+key+`"`) {

@@ -7,8 +7,8 @@ import (
 	"slices"
 )
 
-// ReadPartial is like Read, but accepts an assembly whose app has skipped the bundling of some stacks. It leaves out their unbundled assets.
-// Only stacks for which Bundled is true may be deployed from the result.
+// ReadPartial is like Read, but accepts an assembly in which the app has skipped asset bundling for some stacks. It leaves out the assets
+// that were not bundled. Before deploying stacks from the result, check them with [Assembly.Bundled].
 func ReadPartial(dir string) (*Assembly, error) {
 	root, err := filepath.Abs(dir)
 	if err != nil {
@@ -17,8 +17,8 @@ func ReadPartial(dir string) (*Assembly, error) {
 	return read(root, files{}, true)
 }
 
-// skipsUnbundled reports whether an asset is skipped because the app did not bundle it. For such an asset, the CDK records a placeholder
-// hash and the path of the original source files.
+// skipsUnbundled reports whether to skip an asset because the app did not bundle it. For such an asset, the CDK records a placeholder hash
+// and the path of the original source files. It is recognized by that path, which lies outside the assembly.
 func (r *reader) skipsUnbundled(manifest string, f fileAsset) bool {
 	if !r.partial || f.Source.Path == "" {
 		return false
@@ -27,8 +27,9 @@ func (r *reader) skipsUnbundled(manifest string, f fileAsset) bool {
 	return outside != nil
 }
 
-// Bundled reports whether all assets of the given stacks are bundled, and whether their templates are free of the placeholder hashes of
-// unbundled assets. The caller should pass the stacks' dependencies too, because an export name can be derived from an asset hash.
+// Bundled reports whether the given stacks can be deployed although the app skipped some bundling. Their own assets must all be bundled.
+// Their templates must not contain the placeholder hash that the CDK gives to an unbundled asset. Pass the stacks' dependencies too,
+// because the name of an export can be derived from an asset's hash.
 func (a *Assembly) Bundled(stacks []*Stack) bool {
 	var placeholders []string
 	for _, s := range a.Stacks {

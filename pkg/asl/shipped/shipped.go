@@ -12,7 +12,8 @@ import (
 type Names struct {
 	Planner, Provisioner, Publisher, Janitor string
 	Run, Settle                              string
-	// Rollout is "" if the environment does not support rollouts.
+	// RolloutFunction and Rollout are the Lambda function and the state machine that run rollouts (staged deploys to several environments).
+	// Rollout is "" if rollouts are not supported.
 	RolloutFunction, Rollout string
 }
 
