@@ -26,7 +26,7 @@ const (
 	Deleted Event = "deleted"
 )
 
-// News is a recent write. Name is the resource's name as NameOf normalizes it.
+// News is a recent change to a resource, which may not have propagated yet. Name is the resource's name in the form that NameOf returns.
 type News struct {
 	Type, Name string
 	Event      Event
@@ -76,21 +76,22 @@ func (l Lag) Draw(seed uint64, service string, n News) time.Duration {
 
 // Rule describes the error that a service returns when a request depends on a write that has not propagated to that service yet.
 type Rule struct {
-	// Types are the resource types whose create or update can fail with this error. A "*" matches the rest of a name. Calls lists the
-	// equivalent requests in the services' own APIs. Each entry is a signing name followed by the operation, or by the method and path if
-	// the service's requests contain no operation name.
+	// Types are the resource types whose create or update can fail with this error. A "*" matches the rest of a name.
+	// Calls lists the equivalent requests in the services' own APIs, such as "states CreateStateMachine". If a service's requests contain no
+	// operation name, the method and path are used, as in "lambda POST /2015-03-31/functions".
 	Types, Calls []string
 	// At lists the paths of the properties that refer to the new resource, without list indexes, such as "Target/RoleArn". "*" matches any
 	// property. If the service's own API uses a different name for a property, that name is listed too.
 	At []string
-	// Of is the resource type, and After lists the events, of the writes that the rule applies to.
-	Of    string
+	// Of is the type of the recently changed resource that the request depends on, such as an IAM role.
+	Of string
+	// After lists the changes to that resource that can cause the error, such as its creation.
 	After []Event
 	// Behind is true if the properties in At refer to a Lambda function, and the rule applies to that function's role.
 	Behind bool
 	Lag    Lag
-	// Code, Status and Message describe the error. In the message, "{}" is replaced by the new resource's name, and "{Member}" by the
-	// request's field of that name.
+	// Code, Status and Message describe the error. In Message, "{}" is replaced by the new resource's name. A placeholder such as
+	// "{LogGroupName}" is replaced by that field of the request.
 	Code    string
 	Status  int
 	Message string

@@ -12,16 +12,16 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/eventual"
 )
 
-// Unheard marks a call that failed because of simulated eventual consistency: it refers to a resource that has not propagated yet. A rule
-// passed to Use can't select this fault.
+// Unheard marks a call that failed because of simulated eventual consistency: it refers to a resource that has not propagated yet. Only the
+// simulation injects this fault. The callback passed to Proxy.Use can't choose it.
 const Unheard Fault = "unheard"
 
 // FaultHeader is set on the response to an Unheard call, to show that the proxy generated it.
 const FaultHeader = "X-Faultproxy-Fault"
 
 // Eventually starts simulating eventual consistency, by the rules of package eventual. For a while after a resource is created through the
-// proxy, calls that refer to it fail. The delays are drawn from seed and divided by speed. The failed calls don't reach the emulator, and
-// Calls lists them as Unheard.
+// proxy, calls that refer to it fail without reaching the emulator. Proxy.Calls lists them with the fault Unheard. The delays are
+// pseudo-random, based on seed. A speed of 10 makes them ten times shorter.
 func (p *Proxy) Eventually(seed uint64, speed float64, clk clock.Clock) {
 	p.mu.Lock()
 	defer p.mu.Unlock()
@@ -30,9 +30,9 @@ func (p *Proxy) Eventually(seed uint64, speed float64, clk clock.Clock) {
 	})
 }
 
-// Steadily is a deterministic version of Eventually, for tests whose result must not depend on generated names. Propagation delays that are
-// common on AWS always occur. Each of those delays lasts for the given duration, or for its rule's Lag.Least if that is longer. Delays that
-// are rare on AWS never occur.
+// Steadily simulates eventual consistency with fixed delays. Tests use it if their result must not depend on generated resource names,
+// which affect the random delays of Eventually. A delay with a probability (Lag.Share) of at least 50% always occurs, and rarer delays
+// never do. Each delay lasts for "usual", or for Lag.Least if that is longer.
 func (p *Proxy) Steadily(usual time.Duration, clk clock.Clock) {
 	p.mu.Lock()
 	defer p.mu.Unlock()
@@ -66,8 +66,8 @@ type listResponse struct {
 	at       time.Time
 }
 
-// stale returns the previous response to the same list request, if a resource was created after that response and is not visible yet.
-// Otherwise it returns nil.
+// stale simulates a list call that does not show a new resource yet. It returns the previous response to the same request, if a resource
+// has been created since then and is still propagating. Otherwise it returns nil.
 func (a *account) stale(d delivery, from apiCall) *bufferedResponse {
 	last, ok := a.lists[requestOf(d)]
 	if !ok {
@@ -89,8 +89,8 @@ func (a *account) lagging(lag time.Duration, at time.Time) bool {
 
 func requestOf(d delivery) string { return d.method + " " + d.uri + "\n" + string(d.body) }
 
-// namesOf returns the two names by which the rules of package eventual can refer to a request: the service with the operation, and the
-// service with the method and URI.
+// namesOf returns the two strings that the rules of package eventual can match a request by. One has the operation, as in "states
+// CreateStateMachine". The other has the method and URI, as in "lambda POST /2015-03-31/functions".
 func namesOf(d delivery, from apiCall) []string {
 	return []string{from.service + " " + from.operation, from.service + " " + d.method + " " + d.uri}
 }
@@ -111,7 +111,7 @@ func (a *account) propagationError(d delivery, from apiCall) (u propagationError
 			if n.Type != rule.Of || !slices.Contains(rule.After, n.Event) || !a.refersTo(text, n.Name, rule) {
 				continue
 			}
-			// If the request itself creates a resource with this name, the name does not count as a reference.
+			// A request that creates a resource contains that resource's name. Don't mistake this for a reference to a new resource.
 			if slices.ContainsFunc(makes, func(m eventual.Report) bool {
 				return m.Event == eventual.Made && m.Of == n.Type && n.Event != eventual.Deleted && eventual.NameOf(fieldOf(text, m.Member)) == n.Name
 			}) {
@@ -126,8 +126,8 @@ func (a *account) propagationError(d delivery, from apiCall) (u propagationError
 	return propagationError{}, false
 }
 
-// refersTo reports whether a request mentions a name in the place that the rule specifies: in a field, in an ARN, or anywhere. If
-// rule.Behind is set, the name is a role's name, and the request must mention a Lambda function that uses that role.
+// refersTo reports whether the text of a request refers to the named resource, either in a field that rule.At lists or in an ARN. If
+// rule.Behind is set, the resource is an IAM role, and the request counts if it mentions a Lambda function that uses that role.
 func (a *account) refersTo(text, name string, rule eventual.Rule) bool {
 	if rule.Behind {
 		for function, role := range a.roles {

@@ -60,7 +60,8 @@ func TestCallsFailUntilANewResourceHasPropagated(t *testing.T) {
 	for _, test := range []struct {
 		name        string
 		first, then func(clients) error
-		code, says  string // "" if the call never fails
+		// code and says are the expected error code and message of the second call. They are "" if that call never fails.
+		code, says string
 	}{
 		{"a function with a new role", role, function, "InvalidParameterValueException", "The role defined for the function cannot be assumed by Lambda."},
 		{
@@ -141,7 +142,8 @@ func TestCallsFailUntilANewResourceHasPropagated(t *testing.T) {
 				} else if err != nil {
 					t.Fatal(err)
 				}
-				clk.Advance(10 * time.Second) // 100 simulated seconds
+				// The simulation runs at ten times the speed, so this skips 100 seconds of propagation delay.
+				clk.Advance(10 * time.Second)
 				if err := test.then(c); err != nil {
 					t.Errorf("later on: %v", err)
 				}

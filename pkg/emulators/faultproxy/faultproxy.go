@@ -68,7 +68,7 @@ type Proxy struct {
 	mu      sync.Mutex
 	rule    func(Call) Fault
 	calls   []Call
-	pending []delivery // late and duplicate requests that are not forwarded yet
+	pending []delivery // requests with the fault Late or Twice that still have to be forwarded
 	failed  error      // the error from calling the emulator
 	account *account   // nil unless eventual consistency is simulated
 }
@@ -106,7 +106,8 @@ func (p *Proxy) Close() error {
 	return err
 }
 
-// Use delivers pending requests, clears the list of calls, and sets the rule that chooses each call's fault. A nil rule forwards all calls.
+// Use sets the callback that chooses each call's fault. With a nil callback, all calls are forwarded. Use first forwards any delayed
+// requests (see Deliver), and it clears the list of recorded calls.
 func (p *Proxy) Use(rule func(Call) Fault) {
 	p.Deliver()
 	p.mu.Lock()
@@ -142,7 +143,8 @@ func (p *Proxy) Deliver() {
 	}
 }
 
-// Transport wraps a client's transport so that a Held call fails immediately, with a timeout error like that of net/http.
+// Transport wraps a client's transport so that tests don't have to wait for real timeouts. If the proxy withholds a response (the fault
+// Held), the call fails immediately with a timeout error like that of net/http.
 func (p *Proxy) Transport(next http.RoundTripper) http.RoundTripper {
 	return timeoutTransport{proxy: p, next: next}
 }

@@ -22,7 +22,8 @@ func newCdkdWorld(t *testing.T) *world {
 		t.Skip("CDKD does not name cdkd's program")
 	}
 	w := newWorld(t)
-	w.env = append(w.env, state.FormatVariable+"=8") // the format that every cdkd release reads
+	// Write state format version 8, which every release of cdkd (the tool whose state format Slipway shares) can read.
+	w.env = append(w.env, state.FormatVariable+"=8")
 	return w
 }
 
@@ -34,9 +35,10 @@ func (w *world) cdkd(line string) *exec.Cmd {
 type stackDiff struct {
 	Stack   string
 	Changes []struct{ LogicalID, Action, ChangeType string }
-	// Slipway sets Outputs. cdkd sets OutputChanges and Children.
+	// Outputs and OutputChanges both list the changed outputs. Slipway sets Outputs, and cdkd sets OutputChanges.
 	Outputs, OutputChanges []struct{ Name string }
-	Children               []stackDiff
+	// Children is set only by cdkd.
+	Children []stackDiff
 }
 
 // changeLines returns one line per change. It lists a stack's changed outputs only if none of the stack's resources change.
@@ -155,8 +157,8 @@ func (w *world) runLifecycle(app string, actor, other tool) {
 
 func must2[T any](v T, _ string, err error) T { return must(v, err) }
 
-// added lists the fields that are new in each format version. They belong either in the stack's state or in the entry of the resource
-// "Jobs".
+// added lists the JSON fields that each version of the state format introduces. The fields in "record" go at the top level of the stack's
+// state. The fields in "resource" go into the entry of the test's resource "Jobs".
 var added = map[int]struct{ record, resource string }{
 	9:  {record: `{"exportNames": []}`},
 	10: {resource: `{"observedBaselineRefused": true, "observedBaselineRefusalReason": "unverifiable-parameter"}`},

@@ -66,9 +66,8 @@ func (w *world) physicalIDs() map[string][]string {
 	return ids
 }
 
-// checkSingleOwner checks that each original resource has exactly one owner. CloudFormation owns a resource as long as a CloudFormation stack
-// contains it. Otherwise Slipway owns it. If Slipway's state lists a resource that CloudFormation owns, Slipway must not act on that
-// state.
+// checkSingleOwner checks that each resource in "first" is managed by either CloudFormation or Slipway, but not both. A resource may be in
+// both a CloudFormation stack and Slipway's state only while that state is marked as migrating, which stops Slipway from using it.
 func (w *world) checkSingleOwner(first map[string][]string, after string) {
 	named, root, kid := w.physicalIDs(), w.loadState("App"), w.loadState("App~Kid")
 	for id, was := range first {
@@ -77,7 +76,8 @@ func (w *world) checkSingleOwner(first map[string][]string, after string) {
 		if recorded != nil && (len(owners) == 0 || root.Handover() == nil) {
 			owners = append(owners, recorded.PhysicalID)
 		}
-		if len(owners) != 1 || owners[0] != was[0] && id != "Policy" { // the policy has no ID of its own
+		// Don't compare the physical ID of the inline IAM policy, which has no ID of its own in AWS.
+		if len(owners) != 1 || owners[0] != was[0] && id != "Policy" {
 			w.Errorf("after %s, %s %v is owned as %v", after, id, was, owners)
 		}
 	}
@@ -86,9 +86,9 @@ func (w *world) checkSingleOwner(first map[string][]string, after string) {
 	}
 }
 
-// checkNothingDestroyed runs `destroy --dry-run` after a migration to or from CloudFormation was killed, while the stack's state is still marked
-// as migrating. The command first recovers the interrupted run. If that run was an export and only the removal of the state was left,
-// recovery completes the export. In all other cases the command must fail.
+// checkNothingDestroyed runs `destroy --dry-run` after a migration to or from CloudFormation was killed. The command must fail, because the
+// stack's state is still marked as migrating. There is one exception: an export to CloudFormation that only had to remove Slipway's state.
+// The command's recovery step finishes such an export, and the result "over" is then true.
 func (w *world) checkNothingDestroyed(first map[string][]string) (over bool) {
 	w.Helper()
 	said, err := w.slipway("destroy App --dry-run").CombinedOutput()
@@ -172,7 +172,7 @@ func TestAStackMovesToSlipwayAndBackThoughItIsKilled(t *testing.T) {
 		}
 		t.Logf("round %d: %d kills, %d looks at the owners", round+1, kills, looks)
 	}
-	w.mustRun(migrate + word) // this verifies that every resource still exists
+	w.mustRun(migrate + word) // A migration succeeds only if every resource still exists.
 	w.checkNoSecretsStored()
 }
 

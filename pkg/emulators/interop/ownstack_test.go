@@ -24,7 +24,8 @@ import (
 
 const deployInOwnStacks = "deploy App --yes --force-stateful-recreation --cloudformation AWS::SQS::Queue,AWS::DynamoDB::Table"
 
-// subject is a resource type that is provisioned through the CloudFormation fallback.
+// subject is a resource type under test. Slipway provisions it through the CloudFormation fallback, which gives each resource a
+// CloudFormation stack of its own.
 type subject struct {
 	typeName string
 	// properties returns the properties of one version of the resource. Changing the size causes an update, and changing the shape causes a
@@ -100,8 +101,8 @@ func (w *world) stackIDs() (ids []string) {
 	return ids
 }
 
-// check expects exactly one resource of the given size, and exactly one CloudFormation stack, which the state must refer to. It returns
-// the resource's name.
+// check verifies that the account has exactly one resource of the type, and that it has the given size. There must also be exactly one
+// CloudFormation stack, and Slipway's state must refer to it. It returns the resource's name.
 func (s subject) check(w *world, size int) string {
 	w.Helper()
 	entry := w.loadState("App").Resources["Subject"]
@@ -132,8 +133,8 @@ func (s subject) checkCounts(w *world, resources, stacks int) {
 	}
 }
 
-// killedAtEachWrite kills a command after each request that changes a CloudFormation stack, and reruns the command until it completes. If
-// a rerun repeats the request that triggered the last kill, that request does not trigger another kill.
+// killedAtEachWrite kills a command after each request that changes a CloudFormation stack, and reruns the command until it completes. It
+// never kills at the same API action twice in a row, so that a rerun can get past that action.
 func (w *world) killedAtEachWrite(line string) {
 	w.Helper()
 	last := ""
@@ -166,7 +167,8 @@ func TestAResourceLivesInItsOwnStack(t *testing.T) {
 				first := s.check(w, 1)
 
 				s.write(w, 2, "a", "Delete", false)
-				do("deploy App --yes") // The resource keeps using the CloudFormation fallback, even without the flag.
+				// Slipway keeps managing the resource through CloudFormation, even without the --cloudformation flag.
+				do("deploy App --yes")
 				s.checkKept(w, 2, first)
 				w.mustRun("diff App --fail", "drift App")
 				w.wantFailure(export, "it is in the CloudFormation stack")
@@ -190,7 +192,8 @@ func TestAResourceLivesInItsOwnStack(t *testing.T) {
 				do("destroy App --yes")
 				s.checkCounts(w, 0, 0)
 
-				// A resource that an SDK provider created is imported into a CloudFormation stack in order to be deleted or updated.
+				// Create the resource through the service's own API. A later delete or update with --cloudformation must first import the resource
+				// into a CloudFormation stack.
 				s.write(w, 1, "d", "Delete", false)
 				w.mustRun("deploy App --yes")
 				do("destroy App --yes --cloudformation " + s.typeName)

@@ -221,8 +221,8 @@ func (w *world) interrupted(line string, kill func(request string) bool) (killed
 	return killed
 }
 
-// writes reports whether a request changes a CloudFormation stack, a stack's state or sidecar, or the file task.json, which records the
-// progress of the command.
+// writes reports whether a request changes a CloudFormation stack or one of three S3 objects. These are state.json (a stack's state),
+// sidecar.json (additional data about the stack) and task.json (the progress of the command).
 func writes(request string) bool {
 	method, path, _ := strings.Cut(request, " ")
 	return slices.Contains([]string{"CreateChangeSet", "ExecuteChangeSet", "DeleteStack"}, request) ||

@@ -22,7 +22,7 @@ type counted struct {
 	Resources   int            `json:"resources"`
 	Executions  int            `json:"executions"`
 	Transitions int            `json:"transitions"` // state transitions, summed over all executions
-	Looks       int            `json:"looks"`       // the number of waits for a stack to finish
+	Looks       int            `json:"looks"`       // how often the deployment waited for a stack to finish
 	Invocations map[string]int `json:"invocations"` // by function
 	Requests    map[string]int `json:"requests"`    // by IAM action, including the requests of the client that starts the deploy
 }
@@ -47,7 +47,9 @@ func (w *world) count() {
 	var got []counted
 	for _, what := range []string{"first deploy", "deploy without changes"} {
 		w.recorder = &calls.Recorder{Next: w.router, Principals: w.recorder.Principals, Place: w.recorder.Place}
-		w.connect(clock.Real{}) // with a sped-up clock, waves would run out of time on a busy machine, and the deploy would need more waves
+		// Use the real clock. With a faster one, batches of operations (waves) would time out on a busy machine, which would add batches and
+		// change the counts.
+		w.connect(clock.Real{})
 		w.want(w.byCaller(runlog.CommandDeploy, "", w.synthesized(queues(50, "30")), nil), runlog.ResultSucceeded, what)
 		c := counted{What: what, Resources: 50, Invocations: w.invocations, Requests: w.recorder.Times()}
 		runs, err := w.planes["planner"].Engine.Log.ListRuns(w.Context(), runlog.Filter{})
@@ -55,7 +57,8 @@ func (w *world) count() {
 		for _, h := range runs {
 			history, err := w.executor.History(w.Context(), executions+h.Execution, 0)
 			if err != nil || h.Inline {
-				// Skip a run of the previous deploy, and a stack's run that shares its deployment's execution.
+				// Skip the runs of the previous deploy. Also skip a stack's run if it shares the Step Functions execution of the whole deployment,
+				// so that the execution is not counted twice.
 				continue
 			}
 			c.Executions++
@@ -81,8 +84,9 @@ func (w *world) count() {
 	var known []counted
 	w.must(json.Unmarshal(b, &known))
 	for i, c := range got {
-		// Waits take no time here, so a deployment polls its stacks' runs a varying number of times. Each poll takes two planner invocations and
-		// three transitions. The other counts are deterministic.
+		// Wait states take no time in this test, so the number of times that a deployment polls its stacks varies. Each poll adds two
+		// invocations of the planner function and three transitions. rest() subtracts the transitions that vary. The other counts are
+		// deterministic.
 		if c.rest() != known[i].rest() || c.Executions != known[i].Executions || c.Invocations["provisioner"] != known[i].Invocations["provisioner"] {
 			w.Errorf("%s takes %d transitions and %v invocations; infra/testdata/counts.json says %d and %v", c.What, c.Transitions, c.Invocations, known[i].Transitions, known[i].Invocations)
 		}

@@ -14,8 +14,8 @@ import (
 // handlerFunction is the function that handles the custom resources of this suite's apps.
 const handlerFunction = "arn:aws:lambda:" + region + ":" + account + ":function:handler"
 
-// handler simulates the Lambda function handlerFunction. It uploads its response to the presigned URL, so the recording attributes the
-// upload to the URL's signer.
+// handler simulates the Lambda function that handles custom resources. It uploads its response to a presigned URL. The test therefore
+// records the upload as a call by whoever signed that URL.
 type handler struct{ w *world }
 
 // secretResource is the logical ID of the resource for which the handler responds with a secret.
@@ -66,8 +66,8 @@ func httpResponse(req *http.Request, status int, body string) *http.Response {
 	}
 }
 
-// byHeader moves the signature of a presigned request into its header. The emulator verifies only presigned requests, and it does not know
-// this suite's credentials.
+// byHeader moves the signature of a presigned request from the URL into the Authorization header. The emulator would reject a signature in
+// the URL, because it does not know this suite's credentials. It does not verify signatures in headers.
 func byHeader(req *http.Request) *http.Request {
 	query := req.URL.Query()
 	if !query.Has("X-Amz-Signature") {

@@ -32,7 +32,7 @@ const recording = "../../../infra/testdata/calls.jsonl"
 // app returns an app of two stacks. The first uses every feature for which a control plane function calls AWS. The second imports from the
 // first.
 func app(t *testing.T, shown string) map[string]string {
-	// The values before and after an update together exceed DynamoDB's item size limit.
+	// The old and new values of an update are 200 KB each, so together they exceed DynamoDB's item size limit.
 	big, err := json.Marshal(shown + strings.Repeat("x", 200_000))
 	if err != nil {
 		t.Fatal(err)
@@ -155,19 +155,20 @@ func TestEveryCallOfWholeRunsIsRecorded(t *testing.T) {
 			"Bad":{"Type":"AWS::SQS::Queue","DependsOn":["Jobs","First"],"Properties":{"QueueName":{"Fn::GetAtt":["First","QueueName"]}}},"Board":{`, 1)
 		w.want(w.byCaller(runlog.CommandDeploy, "", w.synthesized(broken), secret), runlog.ResultFailed, "the broken deploy")
 		w.deadRuns(i)
-		w.put(stateBucket, "_cdkd-registry/"+region+"/web.json", []byte(`{"prefix":"cdkd"}`)) // cdkd leaves this object behind
+		// Simulate an object that cdkd, the tool whose state format Slipway shares, leaves in the state bucket.
+		w.put(stateBucket, "_cdkd-registry/"+region+"/web.json", []byte(`{"prefix":"cdkd"}`))
 		w.want(w.byCaller(runlog.CommandDestroy, "", second, nil), runlog.ResultSucceeded, "the destroy")
 		w.inbox(i)
 	}
 	w.runMaintenance()
 	w.rollout()
 	w.compare()
-	// The remaining calls are counted but not recorded.
+	// count runs two more deploys to measure their usage. Their calls are not added to calls.jsonl.
 	w.count()
 }
 
-// secretAttribute deploys a custom resource that responds with NoEcho. This scenario runs first, so that the provisioner has to create the
-// key used for digests of secrets.
+// secretAttribute deploys a custom resource that responds with NoEcho. This scenario runs first, while the key for hashing secrets does not
+// exist yet. The provisioner function therefore has to create that key, and its calls get recorded.
 func (w *world) secretAttribute() {
 	w.Helper()
 	w.rules(`,"roles":[{"arn":"` + role + `","externalId":"acme"}]`)
@@ -179,7 +180,7 @@ func (w *world) secretAttribute() {
 	w.want(w.byCaller(runlog.CommandDestroy, "", asm, nil), runlog.ResultSucceeded, "the destroy of a secret attribute")
 }
 
-// inbox uploads an archive to an inbox, and delivers its event twice.
+// inbox uploads an app's archive under "inbox/", the S3 prefix where an upload starts a deploy. It then delivers the S3 event twice.
 func (w *world) inbox(i int) {
 	w.Helper()
 	key := fmt.Sprintf("inbox/ci/app-%d.zip", i)
@@ -245,7 +246,8 @@ func (w *world) abandonRun(deployment string) string {
 	}
 	child := wave.Items[0].ChildRun
 	opened := ask(run.ActionOpen, child, 0)
-	for opened.Kind == run.StepWait { // this run is still recovering the previous run
+	// Poll while the new run is still recovering the interrupted run before it.
+	for opened.Kind == run.StepWait {
 		opened = ask(run.ActionNext, child, 1)
 	}
 	wave = ask(run.ActionNext, child, 1)

@@ -36,8 +36,8 @@ const (
 	alarm          = "job-errors"
 )
 
-// mirroredExecutions controls the executions of rollouts. It calls Step Functions so that the call is recorded, and then uses the in-process
-// executor.
+// mirroredExecutions starts and controls the state machine executions of rollouts. It sends each call to Step Functions only so that the
+// call is recorded. The real work is done by a state machine executor in this process.
 type mirroredExecutions struct {
 	stepFunctions, inProcess durable.Executions
 	callers                  remote.Starter
@@ -54,7 +54,8 @@ func (x mirroredExecutions) Start(ctx context.Context, name string, input []byte
 }
 
 func (x mirroredExecutions) Ending(ctx context.Context, name string) (string, error) {
-	_, _ = x.stepFunctions.Ending(ctx, "rollout") // the real name differs in every run
+	// Record a fixed execution name, because the real name differs in every run.
+	_, _ = x.stepFunctions.Ending(ctx, "rollout")
 	return x.inProcess.Ending(ctx, name)
 }
 
@@ -89,8 +90,9 @@ func (w *world) rollout() {
 	w.revert(p)
 }
 
-// revert rolls out two versions, each to two accounts at once. The second version fails its bake step and is reverted. The admission rule
-// for the control plane's own account has no role, so the rollout function reads the alarm there with its own permissions.
+// revert rolls out two versions, each to two accounts at once. The second version fails its bake step (which watches an alarm) and is
+// reverted. The admission policy assigns no execution role in the control plane's own account. In that account, the rollout's Lambda
+// function therefore reads the alarm with its own permissions.
 func (w *world) revert(p *remote.Plane) {
 	w.put(stateBucket, admission.PolicyKey, []byte(`{"version":1,"rules":[{"principals":["*"],"stacks":["*"]},
 		{"principals":["*"],"stacks":["*"],"accounts":["`+otherAccount+`"],"roles":["`+strings.Replace(role, account, otherAccount, 1)+`"]}]}`))

@@ -48,8 +48,8 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/trigger"
 )
 
-// These names appear in the recording. When package infra checks the policies against the recording, it gives the same names to the
-// parameters and resources of the control plane's template.
+// These names appear in the recorded calls (calls.jsonl). The tests in package infra substitute the same names into the control plane's
+// template, so that the ARNs in its policies match the recorded calls.
 const (
 	// No other suite uses this account, because bucket names are global.
 	account     = "210987654321"
