@@ -26,7 +26,8 @@ func key() direct.Kind[*kms.Client] {
 		// https://docs.aws.amazon.com/kms/latest/developerguide/accessing-kms.html#programming-eventual-consistency
 		Type: "AWS::KMS::Key", Identity: direct.ByMark, DeniedAtFirst: true, Window: time.Minute,
 		Create: createKey, Find: findKey, Stable: stableKey, Read: readKey, Delete: deleteKey,
-		// The rotation of a disabled key can't be changed, so a key is enabled before the rotation facet runs, or disabled after it has run.
+		// Enabled appears twice in this list, because the rotation of a disabled key can't be changed. A key is enabled before its rotation
+		// is changed, and disabled after that.
 		Facets: []direct.Facet[*kms.Client]{
 			{
 				Properties: []string{"KeySpec", "KeyUsage", "MultiRegion", "Origin"}, Created: true, Defaults: immutableDefaults,
@@ -89,8 +90,8 @@ func createKey(ctx context.Context, c *call) (string, error) {
 	return *out.KeyMetadata.KeyId, nil
 }
 
-// findKey checks the tags of every key for this operation's mark, because KMS can't search by tag. It skips a key if access to the tags is
-// denied or the key is pending deletion.
+// findKey searches for the key that this operation created. It reads the tags of every key and looks for the operation's ownership tag,
+// because KMS can't search by tag. It skips a key if access to the tags is denied or the key is pending deletion.
 func findKey(ctx context.Context, c *call) (direct.Found, error) {
 	keys := kms.NewListKeysPaginator(c.Client, &kms.ListKeysInput{Limit: aws.Int32(1000)})
 	for keys.HasMorePages() {
@@ -190,7 +191,8 @@ func defaultPolicy(c *call) map[string]any {
 
 func putPolicy(ctx context.Context, c *call) error {
 	if !c.Changed("KeyPolicy") {
-		return nil // BypassPolicyLockoutSafetyCheck only affects the next change of the policy.
+		// Only BypassPolicyLockoutSafetyCheck has changed. It needs no call, because it only affects the next change of the policy.
+		return nil
 	}
 	var given any = defaultPolicy(c)
 	if c.Has("KeyPolicy") {

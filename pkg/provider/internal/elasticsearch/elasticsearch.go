@@ -20,7 +20,8 @@ import (
 
 type call = direct.Call[*es.Client]
 
-// change is a key for Call.Note. The note holds the ID of the configuration change that this operation requested, or "unknown".
+// change is the key under which Call.Note saves a value between the steps of an operation. The value is the ID of the configuration change
+// that this operation requested, or "unknown".
 const change = "change"
 
 // Service returns the service's resource types.
@@ -88,8 +89,9 @@ func busy(status *types.ElasticsearchDomainStatus) bool {
 	return aws.ToBool(status.Processing) || aws.ToBool(status.UpgradeProcessing)
 }
 
-// stable waits for the endpoint in every wait mode, because the endpoint is an attribute. The service accepts a configuration change first
-// and validates it afterwards. The result appears in the change's progress report.
+// stable reports how far the domain has stabilized. Even with --no-wait, the deploy waits for the endpoint, because the endpoint is an
+// attribute. stable also checks the domain's ChangeProgressDetails, because the service validates a configuration change only after it has
+// accepted the change.
 func stable(ctx context.Context, c *call) (direct.Level, error) {
 	status, err := get(ctx, c)
 	if err != nil {

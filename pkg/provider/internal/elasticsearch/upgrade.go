@@ -17,9 +17,9 @@ const (
 	upgradeTimeout = 5 * time.Minute
 )
 
-// upgrade changes the version in place. The planner requests an upgrade only if the UpdatePolicy sets EnableVersionUpgrade, and otherwise
-// replaces the domain. The function waits in every wait mode, because the domain accepts no other change during an upgrade. A rollback
-// keeps the new version.
+// upgrade changes the domain's version in place. The planner requests an upgrade only if the UpdatePolicy sets EnableVersionUpgrade, and
+// otherwise replaces the domain. upgrade waits even with --no-wait, because the domain accepts no other change during an upgrade. A
+// rollback keeps the new version.
 func upgrade(ctx context.Context, c *call) error {
 	const requested, idle = "upgrade", "idle"
 	if c.Undoing {

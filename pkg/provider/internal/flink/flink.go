@@ -110,7 +110,7 @@ func create(ctx context.Context, c *call) (string, error) {
 	if err != nil || busy(app) {
 		return "", cmp.Or(err, direct.ErrWait)
 	}
-	// An earlier request whose response was lost may have taken effect since the last lookup.
+	// If the response to an earlier request was lost (c.Doubt), that request may have added the option by now. Don't add it twice.
 	if id := idOf(c, app.CloudWatchLoggingOptionDescriptions); id != "" && c.Doubt {
 		return id, nil
 	}

@@ -188,7 +188,8 @@ func put(ctx context.Context, c *call, name string) error {
 func model(c *call, system *types.FileSystem) direct.Live {
 	more := map[string]any{}
 	if configuration := system.LustreConfiguration; configuration != nil {
-		// In a template, the data repository's fields are directly under LustreConfiguration.
+		// The API nests the data repository's fields in DataRepositoryConfiguration, but a template has them directly under
+		// LustreConfiguration.
 		more[lustre] = direct.Filled(direct.Tree(configuration), direct.Tree(configuration.DataRepositoryConfiguration))
 	}
 	return direct.View{Attributes: map[string]string{

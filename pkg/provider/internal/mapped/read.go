@@ -89,8 +89,8 @@ func Wanted(c *Call, properties string) bool {
 	return c.AsksAny(strings.Fields(properties)...)
 }
 
-// Also reads a property that needs an extra API call, unless Wanted is false for the property. It calls the operation, and copies the value
-// at the given path of the response into the `described` document.
+// Also reads a property that needs an extra API call. It calls the operation, takes the value at `path` in the response, and stores that
+// value in described[property]. It skips the call if Wanted reports that the property is not needed.
 func (r *Resource) Also(ctx context.Context, c *Call, described Doc, property, operation, path string) error {
 	if !Wanted(c, property) {
 		return nil
@@ -116,8 +116,8 @@ func (r *Resource) find(ctx context.Context, c *Call) (direct.Found, error) {
 			return found, err
 		}
 	}
-	// An earlier create request may still be in flight. Wait for its resource to appear, because a service that generates IDs may accept a
-	// second create with the same name.
+	// The response to an earlier create request was lost, and the service may still be processing it. Wait for that resource to appear. A
+	// second create could result in a duplicate, because a service that generates IDs may accept the same name twice.
 	if err == nil && r.Identity == direct.ByName && c.Doubt && c.Since("doubt") < 30*time.Second {
 		return direct.Found{}, direct.ErrWait
 	}
@@ -125,8 +125,8 @@ func (r *Resource) find(ctx context.Context, c *Call) (direct.Found, error) {
 	return direct.Found{}, err
 }
 
-// examine returns the tags or properties that show whether this operation created a resource. item is the resource's entry in the List
-// response. If item is nil, the resource is looked up by the requested name.
+// examine reads an existing resource's ID, and its tags or properties. The caller uses them to decide whether this operation created the
+// resource. item is the resource's entry in the List response. If item is nil, the resource is looked up by the requested name.
 func (r *Resource) examine(ctx context.Context, c Call, item Doc) (found direct.Found, err error) {
 	c.PhysicalID = fill(r.ID, &c, item)
 	switch {

@@ -20,14 +20,15 @@ type Resource struct {
 	// At is the path to the resource's data in the Get response. The same path applies to the Create response, if that response includes the
 	// data.
 	At string
-	// List is the operation that lists resources, and Items is the path of the list in the response. List is needed if ID can't be derived
-	// from the properties. Alike lists the properties that an item must match when the provider searches for the result of an earlier create.
+	// List is the API operation that lists resources. It is needed if the physical ID can't be derived from the properties. Items is the
+	// path of the list in that operation's response.
+	// Alike names the properties that the provider compares when it searches that list for the result of an earlier create.
 	List, Items, Alike string
 
 	// ID is the pattern of the physical ID. See Templates for the placeholders.
 	ID string
-	// Key has the input fields that identify the resource, and any other fields that are always sent. Each operation receives only the fields
-	// that it accepts. If a field is also a resource property, Read returns it.
+	// Key has the request fields that identify the resource, and any other fields that are always sent. Each API operation receives only
+	// the fields that it accepts. If one of these fields is also a property of the resource, Read includes it in the returned properties.
 	Key Templates
 	// KeyOf returns additional Key fields that can't be expressed with placeholders.
 	KeyOf      func(id string) Doc
@@ -41,11 +42,11 @@ type Resource struct {
 	Unhandled map[string]string
 	// Verbatim lists the properties that Read returns unchanged, because an empty object in them is significant.
 	Verbatim string
-	// Name is the property that holds the resource's name. If neither the template nor provider.Named sets the property, OwnName generates the
-	// value.
+	// Name is the property that holds the resource's name. If the template has no custom name and provider.Named has not generated one,
+	// OwnName generates the name.
 	Name string
-	// Marked is used for a type that has no tags. It is the string property that stores the ownership mark, which identifies the operation
-	// that created the resource.
+	// Marked names a string property, such as a description, for a type that has no tags. The create adds an ownership mark to that
+	// property. The mark is a string that identifies the operation that created the resource.
 	Marked string
 	Tags   Tagging
 
@@ -56,8 +57,8 @@ type Resource struct {
 	Reading func(ctx context.Context, c *Call, described Doc) error
 }
 
-// Kind builds the type's direct.Kind. The create request includes the Fixed properties, the properties of every facet whose Created field
-// is true, and the tags.
+// Kind builds the direct.Kind that provisions the type. Each facet is a group of properties with its own API call. The create request
+// includes the Fixed properties, the tags, and the properties of each facet that has Created set.
 func (r *Resource) Kind(facets ...Facet) Kind {
 	k := Kind{
 		Type: r.Type, Identity: r.Identity, CreateOnly: strings.Fields(r.Fixed), Unhandled: r.Unhandled,
@@ -82,12 +83,13 @@ func (r *Resource) Kind(facets ...Facet) Kind {
 	return k
 }
 
-// longestMarked is the maximum length of the Resource.Marked property, including the ownership mark. A longer value is set in a separate
-// call after the create (see Resource.Whole).
+// longestMarked is the maximum length of the property that Resource.Marked names. The length includes the ownership mark, the string that
+// identifies the creating operation. If the template's value does not fit, a separate call sets it after the create (see Resource.Whole).
 const longestMarked = 255
 
-// Whole builds the facet that sets the Marked property after the create, if the value was too long to be sent with the mark (see
-// direct.Whole). The update argument is the facet that updates that property.
+// Whole handles a value of the Marked property that is too long to be sent together with the ownership mark (see direct.Whole). It builds a
+// facet (a group of properties with its own API call) that sets the value after the create. The update argument is the facet that normally
+// updates that property.
 func (r *Resource) Whole(update Facet) Facet {
 	return direct.Whole(r.Marked, longestMarked, update.Put)
 }
@@ -113,8 +115,8 @@ func (r *Resource) create(ctx context.Context, c *Call, properties []string) (st
 	return "", errors.New("the response to " + r.Create + " does not say what was created")
 }
 
-// named returns a copy of c for a create, with a name and without a physical ID. A generated name has only lowercase letters and digits, which
-// all services accept.
+// named returns a copy of c to use for a create. The copy has no physical ID. If the resource has no name yet, the copy gets a generated
+// one, with only lowercase letters and digits because all services accept those.
 func (r *Resource) named(c *Call) *Call {
 	own := *c
 	own.PhysicalID = ""
@@ -185,7 +187,8 @@ func (r *Resource) Step(operation, properties string) Step {
 	}
 }
 
-// Update builds the facet for properties that are first set by Create and later updated together by a single operation.
+// Update builds a facet (a group of properties with its own API call). The create request sets these properties. When any of them changes
+// later, the given API operation receives all of them.
 func (r *Resource) Update(operation, properties string, defaults Doc) Facet {
 	names := strings.Fields(properties)
 	return Facet{Properties: names, Created: true, Defaults: defaults, Put: func(ctx context.Context, c *Call) error {
@@ -205,13 +208,14 @@ func (r *Resource) Patch(operation, properties string, defaults Doc) Facet {
 	return f
 }
 
-// After builds the facet for properties that are set after the create call.
+// After builds a facet (a group of properties with its own API call) for properties that the create request does not set. The put step sets
+// them after the create.
 func After(properties string, put Step) Facet {
 	return Facet{Properties: strings.Fields(properties), Put: put}
 }
 
-// Setting builds the facet for a property that one operation sets and another removes. The property is sent in the named field or, if field is
-// "", as the whole input.
+// Setting builds a facet (a property with its own API calls) from two API operations: `put` sets the property, and `remove` removes it. The
+// property's value is sent in the request field named `field`. If field is "", the value is the whole request.
 func (r *Resource) Setting(property, put, field, remove string) Facet {
 	return After(property, func(ctx context.Context, c *Call) error {
 		switch {

@@ -15,11 +15,13 @@ import (
 type Tagging struct {
 	// Property is the template's tag property. The default is "Tags".
 	Property string
-	// Get is the API operation that reads the tags, and At is the path of the tags in its response. If Get is empty, At applies to the
-	// result of Describe. Listed is true if the items that Resource.List returns also include the tags.
+	// Get is the API operation that reads the tags, and At is the path of the tags in its response. If Get is empty, At is a path in the
+	// result of Describe.
 	Get, At string
-	Listed  bool
-	// Add and Remove are the operations that add and remove tags. If they are empty, the type provides its own facet for tags.
+	// Listed is true if each item in the response of the Resource.List operation includes the resource's tags.
+	Listed bool
+	// Add and Remove are the API operations that add and remove tags. If they are empty, the type must update its tags with a Facet of its
+	// own.
 	Add, Remove string
 }
 
@@ -35,8 +37,8 @@ func (r *Resource) tagFacet() Facet {
 		})
 }
 
-// TagsOf returns a resource's tags, including the ownership mark but excluding the tags that AWS adds. It returns nil if the type has no
-// tags.
+// TagsOf returns a resource's tags, without the tags that AWS adds. The result includes Slipway's ownership tag, which identifies the
+// operation that created the resource. It is nil if the type has no tags.
 func (r *Resource) TagsOf(ctx context.Context, c *Call, described Doc) (tags jsonapi.Tags, err error) {
 	if r.Tags.At == "" {
 		return nil, nil

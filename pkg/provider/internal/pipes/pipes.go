@@ -53,7 +53,8 @@ func kind() mapped.Kind {
 	return k
 }
 
-// whenIdle wraps a step so that the step is retried while the pipe is in a transitional state. A transition can take minutes.
+// whenIdle wraps a step so that a conflict error causes a wait and a retry. The service returns that error while the pipe is changing its
+// state, which can take minutes.
 func whenIdle(step mapped.Step) mapped.Step {
 	return func(ctx context.Context, c *call) error {
 		err := step(ctx, c)

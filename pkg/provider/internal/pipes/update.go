@@ -47,8 +47,8 @@ func parameters(c *call, stage string) doc {
 		case name == "InputTemplate":
 			mapped.Default(fields, name, "")
 		case resourceKind(mapped.Text(c.Previous, stage)) == resourceKind(c.Text(stage)):
-			// Clear the removed field by sending an empty object. The service accepts the field only if the stage still uses the same kind
-			// of resource.
+			// Clear the removed field by sending an empty object. The service accepts the field only if the pipe's source, enrichment or
+			// target is still the same kind of resource as before.
 			mapped.Default(fields, name, doc{})
 		}
 	}

@@ -67,7 +67,8 @@ func (s *Session) remove(ctx context.Context, e entry) error {
 	}
 	req := provider.Request{Account: s.Account, Region: Region, Stack: e.Stack, LogicalID: e.LogicalID, Type: e.Type, PhysicalID: e.PhysicalID}
 	if e.PhysicalID == "" {
-		// Repeat the create, as the recovery of a deploy does. The provider finds or creates the resource, and its ID is recorded in the ledger.
+		// The outcome of the create is unknown, so repeat it, as Slipway does when it recovers an interrupted deploy. The provider finds or
+		// creates the resource. That records the physical ID in the ledger (the file of resources to clean up).
 		create := req
 		create.Properties = e.Created
 		create.Operation = e.Operation
@@ -90,7 +91,8 @@ func (s *Session) remove(ctx context.Context, e entry) error {
 	req.Attempt = 1
 	err := s.finish(ctx, p, p.Delete, req)
 	if err != nil {
-		// A case may have turned on deletion protection. Restore the original properties, so that the next pass can delete the resource.
+		// The delete may have failed because a test case turned on deletion protection. Restore the properties that the resource was
+		// created with, so that the next attempt can delete it.
 		req.Properties = e.Created
 		req.Token += "-revert"
 		if revertErr := s.finish(ctx, p, p.Update, req); revertErr != nil {

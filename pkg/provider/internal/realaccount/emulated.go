@@ -36,7 +36,8 @@ type Emulated struct {
 	calls     []string
 }
 
-// Emulate returns nil unless the emulator is MiniStack. Only MiniStack derives the account from the access key.
+// Emulate prepares to run the suite against the given account in the emulator. It returns nil unless the emulator is MiniStack, because
+// only MiniStack derives the account ID from the access key.
 func Emulate(t *testing.T, account string) *Emulated {
 	t.Helper()
 	if emulated.Name() != emulated.MiniStack {

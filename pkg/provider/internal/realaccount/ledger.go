@@ -49,8 +49,9 @@ type entry struct {
 	Attempt    int    `json:"attempt,omitempty"`
 	NameSuffix string `json:"nameSuffix,omitempty"`
 	NameEnd    string `json:"nameEnd,omitempty"`
-	// Created holds the properties of the create request. Current holds the properties of the most recent update request.
+	// Created holds the properties of the create request.
 	Created map[string]any `json:"created,omitempty"`
+	// Current holds the properties of the most recent update request.
 	Current map[string]any `json:"current,omitempty"`
 }
 

@@ -50,8 +50,9 @@ func Flags() *Options {
 // Case is one test on the account.
 type Case struct {
 	Name string
-	// Types has the type of each resource, and Rounds is how many times each resource is created.
-	Types  []string
+	// Types has the type of each resource that the case creates.
+	Types []string
+	// Rounds is how many times each resource is created.
 	Rounds int
 	// LeftOut is the reason why the case can't run on AWS. It is empty if the case can run.
 	LeftOut string

@@ -39,22 +39,23 @@ const (
 	turnTimeout = 12 * time.Hour
 )
 
-// These are the phases of an operation, in order. A delete reverses the first two, and changes the receiver after the resource. Only a
-// create waits for signals.
+// These are the phases of a create: change the receiver stack, change the resource, and wait for the signals. An update has only the first
+// two phases. A delete has the same two in reverse order.
 const (
 	phaseReceiver = "receiver"
 	phaseResource = "resource"
 	phaseSignals  = "signals"
 )
 
-// position is the progress of an operation. It is stored in the handle.
+// position records how far an operation has progressed. It is stored in the provider.Handle, so that the next Poll can continue from there.
 type position struct {
 	Action string    `json:"action"`
 	Phase  string    `json:"phase"`
 	Since  time.Time `json:"since"`
-	// Receiver is the receiver's stack ID. Writes is how many times the operation has changed the receiver.
+	// Receiver is the ID of the receiver, the CloudFormation stack that cfn-init and cfn-signal call.
 	Receiver string `json:"receiver,omitempty"`
-	Writes   int    `json:"writes,omitempty"`
+	// Writes is how many times the operation has changed the receiver stack.
+	Writes int `json:"writes,omitempty"`
 	// Warning says why the operation goes on without the receiver.
 	Warning    string           `json:"warning,omitempty"`
 	PhysicalID string           `json:"physicalId,omitempty"`
@@ -107,8 +108,8 @@ func (p Provider) Poll(ctx context.Context, req provider.Request, h provider.Han
 func (p Provider) run(ctx context.Context, req provider.Request, pos position) (provider.Progress, error) {
 	s := stack{api: p.Client(req.Account, req.Region), req: req, wanted: *req.Signals}
 	if pos.Action == actionDelete {
-		// A delete request may carry the Signals of the resource's create, but a delete waits for no signals. Keep the metadata only in a
-		// rollback, where another resource takes the deleted resource's place.
+		// A delete waits for no signals, even if its request still has the signal count of the create. The metadata for cfn-init is dropped
+		// too. A rollback keeps the metadata, because another resource takes the deleted resource's place.
 		s.wanted.Count = 0
 		if !req.Undoing {
 			s.wanted.Metadata = ""
@@ -219,8 +220,8 @@ func (p Provider) giveUp(ctx context.Context, s stack, pos position, failure err
 	return failure
 }
 
-// finished records in the resource's attributes that the resource has an entry in the receiver. A later delete or rollback needs this
-// information.
+// finished completes the result of an operation. If the resource has an entry in the receiver stack, it stores the entry's metadata in the
+// resource's attributes. A later delete or rollback needs this information.
 func finished(s stack, pos position, progress provider.Progress) provider.Progress {
 	progress.PhysicalID = pos.PhysicalID
 	progress.Warning = pos.Warning

@@ -16,8 +16,8 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/provider/direct"
 )
 
-// The stack's tag, description and anchor are the same as in cdkd, so that each tool recognizes the other's receiver. The anchor is a
-// placeholder resource that is created with the stack.
+// These identify a receiver stack: its tag, its description, and the logical ID of a placeholder resource that is created with the stack.
+// cdkd, another CDK deployment tool, uses the same values, so each tool recognizes the other's receiver stack.
 const (
 	tagKey      = "cdkd:signal-receiver"
 	description = "cdkd signal receiver: answers cfn-signal / cfn-init for the cdkd stack of the same name (do not edit)"
@@ -27,7 +27,8 @@ const (
 const (
 	metadataType = "AWS::CloudFormation::WaitConditionHandle"
 	waiterType   = "AWS::CloudFormation::WaitCondition"
-	// markKey is the Metadata key under which each entry of the receiver stack stores a value of type mark.
+	// markKey is a key in the Metadata of each resource of the receiver stack. Its value is a `mark` struct, which identifies the content
+	// that Slipway wrote to that resource.
 	markKey = "Slipway"
 )
 
@@ -44,7 +45,8 @@ type API interface {
 	DeleteStack(context.Context, *cloudformation.DeleteStackInput, ...func(*cloudformation.Options)) (*cloudformation.DeleteStackOutput, error)
 }
 
-// mark identifies the content of an entry. If the entry waits for signals, Token identifies the create attempt that the signals belong to.
+// mark identifies the content that Slipway wrote to an entry (a resource of the receiver stack). If the entry waits for signals, Token
+// identifies the create attempt that the signals belong to.
 type mark struct {
 	Digest string `json:"digest"`
 	Token  string `json:"token,omitempty"`
@@ -195,8 +197,8 @@ func (s stack) create(ctx context.Context) error {
 	}))
 }
 
-// resource returns the template definition of the desired entry. Slipway enforces the signal timeout itself, starting when the real
-// resource has been created.
+// resource returns the definition of the desired entry for the receiver stack's template. The definition's signal timeout is always 12
+// hours. Slipway enforces the user's timeout itself, counting from when the instance or Auto Scaling group has been created.
 func (s stack) resource() object {
 	r := object{"Type": metadataType, "Metadata": direct.Filled(direct.ParseDocument(&s.wanted.Metadata), object{markKey: s.mark()})}
 	if s.wanted.Count > 0 {
@@ -218,8 +220,8 @@ func body(resources object) *string {
 	return new(direct.Text(object{"Description": description, "Resources": resources}))
 }
 
-// abandon ends the stack operation that is waiting for this attempt's signals. The operation would otherwise block the receiver's next
-// change for hours.
+// abandon cancels the receiver stack's update, or deletes a receiver stack that is still being created, if the stack is waiting for this
+// attempt's signals. The wait would otherwise block the stack's next change for hours.
 func (s stack) abandon(ctx context.Context, stackID string) error {
 	e, err := s.entry(ctx, stackID)
 	if err != nil || e.mark != s.mark() || e.status != types.ResourceStatusCreateInProgress {
