@@ -8,8 +8,9 @@ import (
 	"github.com/slipway-cdk/slipway/internal/model/resourcetype"
 )
 
-// Given builds the list to pass as the `properties` argument of Registry.For in a create or update. The list starts with the sorted
-// property names. It ends with the paths of any nested fields that are set but that the type's SDK provider can't send.
+// Given lists what a template sets on a resource, so that Registry.For can choose a provider that supports all of it. The list starts with
+// the sorted property names. Dotted paths follow, one for each nested field that is set but that the type's SDK provider can't send. Pass
+// the list as the `properties` argument of Registry.For in a create or update.
 func Given(typeName string, properties map[string]any) []string {
 	given := slices.Sorted(maps.Keys(properties))
 	for _, path := range resourcetype.Of(typeName).Unsent {

@@ -31,8 +31,8 @@ var (
 const shortest = 3
 
 // GeneratedName returns the physical name "{stack}-{logicalId}" (docs/state-format.md#names). The name is sanitized, so it is valid for the
-// type whatever the stack is called. A name that is too long is truncated and ends in eight hex digits of the full name's SHA-256. suffix
-// distinguishes a replacement from the old resource.
+// type whatever the stack is called. A name that is too long is truncated and ends in eight hex digits of the full name's SHA-256. A
+// non-empty suffix is added after the logical ID, so that a replacement's name differs from the old resource's.
 func GeneratedName(rule NameRule, stack, logicalID, suffix string, props map[string]any) string {
 	full := stack + "-" + logicalID
 	if suffix != "" {
@@ -52,9 +52,10 @@ func GeneratedName(rule NameRule, stack, logicalID, suffix string, props map[str
 	return rule.Prefix + name + tail
 }
 
-// StableName returns the physical name "{stack}-{logicalId}-{end}" for a stack that has an instance ID. The end argument is derived from
-// the instance ID and the resource's generation (state.NameSuffix). The name therefore differs between accounts, regions, stacks and
-// generations, and between logical IDs that differ only in case. cdkd has used this rule since state format 13.
+// StableName returns the physical name "{stack}-{logicalId}-{end}". It is used for a stack that has an instance ID, a UUID in the stack's
+// state. The end argument is a hash of that ID, the logical ID, and a counter that increases when the resource is recreated
+// (state.NameSuffix). The name therefore differs between accounts, regions and stacks, after each recreation, and between logical IDs that
+// differ only in case. cdkd, whose state format Slipway uses, has applied this rule since version 13 of that format.
 func StableName(rule NameRule, stack, logicalID, end string, props map[string]any) string {
 	tail := fifoSuffix(rule, props)
 	name := cleanName(rule, stack+"-"+logicalID)

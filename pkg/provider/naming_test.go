@@ -55,8 +55,8 @@ func TestGeneratedNameFollowsTheReference(t *testing.T) {
 	}
 }
 
-// serviceRules has the naming rules that the registry's schemas lack, as patterns of allowed and of reserved names. They come from the Create
-// operation in each service's API reference.
+// serviceRules has the naming rules that the schemas in the CloudFormation registry lack. For each type, one regular expression matches the
+// allowed names and another matches the reserved names. The rules come from the Create operation in each service's API reference.
 var serviceRules = map[string]struct{ allowed, reserved string }{
 	"AWS::S3::Bucket":                           {`^[a-z0-9][a-z0-9.-]{1,61}[a-z0-9]$`, `\.\.|^xn--|^sthree-|^amzn-s3-demo-|-s3alias$|--ol-s3$|\.mrap$|--x-s3$|--table-s3$|^\d+\.\d+\.\d+\.\d+$`},
 	"AWS::SQS::Queue":                           {`^[A-Za-z0-9_-]{1,80}$|^[A-Za-z0-9_-]{1,75}\.fifo$`, ``},

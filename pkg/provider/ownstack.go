@@ -1,10 +1,11 @@
 package provider
 
-// RouteCloudFormation asks Registry.For for the provider of last resort, which deploys a resource in a dedicated CloudFormation stack.
-// This route is never stored as provisionedBy in the state.
+// RouteCloudFormation makes Registry.For return the provider of last resort, which deploys a resource in a dedicated CloudFormation stack.
+// Unlike "sdk" and "cc-api", this value is never stored in the state's provisionedBy field.
 const RouteCloudFormation Route = "cloudformation"
 
-// OwnStack describes the CloudFormation stack that deploys a single resource. In a Progress, only ID and Ref are set.
+// OwnStack describes a dedicated CloudFormation stack through which Slipway deploys a single resource. When a provider returns it in
+// Progress.OwnStack, only ID and Ref are set.
 type OwnStack struct {
 	// ID is the stack's ID. Ref is the resource's Ref value in that stack. Both are empty if the resource has no stack yet.
 	ID, Ref string
@@ -14,8 +15,8 @@ type OwnStack struct {
 	Identifier map[string]string
 	// Properties and Previous are Request.Properties and Request.Previous with their secrets redacted.
 	Properties, Previous map[string]any
-	// Reader is the provider that reads the resource, or nil if no provider can. Route says whether Reader is an SDK provider or Cloud
-	// Control.
+	// Reader is the provider that reads the resource, or nil if no provider can.
 	Reader Provider
-	Route  Route
+	// Route says whether Reader is an SDK provider or Cloud Control.
+	Route Route
 }

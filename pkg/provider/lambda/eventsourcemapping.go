@@ -13,16 +13,17 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/provider/direct"
 )
 
-// mapping lists the properties that UpdateEventSourceMapping sets. mappingDefaults has the value to send when one of those properties is
-// removed from the template. The default of BatchSize depends on the event source.
 // https://docs.aws.amazon.com/lambda/latest/api/API_UpdateEventSourceMapping.html
 // https://docs.aws.amazon.com/AWSCloudFormation/latest/TemplateReference/aws-resource-lambda-eventsourcemapping.html
 var (
+	// mapping lists the properties that UpdateEventSourceMapping sets.
 	mapping = []string{
 		"BatchSize", "BisectBatchOnFunctionError", "DestinationConfig", "Enabled", "FilterCriteria", "FunctionName", "FunctionResponseTypes", "KmsKeyArn",
 		"MaximumBatchingWindowInSeconds", "MaximumRecordAgeInSeconds", "MaximumRetryAttempts", "MetricsConfig", "ParallelizationFactor",
 		"ScalingConfig", "TumblingWindowInSeconds",
 	}
+	// mappingDefaults has the value to send when a property is removed from the template. BatchSize is not listed, because its default
+	// depends on the event source.
 	mappingDefaults = map[string]any{
 		"BisectBatchOnFunctionError":     false,
 		"DestinationConfig":              map[string]any{"OnFailure": map[string]any{}},
@@ -110,7 +111,8 @@ func findMapping(ctx context.Context, c *call) (direct.Found, error) {
 	return direct.Found{}, nil
 }
 
-// otherMapping finds any mapping between the function and the source. A queue can be mapped to a function only once.
+// otherMapping returns any existing mapping between the function and the event source, whoever created it. A queue can be mapped to the
+// same function only once.
 func otherMapping(ctx context.Context, c *call) (direct.Found, error) {
 	all, err := mappings(ctx, c)
 	if err != nil || len(all) == 0 {
@@ -119,8 +121,9 @@ func otherMapping(ctx context.Context, c *call) (direct.Found, error) {
 	return direct.Found{ID: aws.ToString(all[0].UUID)}, nil
 }
 
-// mappingLevel treats a mapping as Ready immediately, because nothing in a deploy depends on a mapping and Lambda validates it
-// synchronously. The mapping is Settled once it polls its source. CloudFormation waits for that state.
+// mappingLevel reports how far an event source mapping has stabilized. By default the deploy continues immediately (direct.Ready), because
+// nothing in a deploy depends on a mapping and Lambda validates it synchronously. With --full-wait, the deploy waits until the mapping
+// polls its source (direct.Settled), as CloudFormation does.
 func mappingLevel(ctx context.Context, c *call) (direct.Level, error) {
 	out, err := c.Client.GetEventSourceMapping(ctx, &lambda.GetEventSourceMappingInput{UUID: &c.PhysicalID})
 	if err != nil {

@@ -13,15 +13,16 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/provider/direct"
 )
 
-// configuration lists the properties that UpdateFunctionConfiguration sets. configurationDefaults has the value to send when one of those
-// properties is removed from the template. The default of LoggingConfig depends on the function's name.
 // https://docs.aws.amazon.com/lambda/latest/api/API_UpdateFunctionConfiguration.html
 // https://docs.aws.amazon.com/AWSCloudFormation/latest/TemplateReference/aws-resource-lambda-function.html
 var (
+	// configuration lists the properties that UpdateFunctionConfiguration sets.
 	configuration = []string{
 		"DeadLetterConfig", "Description", "Environment", "EphemeralStorage", "FileSystemConfigs", "Handler", "ImageConfig", "KmsKeyArn",
 		"Layers", "LoggingConfig", "MemorySize", "Role", "Runtime", "SnapStart", "Timeout", "TracingConfig", "VpcConfig",
 	}
+	// configurationDefaults has the value to send when a property is removed from the template. LoggingConfig is not listed, because its
+	// default depends on the function's name.
 	configurationDefaults = map[string]any{
 		"DeadLetterConfig":  map[string]any{"TargetArn": ""},
 		"Description":       "",
@@ -183,7 +184,8 @@ func putConfiguration(ctx context.Context, c *call) error {
 	return err
 }
 
-// putCode updates the code. Unchanged inline code is also uploaded again if a new runtime needs a different file name.
+// putCode uploads the code if the code or the architecture has changed. It also uploads unchanged inline code if the new runtime needs a
+// different file name in the archive.
 func putCode(ctx context.Context, c *call) error {
 	parts, _ := c.Properties["Code"].(map[string]any)
 	renamed := parts["ZipFile"] != nil && inlineFile(c.Text("Runtime")) != inlineFile(direct.Text(c.Previous["Runtime"]))

@@ -74,9 +74,9 @@ func functionOf(ref string) (name, qualifier string) {
 	return name, qualifier
 }
 
-// functionName returns the value to report for a property that refers to the function with the given ARN. If the template or the state
-// refers to the same function, the result keeps that spelling. Otherwise it is the function's name, followed by the version or alias if the
-// ARN has one.
+// functionName decides how a read reports a property that refers to a function, which may be written as a name or as an ARN. The arn
+// argument is the live value. If the template or the state refers to the same function, functionName returns that value as written.
+// Otherwise it returns the function's name, followed by the version or alias if the ARN has one.
 func functionName(c *call, property, arn string) string {
 	name, qualifier := functionOf(arn)
 	known := direct.Text(c.Known(property))

@@ -17,8 +17,8 @@ import (
 
 var layerProperties = []string{"CompatibleArchitectures", "CompatibleRuntimes", "Content", "Description", "LayerName", "LicenseInfo"}
 
-// layerVersion provisions a layer version, which has no unique name, tags or client token. To recognize a version that an earlier call
-// published, the provider compares the readable properties and the archive.
+// layerVersion provisions a layer version, which has no unique name, tags or client token. After a lost response, the provider must
+// therefore recognize the version that it published by comparing the readable properties and the archive.
 func layerVersion() direct.Kind[*client] {
 	return direct.Kind[*client]{
 		Type: "AWS::Lambda::LayerVersion", Identity: direct.ByMark, CreateOnly: layerProperties,

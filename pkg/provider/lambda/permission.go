@@ -15,8 +15,8 @@ var permissionProperties = []string{
 	"Action", "EventSourceToken", "FunctionName", "FunctionUrlAuthType", "InvokedViaFunctionUrl", "Principal", "PrincipalOrgID", "SourceAccount", "SourceArn",
 }
 
-// permission provisions a statement in a function's policy. The physical ID is the statement ID. Its suffix is an ownership mark, which
-// identifies the operation that added the statement.
+// permission provisions a statement in a function's policy. The physical ID is the statement ID. The statement ID ends in a string that
+// identifies the Slipway operation that added the statement.
 func permission() direct.Kind[*client] {
 	return direct.Kind[*client]{
 		Type: "AWS::Lambda::Permission", Identity: direct.ByName, CreateOnly: permissionProperties,
@@ -112,8 +112,8 @@ func readPermission(ctx context.Context, c *call) (direct.Live, error) {
 	return direct.Live{Properties: direct.From(c.Type, model, nil), Attributes: map[string]any{"Id": c.PhysicalID}}, nil
 }
 
-// principal returns a statement's principal, in the template's form if that is equivalent. Lambda stores an account ID as the
-// ARN of its root user.
+// principal returns a statement's principal. Lambda stores an account ID as the ARN of the account's root user. If the live value is
+// equivalent to the template's value (`known`), principal returns the template's value.
 func principal(live any, known string) any {
 	of, ok := live.(map[string]any)
 	if !ok {

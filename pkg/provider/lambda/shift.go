@@ -14,7 +14,7 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/provider/direct"
 )
 
-// The states of a deployment that has not succeeded.
+// These are the statuses of a CodeDeploy deployment that is still running or has failed.
 var (
 	inProgressStatuses = []string{"Created", "Queued", "InProgress", "Baking", "Ready"}
 	failedStatuses     = []string{"Failed", "Stopped"}
@@ -23,8 +23,8 @@ var (
 // latestShifts is how many deployments findShift checks. CodeDeploy lists the newest first.
 const latestShifts = 20
 
-// shiftTraffic uses CodeDeploy to move an alias to its new version, if the alias's UpdatePolicy requests that. It waits for CodeDeploy in
-// every wait mode, for two reasons. The old version is deleted afterwards. Also, the deploy must fail if an alarm or a hook stops the
+// shiftTraffic uses CodeDeploy to move an alias to its new version, if the alias's UpdatePolicy requests that. It waits for CodeDeploy even
+// with --no-wait, for two reasons. The old version is deleted afterwards. Also, the deploy must fail if an alarm or a hook stops the
 // traffic shift.
 func shiftTraffic(ctx context.Context, c *call) error {
 	if c.UpdatePolicy[resourcepolicy.AliasUpdate] == nil || !c.Changed("FunctionVersion") {
@@ -50,9 +50,9 @@ func shiftTraffic(ctx context.Context, c *call) error {
 	return direct.ErrWait
 }
 
-// findShift returns the deployment that an earlier call started. If another deployment is running, findShift waits, because a deployment
-// group runs only one deployment at a time. The outcome of a deployment can't be read from the alias: if a hook fails after the traffic
-// shift, the alias may still point to the new version.
+// findShift returns the ID of the CodeDeploy deployment that an earlier call of this operation started, or "". If another deployment is
+// running, findShift waits, because a deployment group runs only one deployment at a time. The alias alone does not show whether the
+// earlier deployment succeeded: if a hook fails after the traffic shift, the alias may still point to the new version.
 func findShift(ctx context.Context, c *call, group jsonapi.Doc) (string, error) {
 	api := c.Client.deployments()
 	statuses := inProgressStatuses
@@ -77,8 +77,8 @@ func findShift(ctx context.Context, c *call, group jsonapi.Doc) (string, error) 
 	return "", busy
 }
 
-// beginShift finds or starts this operation's CodeDeploy deployment. The deployment is recognized by the operation's ownership mark in its
-// description field. The result is "" if there is no traffic to shift.
+// beginShift finds or starts this operation's CodeDeploy deployment, and returns its ID. The deployment's description has a string that
+// identifies the operation, so that a retry can find it. The result is "" if there is no traffic to shift.
 func beginShift(ctx context.Context, c *call) (string, error) {
 	shift, err := resourcepolicy.ShiftOf(c.UpdatePolicy)
 	if err != nil {

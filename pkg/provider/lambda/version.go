@@ -13,9 +13,9 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/provider/direct"
 )
 
-// version publishes a function version. If the function has not changed since its last version, Lambda returns that existing version, and
-// the create fails as it does in CloudFormation. The create succeeds, however, if an earlier call of the same operation may have published
-// that version.
+// version publishes a function version. If the function has not changed since its last version, Lambda returns that version instead of a
+// new one. The create then fails, as it does in CloudFormation. The exception is a retry: if an earlier call of the same operation may have
+// published that version, the create succeeds.
 func version() direct.Kind[*client] {
 	return direct.Kind[*client]{
 		Type: "AWS::Lambda::Version", Identity: direct.ByPut,

@@ -23,8 +23,8 @@ import (
 
 var onAccount = realaccount.Flags()
 
-// TestOnAnAccount is the second half of `make test-aws`. It deploys every trial to an AWS account, once with Slipway and once with the
-// real CloudFormation.
+// TestOnAnAccount deploys each test template to an AWS account, once with Slipway and once with the real CloudFormation, and compares the
+// results. `make test-aws` runs it as the second of its two suites.
 func TestOnAnAccount(t *testing.T) {
 	if onAccount.Dir == "" {
 		return // No run on an account was requested.
@@ -37,7 +37,8 @@ func TestOnAnAccount(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	// Drop the accepted differences that are attributed to the emulator, because this test uses real CloudFormation.
+	// Some differences are accepted only because the emulator's CloudFormation is wrong (Right is "ours"). Don't accept those here, because
+	// this test uses the real CloudFormation.
 	explanations = slices.DeleteFunc(explanations, func(e Explanation) bool { return e.Right == "ours" })
 	var all []realaccount.Case
 	for _, trial := range trials {

@@ -19,8 +19,8 @@ import (
 type Stack struct {
 	Resources map[string]Resource
 	Outputs   map[string]string
-	// Order lists the resources in dependency order. If several resources share a generated name, the name's placeholder refers to the first
-	// of them.
+	// Order lists the resources in dependency order. The comparison replaces each generated name with a placeholder that is named after a
+	// resource. If several resources share the name, the first of them in Order is used.
 	Order []string
 	// Given is the text of the template. Names that appear in this text are not treated as generated names.
 	Given string
@@ -89,7 +89,7 @@ func text(v any) string {
 	return string(text)
 }
 
-// Atoms maps the names and IDs that a deploy generated to their placeholders.
+// Atoms maps each name or ID that a deploy generated to a placeholder, so that the results of two deploys can be compared.
 type Atoms map[string]string
 
 var (
@@ -97,9 +97,10 @@ var (
 	generatedID = regexp.MustCompile(`^([a-z]+(-[a-z]+)*-[0-9a-f]{8,}|[A-Z0-9]{16,}|[0-9a-f]{8}(-[0-9a-f]{4}){3}-[0-9a-f]{12}|[a-z0-9]{10})$`)
 	// emulatorURL matches the emulator's address, which has several spellings.
 	emulatorURL = regexp.MustCompile(`https?://(localhost|127\.0\.0\.1)(:\d+)?/`)
-	// host matches the generated host name of an endpoint. digest matches the hash of a zip archive. The hashes differ because Slipway and
-	// CloudFormation each build their own archive, which contains timestamps.
-	host   = regexp.MustCompile(`https://[a-z0-9]{10,32}\.(lambda-url|execute-api)\.`)
+	// host matches the generated host name of an endpoint.
+	host = regexp.MustCompile(`https://[a-z0-9]{10,32}\.(lambda-url|execute-api)\.`)
+	// digest matches the hash of a zip archive. The hash differs between Slipway and CloudFormation, because each builds its own archive,
+	// and archives contain timestamps.
 	digest = regexp.MustCompile(`^[A-Za-z0-9+/]{43}=$`)
 	// random matches Slipway's token. It also matches the random parts of host names, IDs and ARNs for load balancers, databases,
 	// distributions and Auto Scaling groups.

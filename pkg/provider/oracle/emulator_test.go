@@ -23,7 +23,7 @@ import (
 )
 
 // TestBothWays creates, updates and deletes a stack for every template with both Slipway and CloudFormation, and compares the resources
-// after each step. MiniStack is the only emulator whose CloudFormation creates resources in the other emulated services.
+// after each step. It runs only on MiniStack, because no other emulator's CloudFormation creates resources in the emulated services.
 func TestBothWays(t *testing.T) {
 	if emulator := emulated.Name(); emulator != emulated.MiniStack {
 		t.Logf("the CloudFormation of %s is not compared with", emulator)
@@ -88,8 +88,8 @@ func TestBothWays(t *testing.T) {
 	}
 }
 
-// This test covers the types that MiniStack's CloudFormation rejects. If MiniStack starts to support one of them, add the type to the
-// template of a Trial.
+// This test checks that MiniStack's CloudFormation still rejects each type in unsupportedByEmulator. If MiniStack starts to support one of
+// them, add the type to the template of a Trial.
 func TestTypesThatCloudFormationDoesNotHave(t *testing.T) {
 	if emulated.Name() != emulated.MiniStack {
 		t.Log("only MiniStack's CloudFormation is compared with")

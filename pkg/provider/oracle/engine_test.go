@@ -53,7 +53,7 @@ type engine struct {
 	providers map[string]provider.Provider
 }
 
-// onlyDirect returns a registry that rejects any template that needs more than the SDK providers.
+// onlyDirect returns a registry that has only the SDK providers. It rejects a resource that would need Cloud Control or any other provider.
 func onlyDirect(own map[string]provider.Provider) *provider.Registry {
 	return &provider.Registry{Direct: own, Unhandled: services.Unhandled(), Provisionable: func(string) bool { return false }}
 }
@@ -220,8 +220,8 @@ func (e *engine) read(t *testing.T, typeName, id string, properties map[string]a
 	if p == nil {
 		return Resource{}, fmt.Errorf("%s has no direct provider", typeName)
 	}
-	// Even a resource without properties has a generated name. Pass the name, because a request with no properties would be treated as a drift
-	// check.
+	// A provider treats a read request without properties as a drift check. To avoid that, pass the resource's generated name as its only
+	// property.
 	if rule, ok := provider.NameRuleOf(typeName); ok && len(properties) == 0 {
 		properties = map[string]any{rule.Property: last(id)}
 	}
@@ -243,8 +243,8 @@ func (e *engine) read(t *testing.T, typeName, id string, properties map[string]a
 	return Resource{Type: typeName, ID: id, Properties: snap.Properties, Attributes: snap.Attributes}, nil
 }
 
-// leftovers returns a sorted list of the resources that can still be read after stack s was deleted. The reads need the resources' properties,
-// which come from Slipway's stack (the `ours` argument) and its state r.
+// leftovers returns a sorted list of the resources of stack s that still exist after the stack was deleted. Reading a resource requires its
+// properties. They are taken from r, the state of Slipway's stack `ours`, with the generated names replaced by those of s.
 func (e *engine) leftovers(t *testing.T, s, ours Stack, r stackState) []string {
 	t.Helper()
 	var out []string

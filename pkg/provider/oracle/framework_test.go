@@ -55,8 +55,8 @@ func TestProviderFramework(t *testing.T) {
 	f.expect(t, map[string]string{"/things/quick/one": "blue 0", "/things/slow/one": "blue 3"})
 	f.expectOutputs(t, map[string]string{"QuickColor": "blue", "QuickRequest": "Update", "SlowColor": "blue", "SlowRequest": "Update"})
 
-	// The user sees the reason for a handler's failure. After a failed create, the CDK's provider framework accepts the Delete request even
-	// though the resource never existed.
+	// The user sees the reason for a handler's failure. In the second case below a create fails, so the rollback sends a Delete request for
+	// a resource that never existed. The CDK's provider framework accepts that request.
 	f.fails(t, object{"Name": "one", "Color": "red", "Do": "refuse"}, "there is no such color")
 	f.expect(t, map[string]string{"/things/quick/one": "blue 0", "/things/slow/one": "blue 3"})
 	f.fails(t, object{"Name": "one", "Color": "blue", "More": "refuse"}, "there is no such color")

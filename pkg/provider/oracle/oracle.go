@@ -89,13 +89,15 @@ var unsupportedByEmulator = []string{
 
 // Explanation documents a known and accepted difference between Slipway's result and CloudFormation's.
 type Explanation struct {
-	// Type is the resource type, or "" for an output. The What field identifies the value that differs, such as "Ref", "property Tags",
-	// "attribute Arn" or "output Url".
+	// Type is the resource type, or "" for an output.
 	Type string `json:"type"`
+	// What identifies the value that differs, such as "Ref", "property Tags", "attribute Arn" or "output Url".
 	What string `json:"what"`
-	// Trials and Stage limit the explanation to some templates and to one stage. Empty means all.
+	// Trials limits the explanation to the test templates with these names. If it is empty, the explanation applies to all templates.
 	Trials []string `json:"trials,omitempty"`
-	Stage  string   `json:"stage,omitempty"`
+	// Stage limits the explanation to one step of the test, such as the create or the update. If it is empty, the explanation applies to
+	// all steps.
+	Stage string `json:"stage,omitempty"`
 	// Right says which side matches real AWS: "ours" (Slipway), "theirs" (the emulator's CloudFormation) or "both".
 	Right   string `json:"right"`
 	Because string `json:"because"`

@@ -19,8 +19,9 @@ const (
 type Measured struct {
 	Types     []string `json:"types"`
 	Resources int      `json:"resources"`
-	// Create and Update are the numbers of values compared after the create and after the update.
+	// Create is the number of values that were compared after the create.
 	Create int `json:"create"`
+	// Update is the number of values that were compared after the update.
 	Update int `json:"update"`
 	// Deleted is true if Slipway's delete left no resource behind.
 	Deleted bool `json:"deleted"`

@@ -29,13 +29,14 @@ const (
 	// throttleCooldown is how long a bucket ignores throttling errors after it has lowered its rate. Those errors come from calls that were sent at
 	// the old rate.
 	throttleCooldown = time.Second
-	// MaxWait is the longest that a call waits for a token. It is well below the safety margin of the lease that a provisioner holds on the
-	// operation.
+	// MaxWait is the longest that a call waits for the rate limiter. The process that performs an operation holds a lease on it, and must
+	// finish before the lease expires. MaxWait is well below the safety margin of that lease.
 	MaxWait = 10 * time.Second
 )
 
-// CodeHeldBack is the error code for a call that was not sent because it would have waited longer than MaxWait. The error has
-// KindThrottled and is marked Undecided. Its RetryAfter says when a token will be available.
+// CodeHeldBack is the error code for a call that was not sent because it would have waited longer than MaxWait for the rate limiter. The
+// error has KindThrottled. Its Undecided field is true, so the call is retried with the same client token. Its RetryAfter says when the
+// rate limiter will allow the call.
 const CodeHeldBack = "HeldBack"
 
 // Buckets are the token buckets of one process. The zero value with a Clock is ready to use, and safe for concurrent
