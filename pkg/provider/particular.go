@@ -2,9 +2,9 @@ package provider
 
 import "github.com/slipway-cdk/slipway/internal/model/resourcetype"
 
-// SecretAttribute returns the name of the type's attribute that holds a credential, or "". When an SDK provider returns this attribute,
-// the value is treated like a custom resource response with NoEcho. The `once` result is true if the value appears only in the response to
-// the create request.
+// SecretAttribute returns the name of the type's attribute that holds a credential, or "". Slipway keeps that attribute's value secret, as
+// it does for a custom resource response with NoEcho. The `once` result is true if AWS returns the value only in the response to the create
+// request.
 func SecretAttribute(typeName string) (name string, once bool) {
 	facts := resourcetype.Of(typeName)
 	return facts.SecretAttribute, facts.SecretOnlyAtCreate

@@ -19,7 +19,8 @@ func MayPass(e *Error) bool {
 	case !slices.Contains(propagationKinds, e.Kind):
 		return false
 	case e.Code == CodeHandlerFailed:
-		// An error from a custom resource handler can mean that the handler's role has not propagated, but only if the error is an access denial.
+		// A custom resource's handler has failed. Only an access denial may go away by itself, because the handler's role may not have
+		// propagated yet.
 		return containsAny(message, denials)
 	}
 	return !slices.Contains(permanentCodes, e.Code) && !containsAny(e.Code, permanentWords) && !containsAny(message, permanentPhrases)

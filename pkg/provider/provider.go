@@ -26,8 +26,8 @@ const (
 	RouteCloudControl Route = "cc-api"
 )
 
-// RouteHandOver asks Registry.For to use Cloud Control for a resource that an SDK provider manages, if Cloud Control supports the type.
-// This route is never stored.
+// RouteHandOver makes Registry.For switch a resource from its SDK provider to Cloud Control, if Cloud Control supports the type. This value
+// is never stored in the state.
 const RouteHandOver Route = "hand-over"
 
 // Request is the input of one step of an operation on a resource.
@@ -65,15 +65,15 @@ type Request struct {
 	Repeat bool
 	// Undoing is true if the operation is part of a rollback. Changes that AWS can't revert, such as an increased size, are then kept.
 	Undoing bool
-	// Former is set when rolling back an update that added properties. It holds the live values that those properties had before the update,
-	// with nil for a property that was unset. A property that was not read is absent. A nested setting is keyed by its dotted path, and the
-	// type's RestoredAttribute is keyed by the attribute name.
+	// Former is set when rolling back an update that added properties. It maps each added property to its live value before the update, or
+	// to nil if the property was unset. A property whose value was not read has no entry. The key of a nested setting is its dotted path.
+	// If the rollback must also restore an attribute (see RestoredAttribute), its old value is stored under the attribute's name.
 	Former map[string]any
 	// Wait says how long a create or update waits for the resource to stabilize.
 	Wait WaitMode
 	// UpdatePolicy and CreationPolicy are the template's resolved policies. They are set if the type's provider supports them.
 	UpdatePolicy, CreationPolicy map[string]any
-	// Signals is set for a resource whose instances call cfn-init or cfn-signal, or did so before the operation.
+	// Signals is set if the resource's instances call cfn-init or cfn-signal. It is also set if they did so before this operation.
 	Signals *Signals
 	// FinalSnapshot is the name of the final snapshot that Delete takes first, or "" for none. A retried delete uses the same snapshot name. A
 	// provider that can't take snapshots returns NoFinalSnapshot and deletes nothing.
@@ -84,8 +84,9 @@ type Request struct {
 	// NameSuffix is set when a resource with a generated name is replaced, so that the replacement's name differs from that of the old
 	// resource, which still exists.
 	NameSuffix string
-	// NameEnd is the suffix of a generated name (see StableName). It is derived from the stack's instance ID. It differs between accounts,
-	// regions and stacks, and changes each time the resource is recreated. It is empty in older stacks, which have no instance ID.
+	// NameEnd is the suffix of a generated name (see StableName). It is derived from the stack's instance ID, a UUID in the stack's state.
+	// The suffix differs between accounts, regions and stacks, and changes each time the resource is recreated. It is empty in older
+	// stacks, which have no instance ID.
 	NameEnd string
 	// WantAttributes lists the attributes of this resource that the template references.
 	WantAttributes []string
@@ -97,8 +98,9 @@ type Request struct {
 	// Release is a channel that is closed to ask the provider to return early, because other work is waiting. The provider should then return
 	// a Handle if the operation can continue in the background. If the channel is nil, the provider is never asked to return early.
 	Release <-chan struct{}
-	// Peek requests a read-only Poll. It is set only if Handle.Passive is true. Poll returns the same handle if the operation has not
-	// advanced. If Poll returns anything else, the engine discards the result and polls again without Peek.
+	// Peek asks Poll to check the operation without changing anything. It is set only if the provider supports that (Handle.Passive). If
+	// the operation has not advanced, Poll returns the Handle that it was given. The engine discards any other result and polls again
+	// without Peek.
 	Peek bool
 }
 
@@ -109,7 +111,7 @@ func (r Request) Schema() *schema.Type {
 }
 
 // AskAgain returns the delay before the next poll for a custom resource's response. The argument is the number of polls so far. The delay
-// is about a tenth of the time waited so far, between one second and half a minute.
+// starts at one second and grows by 10% with each poll, up to 30 seconds.
 func AskAgain(asked int) time.Duration {
 	return min(time.Duration(math.Pow(1.1, float64(min(asked, 40)))*float64(time.Second)), 30*time.Second)
 }
@@ -127,13 +129,14 @@ const (
 	WaitFull WaitMode = "full"
 )
 
-// Handle has what Poll needs to continue a slow operation later, possibly in another process. It is stored, so it is versioned and
-// contains no secret.
+// Handle is the token that a provider returns for an operation that is still in progress. It has what Poll needs to continue the operation
+// later, possibly in another process. Handles are stored, so they have a version and contain no secrets.
 type Handle struct {
 	Version  int             `json:"version"`
 	Provider string          `json:"provider"`
 	Data     json.RawMessage `json:"data"`
-	// Passive is true if the operation only waits for the service, and the provider supports Request.Peek for this handle.
+	// Passive is true if the operation is only waiting for the service, and the provider can check on it without changing anything (see
+	// Request.Peek).
 	Passive bool `json:"passive,omitempty"`
 }
 
@@ -150,7 +153,8 @@ type Progress struct {
 	// Effective has the properties to store in the state. A provider sets it if the values that it sent differ from Request.Properties. If
 	// it is nil, the engine stores the requested properties.
 	Effective map[string]any
-	// Observed has the live properties after the step, which become the drift baseline. It is nil if the resource was not read.
+	// Observed has the live properties after the step. Drift detection later compares the resource with them. Observed is nil if the
+	// resource was not read.
 	Observed map[string]any
 	// Unread lists the properties that the provider skipped when it read Observed.
 	Unread []string

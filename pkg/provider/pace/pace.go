@@ -78,7 +78,7 @@ func Service(typeName string) string {
 	return parts[1]
 }
 
-// bucket returns the bucket of a lane. The caller holds the mutex.
+// bucket returns the token bucket for a key, and creates it on first use. The caller holds the mutex.
 func (b *Buckets) bucket(l bucketKey) *bucket {
 	if b.buckets == nil {
 		b.buckets = map[bucketKey]*bucket{}
@@ -126,7 +126,7 @@ func (b *Buckets) adjustRate(l bucketKey, err error) {
 		k.loweredAt = now
 		k.limiter.SetLimitAt(now, rate.Limit(max(min(at, 2*firstThrottledRate)/2, minRate)))
 	case err == nil && at < maxRate:
-		// At r calls per second, adding 1/r per call raises the rate by one each second.
+		// Raise the rate by about one call per second, every second. At a rate of r there are r calls each second, so each call adds 1/r.
 		next := rate.Limit(at + 1/max(at, 1))
 		if next >= maxRate {
 			next = rate.Inf
@@ -181,9 +181,10 @@ func (p *paced) Delete(ctx context.Context, req provider.Request) (provider.Prog
 	return p.call(ctx, req, func() (provider.Progress, error) { return p.next.Delete(ctx, req) })
 }
 
-// Poll implements provider.Provider. If the wait for a token would exceed MaxWait, Poll returns the handle again, because an error would
-// fail the operation. A poll that reports throttling also lowers the write rate, because the throttled request may have been the write
-// that started the operation.
+// Poll implements provider.Provider. If the rate limiter would delay the poll for longer than MaxWait, Poll returns h unchanged so that the
+// caller polls again later. Returning an error would fail the operation.
+// A throttled poll lowers the rate for writes as well as for reads, because the throttled request may have been the write that started the
+// operation.
 func (p *paced) Poll(ctx context.Context, req provider.Request, h provider.Handle) (provider.Progress, error) {
 	if held := p.buckets.wait(ctx, bucketKeyOf(req, true)); held != nil {
 		if e, ok := held.(*provider.Error); ok { //nolint:errorlint // Buckets.wait returns this error unwrapped

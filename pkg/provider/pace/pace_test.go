@@ -116,7 +116,8 @@ func TestACallThatWouldWaitTooLongIsNotSent(t *testing.T) {
 	_, b, s, p := setUp()
 	b.adjustRate(bucketKeyOf(request, false), errThrottled)
 	now := b.Clock.Now()
-	for range 100 { // simulates the reservations of other goroutines
+	// Reserve many tokens, as other goroutines would.
+	for range 100 {
 		b.bucket(bucketKeyOf(request, false)).limiter.ReserveN(now, 1)
 	}
 	err := create(t, p)
@@ -196,7 +197,8 @@ func TestTheServiceOfAType(t *testing.T) {
 	}
 }
 
-// A provider that retries throttled calls itself returns a handle, not an error.
+// A provider that retries throttled calls itself returns no error. It sets Progress.Throttled instead, which must also lower the write
+// rate.
 func TestAThrottlingThatAProviderWaitsOutSlowsTheWrites(t *testing.T) {
 	for name, do := range map[string]func(provider.Provider) error{
 		"a create": func(p provider.Provider) error { _, err := p.Create(t.Context(), request); return err },

@@ -123,7 +123,7 @@ func (l *lifecycleTest) expectGone(r createdResource, when, name string) {
 	}
 }
 
-// createOnly checks that an update does not change a create-only property.
+// createOnly tries to update each create-only property. The provider may reject or ignore the update, but the resource must not change.
 func (l *lifecycleTest) createOnly(r createdResource) {
 	l.Helper()
 	before, _ := l.readProperties(r)
@@ -199,7 +199,8 @@ func (l *lifecycleTest) deletedOutOfBand() {
 	l.must(l.p.Delete, l.removal(again, l.c.Properties))
 }
 
-// crash simulates a crash after the service has accepted a request. It tests two ways to resume: with the stored Handle, and without it.
+// crash simulates a crash after the service has accepted a request. It tests two ways to resume: polling with the Handle that the provider
+// returned, and repeating the request because the response was lost.
 func (l *lifecycleTest) crash() {
 	create := l.request(l.token())
 	first, err := l.p.Create(context.Background(), create)

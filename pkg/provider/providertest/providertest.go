@@ -46,7 +46,8 @@ type Case struct {
 	// Change holds new values for mutable properties, and may include properties that are not in Properties. The suite applies and reverts the
 	// changes, first one at a time and then all together.
 	Change map[string]any
-	// Optional lists the keys of Properties that have no default. After an update removes such a property, the live resource must not have it.
+	// Optional lists the keys of Properties that have no default value. The suite removes such a property in an update, and checks that the
+	// live resource no longer has it.
 	Optional []string
 	// CreateOnly holds a changed value for a property that can't be changed in place.
 	CreateOnly map[string]any
@@ -54,8 +55,8 @@ type Case struct {
 	Invalid map[string]any
 	// Attributes are names of attributes that must have a value after a create, in dotted form.
 	Attributes []string
-	// HeldBy is optional. It receives this resource's attributes, and returns a second resource that prevents this resource from being
-	// deleted.
+	// HeldBy is optional. It returns a second resource that refers to this one, so that this one can't be deleted. Its argument is this
+	// resource's attributes.
 	HeldBy func(attributes map[string]any) Case
 }
 
@@ -161,7 +162,8 @@ type createdResource struct {
 
 type step func(context.Context, provider.Request) (provider.Progress, error)
 
-// runStep calls a step and polls until it finishes. Each handle is encoded, decoded and polled by a new provider, as in a new process.
+// runStep calls a provider's create, update or delete, and polls until the operation finishes. To simulate a new process for each poll, it
+// encodes and decodes the provider.Handle and uses a new provider.
 func (l *lifecycleTest) runStep(do step, req provider.Request) (provider.Progress, error) {
 	l.Helper()
 	progress, err := do(context.Background(), req)

@@ -13,9 +13,10 @@ import (
 // applyTimeout is how long RDS may keep reporting an instance's old settings once the instance is available and has no pending changes.
 const applyTimeout = 2 * time.Minute
 
-// applied returns the readiness level of an instance that is available and has no pending changes. RDS accepts a hardware change
-// immediately but may abandon it later, for example for lack of capacity. RDS reports that failure only in an event, so this function
-// checks the live settings. https://docs.aws.amazon.com/AmazonRDS/latest/UserGuide/USER_Events.Messages.html
+// applied checks that RDS has applied the requested hardware changes. It is called once the instance is available and has no pending
+// changes. RDS accepts a hardware change immediately but may abandon it later, for example for lack of capacity. RDS reports that failure
+// only in an event, so applied compares the live settings with the desired ones.
+// https://docs.aws.amazon.com/AmazonRDS/latest/UserGuide/USER_Events.Messages.html
 func applied(c *call, db *types.DBInstance) (direct.Level, error) {
 	if c.Noted(modified) == "" {
 		return direct.Settled, nil

@@ -34,7 +34,9 @@ func cluster() kind {
 		Create: func(ctx context.Context, c *call) (string, error) {
 			values := flattenSecretKey(tagged(c, slices.Concat(fixed, clusterSettings)...))
 			if !c.Has("Port") && c.Text("Engine") == "aurora-postgresql" && c.Text("EngineMode") != "serverless" {
-				values["Port"] = 3306 // CloudFormation's handler (ModelAdapter) uses this port, although the RDS default is 5432.
+				// Use the same port as CloudFormation's RDS resource handler (see ModelAdapter in its source), although the RDS default is
+				// 5432.
+				values["Port"] = 3306
 			}
 			_, err := direct.Submit(ctx, c.Client.CreateDBCluster, &rds.CreateDBClusterInput{}, values, clusterNames)
 			return nameOf(c, "DBClusterIdentifier"), err
@@ -102,8 +104,9 @@ func putCluster(ctx context.Context, c *call) error {
 	return direct.Err(direct.Submit(ctx, c.Client.ModifyDBCluster, &rds.ModifyDBClusterInput{DBClusterIdentifier: &c.PhysicalID, ApplyImmediately: new(true)}, values, clusterNames))
 }
 
-// withAutoPause fills in SecondsUntilAutoPause for a cluster that can pause, as ModelAdapter does in CloudFormation's handler. RDS would
-// otherwise keep the old value when the field is removed.
+// withAutoPause sets a missing SecondsUntilAutoPause to 300 if the cluster can pause, which means that MinCapacity is 0. RDS would
+// otherwise keep the old value when the field is removed. CloudFormation's RDS resource handler does the same (see ModelAdapter in its
+// source).
 func withAutoPause(scaling any) any {
 	if least, err := strconv.ParseFloat(direct.Text(direct.Dig(scaling, "MinCapacity")), 64); err != nil || least > 0 {
 		return scaling

@@ -18,7 +18,8 @@ import (
 
 const deadline = 8 * time.Hour
 
-// modified is a key for Call.Note. The note is set once this operation has requested a modification of the database.
+// modified is the key under which Call.Note saves a flag between the steps of an operation. The flag is set once the operation has asked
+// RDS to modify the database.
 const modified = "modified"
 
 // statusLag is how long a database may still be reported as available after a modification was requested.
@@ -48,8 +49,8 @@ func flattenSecretKey(values map[string]any) map[string]any {
 	return values
 }
 
-// modification returns the input of a modify call: the changed settings, plus any settings that RDS requires alongside them. The logs and
-// storage arguments are the live values.
+// modification returns the input of a modify call: the changed settings, plus any settings that RDS requires alongside them. The logs
+// argument lists the log types that the database exports now, and storage is its current allocated storage.
 func modification(c *call, settings, logs []string, storage *int32) map[string]any {
 	values := c.Changes(settings...)
 	for _, names := range coupledProperties {
@@ -77,8 +78,8 @@ func defaultGroup(ctx context.Context, c *call, engine, version *string) (string
 	return "default." + direct.Text(direct.Dig(direct.Tree(out), "DBEngineVersions/0/DBParameterGroupFamily")), err
 }
 
-// noGroups hands an update over to Cloud Control if the update removes all security groups. The database would otherwise stay in its old
-// groups.
+// noGroups checks whether an update removes all security groups. If so, it returns an error that makes Cloud Control perform the update
+// instead. With this provider, the database would stay in its old groups.
 func noGroups(c *call, property string) error {
 	if !c.Emptied(property) {
 		return nil
@@ -97,8 +98,8 @@ func busy(status *string) bool {
 	return !failed(s) && !slices.Contains([]string{"available", "stopped", "storage-full", "storage-optimization"}, s)
 }
 
-// level returns the database's stability level, which is Settled only once the database is available. Before then, the endpoint is unknown
-// and the operation can still fail.
+// level reports how far a database has stabilized. The deploy can rely on the database (direct.Settled) only once it is available. Before
+// then, the endpoint is unknown and the operation can still fail.
 func level(c *call, status, version *string, pending any) (direct.Level, error) {
 	waiting := slices.ContainsFunc(slices.Collect(maps.Values(direct.Tree(pending))), func(v any) bool { return !slices.Contains([]string{"", "[]"}, direct.Text(v)) })
 	switch asked := c.Noted(modified) != ""; {
@@ -124,7 +125,8 @@ func deletion(c *call) map[string]any {
 	return values
 }
 
-// callOptions builds a facet that sends nothing, for properties that only affect later calls.
+// callOptions declares properties that only affect later API calls. It returns a facet (a group of properties that are updated together)
+// whose update makes no API call.
 func callOptions(properties ...string) facet {
 	return facet{Properties: properties, Created: true, Put: func(context.Context, *call) error { return nil }}
 }

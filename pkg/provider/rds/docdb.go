@@ -17,8 +17,9 @@ import (
 const docDBEngine = "docdb"
 
 var (
-	// docDBRestored lists the settings that a restore request accepts. docDBAfterRestore lists the settings that are applied after the restore.
-	docDBRestored     = strings.Fields("DeletionProtection EnableCloudwatchLogsExports NetworkType Port ServerlessV2ScalingConfiguration StorageType VpcSecurityGroupIds")
+	// docDBRestored lists the settings that a restore request accepts.
+	docDBRestored = strings.Fields("DeletionProtection EnableCloudwatchLogsExports NetworkType Port ServerlessV2ScalingConfiguration StorageType VpcSecurityGroupIds")
+	// docDBAfterRestore lists the settings that are applied after the restore.
 	docDBAfterRestore = strings.Fields(`BackupRetentionPeriod CopyTagsToSnapshot DBClusterParameterGroupName ManageMasterUserPassword MasterUserPassword
 		MasterUserSecretKmsKeyId PreferredBackupWindow PreferredMaintenanceWindow`)
 	docDBSettings    = slices.Concat(docDBRestored, docDBAfterRestore)
@@ -80,7 +81,8 @@ func upgradeDocDBCluster(ctx context.Context, c *call) error {
 		if reached, err := level(c, db.Status, db.EngineVersion, db.PendingModifiedValues); err != nil || reached < direct.Settled {
 			return cmp.Or(err, direct.ErrWait)
 		}
-		// Clear the notes about the upgrade request, so that the provider waits again after it changes the other settings.
+		// The upgrade has finished. Forget that it was requested and when, so that the provider waits afresh after it changes the other
+		// settings.
 		c.Note(modified, "")
 		c.Note("asked", "")
 		return nil

@@ -147,7 +147,7 @@ func readInstance(ctx context.Context, c *call) (direct.Live, error) {
 		Attributes: map[string]string{},
 	}
 	for name := range c.Schema().Attributes {
-		// Skip these three objects, because they are built from their nested attributes, such as Endpoint.Address.
+		// Skip these three attributes, whose values are objects. Each is assembled from its nested attributes, such as Endpoint.Address.
 		if !slices.Contains([]string{"CertificateDetails", "Endpoint", "ListenerEndpoint"}, name) {
 			view.Attributes[name] = strings.ReplaceAll(name, ".", "/")
 		}

@@ -143,7 +143,8 @@ var dependentParameters = []string{
 	"ssl_max_protocol_version", "ssl_min_protocol_version",
 }
 
-// batches divides parameters into batches of at most twenty, one per request. It puts all of dependentParameters into the first batch.
+// batches divides parameters into batches of at most twenty, one per request. The parameters that RDS validates against each other
+// (dependentParameters) all go into the first batch.
 func batches(parameters []types.Parameter) [][]types.Parameter {
 	var first, rest []types.Parameter
 	for _, p := range parameters {

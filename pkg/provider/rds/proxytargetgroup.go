@@ -148,7 +148,8 @@ func findTargetGroup(ctx context.Context, c *call) (direct.Found, error) {
 	if err != nil || live.among(declaredTargets(c.Properties)).empty() {
 		return direct.Found{}, err
 	}
-	// Return no properties to compare with the template, because the remaining properties are set only after the create.
+	// Return empty properties, so that nothing is compared with the template. The create only registers the databases, and the other
+	// properties are set afterwards.
 	return direct.Found{ID: aws.ToString(group.TargetGroupArn), Properties: map[string]any{}}, nil
 }
 
@@ -183,7 +184,8 @@ func deregister(ctx context.Context, c *call, targets proxyTargets) error {
 	return direct.Err(direct.Submit(ctx, c.Client.DeregisterDBProxyTargets, &in, targets.properties(), nil))
 }
 
-// putTargets deregisters before it registers, as AWS's handler does, because a proxy can have only one database.
+// putTargets updates the proxy's databases. It deregisters the old ones before it registers the new ones, as CloudFormation's resource
+// handler does, because a proxy can have only one database.
 func putTargets(ctx context.Context, c *call) error {
 	_, live, err := describeTargetGroup(ctx, c)
 	if err != nil {
@@ -211,8 +213,8 @@ func putConnectionPool(ctx context.Context, c *call) error {
 	return direct.Err(direct.Submit(ctx, c.Client.ModifyDBProxyTargetGroup, &in, map[string]any{"ConnectionPoolConfig": pool}, nil))
 }
 
-// targetHealth waits until the proxy can connect to newly registered databases. RDS reports no health for a cluster target itself. It
-// reports UNUSED for a reader instance that no proxy endpoint uses.
+// targetHealth waits until the proxy can connect to newly registered databases. It does not wait for a cluster itself, for which RDS
+// reports no health. Nor does it wait for a reader instance that no proxy endpoint uses, which RDS reports as UNUSED.
 func targetHealth(ctx context.Context, c *call) (direct.Level, error) {
 	if !c.Changed(targetClusters) && !c.Changed(targetInstances) {
 		return direct.Settled, nil
