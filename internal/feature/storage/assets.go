@@ -36,7 +36,7 @@ func (a Assets) Prepare(ctx context.Context, cfg aws.Config, apply func(*Plan) e
 	for _, read := range []func(context.Context, aws.Config) (*Plan, error){bucket.Plan, repository.Plan} {
 		p, err := read(ctx, cfg)
 		if marked && (awscall.Status(err) == http.StatusForbidden || err == nil && p.Unknown) {
-			// Access was denied. That is harmless, because the marker file shows that the storage is already set up.
+			// Access was denied. That is harmless, because a marker file in the state bucket records that the storage is already set up.
 			continue
 		}
 		if err == nil {

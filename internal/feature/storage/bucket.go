@@ -28,10 +28,11 @@ type Bucket struct {
 	// Prefixes are the key prefixes that Slipway writes to. If the list is empty, Slipway uses the whole bucket, as it does with an asset
 	// bucket.
 	Prefixes []string
-	// Expires lists the key prefixes whose objects expire. Days is their lifetime in days.
+	// Expires lists the key prefixes whose objects expire.
 	Expires []string
-	Days    int32
-	// RunDays is the retention period for the files of runs, if they must be kept longer than Days. It may be Forever.
+	// Days is the number of days after which those objects expire.
+	Days int32
+	// RunDays is how many days the files of runs are kept. It matters only if it is greater than Days, or is Forever.
 	RunDays int32
 }
 

@@ -15,16 +15,19 @@ import (
 )
 
 const (
-	// overwrittenRule is the ID of a lifecycle rule that releases up to 0.3.0 created. The rule expires old object versions in the whole
-	// bucket.
+	// overwrittenRule is the ID of a lifecycle rule that releases up to 0.3.0 created. That rule expires old object versions in the whole
+	// bucket, including those of other tools.
 	overwrittenRule = "slipway-overwritten"
 	runsRule        = "slipway-runs"
 	abortDays       = 7
 )
 
-// lifecycle returns the change that the bucket's lifecycle configuration needs. The change narrows the scope of overwrittenRule, unless
-// somebody has edited that rule. It also adds Slipway's rules, each of which covers one key prefix. All other rules are kept. No rule is
-// added where the user has already set an expiration, because S3 applies the shortest expiration.
+// lifecycle returns the change that the bucket's lifecycle configuration needs.
+//   - If the bucket has overwrittenRule and nobody has edited it, the rule is narrowed to Slipway's key prefixes.
+//   - Slipway's rules are added, one for each key prefix. A rule is left out where the user has already set an expiration, because S3
+//     applies the shortest expiration.
+//
+// All other rules are kept.
 func (c bucketClient) lifecycle(ctx context.Context) (*Change, error) {
 	if len(c.Expires) == 0 {
 		return nil, nil
@@ -50,7 +53,8 @@ func (c bucketClient) lifecycle(ctx context.Context) (*Change, error) {
 	}
 	// Add Slipway's rules only if the bucket has none of them. If it has some, the user must have removed the others.
 	if !slices.ContainsFunc(rules, func(r types.LifecycleRule) bool { return strings.HasPrefix(aws.ToString(r.ID), "slipway-") }) {
-		// Expire old versions of the state only in a new bucket. In an existing bucket, they may be cdkd's state history.
+		// Expire old versions of state files only in a new bucket. An existing bucket may be shared with cdkd (another deploy tool), for
+		// which those versions are its state history.
 		for _, rule := range append(c.versionRules(c.isNew), c.runRules()...) {
 			if !slices.ContainsFunc(rules, func(r types.LifecycleRule) bool { return rulesOverlap(r, rule) }) {
 				c.extendRunExpiration(&rule)
@@ -97,8 +101,8 @@ func rulesOverlap(a, b types.LifecycleRule) bool {
 	return overlap && (a.Expiration != nil && b.Expiration != nil || a.NoncurrentVersionExpiration != nil && b.NoncurrentVersionExpiration != nil)
 }
 
-// extendRunExpiration raises the expiration of r to RunDays, if r is Slipway's lifecycle rule for the files of runs. It reports whether it changed r.
-// It never shortens the expiration, because another control plane may share the bucket.
+// extendRunExpiration makes the lifecycle rule r keep the files of runs for RunDays, and reports whether it changed r. It changes only
+// Slipway's own rule for those files. It never shortens the expiration, because another control plane may share the bucket.
 func (b Bucket) extendRunExpiration(r *types.LifecycleRule) bool {
 	ours := strings.HasPrefix(aws.ToString(r.ID), runsRule) && prefixOf(*r) == layout.RunFolder.Prefix()
 	switch {

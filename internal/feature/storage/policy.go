@@ -13,8 +13,8 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/iampolicy"
 )
 
-// BucketPolicy returns the policy of a new bucket. Like cdkd's policy, it denies access from other accounts. It also denies requests
-// without TLS.
+// BucketPolicy returns the policy of a new bucket. It denies access from other accounts, as the policy of cdkd (another deploy tool) does.
+// It also denies requests without TLS.
 func BucketPolicy(bucketARN, account string) iampolicy.Document {
 	return denials([]string{bucketARN, bucketARN + "/*"}, account)
 }
@@ -34,8 +34,8 @@ func requireTLS(sid string, resources []string) iampolicy.Statement {
 	return deny(sid, resources).If("Bool", "aws:SecureTransport", "false")
 }
 
-// policy returns the change that the bucket policy needs, and never removes a statement. If the bucket already has a policy, only the
-// statement that requires TLS is added, because that policy may allow other accounts on purpose.
+// policy returns the change that the bucket policy needs. It never removes a statement. If the bucket already has a policy, only the
+// statement that requires TLS is added. Other accounts are then not denied, because the existing policy may allow them on purpose.
 func (c bucketClient) policy(ctx context.Context) (*Change, error) {
 	resources, scope := c.policyScope()
 	var document any

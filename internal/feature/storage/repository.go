@@ -42,7 +42,7 @@ func (r Repository) Plan(ctx context.Context, cfg aws.Config) (*Plan, error) {
 			return err
 		}
 		if p.Unknown {
-			p.settings = nil // the repository turned out to exist, and the user has not agreed to change it
+			p.settings = nil // The repository already exists. The user agreed only to create one, so leave its settings unchanged.
 		}
 		return nil
 	}

@@ -27,7 +27,7 @@ type setting func(context.Context) (*Change, error)
 
 // Plan lists the changes that a bucket or a repository needs.
 type Plan struct {
-	// Resource is the type and name of the resource. For a bucket named "state", it is "bucket state".
+	// Resource is the type and name of the resource, such as "bucket my-assets".
 	Resource string
 	// New is true if the resource does not exist. Apply then creates the resource with all settings, and Changes is empty.
 	New bool
@@ -40,7 +40,8 @@ type Plan struct {
 	settings []setting
 }
 
-// read fills in the changes for an existing resource, and drops the settings that need no change.
+// read reads each setting of an existing resource, and lists the changes that it needs in p.Changes or p.Manual. Settings that need no
+// change are removed from p.settings.
 func (p *Plan) read(ctx context.Context) error {
 	if p.New {
 		return nil

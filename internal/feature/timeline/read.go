@@ -21,13 +21,14 @@ type Log interface {
 const (
 	// parallelReads is how many runs are read at once.
 	parallelReads = 8
-	// perPoll controls how often a run's whole event log is reread. The full reads are spaced so that, on average, they add at most this many
-	// events per poll.
+	// perPoll controls how often all of a run's events are read again. The more events a run has, the more polls pass between two full
+	// reads. On average, the full reads then cost at most perPoll extra events per poll.
 	perPoll = 16
 )
 
-// position tracks how much of a run's event log has been read. Event IDs sort by wave (a batch of operations) and not by time, so every
-// poll rereads the two newest waves. All events are reread periodically, and once more when the run ends.
+// position tracks how much of a run's event log has been read. Event IDs sort by wave (a batch of operations) and not by time, so a new
+// event can sort before events that were already read. Every poll therefore rereads the two newest waves. All events are reread
+// periodically, and once more when the run ends.
 type position struct {
 	seen        map[string]bool
 	wave, polls int
@@ -49,7 +50,8 @@ type poll struct {
 	err    error
 }
 
-// read fetches the run's header first and its events second. This order guarantees that the events are complete if the header says CLOSED.
+// read fetches the run's header (the record that has its status) first, and its events second. If the status is CLOSED, this order
+// guarantees that no event is missing.
 func (r *Run) read(ctx context.Context, log Log) (l poll) {
 	if l.header, l.err = log.Header(ctx, r.RunID); l.err == nil {
 		l.events, l.err = log.Events(ctx, r.RunID, r.after(l.header.Status == runlog.StatusClosed))
@@ -78,7 +80,8 @@ func (c *Timeline) Refresh(ctx context.Context, log Log) error {
 			case err == nil:
 				c.merge(r, polls[i])
 			case r != c.Runs[0] && errors.Is(err, runlog.ErrNotFound):
-				r.closed = c.Runs[0].closed // a child run is announced before it is created, so keep polling until the top-level run ends
+				// A child run is announced before it is created, so keep polling for it until the top-level run ends.
+				r.closed = c.Runs[0].closed
 			default:
 				failure = fmt.Errorf("reading run %s: %w", r.RunID, err)
 			}
@@ -107,8 +110,8 @@ func (c *Timeline) merge(r *Run, l poll) {
 	}
 }
 
-// FindAbandoned marks the runs whose process has died. The callback lists those runs, and is normally plane.Capabilities.Dead. It is nil if
-// the backend recovers such runs automatically.
+// FindAbandoned sets Run.Abandoned on the runs whose process has died. The callback dead lists those runs, and is normally
+// plane.Capabilities.Dead. The callback is nil if the backend recovers such runs automatically.
 func (c *Timeline) FindAbandoned(ctx context.Context, dead func(context.Context) ([]runlog.Header, error)) error {
 	if dead == nil || c.Finished() {
 		return nil

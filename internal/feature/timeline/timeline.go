@@ -1,5 +1,5 @@
-// Package timeline reconstructs what happened in a run and in its child runs. It needs only headers and events, which callers can read in
-// every mode.
+// Package timeline reconstructs what happened in a run and in its child runs. It needs only each run's header (the record that has its
+// status) and events. Callers can read both with --local, with --direct and through a control plane.
 package timeline
 
 import (
@@ -33,9 +33,10 @@ type Op struct {
 	// Name is the display name of the resource.
 	Name   string `json:"name"`
 	Status Status `json:"status"`
-	// Start and End are in Unix milliseconds. StabilizingMs is the time from when the service accepted the request until End.
-	Start         int64           `json:"start,omitempty"`
-	End           int64           `json:"end,omitempty"`
+	// Start and End are in Unix milliseconds.
+	Start int64 `json:"start,omitempty"`
+	End   int64 `json:"end,omitempty"`
+	// StabilizingMs is the time from when the AWS service accepted the request until End.
 	StabilizingMs int64           `json:"settling,omitempty"`
 	Attempt       int             `json:"attempt,omitempty"`
 	PhysicalID    string          `json:"physicalId,omitempty"`
@@ -65,9 +66,9 @@ func (r *Run) Op(id string) *Op { return r.byID[id] }
 
 // Timeline is the history of a run and all its descendants. It is not safe for concurrent use.
 type Timeline struct {
-	// Runs begins with the run that was passed to New. A run whose header has not been read yet has no Status.
+	// Runs lists the run that was passed to New, followed by its descendants. A run has no Status until it has been read from the run log.
 	Runs []*Run
-	// Events holds the events in the order in which they were read. Their plan outlines (lists of planned operations) are removed.
+	// Events holds the events in the order in which they were read. If an event had a list of planned operations, that list is removed.
 	Events []runlog.Event
 	// Revision is a counter that increases whenever the timeline changes.
 	Revision int
@@ -117,7 +118,7 @@ func (c *Timeline) changed(r *Run, id string) *Op {
 	op := r.byID[id]
 	if op == nil {
 		op = &Op{PlannedOp: runlog.PlannedOp{ID: id}, Run: r.RunID, Status: Pending}
-		if plan.RoleOf(id).Undo { // derive the phase from the ID, because earlier releases did not record the phase of a planned operation
+		if plan.RoleOf(id).Undo { // Derive the phase from the ID, because earlier releases did not record the phase of a planned operation.
 			op.Phase = string(plan.PhaseRollback)
 		}
 		r.byID[id] = op

@@ -20,8 +20,8 @@ type Resource struct {
 	Path string
 }
 
-// Relative returns the address within the outermost stack: the logical ID, prefixed with the logical IDs of the
-// enclosing nested stacks.
+// Relative returns the resource's address within the outermost stack. For the logical ID Queue, that is "Queue" in the stack "Parent", and
+// "Inner/Queue" in the nested stack "Parent~Inner".
 func (r Resource) Relative() string {
 	return strings.Join(append(strings.Split(r.Stack.Name, "~")[1:], r.LogicalID), "/")
 }
@@ -101,8 +101,8 @@ func matching(list []Resource, address string, fits func(r Resource, text string
 	return found
 }
 
-// hasPath reports whether the text that a user gave as an address refers to the given construct path. That path is the resource's own, or
-// the path of an enclosing construct.
+// hasPath reports whether text, an address that a user gave, is one of the accepted spellings of a construct path. The argument path is the
+// construct path of the resource or of an enclosing construct.
 func (r Resource) hasPath(text, path string) bool {
 	if path == "" {
 		return false

@@ -40,9 +40,9 @@ func OfEvent(e runlog.Event) runlog.StackRef {
 
 var identity = regexp.MustCompile(`([0-9]{12})/([a-z0-9-]+)/([^/]+)$`)
 
-// OfOperation parses a stack's account, region and name from the ID of a deployment's operation. The ID contains all three only if two
-// stacks of the deployment have the same name. The function is needed for skipped stacks, which have no run or events that would reveal
-// their account.
+// OfOperation parses a stack's account, region and name from the ID of the operation that deploys the stack. The ID contains all three only
+// if two stacks of the same deployment have the same name. A skipped stack has no run or events, so this is the only way to learn its
+// account.
 func OfOperation(id string) (stack runlog.StackRef, ok bool) {
 	m := identity.FindStringSubmatch(id)
 	if m == nil {

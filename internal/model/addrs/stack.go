@@ -1,8 +1,8 @@
 // Package addrs parses and prints the addresses of stacks and resources, so that every command accepts what any command prints.
 //
-// A stack is addressed by its name (Dev-Data), its construct path (Dev/Data) or its artifact ID. Each may follow "ACCOUNT/" or
-// "ACCOUNT/REGION/", and a nested stack adds "~LOGICALID". A resource is addressed by its logical ID or its construct path, with or
-// without its stack in front.
+// A stack is addressed by its name (Dev-Data), its construct path (Dev/Data) or its artifact ID. An account, or an account and a region,
+// may come first, as in 111111111111/eu-west-1/Dev-Data. A nested stack appends "~" and its logical ID, as in Dev-Data~Inner. A resource is
+// addressed by its logical ID or its construct path, with or without its stack in front.
 package addrs
 
 import (
@@ -21,7 +21,7 @@ type Stack struct {
 	Nested string
 }
 
-// nestedTitle replaces "~" in headings.
+// nestedTitle replaces the "~" in a nested stack's name, such as "Parent~Inner", when the name is shown in a heading.
 const nestedTitle = " / nested "
 
 var (

@@ -19,8 +19,9 @@ const (
 	shortestEncoded = 24
 )
 
-// Key returns the part of an asset name that appears in every reference to the asset: the digest if there is one, and otherwise the base
-// name without extensions. Assets with the same key are treated as the same asset.
+// Key returns the part of an asset name that appears in every reference to the asset. That is the SHA-256 digest if the name contains one.
+// Otherwise it is the base name without extensions, such as "app" for "lib/app.tar.gz". Assets with the same key are treated as the same
+// asset.
 func Key(name string) string {
 	for run := range strings.FieldsFuncSeq(name, notHex) {
 		if len(run) >= digestLength {
@@ -36,7 +37,8 @@ func Key(name string) string {
 
 // Set is a set of names to search for. It is safe for concurrent use.
 type Set struct {
-	// digests and words map each result of Key to the asset names that have that key.
+	// digests and words both map a result of Key to the asset names that have that key. The keys of digests are SHA-256 digests, and words
+	// has all other keys.
 	digests, words map[string][]string
 }
 
@@ -105,7 +107,8 @@ func (s Set) search(text string, found map[string]bool) {
 	}
 }
 
-// hasWord reports whether word occurs in text with no letter or digit next to it. The letter of an escape such as \n doesn't count.
+// hasWord reports whether word occurs in text with no letter or digit next to it. An escape sequence before the word counts as a separator,
+// so `app` is found in `one\u005cnapp`.
 func hasWord(text, word string) bool {
 	for from := 0; from < len(text); from++ {
 		i := strings.Index(text[from:], word)

@@ -19,7 +19,7 @@ const (
 	// PerValue is the fixed overhead, in bytes, that is counted for every string, number, list and object. It approximates the memory used by
 	// one list item.
 	PerValue = 32
-	// perReference is how many values a dynamic reference counts as, because it is parsed into that many fields.
+	// perReference is how much a dynamic reference ({{resolve:…}}) adds to Size.Values. The reference is parsed into that many fields.
 	perReference = 8
 )
 
@@ -76,7 +76,8 @@ func (s *Size) measure(v any) (fits bool) {
 			}
 		}
 	default:
-		// A value that is not known until the deploy counts as one byte, so that repeating it has a cost.
+		// A value that is not known until the deploy counts as one byte. Otherwise a template could repeat it without ever reaching the
+		// limit.
 		s.Bytes++
 	}
 	return s.Fits()

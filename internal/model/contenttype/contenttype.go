@@ -34,8 +34,8 @@ func Of(path string) string {
 
 type key struct{}
 
-// With returns a context that carries the content type of an object to be stored. The context is used because asset.Bucket is a released
-// interface and has no parameter for the content type.
+// With returns a context that carries the content type of an object to be stored. The methods of asset.Bucket have no parameter for the
+// content type. That interface is public, so adding one would break its implementations.
 func With(ctx context.Context, contentType string) context.Context {
 	return context.WithValue(ctx, key{}, contentType)
 }

@@ -15,7 +15,7 @@ import (
 const ServiceToken = "ServiceToken"
 
 // HandlerChanges reports whether an update changes the ServiceToken or the type name of a custom resource. The type name matters because
-// many handlers dispatch on it. The first argument is the resource's current state entry, and may be nil.
+// many handlers choose what to do by that name. The argument was is the resource's entry in the state before the update, and may be nil.
 func HandlerChanges(was *state.Resource, typeName string, properties map[string]any) bool {
 	if was == nil || !template.IsCustomResource(was.ResourceType) || !template.IsCustomResource(typeName) {
 		return false

@@ -1,4 +1,5 @@
-// Package findings decides which of an app's annotations and validation findings stop a deploy. Both the command line and inboxes use it.
+// Package findings decides which of an app's annotations and validation findings stop a deploy. It is used both by the command line and for
+// deploys that start when an assembly is uploaded to an inbox (an S3 prefix).
 package findings
 
 import (

@@ -8,8 +8,10 @@ import (
 // Role is an IAM identity of a control plane.
 type Role string
 
-// Each Lambda function has a role with the same name. Sessions of the Responses role sign the response URLs of custom resources. Caller
-// stands for any principal that has the caller policy. A caller can access only the keys in which {caller} is the caller's own ID.
+// These are the roles of a control plane. Most are named after the Lambda function that uses them. There are two exceptions:
+//   - Responses is the role whose sessions sign the response URLs of custom resources.
+//   - Caller stands for any principal that has the IAM policy for callers. Where a key pattern contains {caller}, the principal can access
+//     only the keys that have its own ID there.
 const (
 	Planner     Role = "planner"
 	Provisioner Role = "provisioner"
@@ -27,7 +29,7 @@ type Access map[Role]Actions
 // Actions is a set of S3 actions.
 type Actions uint8
 
-// List and ListVersions apply to a whole bucket, and the others to objects.
+// These are the S3 actions. List and ListVersions apply to a whole bucket. The others apply to objects.
 const (
 	Write Actions = 1 << iota
 	Read
@@ -71,8 +73,8 @@ func (a Actions) IAM() []string {
 // Grant is one statement of a role's policy.
 type Grant struct {
 	Actions Actions
-	// Resources are suffixes for the bucket's ARN. Each is empty for the bucket itself, or is a slash and a key with
-	// wildcards.
+	// Resources are suffixes to append to the bucket's ARN. A suffix is "" for the bucket itself, or a key with wildcards, such as
+	// "/slipway/runs/*".
 	Resources []string
 }
 

@@ -8,7 +8,7 @@ import (
 
 // pattern is a parsed Entry.Pattern.
 type pattern struct {
-	// head is the text before the first variable, and tail is the text with which every matching key ends.
+	// head is the pattern's text before its first variable. tail is the text with which every matching key ends.
 	head, tail string
 	variables  []variable
 	// literal is the number of bytes outside the variables.
@@ -84,7 +84,8 @@ func (e *Entry) Value(key, name string) string {
 	return value
 }
 
-// match matches a key without allocating. It returns the value of one variable, whose index is the second argument.
+// match reports whether a key matches the pattern, without allocating. It also returns the value that the variable at index wanted has in
+// the key.
 func (p *pattern) match(key string, wanted int) (string, bool) {
 	if !strings.HasSuffix(key, p.tail) || !strings.HasPrefix(key, p.head) {
 		return "", false
