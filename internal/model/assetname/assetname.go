@@ -108,7 +108,7 @@ func (s Set) search(text string, found map[string]bool) {
 }
 
 // hasWord reports whether word occurs in text with no letter or digit next to it. An escape sequence before the word counts as a separator,
-// so `app` is found in `one\u005cnapp`.
+// so `app` is found in `one\napp`.
 func hasWord(text, word string) bool {
 	for from := 0; from < len(text); from++ {
 		i := strings.Index(text[from:], word)
