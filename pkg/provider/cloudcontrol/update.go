@@ -22,7 +22,7 @@ import (
 const (
 	// maxPatches limits how many different patches one attempt sends.
 	maxPatches = 5
-	// busyDelay is the delay between tries while an earlier patch of the attempt is still being applied.
+	// busyDelay is the delay before a patch is sent again, if Cloud Control is still applying an earlier patch of the same attempt.
 	busyDelay = 10 * time.Second
 )
 
@@ -47,9 +47,9 @@ func (p *Provider) Update(ctx context.Context, req provider.Request) (provider.P
 	return live, nil
 }
 
-// sendPatch starts the update request. If a response was lost, the first patch may already have changed the live model. The retry then
-// computes a different patch for the same client token. Cloud Control rejects that reuse of the token. The second patch leads to the same
-// properties, so sendPatch sends it with a derived token once the first request has finished.
+// sendPatch starts the update request. It also handles a retry after a lost response. In that case the first patch may already have changed
+// the live model, so the retry computes a different patch. Cloud Control rejects a different patch with the same client token. Both patches
+// lead to the same properties, so sendPatch sends the second one with a new token, once the first request has finished.
 func (p *Provider) sendPatch(ctx context.Context, req provider.Request, patch []PatchOperation) (provider.Progress, error) {
 	document, err := encode(patch)
 	if err != nil {
@@ -80,8 +80,8 @@ func (p *Provider) sendPatch(ctx context.Context, req provider.Request, patch []
 	}
 }
 
-// failedUpdate ends an update that AWS has rejected. A handler that rejected an update often rejects its rollback too. The rollback then
-// counts as a success if the live resource has none of the update's changes.
+// failedUpdate ends an update that AWS has rejected. That update may itself be a rollback, because a handler that rejected a change often
+// rejects its rollback too. A rejected rollback counts as a success if the live resource has none of the changes that it was to revert.
 func (p *Provider) failedUpdate(ctx context.Context, req provider.Request, failure *provider.Error) (provider.Progress, error) {
 	// A handler returns NotUpdatable before it changes anything, and every earlier attempt would have failed in the same way.
 	failure.NoEffect = failure.NoEffect || failure.Kind == provider.KindImmutable
@@ -96,8 +96,8 @@ func (p *Provider) failedUpdate(ctx context.Context, req provider.Request, failu
 	return live, nil
 }
 
-// reverted reports whether the live value shows that a rollback's change from the value "from" to the value "to" has taken effect. It
-// returns false for a write-only value, which can't be checked.
+// reverted reports whether a rollback has nothing left to do at a path. The rollback changes the value "from" to the value "to", so every
+// part that differs between them must match "to" in the live value. The result is false for a write-only value, which can't be checked.
 func reverted(t *schema.Type, at []string, from, to, live any) bool {
 	previous, wasObject := from.(map[string]any)
 	desired, isObject := to.(map[string]any)

@@ -32,8 +32,8 @@ var errorKinds = direct.Codes(map[provider.Kind]string{
 	provider.KindDependencyViolation: "OriginAccessControlInUse CachePolicyInUse FunctionInUse CloudFrontOriginAccessIdentityInUse",
 	provider.KindConflict:            "PreconditionFailed InvalidIfMatchVersion DistributionNotDisabled",
 	provider.KindInvalid:             "InvalidArgument IllegalUpdate InconsistentQuantities InvalidViewerCertificate",
-	// The caller reference is unique to this attempt, so this attempt created the existing distribution. KindUnavailable makes the provider
-	// look the distribution up, as it does after a lost response.
+	// DistributionAlreadyExists means that the CallerReference was used before. Each attempt has its own CallerReference, so this attempt
+	// must have created the distribution. KindUnavailable makes the provider look the distribution up, as it does after a lost response.
 	provider.KindUnavailable: "DistributionAlreadyExists",
 })
 

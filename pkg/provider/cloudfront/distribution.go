@@ -16,7 +16,7 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/provider/direct"
 )
 
-// distribution returns the provider for distributions. Only WaitFull makes it wait for the deployment to the edge locations. That
+// distribution returns the provider for distributions. It waits for the deployment to the edge locations only with --full-wait. That
 // deployment takes minutes and can't fail, and the ID and domain name are known immediately.
 func distribution() kind {
 	return kind{
@@ -38,7 +38,8 @@ func distribution() kind {
 					return err
 				}
 				live := out.Distribution.DistributionConfig
-				// IPv6 is enabled by default in a distribution that was created without IPV6Enabled.
+				// Choose the IPv6 setting for a template that omits IPV6Enabled. If the previous template set the property, return to the default,
+				// which is enabled. Otherwise keep the live value.
 				ipv6 := aws.ToBool(live.IsIPV6Enabled) || direct.Dig(c.Previous, "DistributionConfig/IPV6Enabled") != nil
 				config := configOf(c.Properties["DistributionConfig"], aws.ToString(live.CallerReference))
 				if config["ConnectionMode"] != tenantOnly {
@@ -76,8 +77,8 @@ func getDistribution(ctx context.Context, c *call) (*cloudfront.GetDistributionO
 	return c.Client.GetDistribution(ctx, &cloudfront.GetDistributionInput{Id: &c.PhysicalID})
 }
 
-// createDistribution creates the distribution. Its CallerReference includes the ownership mark, which identifies this operation, so the
-// distribution needs no ownership tag.
+// createDistribution creates the distribution. Its CallerReference includes a hash that identifies this operation (Call.Mark). The provider
+// can therefore find the distribution after a lost response, without tagging it.
 func createDistribution(ctx context.Context, c *call) (string, error) {
 	values := object{"DistributionConfig": configOf(c.Properties["DistributionConfig"], c.Mark()+"-"+strconv.Itoa(c.Attempt))}
 	if tags := direct.TagModel(direct.TagsOf(c.Properties["Tags"])); tags != nil {

@@ -10,8 +10,8 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/provider/direct"
 )
 
-// originAccessIdentity returns the provider for origin access identities. The caller reference is the ownership mark, which identifies the
-// operation. If the create is retried, CloudFront returns the existing identity with that caller reference.
+// originAccessIdentity returns the provider for origin access identities. The CallerReference is a hash that identifies the operation
+// (Call.Mark). If the create is retried, CloudFront returns the existing identity with that CallerReference.
 // https://docs.aws.amazon.com/cloudfront/latest/APIReference/API_CloudFrontOriginAccessIdentityConfig.html
 func originAccessIdentity() kind {
 	const property = "CloudFrontOriginAccessIdentityConfig"

@@ -55,7 +55,8 @@ func knownMetric(c *call) map[string]any {
 	return metric
 }
 
-// detectorID is the physical ID that cdkd records: "[account:]namespace:metric:statistic[:dimensions]", or "math:" and a digest.
+// detectorID returns a detector's physical ID, in the format of cdkd, a tool whose state files Slipway shares. The format is
+// "[account:]namespace:metric:statistic[:dimensions]". For a metric math detector, it is "math:" followed by a digest.
 func detectorID(properties map[string]any) string {
 	if properties[metricMath] != nil {
 		sum := sha256.Sum256([]byte(direct.Text(properties[metricMath])))

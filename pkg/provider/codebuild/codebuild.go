@@ -19,7 +19,8 @@ type (
 // Service returns the service's resource types.
 func Service() direct.Set {
 	return mapped.Service("codebuild", []mapped.Refusal{
-		{Code: "InvalidInputException", Saying: "not authorized to perform", Is: provider.KindPropagation}, // the project's role was denied, not the caller
+		// this error means that the project's service role was denied access, not the caller
+		{Code: "InvalidInputException", Saying: "not authorized to perform", Is: provider.KindPropagation},
 		{Code: "InvalidInputException", Is: provider.KindInvalid},
 	}, project())
 }

@@ -60,8 +60,8 @@ func (r pool) sending(ctx context.Context, c *call, in doc) error {
 	if mapped.Creating(c) {
 		return nil
 	}
-	// Cognito returns both TemporaryPasswordValidityDays and UnusedAccountValidityDays, but rejects an update that contains both. Drop the
-	// latter, because an update that reverts drift would otherwise contain both.
+	// Cognito returns both TemporaryPasswordValidityDays and UnusedAccountValidityDays, but rejects an update that contains both. An update
+	// that reverts drift is built from values that Cognito returned, so drop UnusedAccountValidityDays.
 	if mapped.Text(in, "Policies/PasswordPolicy/TemporaryPasswordValidityDays") != "" && in["AdminCreateUserConfig"] != nil {
 		in["AdminCreateUserConfig"] = mapped.Object(in, "AdminCreateUserConfig", "UnusedAccountValidityDays")
 	}

@@ -53,8 +53,9 @@ func identityPool() mapped.Kind {
 	}))
 }
 
-// roleAttachment manages a pool's single set of roles. In the API, the key of each role mapping is its identity provider. A template may
-// specify the identity provider inside the mapping instead, because keys can't use intrinsic functions.
+// roleAttachment returns the provider for an identity pool's roles. A pool has only one set of roles. In the API, the key of each role
+// mapping is its identity provider. A template may instead set IdentityProvider inside the mapping, because keys can't use intrinsic
+// functions.
 func roleAttachment() mapped.Kind {
 	r := &mapped.Resource{
 		Type: "AWS::Cognito::IdentityPoolRoleAttachment", Fixed: "IdentityPoolId",

@@ -1,6 +1,6 @@
-// Package conformance tests the lifecycle of every type's SDK provider against an AWS emulator, and maintains the matrix of results by
-// type, emulator and check. The cases are data (testdata/*.json, one resource each), and the checks are the same for all types. The
-// test that runs them has the build tag "emulators".
+// Package conformance tests the providers that call each service's own API (SDK providers) against AWS emulators. It records the results by
+// resource type, emulator and check. A test case is a file in testdata/*.json that describes one resource. A check is a test, such as
+// "create" or "delete", that is the same for all cases. The test that runs the checks has the build tag "emulators".
 package conformance
 
 import (
@@ -30,15 +30,15 @@ type Case struct {
 	Properties map[string]any `json:"properties"`
 	// Named is true if the properties include a name that must be unique.
 	Named bool `json:"named"`
-	// Shared is true if a second create succeeds on the existing resource, as it does in CloudFormation.
+	// Shared is true if creating the same resource a second time succeeds and reuses the existing resource, as it does in CloudFormation.
 	Shared bool `json:"shared"`
 	// Heals is true if updating a deleted resource recreates it. This happens when the provider can't distinguish a deleted resource from a
 	// partly updated one.
 	Heals bool `json:"heals"`
 	// Stays is true if the resource can still be read after its deletion, because it is a setting of another resource.
 	Stays bool `json:"stays"`
-	// Once is set for a type whose create can't be retried, because the create returns a secret that can't be read later. The value is the
-	// pattern of the physical ID.
+	// Once is set for a type whose create can't be retried, because its response has a secret that can't be read later. The value is a
+	// regular expression that matches the resource's physical ID.
 	Once string `json:"once"`
 	// Replace holds alternative values for properties whose change causes a replacement.
 	Replace map[string]any `json:"replace"`
@@ -55,15 +55,15 @@ type Case struct {
 	Unread []string `json:"unread"`
 	// Attributes lists the dotted names of the attributes that must have a value after the create.
 	Attributes []string `json:"attributes"`
-	// Unlike lists the values that every emulator formats differently from AWS and the sandbox. It maps an attribute name, or "id", to an
-	// explanation. The test fails if a listed value does not differ.
+	// Unlike lists the values whose format in every emulator differs from their format in AWS and in Slipway's simulated AWS. Each key is an
+	// attribute name, or "id" for the physical ID, and each value is an explanation. The test fails if a listed value does not differ.
 	Unlike map[string]string `json:"unlike"`
 	// Creates is the name of the create API call, if repeating that call would create a second resource. It is "" if the call is idempotent.
 	Creates string `json:"creates"`
 	// Calls is how many calls each step may make.
 	Calls Calls `json:"calls"`
-	// Differs lists the checks in which an emulator differs from AWS. Such a check still runs, and must fail with the same error as in the
-	// recorded results. An entry therefore can't hide another failure, and has to be removed once the emulator is fixed.
+	// Differs lists the checks that fail because an emulator differs from AWS. Such a check still runs, and must fail with the recorded
+	// error. An entry therefore can't hide another failure, and has to be removed once the emulator is fixed.
 	Differs []Difference `json:"differs"`
 }
 
@@ -85,8 +85,9 @@ type Calls struct {
 // Difference is a check that an emulator can't pass.
 type Difference struct {
 	Emulator string `json:"emulator"`
-	// Check is normally the name of the failing check, such as "create". The special value "faults" moves the case's fault injection tests to
-	// another emulator. If Call is set, Check is instead the name of an injected fault (see faultColumns).
+	// Check says which check the emulator can't pass, such as "create". The special value "faults" means all of the case's fault injection
+	// tests, which then run on another emulator. If Call is set, Check is instead the name of one injected fault, such as "throttled" (see
+	// faultColumns).
 	Check string `json:"check"`
 	// Call is an API call to exclude from fault injection. The check runs first with the call included, and must fail. It then runs again with
 	// the call excluded.

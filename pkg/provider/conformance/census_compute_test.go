@@ -23,8 +23,8 @@ import (
 	"github.com/aws/aws-sdk-go-v2/service/route53"
 )
 
-// undeletedIDs returns a function that extracts IDs from a list response, for use with chosen(). The function skips resources whose state shows
-// that they are deleted.
+// undeletedIDs returns a function that extracts the IDs from a list response, and skips those whose state is "deleted" or
+// "DELETE_COMPLETE". The arguments are the paths of the IDs and of the states in the response. Pass the result to the function chosen.
 func undeletedIDs[Out any](ids, states string) func(*Out) []string {
 	return func(out *Out) (alive []string) {
 		state := textsAt(out, states)

@@ -14,8 +14,9 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/provider/direct"
 )
 
-// documents builds a resource counter from an API call that uses a JSON protocol. Each trailing argument sets an input field. Its form is
-// "field=Property" for a property of the case, or "field=value" for a literal.
+// documents returns a counter that lists resources with an API call that uses a JSON protocol. Each trailing argument has the form
+// "field=X" and sets an input field. If the test case has a property named X, the field gets that property's value. Otherwise it gets the
+// literal X.
 func documents(service, operation, path string, given ...string) resourceCounter {
 	return resourceCounter{by: operation, list: func(ctx context.Context, cfg aws.Config, l *life) (map[string]bool, error) {
 		in := jsonapi.Doc{}

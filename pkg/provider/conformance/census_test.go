@@ -34,7 +34,7 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/provider/direct"
 )
 
-// resourceCounter is a resource counter. It counts the resources of a type with the service's own list call.
+// resourceCounter lists the resources of one type with the service's own list call, so that a test can count them.
 type resourceCounter struct {
 	by   string
 	list func(ctx context.Context, cfg aws.Config, l *life) (map[string]bool, error)
@@ -68,8 +68,9 @@ func listed[C, In, Out, O any](by string, client dial[C, O], list direct.Operati
 	return chosen(by, client, list, func(out *Out) []string { return textsAt(out, path) }, prepare...)
 }
 
-// within builds a counter for child resources. The parents are the case's dependencies of the given type. The counter makes one call per
-// parent, passing the parent's ID in the named input field. The service may return an error instead of an empty list.
+// within returns a counter for child resources, such as the policy of a topic. The parents are the test case's dependencies of the type
+// typeName. The counter makes one call per parent, and passes the parent's ID in the named input field. A NotFound error counts as an empty
+// list.
 func within[C, In, Out, O any](by, typeName string, client dial[C, O], list direct.Operation[C, In, Out, O], field, path string, prepare ...func(*In)) resourceCounter {
 	return resourceCounter{by: by, list: func(ctx context.Context, cfg aws.Config, l *life) (map[string]bool, error) {
 		all := map[string]bool{}

@@ -56,8 +56,9 @@ func withoutCloudControl() map[string]resourceCounter {
 	}
 }
 
-// groupsOf builds a counter for a type whose test resource consists of n items. It considers only items added since its first listing.
-// Exactly n new items count as one resource. Any other nonzero number counts as two resources, so that the fault injection test fails.
+// groupsOf returns a counter for a type whose one resource appears in AWS as n separate items. The counter considers only the items added
+// since its first listing. Exactly n new items count as one resource. Any other nonzero number counts as two resources, which makes the
+// fault injection test fail.
 func groupsOf(n int, items resourceCounter) resourceCounter {
 	first := map[*life]map[string]bool{}
 	return resourceCounter{by: items.by, list: func(ctx context.Context, cfg aws.Config, l *life) (map[string]bool, error) {

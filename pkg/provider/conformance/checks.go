@@ -264,8 +264,8 @@ func throttled() (error, bool) {
 	return &smithy.GenericAPIError{Code: "ThrottlingException", Message: "Rate exceeded"}, false
 }
 
-// eachCall injects a fault into the nth call of a create, an update and a delete, for every n. Each step must still have the same result, and
-// must not create a second resource.
+// eachCall injects a fault into each API call of a create, an update and a delete, one call at a time. Despite the fault, each step must
+// have its usual result, and must not create a second resource.
 func (l *life) eachCall(f fault) error {
 	for n := 1; n <= 30; n++ {
 		hit := false
@@ -330,7 +330,8 @@ func (l *life) eachCall(f fault) error {
 	return nil
 }
 
-// nilFault disables the fault injector f by setting *hit, and returns f. The injector does nothing until the caller clears that flag.
+// nilFault returns the fault injector f, disabled. It sets *hit, which tells f that its fault has already been injected. The caller can
+// enable f again by clearing *hit.
 func nilFault(f func(int, string) (error, bool), hit *bool) func(int, string) (error, bool) {
 	*hit = true
 	return f
@@ -353,7 +354,7 @@ func (l *life) onlyOne() error {
 	return nil
 }
 
-// checkCrash simulates a crash after the service has executed the nth call of a create, for every n. A new process then repeats the create.
+// checkCrash simulates a crash after each API call of a create, one call at a time. A new process then repeats the create.
 func (l *life) checkCrash() error {
 	if l.c.Once != "" {
 		return l.checkOnce()

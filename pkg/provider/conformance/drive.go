@@ -9,7 +9,7 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/provider"
 )
 
-// action is one of a provider's steps.
+// action is what a provider is asked to do: create, update or delete.
 type action string
 
 const (
@@ -32,9 +32,9 @@ const (
 	maxUnknownOutcomes = 20
 )
 
-// drive runs an operation as the engine does. A call with an unknown outcome is retried with the same token. A transient failure starts a
-// new attempt. Before a new attempt, drive deletes any resource that the failed create left behind. Each call uses a new provider, as a
-// new process would.
+// drive runs an operation with the retry rules of a real deploy. A call with an unknown outcome is retried with the same token. A transient
+// failure starts a new attempt. Before a new attempt, drive deletes any resource that the failed create left behind. Each call uses a new
+// provider, as a new process would.
 func (l *life) drive(do action, req provider.Request) (provider.Progress, error) {
 	operation := req.Operation
 	failures := map[provider.Kind]int{}

@@ -32,8 +32,8 @@ import (
 var lifeCycle = []string{"create", "change", "remove", "delete"}
 
 // TestMatrix runs the checks of every case against the emulator, and compares the results with the recorded results. The fault injection
-// checks take most of the time, so a sampled run includes them only for some cases. The provider rules in laws.go are checked for every
-// case, on one of the emulators.
+// checks take most of the time, so a test run may include them for only a sample of the cases. Every case is also checked, on one of the
+// emulators, against the rules that all providers must obey (laws.go).
 func TestMatrix(t *testing.T) {
 	cases, err := Cases()
 	if err != nil {
@@ -81,9 +81,9 @@ func TestMatrix(t *testing.T) {
 	}
 }
 
-// run runs a check and returns the text to record as its result. If the case says that the emulator differs from AWS, the check must fail,
-// and is then run again without the affected properties. The text includes the error, so that a different error shows up as a change in
-// the recorded results.
+// run runs a check and returns the text to record as its result. If the case says that the emulator differs from AWS, the check must fail.
+// It is then run again without the affected properties. The returned text includes the error of the first failure, so a different error
+// shows up as a changed result.
 func run(t *testing.T, c Case, k check, emulator string) string {
 	missing, err := attempt(t, c, k)
 	because := ""

@@ -8,8 +8,8 @@ import (
 // exemption says why some types can't obey one of the provider rules in laws.go. docs/resource-types.md lists all exemptions.
 type exemption struct {
 	law law
-	// types and subjects are space-separated lists. The first has type names without the "AWS::" prefix. The second has the exempted
-	// properties or API operations (see violation.subject).
+	// types is a space-separated list of type names, without the "AWS::" prefix. The field "subjects" is a space-separated list of the
+	// properties or API operations that may break the rule (see violation.subject).
 	types, subjects string
 	reason          string
 }

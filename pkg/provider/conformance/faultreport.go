@@ -14,7 +14,7 @@ import (
 type faultColumn struct {
 	name  string
 	fault faultproxy.Fault
-	// secondFault is a second fault, injected into the next call.
+	// secondFault, if set, is injected into the call that follows the first fault.
 	secondFault faultproxy.Fault
 	description string
 }
@@ -38,7 +38,7 @@ type faultResults struct {
 	Without []string `json:"without,omitempty"`
 	// Listed is the API call that counts the resources.
 	Listed string `json:"listed"`
-	// Cells has the result of each fault, by name.
+	// Cells has the result for each kind of fault, keyed by the fault's name, such as "throttled".
 	Cells map[string]faultCell `json:"cells"`
 }
 
@@ -49,14 +49,15 @@ type faultCell struct {
 	Delete int `json:"delete"`
 	// Result is "pass" or a description of the failure.
 	Result string `json:"result"`
-	// Expected is the error that the check returns if the fault is also injected into the API call that Difference.Call excludes.
+	// Expected is set if the test case excludes an API call from this fault (Difference.Call). It is the error that the check returns when
+	// that call is not excluded.
 	Expected string `json:"expected,omitempty"`
 }
 
 func (c faultCell) calls() int { return c.Create + c.Update + c.Delete }
 
-// agrees reports whether two runs have the same results. It ignores exact call counts, because a slower emulator is polled more times.
-// TestMatrix checks those counts.
+// agrees reports whether two runs have the same results. It ignores the exact numbers of calls, because a slower emulator is polled more
+// often. TestMatrix checks the numbers of calls separately.
 func (r faultResults) agrees(with faultResults) bool {
 	if r.Type != with.Type || r.Emulator != with.Emulator || r.Listed != with.Listed || !slices.Equal(r.Without, with.Without) || len(r.Cells) != len(with.Cells) {
 		return false
@@ -73,7 +74,7 @@ func (r faultResults) agrees(with faultResults) bool {
 	return true
 }
 
-// faultCases returns the basic case of each type, which is the one with the shortest name.
+// faultCases picks one test case per resource type for fault injection. It picks the one with the shortest name, which is the basic case.
 func faultCases(cases []Case) []Case {
 	of := map[string]Case{}
 	for _, c := range cases {
@@ -128,7 +129,7 @@ func (c Case) excludedCall(emulator, column string) (call, because string) {
 	return "", ""
 }
 
-// faultsCheck is the value of Difference.Check that refers to the whole fault injection run.
+// faultsCheck is the value of Difference.Check that excludes an emulator from all of a case's fault injection tests.
 const faultsCheck = "faults"
 
 // faultReport renders the recorded fault injection results.
