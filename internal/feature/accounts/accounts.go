@@ -67,10 +67,11 @@ func (a *Accounts) Config(account, region string) aws.Config {
 	return cfg
 }
 
-// withDestinationRole returns the context for requests that publish an asset to an account other than the stack's. With --direct, those
-// requests use the role specified in the asset's destination. A control plane must not do that, because anyone who can upload an assembly
-// could then pick any role that trusts the control plane. On a control plane the context is therefore unchanged, and the request fails
-// because it has no role in the other account.
+// withDestinationRole returns the context for requests that publish an asset to an account other than the stack's. With --direct, where the
+// CLI calls AWS itself, those requests assume the role that the asset manifest names for the destination.
+//
+// On a control plane it returns ctx unchanged, so the requests fail for lack of a role in the other account. Otherwise anyone who can
+// upload an assembly could pick any role that trusts the control plane.
 func (a *Accounts) withDestinationRole(ctx context.Context) context.Context {
 	to := asset.ForeignOf(ctx)
 	if to.Account == "" || !a.Direct {
@@ -109,7 +110,7 @@ func (a *Accounts) cloudControl(account, region string) cloudcontrol.API {
 	return client
 }
 
-// functions returns the Lambda client that custom.Provider uses to invoke handlers. The topics method returns the SNS client.
+// functions returns the Lambda client that custom.Provider uses to invoke the handlers of custom resources.
 func (a *Accounts) functions(account, region string) custom.Functions {
 	return lambda.NewFromConfig(a.Config(account, region))
 }

@@ -32,9 +32,9 @@ const maxAsset = 5 << 30
 // during planning and once when the deploy starts.
 const checkTTL = time.Minute
 
-// AssetStorage checks the buckets and repositories of assets, and stores files in S3. A bucket may be in any region, but must belong to
-// the account in run.Acting or, by default, to the process's own account. A bucket with the expected name but another owner is refused,
-// because the names of the CDK's asset buckets can be guessed.
+// AssetStorage checks the S3 buckets and ECR repositories that receive assets, and stores files in S3. A bucket may be in any region, but
+// must belong to the account that the context names (see run.Acting). If the context names none, it must belong to the process's own
+// account. The owner is checked because anyone can guess the name of a CDK asset bucket and create it first.
 type AssetStorage struct {
 	aws        *Accounts
 	ownStorage bool
@@ -44,8 +44,9 @@ type AssetStorage struct {
 	found   map[asset.Target]time.Time
 }
 
-// NewAssetStorage returns the asset storage of all accounts. ownStorage is true if deploys to the process's own account use the storage
-// that `bootstrap --assets` creates. This setting determines which command an error message suggests.
+// NewAssetStorage returns an AssetStorage that can reach every account in a. ownStorage is true if deploys to the process's own account
+// publish assets to the storage of `slipway bootstrap --assets` instead of the CDK's. It determines which command an error message
+// suggests.
 func NewAssetStorage(a *Accounts, ownStorage bool) *AssetStorage {
 	return &AssetStorage{aws: a, ownStorage: ownStorage, clients: map[ownedBucket]*sdk.Client{}, found: map[asset.Target]time.Time{}}
 }
@@ -104,8 +105,8 @@ func (b *AssetStorage) findRepository(ctx context.Context, t asset.Target) error
 	return nil
 }
 
-// missing returns the error for a bucket or repository that does not exist. The advice in the error depends on whether the asset goes to
-// Slipway's own storage instead of the CDK's. Assets are redirected there only in the stack's own account and region.
+// missing returns the error for a bucket or repository that does not exist. The error says how to create it, which differs between
+// Slipway's asset storage and the CDK's. Slipway's storage is used only for assets that go to the stack's own account and region.
 func (b *AssetStorage) missing(ctx context.Context, t asset.Target) error {
 	stack := run.ActingOf(ctx).Stack
 	redirected := b.ownStorage && t.Account == b.aws.Own && t.Account == stack.Account && t.Region == stack.Region

@@ -59,7 +59,7 @@ func (f facts) CloudFormationOutputs(ctx context.Context, account, role, region,
 	return values, nil
 }
 
-// StateBucketOf returns the state bucket of a role's account, or nil if the account has none.
+// StateBucketOf assumes a role and returns Slipway's state bucket in that role's account, or nil if the account has none.
 func (f facts) StateBucketOf(ctx context.Context, account, role, region, prefix string) (objectstore.Store, error) {
 	of, err := arn.Parse(role)
 	if err != nil {
@@ -79,8 +79,8 @@ func (f facts) StateBucketOf(ctx context.Context, account, role, region, prefix 
 	return &s3.Store{Client: s3.NewClient(cfg, found.Region), Bucket: found.Name, Owner: found.Owner, Clock: clock.Real{}}, nil
 }
 
-// AssumeRole checks whether the stack may assume a role that is specified in its template. If the stack may not, AssumeRole returns the
-// reason as a string.
+// AssumeRole checks whether the credentials that deploy a stack may assume a role that the stack's template names. If they may not, the
+// result "denied" has the reason.
 func (f facts) AssumeRole(ctx context.Context, account, role, region string) (denied string, err error) {
 	_, err = f.configForRole(ctx, account, role, region)
 	if why, ok := errors.AsType[notAssumed](err); ok {
@@ -94,9 +94,9 @@ type notAssumed string
 
 func (e notAssumed) Error() string { return string(e) }
 
-// configForRole uses the stack's credentials to assume a role that is specified in a template, and returns a configuration for that role.
-// A control plane never uses its functions' own credentials for this, because anyone who can upload an assembly could then pick any role
-// that trusts those functions.
+// configForRole assumes a role that a stack's template names, and returns a configuration for that role. It calls STS with the credentials
+// that deploy the stack. On a control plane, those must be an execution role's and not the Lambda function's own. Otherwise anyone who can
+// upload an assembly could pick any role that trusts the function.
 func (f facts) configForRole(ctx context.Context, account, role, region string) (aws.Config, error) {
 	cfg := f.aws.Config(account, region)
 	acting := run.ActingOf(ctx)

@@ -77,8 +77,8 @@ func (f facts) TypeSchema(ctx context.Context, account, region, typeName string)
 	return []byte(*out.Schema), nil
 }
 
-// Connect configures the engine to use these accounts for AWS lookups, roles, secrets, templates and macros. The arguments after e are
-// described at the Macros method.
+// Connect configures the engine to use these accounts for AWS lookups, roles, secrets, templates and macros. The arguments templates, clk
+// and denied are used only to expand macros (see Accounts.Macros).
 func (a *Accounts) Connect(e *run.Engine, templates macro.Templates, clk clock.Clock, denied string) {
 	f := facts{aws: a}
 	m := macros{aws: a, templates: templates, clock: clk, denied: denied}

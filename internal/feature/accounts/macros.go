@@ -11,8 +11,8 @@ import (
 )
 
 // Macros returns a run.Macros that uses CloudFormation to expand a template's macros. Requests use the account, region and role of the
-// stack in the context. The last argument is the advice to show when a stack without a role is denied access. If that argument is "", the
-// user is advised to allow the denied actions.
+// stack in the context. denied is the advice to show if AWS denies a request for a stack that has no role. If denied is "", the user is
+// advised to allow the denied actions.
 func (a *Accounts) Macros(templates macro.Templates, clk clock.Clock, denied string) run.Macros {
 	return macros{aws: a, templates: templates, clock: clk, denied: denied}
 }

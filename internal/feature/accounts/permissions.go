@@ -40,8 +40,8 @@ func (f facts) MissingPermissions(ctx context.Context, needs []plan.Need) diag.D
 	return diag.Diagnostics{d}
 }
 
-// deployingRole reads a stack's role from IAM, using the credentials of that same role. With --direct, it falls back to the user's own
-// credentials.
+// deployingRole reads from IAM the role that deploys a stack. It uses that role's own credentials. If the read fails with --direct, and the
+// stack is in the user's account, it tries again with the user's credentials.
 func (f facts) deployingRole(ctx context.Context, at runlog.StackRef) (name string, role attached.Role, _ error) {
 	cfg := f.aws.Config(at.Account, at.Region)
 	if name = physical.Last(run.ActingOf(ctx).Role.ARN); name == "" {

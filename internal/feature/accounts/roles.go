@@ -169,8 +169,9 @@ func (s *sessions) session(a run.Acting) *session {
 			o.SourceIdentity = &a.Role.SourceIdentity
 		}
 	})
-	// Pass the provider as a plain function. Given one of the SDK's own provider types, the SDK's cache would cache denials, so a new role
-	// would not be retried. It would also keep using expired credentials after a failed refresh, so a revoked role would not stop working.
+	// Wrap the provider in a plain function, so that the SDK's cache does not recognize its type. For the SDK's own provider types, the
+	// cache does two unwanted things. It caches denials, so a newly created role would not be retried. It also keeps using expired
+	// credentials after a failed refresh, so a revoked role would not stop working.
 	made := &session{cache: aws.NewCredentialsCache(aws.CredentialsProviderFunc(assume.Retrieve), func(o *aws.CredentialsCacheOptions) { o.ExpiryWindow = expiryWindow })}
 	s.cached[a] = made
 	s.order = append(s.order, a)

@@ -24,8 +24,8 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/runlog"
 )
 
-// tokenService fakes STS, Cloud Control and S3. It denies the first calls, as IAM does for a new role, and gives each
-// session an access key of its own.
+// tokenService fakes STS, Cloud Control and S3. It can deny the first AssumeRole calls, as AWS does for a newly created role. It gives each
+// role session a different access key.
 type tokenService struct {
 	clock    *clock.Fake
 	denials  int

@@ -26,9 +26,10 @@ type activity struct {
 	absent map[string]bool
 	// findings holds the results of finished drift checks. The key is the ID of the run that checked the stack.
 	findings map[string]findings
-	// abandoned holds the IDs of the unfinished runs whose process has died. The examined field is the time of the last search for such runs.
+	// abandoned holds the IDs of the unfinished runs whose process has died.
 	abandoned map[string]bool
-	examined  int64
+	// examined is the time of the last search for abandoned runs, in Unix milliseconds.
+	examined int64
 	// changes is the number of finished runs that are known to have changed a stack.
 	changes int
 }
@@ -119,8 +120,8 @@ func (a *activity) open() (list []runlog.Header) {
 	return list
 }
 
-// examine looks for unfinished runs whose process has died, at most once per examineEvery. The callback, plane.Capabilities.Dead, lists
-// those runs.
+// examine updates a.abandoned, the set of unfinished runs whose process has died. It gets them from the dead callback
+// (plane.Capabilities.Dead), which it calls at most once every examineEvery milliseconds.
 func (a *activity) examine(ctx context.Context, dead func(context.Context) ([]runlog.Header, error), now int64) error {
 	if dead == nil || now-a.examined <= examineEvery || len(a.open()) == 0 {
 		return nil
@@ -152,8 +153,7 @@ type history struct {
 	unreached []runlog.Header
 }
 
-// byStack groups the runs by stack. If the argument "only" is not nil, there is a single group: all runs are attributed to that stack,
-// which may be a nested stack.
+// byStack groups the cached runs by stack. If "only" is not nil, all runs are put under that one stack, which may be a nested stack.
 func (a *activity) byStack(only *runlog.StackRef) map[runlog.StackRef]*history {
 	type visit struct {
 		root  string

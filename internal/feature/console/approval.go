@@ -126,8 +126,8 @@ func dryRunOf(command runlog.Command, body []byte) (stepPlan, error) {
 	return p, err
 }
 
-// addDrift adds the changes that accepting or reverting drift would make. In each change, Old is the value that would be overwritten: the
-// baseline for an accept, or the value in AWS for a revert.
+// addDrift adds the changes that accepting or reverting drift would make. In each change, Old is the value that would be overwritten. An
+// accept overwrites the expected value in Slipway's state, and a revert overwrites the value in AWS.
 func (p *stepPlan) addDrift(command runlog.Command, stack tasks.DriftStack) {
 	title := stackTitle(stack.Account, stack.Stack)
 	action := strings.TrimPrefix(string(command), "drift-")

@@ -29,7 +29,7 @@ import (
 )
 
 const (
-	// minPollInterval is the polling interval when reading from the backend is free of charge.
+	// minPollInterval is the shortest polling interval. It is used if reading from the backend costs no money.
 	minPollInterval = 150 * time.Millisecond
 	// requestTimeout is how long the backend may take to serve one request.
 	requestTimeout = time.Minute

@@ -42,8 +42,8 @@ func (o *operation) classify(err error) error {
 	return rejected
 }
 
-// rejection converts CloudFormation's failure reason for a resource to a provider error. If the resource type has handlers, the reason
-// ends with the handler's error code.
+// rejection converts the reason that CloudFormation gives for a failed resource to a provider error. If the reason contains
+// "HandlerErrorCode: X", as it does for a resource type that has handlers, X becomes the error's code.
 func rejection(verb, reason string) *provider.Error {
 	code := "CloudFormation"
 	if _, rest, ok := strings.Cut(reason, "HandlerErrorCode: "); ok {

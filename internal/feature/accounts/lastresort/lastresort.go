@@ -1,13 +1,13 @@
-// Package lastresort is the fallback provider. It provisions each resource through a dedicated CloudFormation stack that contains only
-// that resource.
+// Package lastresort is the fallback provider. It provisions each resource through a dedicated CloudFormation stack that contains only that
+// resource.
 //
 // Slipway's engine, not CloudFormation, still decides on replacement, retention and rollback. The resource's DeletionPolicy and
-// UpdateReplacePolicy are therefore Retain, except while the resource is being deleted, and a stack policy forbids replacing it. To
-// replace the resource, the engine creates a new resource in a new stack.
+// UpdateReplacePolicy are therefore Retain, except while the resource is being deleted, and a stack policy forbids replacing it. To replace
+// the resource, the engine creates a new resource in a new stack.
 //
-// An operation goes through the phases that phases.go defines, and takes one step in each call. Every step first reads the CloudFormation
-// stack, so repeating a step is safe even if the operation's polling handle is stale or lost. template.go writes the stack's template, and
-// result.go reads the outcome.
+// An operation goes through the phases that phases.go defines. Each call takes one step and returns a handle, a token that records the
+// progress for the next call. Every step first reads the CloudFormation stack, so repeating a step is safe even if the handle is stale or
+// lost. template.go writes the stack's template, and result.go reads the outcome.
 package lastresort
 
 import (
@@ -33,14 +33,15 @@ type Service interface {
 
 // Provider implements provider.Provider. Every request must have its OwnStack field set.
 type Provider struct {
-	// Connect returns the CloudFormation client for an account and region. The boolean argument sets RetainExceptOnCreate: if it is true,
-	// rolling back a failed change set deletes the resources that the change set created.
+	// Connect returns the CloudFormation client for an account and region. If creates is true, the client executes change sets with
+	// RetainExceptOnCreate, so that rolling back a failed change set deletes the resources that it created.
 	Connect func(account, region string, creates bool) Service
 }
 
 const handleName = "cloudformation"
 
-// position records the progress of an operation. It is stored in the polling handle between calls.
+// position records the progress of an operation. Between calls it is stored in the handle, the token that the caller passes to the next
+// poll.
 type position struct {
 	Phase phase `json:"phase"`
 	// Stack is the stack's name or ID.
@@ -84,7 +85,8 @@ func (Provider) Read(ctx context.Context, req provider.Request) (provider.Snapsh
 	return req.OwnStack.Reader.Read(ctx, req)
 }
 
-// step advances an operation by one step. It returns the result if the operation has finished, and otherwise a handle for the next poll.
+// step advances an operation by one step. It returns the result if the operation has finished. Otherwise it returns a handle, the token
+// that the caller passes to the next poll.
 func (p Provider) step(ctx context.Context, req provider.Request, at position) (provider.Progress, error) {
 	if at.Begun == nil {
 		at.Begun = map[string]string{}
@@ -114,8 +116,8 @@ func (p Provider) step(ctx context.Context, req provider.Request, at position) (
 	return provider.Progress{Handle: &provider.Handle{Version: provider.HandleVersion, Provider: handleName, Data: data}, RetryAfter: wait}, nil
 }
 
-// stackName returns a name for the resource's dedicated CloudFormation stack. The name includes the user's stack name and the logical ID,
-// and is unique for the given key.
+// stackName returns a name for the resource's dedicated CloudFormation stack. The name is derived from the user's stack name, the logical
+// ID and a hash of the key arguments, so different keys give different names.
 func stackName(req provider.Request, key ...string) string {
 	rule := provider.NameRule{Prefix: ownstack.Prefix, MaxLen: 128}
 	return provider.StableName(rule, req.Stack, req.LogicalID, hash(key...), nil)

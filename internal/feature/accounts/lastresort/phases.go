@@ -10,7 +10,8 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/provider"
 )
 
-// phase is one stage of a create, an update or a delete.
+// phase is one stage of a create, an update or a delete. Each goes through these phases in order. The phases in brackets occur only if the
+// resource must first be imported into a new CloudFormation stack.
 //
 //	create:  creating, reading
 //	update:  locating, [releasing, importing,] updating, reading
@@ -102,8 +103,8 @@ func (o *operation) create(ctx context.Context) error {
 	return err
 }
 
-// discard deletes the CloudFormation stack after a failed create, and then reports the failure. The failure reason is not stored in the
-// polling handle, because the reason may contain a secret.
+// discard deletes the CloudFormation stack after a failed create, and then reports the failure. It reads the failure reason from
+// CloudFormation at that point. The reason may contain a secret, so it is not saved between polls.
 func (o *operation) discard(ctx context.Context) error {
 	done, err := o.driver.Remove(ctx, o.Stack)
 	if !done && !permanent(err) {
@@ -154,8 +155,9 @@ func (o *operation) locate(ctx context.Context) error {
 	return nil
 }
 
-// deletedWithStack reports whether the resource is known to have been deleted together with its stack. CloudFormation keeps the template
-// of a deleted stack for 90 days, which makes this check possible.
+// deletedWithStack reports whether deleting the resource's CloudFormation stack also deleted the resource. It finds out from the
+// DeletionPolicy in the stack's template, which CloudFormation keeps for 90 days after the deletion. It returns false if the template is
+// gone.
 func (o *operation) deletedWithStack(ctx context.Context) (bool, error) {
 	if o.Stack == "" {
 		return false, nil
@@ -209,8 +211,9 @@ func (o *operation) stuck() error {
 	return failure("StackStatus", "the stack %[1]s is %s: run `aws cloudformation %s --stack-name %[1]s`, and try again", o.stack.Name, o.stack.Status, command)
 }
 
-// release prepares a resource for import into a new CloudFormation stack. It deletes the old stack, whose template may be out of date, and
-// retains the resource. It does this first for the stack that the state records, and then for any stack left by an earlier import.
+// release frees a resource from its CloudFormation stack, whose template may be out of date, so that the resource can be imported into a
+// new one. It deletes the stack but retains the resource. It does this first for the stack that Slipway's state names, and then for any
+// stack left by an earlier import.
 func (o *operation) release(ctx context.Context) error {
 	switch {
 	case o.stack == nil && o.Stack == o.importName():
@@ -264,7 +267,8 @@ func (o *operation) update(ctx context.Context) error {
 	if err != nil {
 		return err
 	}
-	// A change set reports some replacements only as "Conditional". The stack policy blocks such a replacement during the update.
+	// Set a stack policy that forbids replacement, once, before the update. Checking the change set is not enough, because it reports some
+	// replacements only as "Conditional".
 	if o.Polls == 0 {
 		if err := o.service.ForbidReplacement(ctx, o.Stack); err != nil {
 			return err

@@ -16,8 +16,9 @@ import (
 // maxReads is the maximum number of attempts to read a resource that is not readable yet.
 const maxReads = 5
 
-// readResult is the last step of a create or an update. The CloudFormation stack's outputs supply every value that the user's template
-// needs. If the resource itself can't be read, the only consequence is a missing baseline for drift detection.
+// readResult is the last step of a create or an update. It reads the CloudFormation stack's outputs, which have every value that the user's
+// template needs. It also reads the resource itself. If that read fails, the operation still succeeds, but drift detection has no recorded
+// values to compare with.
 func (o *operation) readResult(ctx context.Context) error {
 	if o.stack == nil || o.stack.Outputs[refOutput] == "" {
 		return failure("NoOutputs", "the stack %s has lost its outputs: its events name the resource", cfn.Name(o.Stack))
@@ -44,8 +45,8 @@ func (o *operation) readResult(ctx context.Context) error {
 	return nil
 }
 
-// find reads the resource, and returns its physical ID in the form that the type's usual provider uses. If no read succeeds, find returns
-// the most likely ID.
+// find reads the resource through the type's usual provider, and returns the physical ID that this provider uses for it. That ID can differ
+// from ref, CloudFormation's Ref value, so find may try several candidates. If no read succeeds, it returns the most likely one.
 func (o *operation) find(ctx context.Context, ref string) (id string, live provider.Snapshot, err error) {
 	ids := []string{cmp.Or(o.req.PhysicalID, ref)}
 	if o.req.PhysicalID == "" && o.req.OwnStack.Reader != nil {

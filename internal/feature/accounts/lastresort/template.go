@@ -58,8 +58,8 @@ func (o *operation) deployed(ctx context.Context) (resource, error) {
 	return doc.Resources[logicalID], nil
 }
 
-// withName copies the resource's generated name from its existing properties into the new properties. Without the name, the update would
-// replace the resource.
+// withName returns the new properties with the resource's current name added, if that name was generated and not set by the user's
+// template. It takes the name from known, the existing properties. Without the name, the update would replace the resource.
 func (o *operation) withName(properties, known object) object {
 	rule, ok := provider.NameRuleOf(o.req.Type)
 	name, named := known[rule.Property].(string)
@@ -109,7 +109,8 @@ func (o *operation) echoesSecret(attribute string) bool {
 
 func outputName(attribute string) string { return "Attribute" + hash(attribute) }
 
-// change builds the template and returns it as a cfn.Change. The redacted argument holds the properties as the state stores them.
+// change builds the template and returns it as a cfn.Change. redacted is a copy of properties with the secrets masked, as Slipway's state
+// stores them. Comparing the two shows which values are secrets.
 func (o *operation) change(properties, redacted, outputs object) (cfn.Change, error) {
 	w := writer{secrets: map[string]string{}}
 	written, _ := w.value("Properties", properties, redacted).(object)
@@ -141,12 +142,13 @@ func (o *operation) change(properties, redacted, outputs object) (cfn.Change, er
 type writer struct {
 	// secrets has the values of the NoEcho parameters, by name.
 	secrets map[string]string
-	// function is the path of a property key that has the same name as a CloudFormation intrinsic function, or "" if there is no such key.
+	// function is the path of an object in the properties that CloudFormation would mistake for an intrinsic function, because it has a key
+	// such as "Ref" or "Fn::Join". It is "" if there is no such object.
 	function string
 }
 
-// value returns v with each secret replaced by a reference to a NoEcho parameter. A leaf value is a secret if it differs from its redacted
-// form. The parameter's name is derived from the leaf's path.
+// value returns v with each secret replaced by a Ref to a NoEcho parameter, which is named after a hash of the secret's path. redacted is a
+// copy of v with the secrets masked, so any leaf value that differs between the two is a secret.
 func (w *writer) value(path string, v, redacted any) any {
 	switch v := v.(type) {
 	case object:
