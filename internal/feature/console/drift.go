@@ -29,9 +29,9 @@ type drift struct {
 type findings struct {
 	// complete is false if the check did not finish, or if its events have expired.
 	complete bool
-	// drifted holds an event for each resource that still had drift at the end of the run. The skipped field counts the resources that could
-	// not be read.
+	// drifted holds an event for each resource that still had drift at the end of the run.
 	drifted []runlog.Event
+	// skipped counts the resources that could not be read.
 	skipped int
 }
 

@@ -10,8 +10,8 @@ import (
 	"sync"
 )
 
-// keys holds the token of the unused sign-in link, and the session key that a browser receives in exchange for the token. The session key
-// is not a cookie, because a browser would also send a cookie to servers on other ports of this machine.
+// keys holds the console's two secrets. A browser sends the token from a sign-in link (unused), and receives the session key (session) in
+// exchange. The session key is not kept in a cookie, because a browser would also send a cookie to servers on other ports of this machine.
 type keys struct {
 	session string
 
@@ -27,7 +27,7 @@ func (k *keys) token() string {
 	return k.unused
 }
 
-// redeem reports whether token is the current sign-in token. If so, spend generates a new token, so that each token works only once.
+// redeem reports whether token is the current sign-in token. If it is, redeem generates a new token, so that each token works only once.
 func (k *keys) redeem(token string) bool {
 	k.mu.Lock()
 	defer k.mu.Unlock()

@@ -18,15 +18,16 @@ import (
 )
 
 const (
-	// initialHeaders is the number of recent run headers to read for the first response. newestPerPoll is the number to read for each later
-	// response.
+	// initialHeaders is how many of the newest run headers (run summaries) are read for the first response.
 	initialHeaders = 100
-	newestPerPoll  = 20
-	// The console can find past drift checks only by listing runs. That search reads headersPerStack run headers for each stack, and at least
-	// minSearched headers in total.
+	// newestPerPoll is how many of the newest run headers are read for each later response.
+	newestPerPoll = 20
+	// The console can find past drift checks only by listing runs. It lists headersPerStack runs for each stack, but at least minSearched
+	// runs in total.
 	headersPerStack = 4
 	minSearched     = 1000
-	// stacksPerStep limits the work for one response: the last deploy or the drift result is loaded for at most this many stacks.
+	// stacksPerStep limits the work for one HTTP response. A response loads the last deploy or the drift result of at most this many
+	// stacks.
 	stacksPerStep = 500
 	// maxCachedHeaders is the maximum number of cached headers. A cache that grows larger is discarded to free memory.
 	maxCachedHeaders = 50_000
@@ -42,11 +43,11 @@ type home struct {
 	*activity
 	query   cachedQuery
 	listing stackview.Listing
-	// named has an entry for each stack that appears in recent runs. The value is true once the console has sent the stack in a
-	// stackview.List query, whose response says whether the caller may see the stack.
+	// named has an entry for each stack that appears in recent runs. The value is true once the console has asked the backend whether the
+	// caller may see that stack (in a stackview.List query).
 	named map[runlog.StackRef]bool
-	// searched is true once the search through older runs is done. The checked field is true once the state files of the listed stacks have
-	// been checked for damage.
+	// searched is true once older runs have been searched for drift checks. checked is true once the stacks' state files have been checked
+	// for damage.
 	searched, checked bool
 	// checks caches the result of checking each stack's state. A result is valid until the state's ETag changes.
 	checks map[runlog.StackRef]stackview.Entry
@@ -137,8 +138,8 @@ func (h *home) poll(ctx context.Context) error {
 		if stillOpen[run.RunID] {
 			continue
 		}
-		// A task, such as a drift check, starts one run for each stack. Those runs inherit the task's creation time, so a listing of the newest
-		// runs may miss them. List them explicitly once the task has ended.
+		// A command such as a drift check starts one child run for each stack. The children inherit their parent's creation time, so a
+		// listing of the newest runs may miss them. They are therefore listed by parent once the parent has ended.
 		ended = append(ended, run.RunID)
 		if run.Kind == runlog.KindDeployment && run.Command != runlog.CommandPlan && purposeOf(run) != query {
 			family, err := h.list(ctx, runlog.Filter{Root: run.RunID})
@@ -166,8 +167,8 @@ func (s *Server) list(ctx context.Context, h *home, forced bool) {
 	for ref, asked := range h.named {
 		unknown = unknown || !asked && !listed[ref]
 	}
-	// Refresh early if a recent run mentions a stack that is not listed yet, so that the page can show that the new stack is waiting for
-	// approval.
+	// A recent run may name a new stack that the last listing lacks. Refresh early in that case, so that the page can show, for example,
+	// that the stack's first deploy is waiting for approval.
 	forced = forced || unknown && s.time().Sub(h.query.at) > queryInterval/3
 	if !s.due(h.query, h.changes, forced) {
 		return
@@ -190,7 +191,9 @@ func (s *Server) step(ctx context.Context, h *home) (more bool, err error) {
 		if err != nil {
 			return false, err
 		}
-		changes := h.changes // These runs ended before the bucket was listed, so don't count them as new changes.
+		// Adding runs increases h.changes, which would cause the bucket to be listed again. These runs ended before the last listing, so
+		// the counter is restored.
+		changes := h.changes
 		h.add(older...)
 		h.changes = changes
 		h.searched = true
@@ -220,8 +223,8 @@ func (s *Server) step(ctx context.Context, h *home) (more bool, err error) {
 	return false, s.checkStates(ctx, h, histories)
 }
 
-// checkStates looks for damaged state files. A run records the ETag of the state file that it saves, so a file that still has that ETag is
-// known to be intact. Of the remaining files, checkStates reads the most recently written.
+// checkStates looks for damaged state files. It skips a file whose ETag matches the one that a run recorded when it saved the file, because
+// that file is known to be intact. Of the other files, it checks only the stackview.MaxReads newest.
 func (s *Server) checkStates(ctx context.Context, h *home, histories map[runlog.StackRef]*history) error {
 	if h.checked {
 		return nil
@@ -234,7 +237,8 @@ func (s *Server) checkStates(ctx context.Context, h *home, histories map[runlog.
 	slices.SortStableFunc(unverified, func(a, b stackview.Entry) int { return b.Modified.Compare(a.Modified) })
 	unverified = slices.DeleteFunc(unverified[:min(len(unverified), stackview.MaxReads)], func(e stackview.Entry) bool {
 		last := h.checks[e.StackRef]
-		return last.ETag == e.ETag && (last.Problem == nil || last.Problem.Damaged) // skip an unchanged state file, unless the last attempt to read it failed
+		// Skip a state file that has not changed since its last check, unless that check could not read it.
+		return last.ETag == e.ETag && (last.Problem == nil || last.Problem.Damaged)
 	})
 	if len(unverified) == 0 {
 		return nil

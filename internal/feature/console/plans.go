@@ -105,7 +105,8 @@ func byRisk(p review.Plan) stepPlan {
 		}
 		resourcesChange := slices.ContainsFunc(v.Changes, func(c diff.Change) bool { return c.Action != diff.ActionNone || c.RecordOnly })
 		for _, o := range v.Outputs {
-			// If no resource changes, an output whose new value is unknown will keep its current value.
+			// Hide a modified output whose new value is unknown if no resource changes, because the output will then keep its current
+			// value.
 			if o.Kind != "modify" || !o.Unknown || resourcesChange {
 				out.Others = append(out.Others, outputChange(stack, o))
 			}

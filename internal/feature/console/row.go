@@ -18,12 +18,12 @@ type row struct {
 	Group  string `json:"group,omitempty"`
 	// Problem says why the stack's files can't be used.
 	Problem string `json:"problem,omitempty"`
-	// Last is the stack's last deploy, destroy or rollback. If that run is not in the run log, the page shows Modified instead. Modified is
-	// the time of the run, or the time at which the state was last written.
-	Last     *heading `json:"last,omitempty"`
-	Modified int64    `json:"modified,omitempty"`
-	Drift    *drift   `json:"drift,omitempty"`
-	Lock     *lock    `json:"lock,omitempty"`
+	// Last is the stack's last deploy, destroy or rollback. It is nil if that run is not in the run log.
+	Last *heading `json:"last,omitempty"`
+	// Modified is the time of the last run, or the time at which the state was last written. The page shows it if Last is nil.
+	Modified int64  `json:"modified,omitempty"`
+	Drift    *drift `json:"drift,omitempty"`
+	Lock     *lock  `json:"lock,omitempty"`
 }
 
 // lock describes a stack's lock. The Run field is set if a Slipway run holds the lock.
@@ -34,8 +34,7 @@ type lock struct {
 	Expired bool   `json:"expired,omitempty"`
 }
 
-// doing holds, for each command, the stack status to display while the command runs. The second map holds the status to display after the
-// command has succeeded.
+// These maps give the status to display for a stack: doing while a command runs, and done after the command has succeeded.
 var (
 	doing = map[runlog.Command]string{runlog.CommandDeploy: "deploying", runlog.CommandDestroy: "destroying", runlog.CommandRollback: "rolling back"}
 	done  = map[runlog.Command]string{runlog.CommandDestroy: "destroyed", runlog.CommandRollback: "rolled back"}

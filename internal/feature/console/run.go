@@ -27,7 +27,8 @@ const examineEvery = 10_000
 
 type watchedRun struct {
 	*timeline.Timeline
-	// reading is a random ID for this in-memory copy of the run's timeline. Revision numbers can be compared only within the same copy.
+	// reading is a random ID for this in-memory copy of the run's timeline. Each copy numbers its revisions separately, so the ID shows
+	// whether the page's revision number refers to this copy.
 	reading string
 	// sources caches source code locations after they have been resolved against the user's git checkout.
 	sources map[string]string
@@ -35,13 +36,13 @@ type watchedRun struct {
 	examined int64
 	// root is the header of the parent deployment. It is set only if the watched run covers a single stack of that deployment.
 	root runlog.Header
-	// changes caches the property changes requested from a control plane, by run. An entry is nil if the control plane
-	// returned none.
+	// changes caches the property changes that were fetched from a control plane, by run ID. An entry is nil if the control plane returned
+	// none.
 	changes map[string][]diff.Change
 }
 
-// update is the response to a poll for a run. It holds the changes since the revision that the page already has. If that revision came
-// from a different in-memory copy of the run's timeline, the update holds the whole run.
+// update is the response when the page polls a run. It normally holds only what has changed since the revision that the page already has.
+// It holds the whole run if the server has since reloaded the run, because revision numbers then start over (see watchedRun.reading).
 type update struct {
 	Reading  string `json:"reading"`
 	Revision int    `json:"revision"`

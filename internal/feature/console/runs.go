@@ -40,28 +40,31 @@ type heading struct {
 	Stacks   []string `json:"stacks,omitempty"`
 	Accounts []string `json:"accounts,omitempty"`
 	Purpose  purpose  `json:"purpose,omitempty"`
-	// Commit, Rollout and Reviews are from the audit record of the run's deployment. Subject is the first line of the commit's message.
-	Commit  string          `json:"commit,omitempty"`
+	// Commit is the git commit that was deployed. Like Rollout and Reviews, it comes from the audit record of the run's deployment.
+	Commit string `json:"commit,omitempty"`
+	// Subject is the first line of the commit's message.
 	Subject string          `json:"subject,omitempty"`
 	Rollout string          `json:"rollout,omitempty"`
 	Reviews []runlog.Review `json:"reviews,omitempty"`
-	// Until is when the run's approval request expires. Place is the run's position in the queue.
+	// Until is when the run's approval request expires.
 	Until int64 `json:"until,omitempty"`
-	Place int   `json:"place,omitempty"`
-	// WaitReason explains that the run is waiting for a lock or for an earlier run. WaitsFor identifies the lock's holder or the earlier run.
+	// Place is the run's position in the control plane's queue.
+	Place int `json:"place,omitempty"`
+	// WaitReason says why the run is waiting: for a lock, or for an earlier run.
 	WaitReason string `json:"waitReason,omitempty"`
-	WaitsFor   string `json:"waitsFor,omitempty"`
+	// WaitsFor identifies the lock's holder or the earlier run.
+	WaitsFor string `json:"waitsFor,omitempty"`
 	// Absent is true if the run is not in the run log, either because it was a cdkd run or because it has expired.
 	Absent bool `json:"absent,omitempty"`
 }
 
-// These are values of heading.Standing for a run that has not begun. Such a run can also be WAITING.
+// The page shows these statuses (heading.Standing) for a run that has not begun. Such a run can also have the status WAITING.
 const (
 	needsApproval = "NEEDS APPROVAL"
 	queued        = "QUEUED"
 )
 
-// purpose classifies a run that changes no stack, such as a dry run. The page shows it as a label.
+// purpose says what a run is for, such as a plan or a dry run. The page shows it as a label. It is empty for a run that changes stacks.
 type purpose string
 
 const (
@@ -74,8 +77,8 @@ const (
 	query purpose = "query"
 )
 
-// purposeOf classifies a run. A dry run can be recognized only from the header of the top-level deployment, and only if release 0.3.0 or
-// later wrote that header.
+// purposeOf says whether a run changes stacks, or is a plan, a dry run, a read or a query. To recognize a dry run, h must be the header of
+// the whole deployment and not of one stack's run. It must also have been written by release 0.3.0 or later.
 func purposeOf(h runlog.Header) purpose {
 	switch h.Command {
 	case runlog.CommandPlan:
@@ -102,15 +105,16 @@ func headingOf(h *timeline.Run, root runlog.Header) heading {
 		out.Rollout = a.Rollout
 		out.Reviews = a.Reviews
 		if a.Name != "" && a.Principal != "" && strings.HasPrefix(h.Owner, a.Principal+":") {
-			out.Owner = a.Name + " as " + h.Owner // show the owner in the same format as the deployment's per-stack runs
+			// This is the format in which the runs of the deployment's individual stacks show their owner.
+			out.Owner = a.Name + " as " + h.Owner
 		}
 	}
 	out.describeWait(h.Header)
 	return out
 }
 
-// describeWait records in h why a run is waiting, and does nothing if the run is not waiting. The argument is the header of the run that h
-// describes, or of one of that run's per-stack runs.
+// describeWait fills in the fields of h that say why the run is waiting. It does nothing if the run is not waiting. The argument is the
+// run's own header or, for a deployment of several stacks, the header of one stack's run.
 func (h *heading) describeWait(of runlog.Header) {
 	w := of.Waiting
 	if w == nil || of.Result != "" || of.Status == runlog.StatusSettling {
@@ -165,7 +169,8 @@ func (s *Server) runsAmong(ctx context.Context, limit int, all bool) (any, error
 		list = append(list, &entry)
 	}
 	more := len(headers) == limit && limit < maxListed
-	if more && len(list) == 0 { // The headers read so far belong only to hidden runs or per-stack runs. The list is still empty, so read more.
+	// Nothing read so far can be shown, because the list leaves out hidden commands and the runs of individual stacks. Read more runs.
+	if more && len(list) == 0 {
 		return s.runsAmong(ctx, 4*limit, all)
 	}
 	s.commits.describe(ctx, list)

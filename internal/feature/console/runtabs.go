@@ -78,7 +78,9 @@ func (s *Server) diff(ctx context.Context, r *http.Request) (any, error) {
 	read := map[string][]plan.StackView{}
 	byRun := map[string][]diff.Change{}
 	for _, run := range runs {
-		planRun = cmp.Or(run.PlanRun, planRun) // A nested stack is not planned in a separate run, so reuse the PlanRun of an earlier stack in the list.
+		// PlanRun is the ID of the run that computed a stack's plan. A nested stack has none of its own, so it uses that of an earlier
+		// stack in the list.
+		planRun = cmp.Or(run.PlanRun, planRun)
 		if byRun[run.RunID], err = s.changesOf(ctx, run, planRun, read); err != nil {
 			return nil, err
 		}

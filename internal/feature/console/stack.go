@@ -20,8 +20,9 @@ import (
 )
 
 const (
-	// initialStackRuns is how many runs are read when a stack's page is opened. stackRunsPerPoll is how many runs each later poll reads.
+	// initialStackRuns is how many runs are read when a stack's page is opened.
 	initialStackRuns = 50
+	// stackRunsPerPoll is how many runs each later poll reads.
 	stackRunsPerPoll = 5
 	// maxNested is how many nested stacks are searched for the results of a drift check.
 	maxNested = 50
@@ -32,8 +33,9 @@ type watchedStack struct {
 	*activity
 	query   cachedQuery
 	details *stackview.Stack
-	// depth is how many runs of the stack's history have been requested. The older field is true if the history has more runs.
+	// depth is how many runs of the stack's history have been requested.
 	depth int
+	// older is true if the stack's history has more than depth runs.
 	older bool
 	// driftRun is the run ID of the drift check whose findings are cached in the drifted field.
 	driftRun string
@@ -49,10 +51,11 @@ type stackPage struct {
 	// Links maps each logical ID to the URL of the resource in the AWS console.
 	Links   map[string]string `json:"links,omitempty"`
 	Drifted []driftedResource `json:"drifted,omitempty"`
-	// History has the stack's runs, newest first. Older is true if the run log has more.
-	History  []heading `json:"history,omitempty"`
-	Older    bool      `json:"older,omitempty"`
-	Problems []string  `json:"problems,omitempty"`
+	// History has the stack's runs, newest first.
+	History []heading `json:"history,omitempty"`
+	// Older is true if the stack has older runs than those in History.
+	Older    bool     `json:"older,omitempty"`
+	Problems []string `json:"problems,omitempty"`
 }
 
 // driftedResource is a resource that differed in the last drift check.
@@ -145,7 +148,9 @@ func (s *Server) readEarlierDeploys(ctx context.Context, w *watchedStack, ref ru
 		ids = append(ids, past.RunID)
 	}
 	err := w.fetch(ctx, ids)
-	w.changes = changes // The stack's details already reflect these runs, so don't count them as new changes.
+	// Fetching runs increases w.changes, which would cause the stack's details to be read again. The details already reflect these runs, so
+	// the counter is restored.
+	w.changes = changes
 	checks := w.historyOf(ref).lastCheck()
 	if err != nil || len(checks) == 0 || checks[0].RunID == w.driftRun {
 		return err

@@ -12,8 +12,8 @@ const (
 	// queryInterval is the minimum time before a query to a control plane is automatically repeated. Each query starts a state machine
 	// execution.
 	queryInterval = 15 * time.Second
-	// pollsPerListing is how many polling intervals pass between listings of the state bucket. It applies when the console reads the bucket
-	// directly. The listings detect changes that create no run, such as a deploy by the cdkd tool.
+	// pollsPerListing is how many polling intervals pass before the console lists the state bucket again, if it reads the bucket directly.
+	// These listings detect changes that Slipway did not make, such as a deploy by cdkd (another tool that uses the same state format).
 	pollsPerListing = 60
 	// unknownETag is the placeholder ETag for a stack whose state can't be listed.
 	unknownETag = "unknown"
@@ -36,15 +36,16 @@ func (s *Server) view(ctx context.Context, q stackview.Query) (stackview.Respons
 	return stackview.Reader{States: states, Log: s.plane.Log(), Objects: states.Objects, Plans: s.plane.PlanViews, Accounts: &s.accounts}.Read(ctx, q)
 }
 
-// cachedQuery records when a query was last sent, the value of activity.changes at that time, and the query's error, if any.
+// cachedQuery describes the last time that a query was sent: when, how many runs had changed a stack by then (activity.changes), and the
+// query's error, if any.
 type cachedQuery struct {
 	at      time.Time
 	changes int
 	err     error
 }
 
-// due reports whether a query has to be sent again. The changes argument is the current value of activity.changes. Unless the refresh is
-// forced, a query to a control plane is repeated only after a run has changed a stack.
+// due reports whether a query has to be sent again. changes is how many runs have changed a stack so far (activity.changes). Unless forced
+// is true, a query to a control plane is repeated only if that number has changed since the last query.
 func (s *Server) due(last cachedQuery, changes int, forced bool) bool {
 	age := s.time().Sub(last.at)
 	switch {

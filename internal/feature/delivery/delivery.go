@@ -25,8 +25,8 @@ type Plane struct {
 	Descriptor descriptor.Descriptor
 }
 
-// sweepTarget and inboxTarget are EventBridge target IDs. The first belongs to the rule for the periodic cleanup (the sweep), and the
-// second to the rule for uploads to an inbox.
+// These are the target IDs in two EventBridge rules. sweepTarget is in the rule that periodically searches for interrupted runs.
+// inboxTarget is in the rule that starts a deploy when an assembly is uploaded to an inbox prefix in S3.
 const (
 	sweepTarget = "sweep"
 	inboxTarget = "deploy"

@@ -24,16 +24,17 @@ import (
 
 const (
 	undeliveredCheck = "undelivered events"
-	// maxListed is the maximum number of messages that `slipway doctor` lists. maxRetried is the maximum number that one command retries.
-	maxListed  = 20
+	// maxListed is the maximum number of messages that `slipway doctor` lists.
+	maxListed = 20
+	// maxRetried is the maximum number of messages that one command retries.
 	maxRetried = 1000
 	// visibilityTimeoutSeconds is the visibility timeout. Received messages stay hidden that long if the command dies.
 	visibilityTimeoutSeconds = 300
 )
 
-// message is an event in the dead-letter queue. EventBridge describes its failure in attributes
-// (https://docs.aws.amazon.com/eventbridge/latest/userguide/eb-rule-dlq.html), and Lambda wraps the event in a record
-// (https://docs.aws.amazon.com/lambda/latest/dg/invocation-async-retain-records.html).
+// message is an event in the dead-letter queue. It comes in two forms. EventBridge sends the event itself, and describes the failure in
+// message attributes (https://docs.aws.amazon.com/eventbridge/latest/userguide/eb-rule-dlq.html). Lambda wraps the event in an invocation
+// record (https://docs.aws.amazon.com/lambda/latest/dg/invocation-async-retain-records.html).
 type message struct {
 	receipt *string
 	// target is the ARN of the function or state machine that should have received the event. The rule field is "" if the message came from

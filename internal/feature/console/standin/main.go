@@ -32,9 +32,9 @@ import (
 type instruction struct {
 	Header *runlog.Header
 	Events []runlog.Event
-	// Objects are written to the bucket, and Headers are written to the run log. If a header's StateETag equals a key in Objects, it is
-	// replaced with that object's ETag.
+	// Objects maps keys to the contents to write to the bucket.
 	Objects map[string]string
+	// Headers are written to the run log. If a header's StateETag is a key in Objects, it is replaced with that object's real ETag.
 	Headers []runlog.Header
 	// Denied, if set, is a key prefix. All later reads of objects under that prefix fail.
 	Denied *string
@@ -45,8 +45,9 @@ type instruction struct {
 	// Rollout is the ID of the rollout that RolloutEvents are added to.
 	Rollout       string
 	RolloutEvents []eventlog.Event
-	// Request and Versions, if set, become the responses to later queries for a rollout's approval request and for the deployed versions.
-	Request  *review.Request
+	// Request, if set, is returned by later queries for a rollout's approval request.
+	Request *review.Request
+	// Versions, if set, is returned by later queries for the deployed versions.
 	Versions *[]versions.Deployed
 }
 
