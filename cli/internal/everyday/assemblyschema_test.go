@@ -27,7 +27,7 @@ func schemaFields(t *testing.T) []string {
 	var fields []string
 	for _, file := range must(filepath.Glob(assemblySchema + "/schema/*.schema.json")) {
 		if filepath.Base(file) == "integ.schema.json" {
-			continue // this schema describes the input of integ-runner
+			continue // Skip this schema. It describes the input of the CDK's integ-runner tool, not a cloud assembly.
 		}
 		var document struct {
 			Definitions map[string]struct {

@@ -25,8 +25,9 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/iampolicy"
 )
 
-// This file maps a request to its IAM action and resource. It shares nothing with the code that prints policies: operations come from
-// botocore's models, and their resource types from cfn-lint's copy of the service authorization reference.
+// This file works out which IAM action and resource an AWS request needs. The tests use that to check the policies that Slipway prints, so
+// the file shares no code with the printing. The operations come from botocore's models. Their resource types come from cfn-lint's copy of
+// the service authorization reference.
 
 // pythonFile returns the content of a file from the emulators' Python packages. If several files match the pattern, it uses the last
 // match.
@@ -117,9 +118,9 @@ var renamedPatterns = sync.OnceValue(func() []*regexp.Regexp {
 	return collections.Map(renamedActions, func(pair [2]string) *regexp.Regexp { return regexp.MustCompile(pair[0]) })
 })
 
-// resourceFields describes how to derive a resource ARN from a request, by service and resource type. Each value gives the prefix that
-// precedes the name in the ARN, and the request fields that may contain the name or the ARN. Requests for other resource types need a
-// policy with Resource "*".
+// resourceFields describes how to derive a resource ARN from a request. The key is a service and a resource type. The value is the text
+// that precedes the name in the ARN, followed by the request fields that may contain the name or the ARN. For example, "table/ TableName"
+// yields an ARN that ends with "table/" and the request's TableName. Requests for other resource types need a policy with Resource "*".
 var resourceFields = map[string]string{
 	"autoscaling autoscalinggroup": "autoScalingGroup:id:autoScalingGroupName/ AutoScalingGroupName Tags.member.1.ResourceId",
 	"cloudwatch alarm":             "alarm: AlarmName AlarmNames", "cloudwatch dashboard": "dashboard/ DashboardName DashboardNames",
@@ -148,7 +149,8 @@ func fieldOf(c slow.Call, name string) string {
 		return cmp.Or(jsonvalue.Texts(value)...)
 	}
 	if _, rest, found := bytes.Cut(c.Body, append([]byte{byte(0x60 + len(name))}, name...)); found && c.Service == "monitoring" {
-		rest = bytes.TrimPrefix(bytes.TrimPrefix(rest, []byte{0x81}), []byte{0x9f}) // in CBOR, skip a list header, and then read a string of up to 255 bytes
+		// The body is CBOR. Skip the list header, if there is one. The code below then reads a string of up to 255 bytes.
+		rest = bytes.TrimPrefix(bytes.TrimPrefix(rest, []byte{0x81}), []byte{0x9f})
 		if rest[0] == 0x78 {
 			return string(rest[2 : 2+int(rest[1])])
 		}
@@ -159,7 +161,7 @@ func fieldOf(c slow.Call, name string) string {
 
 var passedRole = regexp.MustCompile(`(?i)role(?:arn)?":\s*"(arn:aws:iam::\d+:role/[^"]+)"`)
 
-// authorizations returns the calls that IAM would evaluate for a request.
+// authorizations returns the pairs of action and resource that IAM must allow for a request to succeed.
 func authorizations(account string, r *http.Request, c slow.Call) []iampolicy.Call {
 	operation, labels := c.Operation, ""
 	if c.Service == "apigateway" {

@@ -16,7 +16,8 @@ import (
 // code with the providers.
 type listing struct {
 	service string
-	// request depends on the service's protocol. It is a URL path, a form-encoded query, or the target of a JSON call with an optional body.
+	// request has one of three forms, depending on the service's protocol: a URL path, a form-encoded query, or the X-Amz-Target of a JSON
+	// call, which may be followed by a body.
 	request string
 	// id is the response field that identifies a resource.
 	id string

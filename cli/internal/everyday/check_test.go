@@ -105,7 +105,8 @@ func (o outcome) checked(t *testing.T) tasks.CheckedStack {
 
 const differencesFile = "testdata/differences.txt"
 
-// mustBeExplained fails the test unless a pattern of differencesFile matches the finding.
+// mustBeExplained fails the test unless the finding is a known one. Known findings are listed in differencesFile, as regular expressions on
+// indented lines.
 func mustBeExplained(t *testing.T, finding string) {
 	t.Helper()
 	t.Log(finding)
@@ -152,7 +153,8 @@ func checkStack(t *testing.T, a *account, name, dir string) {
 	if strings.Contains(body, "hnb659fds-assets") {
 		terminal{a}.slipway(t, "publish-assets --direct --all --app "+dir).mustSucceed(t)
 	}
-	for _, file := range must(filepath.Glob(filepath.Join(dir, "*.nested.template.json"))) { // Slipway does not publish nested stack templates.
+	// Upload the nested stacks' templates here. CloudFormation needs them in S3, and Slipway does not publish them.
+	for _, file := range must(filepath.Glob(filepath.Join(dir, "*.nested.template.json"))) {
 		inner := bytes.TrimSpace(must(jsonvalue.Encode(json.RawMessage(must(os.ReadFile(file))), ""))) // The CDK derives the S3 key from a hash of the compact JSON.
 		key := fmt.Sprintf("%x.json", sha256.Sum256(inner))
 		must(a.s3().PutObject(t.Context(), &s3.PutObjectInput{Bucket: new("cdk-hnb659fds-assets-" + a.id + "-" + region), Key: &key, Body: bytes.NewReader(inner)}))
@@ -162,7 +164,8 @@ func checkStack(t *testing.T, a *account, name, dir string) {
 		return
 	}
 	parameters, _ := document["Parameters"].(object)
-	// For a parameter of an SSM type, AWS returns the SSM parameter's name and a separate ResolvedValue. MiniStack returns only the value.
+	// asOnAWS corrects MiniStack's responses for template parameters of an SSM type. AWS returns the SSM parameter's name and a separate
+	// ResolvedValue, whereas MiniStack returns only the value.
 	asOnAWS := func(_ slow.Call, body string) string {
 		for key, p := range parameters {
 			value := regexp.MustCompile(`(<ParameterKey>` + key + `</ParameterKey>\s*<ParameterValue>)([^<]*)</ParameterValue>`)
@@ -243,7 +246,8 @@ func TestTheCheckOfAMigration(t *testing.T) {
 	})
 }
 
-// TestTheCheckOfALargeStack checks a stack of 500 resources in five levels, with a latency of 100 ms. The goal is 30 s.
+// TestTheCheckOfALargeStack runs `migrate --check` on a stack of 500 resources, in dependency chains of five. Each AWS call takes 100 ms,
+// and the goal for the whole check is 30 s.
 func TestTheCheckOfALargeStack(t *testing.T) {
 	a := newAccount(t, newEmulators(t).url(t, "ministack"))
 	resources := object{}
@@ -257,8 +261,8 @@ func TestTheCheckOfALargeStack(t *testing.T) {
 	if err := a.createStack("large", string(must(json.Marshal(object{"Resources": resources})))); err != nil {
 		t.Fatal(err)
 	}
-	// Measure sequential round trips, because their number does not depend on the machine's load. A call's depth is 1 plus the greatest depth
-	// among the calls that ended before it started.
+	// Count the calls that had to run one after another, because that number does not depend on the machine's load. Each call gets a depth,
+	// which is one more than that of the deepest call that had ended when it started.
 	var mu sync.Mutex
 	var deepest int
 	began := time.Now()

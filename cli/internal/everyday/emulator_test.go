@@ -12,8 +12,8 @@ import (
 	"time"
 )
 
-// emulators starts each emulator when an app first needs it. It does not use run.sh, because that script starts only one emulator at a
-// time and a test run needs both.
+// emulators starts each AWS emulator (MiniStack or moto) when an app first needs it. It does not use the script run.sh, because that script
+// starts only one emulator at a time and these tests need both.
 type emulators struct {
 	t    *testing.T
 	urls map[string]string

@@ -37,7 +37,7 @@ type result struct {
 	Emulator string `json:"emulator"`
 	// Resources is the number of resources in the app's first version, not counting nested stacks' resources.
 	Resources int `json:"resources"`
-	// StandIns are the resource types that were handled by a stand-in instead of an emulator.
+	// StandIns lists the resource types that a fake in standins_test.go handled instead of the emulator.
 	StandIns []string `json:"standIns,omitempty"`
 	// Fails lists the steps that fail. Each failure must be explained in known_test.go. After a failed deploy or destroy, the remaining steps
 	// are skipped.
@@ -124,7 +124,7 @@ func (l *lifecycleTest) runSteps() (fails []string) {
 	}{
 		{"deploy", l.create},
 		{"no change, no drift", func() error { return l.checkNoChangesOrDrift("first") }},
-		// The failed update comes first, because AWS can't revert some changes once they are complete.
+		// Try the failing update before the successful one. AWS can't revert some changes once they are complete.
 		{"failed update", func() error { judgeAccess = l.invariants.watchAccess(); return l.fail() }},
 		{"no change, no drift after the rollback", func() error { return l.checkNoChangesOrDrift("first") }},
 		{"update", func() error { defer judgeAccess(); return l.update() }},
@@ -191,7 +191,8 @@ func (l *lifecycleTest) create() (err error) {
 // checkNoChangesOrDrift checks that, ten minutes after a version was deployed, there are no changes to deploy and there is no drift.
 func (l *lifecycleTest) checkNoChangesOrDrift(version string) error {
 	l.clock.Advance(10 * time.Minute)
-	// This deploy may deregister a task definition that the previous deploy kept because its tasks were still draining.
+	// This deploy must write nothing, with one exception. It may deregister an old ECS task definition, which the previous deploy kept
+	// because its tasks were still draining.
 	if _, err := l.deploy(version); err != nil {
 		return err
 	}

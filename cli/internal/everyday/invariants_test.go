@@ -68,8 +68,8 @@ func (l *invariants) check(c slow.Call, r *http.Request, succeeded bool) {
 	if !succeeded {
 		return
 	}
-	// A destroy may delete a bucket's policy while a CloudFront distribution still uses the bucket. The policy refers to the distribution,
-	// so CloudFormation deletes them in that order too.
+	// Nothing that is still serving traffic may use the deleted resource. The exception is a bucket policy during a destroy: the policy
+	// refers to the CloudFront distribution, so CloudFormation also deletes it before the distribution.
 	if name := deletedBy(c); name != "" && !(l.destroying && r.URL.Query().Has("policy")) {
 		used := regexp.MustCompile(`[^\w-]` + regexp.QuoteMeta(name) + `[^\w-]`)
 		for _, revision := range l.slow.Serving() {
@@ -113,8 +113,8 @@ var deletes = map[string]string{
 	"sqs DeleteQueue": "QueueUrl", "ssm DeleteParameter": "Name",
 }
 
-// deletedBy identifies the resource that a call deletes. It returns the last segment of the resource's name or ID. Deleting a bucket's
-// policy counts as deleting the bucket.
+// deletedBy returns the name or ID of the resource that a call deletes, without anything up to the last "/". It returns "" for other calls.
+// Deleting a bucket's policy counts as deleting the bucket.
 func deletedBy(c slow.Call) string {
 	if field, ok := deletes[c.String()]; ok {
 		return path.Base(c.Field(field))
@@ -146,8 +146,8 @@ func (l *invariants) access() map[string]bool {
 	return all
 }
 
-// watchAccess starts watching for interruptions of access. The returned function looks at the grants that exist both at the start and at
-// the end, and checks that none was temporarily removed.
+// watchAccess starts a check that no IAM permission or security group rule is temporarily removed. The returned function ends the check. It
+// reports a violation for each grant that existed at the start and exists at the end, but was missing in between.
 func (l *invariants) watchAccess() (judge func()) {
 	before := l.access()
 	clear(l.revoked)
@@ -193,7 +193,8 @@ func (l *invariants) roleGrants(role string) []string {
 	return grants
 }
 
-// groupGrants returns the rules of a security group, one for each peer: "egress -1 0-0 0.0.0.0/0".
+// groupGrants returns the rules of a security group, with one string for each source or destination of a rule. The format is "direction
+// protocol ports peer", as in "egress -1 0-0 0.0.0.0/0".
 func (l *invariants) groupGrants(id string) []string {
 	out, err := ec2.NewFromConfig(l.plain).DescribeSecurityGroups(l.t.Context(), &ec2.DescribeSecurityGroupsInput{GroupIds: []string{id}})
 	if err != nil || len(out.SecurityGroups) == 0 {

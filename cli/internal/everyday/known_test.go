@@ -17,7 +17,7 @@ type knownFailure struct {
 }
 
 var known = map[string]knownFailure{
-	// The rotation is an AWS::Serverless::Application, and the emulators don't run that transform.
+	// This app rotates its secret with an AWS::Serverless::Application. That needs the SAM transform, which the emulators don't run.
 	"postgres-rotation": {"the SAM transform was not applied", func(a *account) error {
 		return failure(cloudformation.NewFromConfig(a.plain).CreateChangeSet(a.t.Context(), &cloudformation.CreateChangeSetInput{
 			StackName: new("plain"), ChangeSetName: new("plain"), ChangeSetType: "CREATE",

@@ -24,11 +24,11 @@ const deployer = "deployer"
 
 // enforcer applies an IAM policy to the program's calls.
 type enforcer struct {
-	// policy is the policy being enforced, or nil to allow everything. The field "printed" has the output of --print-policy for each
-	// version of the app.
-	policy  *iampolicy.Document
+	// policy is the policy being enforced, or nil to allow everything.
+	policy *iampolicy.Document
+	// printed holds the policy that `rehearse --print-policy` generated for each version of the app.
 	printed map[string]*iampolicy.Document
-	// denied lists the calls that the policy did not allow. The field "creating" lists the write actions that the first deploy called.
+	// denied lists the calls that the policy did not allow. creating lists the write actions that the first deploy called.
 	denied, creating []string
 }
 
@@ -47,7 +47,9 @@ func (a *account) denies(w http.ResponseWriter, r *http.Request, c slow.Call) bo
 		}
 		return false
 	}
-	if c.String() != "ecs ListTasks" { // Fetching the details of a failure is optional, and uses the user's permissions.
+	// Don't count a denied ListTasks call. Slipway makes it only to explain a failure, and would use the user's own permissions instead of
+	// the role's.
+	if c.String() != "ecs ListTasks" {
 		e.denied = append(e.denied, denied)
 	}
 	faultproxy.Deny(w, r, c.Body, deployer+" is not authorized to perform: "+denied)

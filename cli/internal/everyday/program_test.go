@@ -26,9 +26,11 @@ const (
 	timeVariable      = "SLIPWAY_TEST_TIME"
 )
 
-// TestProgram runs the slipway command in virtual time, which advances only while the whole program is waiting for a timer. An hour of
-// waiting therefore takes only as long as the polling requests, and a busy machine can't cause a timeout. The program needs no changes for
-// this, because the test account reads the virtual time from the request signatures.
+// TestProgram is not a test. Other tests start it in a child process, where it runs the slipway command in virtual time.
+//
+// Virtual time advances only while the whole program is waiting for a timer. An hour of waiting therefore takes only as long as the polling
+// requests, and a busy machine can't cause a timeout. The simulated account reads the virtual time from the request signatures, so the
+// program needs no changes.
 func TestProgram(t *testing.T) {
 	arguments := os.Getenv(argumentsVariable)
 	if arguments == "" {

@@ -52,8 +52,8 @@ func (s *standIns) serve(w http.ResponseWriter, r *http.Request, c slow.Call) bo
 	case part == "invocations":
 		s.handle(w, c, function)
 	case c.String() == "ssm GetParameter" && c.Field("Name") == foreignParameter && len(s.writes) == 0:
-		// Hide the existing SSM parameter from the planner's check for name conflicts. The app versions that are meant to fail then hit the
-		// conflict during the deploy.
+		// Until the deploy's first write, pretend that this SSM parameter does not exist. Some app versions are meant to fail because they
+		// reuse its name. They must fail during the deploy, and not in the planner's check for name conflicts.
 		faultproxy.Refuse(w, r, c.Body, http.StatusBadRequest, "ParameterNotFound", "")
 	case c.String() == "sts GetCallerIdentity":
 		fmt.Fprintf(w, `<GetCallerIdentityResponse><GetCallerIdentityResult><Account>%s</Account><UserId>AROA:test</UserId>
@@ -79,7 +79,8 @@ func (s *standIns) handle(w http.ResponseWriter, c slow.Call, function string) {
 	if s.slow.AwaitsPolicy(function) {
 		response["Status"], response["Reason"] = "FAILED", "Command returned non-zero exit status 1."
 	}
-	// Don't use the presigned URL directly. Its signing time is in the future, so the emulators would reject it.
+	// Write the response with the test's own S3 client instead of the presigned URL. The URL was signed in virtual time, which is in the
+	// future, so the emulators would reject it.
 	bucket, key, _ := strings.Cut(must(url.Parse(c.Field("ResponseURL"))).Path[1:], "/")
 	must(s.s3().PutObject(s.t.Context(), &s3.PutObjectInput{Bucket: &bucket, Key: &key, Body: bytes.NewReader(must(json.Marshal(response)))}))
 	_, _ = w.Write([]byte("null")) // writing to a ResponseRecorder can't fail

@@ -15,8 +15,8 @@ import (
 	"github.com/slipway-cdk/slipway/internal/util/texts"
 )
 
-// Fetch retrieves the details of a failure, such as a handler's log. The diagnosis.Lead says where the details are, and cfg must be for the
-// account and region that it names.
+// Fetch retrieves the details of a failure, such as a Lambda function's log. lead says where to look for them. cfg must be for the account
+// and region in lead.
 func Fetch(ctx context.Context, cfg aws.Config, lead diagnosis.Lead) []diagnosis.Evidence {
 	switch {
 	case lead.Function != "":

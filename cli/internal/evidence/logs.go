@@ -95,7 +95,8 @@ func endOfStream(ctx context.Context, cfg aws.Config, group, stream string) diag
 }
 
 var (
-	// Many handlers log their request. The request contains a presigned URL, and its properties may contain secrets that Slipway has resolved.
+	// signature and properties match text that must be redacted. Many custom resource handlers log their request, which contains a
+	// presigned URL. The request's properties may also contain secrets that Slipway has resolved.
 	signature  = regexp.MustCompile(`(X-Amz-(?:Signature|Security-Token|Credential)=)[^&"'\s]+`)
 	properties = regexp.MustCompile(`(?s)(ResourceProperties\\?["']?\s*[:=]\s*)\{.*`)
 	routine    = regexp.MustCompile(`^(START|END) RequestId: |^INIT_START `)

@@ -37,9 +37,9 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/state"
 )
 
-// Run checks the CloudFormation stacks that match the patterns, or all stacks if there are no patterns. The request.Stack supplies the
-// account, region and role. The clients must have been created from ReadOnly configurations. The begin callback is called before each
-// stack is checked.
+// Run checks whether CloudFormation stacks can be migrated to Slipway. It checks the stacks that match the patterns, or all stacks if there
+// are no patterns. The argument "in" supplies the account, region and role. The clients must use configurations that ReadOnly returned. Run
+// calls begin before it checks each stack.
 func Run(ctx context.Context, clients *accounts.Accounts, in request.Stack, patterns []string, begin func(stack string)) (_ []tasks.CheckedStack, err error) {
 	dir, err := os.MkdirTemp("", "slipway-check-")
 	if err != nil {
@@ -80,8 +80,8 @@ func Run(ctx context.Context, clients *accounts.Accounts, in request.Stack, patt
 	return checked, nil
 }
 
-// withoutSecrets never reads a value from Secrets Manager. The check skips properties that contain secrets, and the ReadOnlyAccess policy
-// would deny the read.
+// withoutSecrets is a secret.Source that refuses to read from Secrets Manager. The migration check does not need the values, because it
+// skips properties that contain secrets. The ReadOnlyAccess policy would deny the read anyway.
 type withoutSecrets struct{ secret.Source }
 
 // SecretString implements secret.Source.

@@ -48,7 +48,8 @@ var commandStart = regexp.MustCompile(`(?m)^([\t\pZ]*:):`)
 // contain whole lines.
 func NoCommands(w io.Writer) io.Writer { return commandEscaper{w, "## ["} }
 
-// NoCommandsInJSON is like NoCommands, but uses a JSON escape so that the values don't change.
+// NoCommandsInJSON is like NoCommands, for JSON output. Instead of inserting a space, it writes "##[" as "##\u005b", so that the decoded
+// values don't change.
 func NoCommandsInJSON(w io.Writer) io.Writer { return commandEscaper{w, `##\u005b`} }
 
 type commandEscaper struct {

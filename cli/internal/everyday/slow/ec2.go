@@ -20,9 +20,11 @@ const (
 type interfaces struct{ users map[string]user }
 
 type user struct {
-	request  string // the request that created the resource, with the IDs of its subnets and security groups
-	public   bool
-	released time.Time // when the interfaces are released; zero until the resource is deleted
+	// request is the request that created the resource. It contains the IDs of the resource's subnets and security groups.
+	request string
+	public  bool
+	// released is the time at which the resource's network interfaces are released. It is zero until the resource is deleted.
+	released time.Time
 }
 
 func (n *interfaces) refuse(c Call, now time.Time) *apiError {

@@ -24,7 +24,8 @@ const (
 //
 // A deleted service is DRAINING until its tasks have stopped, and its name is taken until then (the API reference of DeleteService).
 type containers struct {
-	definitions map[string]string   // the request that registered a task definition, by its family and revision
+	// definitions maps a task definition's family and revision to the request that registered it.
+	definitions map[string]string
 	services    map[string]*service // by name
 	started     int
 }
@@ -183,8 +184,8 @@ func (e *containers) serving(now time.Time) []Revision {
 			if s.gone(now) || strings.Contains(d.text, FailsLate) {
 				continue
 			}
-			// ECS never rolls back to a deployment that was superseded before it completed. The tasks of such a deployment still use their resources,
-			// but the task definition is no longer needed.
+			// This deployment was superseded before it completed, so ECS will never roll back to it. Its task definition may therefore be
+			// deleted, and is removed from the text. Its tasks still use their other resources.
 			if d.state == inProgress && i < len(s.deployments)-1 {
 				d.text = strings.Replace(d.text, d.definition, "", 1)
 			}

@@ -76,7 +76,7 @@ func (f functions) follow(c Call, r *response, now time.Time) {
 	if answer == nil {
 		return
 	}
-	// Override MiniStack's own state transitions. They take real time, during which any amount of virtual time may pass.
+	// Ignore the state that MiniStack reports. MiniStack changes it in real time, which has no fixed relation to the test's virtual time.
 	configuration["State"], configuration["LastUpdateStatus"] = "Active", "Successful"
 	switch {
 	case now.Before(known.ready):

@@ -13,12 +13,13 @@ type creation struct {
 	// id returns the name or ID of the new resource.
 	id   func(c Call, r *response) string
 	time time.Duration
-	// ready matches the status text with which a response reports the resource as ready. Until the resource is ready, that text is replaced
-	// with the value of the "pending" field.
-	ready   *regexp.Regexp
+	// ready matches the text in a response that says that the resource is ready.
+	ready *regexp.Regexp
+	// pending replaces that text until the resource is ready.
 	pending string
-	// The field "blockedCalls" lists the calls that fail until the resource is ready. The field "notReadyError" is the error that those calls return.
-	blockedCalls  []string
+	// blockedCalls lists the calls that fail until the resource is ready.
+	blockedCalls []string
+	// notReadyError is the error that those calls return.
 	notReadyError apiError
 }
 

@@ -21,7 +21,8 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/emulators/faultproxy"
 )
 
-// FailsLate is a marker text. A task definition or VPC function that contains it is accepted at first, and fails later.
+// FailsLate makes a resource fail after AWS has accepted it. Tests put this text into an ECS task definition, or into the configuration of
+// a Lambda function in a VPC.
 const FailsLate = "fails-late"
 
 // Account is one account and region behind a fault proxy. It serves one request at a time.
@@ -117,7 +118,8 @@ func (a *Account) AwaitsPolicy(function string) bool {
 
 // Call is a request to AWS.
 type Call struct {
-	// Service is the service's signing name. For a REST API, Operation consists of the HTTP method and the path.
+	// Service is the service's signing name, such as "ecs". Operation is the API operation's name. For a REST API, Operation is the HTTP
+	// method and the path instead.
 	Service, Operation string
 	Body               []byte
 }

@@ -20,8 +20,9 @@ type step struct {
 	call string
 	// emulator is the response from the emulator, which completes every operation immediately.
 	emulator string
-	// want is a substring of the expected response. The serving field is the expected number of revisions after the call.
-	want    string
+	// want is a substring of the expected response.
+	want string
+	// serving is the expected number of ECS deployments and CloudFront configurations that serve traffic after the call.
 	serving int
 }
 
