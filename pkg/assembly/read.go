@@ -86,7 +86,8 @@ func (r *reader) directory(dir, idPrefix string) ([]*Stack, error) {
 		}
 		byID[a.Key] = a.Value
 	}
-	// stacks maps an artifact ID to its stack, or to all stacks of its nested assembly.
+	// stacks maps each artifact ID to the stacks that it stands for. A stack artifact has one, and a nested assembly has all the stacks in
+	// it.
 	stacks := map[string][]*Stack{}
 	var all []*Stack
 	for _, a := range m.Artifacts {

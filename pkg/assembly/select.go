@@ -24,14 +24,15 @@ type SelectOptions struct {
 	// Dependents adds the dependents of the selected stacks instead of their dependencies. A destroy needs this, because an export that is
 	// in use can't be deleted.
 	Dependents bool
-	// Account limits the selection to stacks that are in this account or don't specify an account. A pattern that matches none of those stacks
-	// is an error. If OtherAccounts is set, Account is used only to choose between stacks that have the same name.
-	Account       string
+	// Account limits the selection to stacks that are in this account or don't specify an account. A pattern that matches none of those
+	// stacks is an error.
+	Account string
+	// OtherAccounts lets patterns match stacks in any account. Account then only chooses between stacks that have the same name.
 	OtherAccounts bool
-	// Unambiguous makes it an error for a literal name to match stacks in several accounts. Home is the default account for stacks that don't
-	// specify one.
+	// Unambiguous makes it an error if a name that is not a glob matches stacks in several accounts.
 	Unambiguous bool
-	Home        string
+	// Home is the default account for stacks that don't specify one.
+	Home string
 	// HomeRegion is the default region for stacks that don't specify one.
 	HomeRegion string
 }

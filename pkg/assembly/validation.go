@@ -11,7 +11,8 @@ import (
 const (
 	// validationFile has the findings of cdk-nag, of other validation plugins and of the CDK's own checks, for the whole app.
 	validationFile = "validation-report.json"
-	// annotationPlugin is the plugin name under which the validation report lists copies of the constructs' warnings and errors.
+	// annotationPlugin is a plugin name in the CDK's validation report. Under that name, the report repeats the constructs' own warnings and
+	// errors.
 	annotationPlugin = "Construct Annotations"
 )
 
@@ -45,8 +46,8 @@ func (r *reader) readValidationReport() error {
 	return r.readJSON(path, &r.report)
 }
 
-// replaces reports whether annotations of the given metadata type should be taken from the validation report instead of the metadata.
-// Unlike the report, the metadata still includes annotations that the app has acknowledged.
+// replaces reports whether the CDK's validation report already has the annotations of a metadata type, such as "aws:cdk:warning". If so,
+// the copies in the stack's metadata must be ignored, because they include the annotations that the app has acknowledged.
 func (v validationReport) replaces(metadataType string) bool {
 	if metadataType != "aws:cdk:warning" && metadataType != "aws:cdk:error" {
 		return false
@@ -54,8 +55,8 @@ func (v validationReport) replaces(metadataType string) bool {
 	return slices.ContainsFunc(v.Plugins, func(p pluginReport) bool { return p.Name == annotationPlugin })
 }
 
-// addTo adds each finding to the messages of the affected stacks. As in the CDK CLI, a stack gets an error if and only if it has a finding
-// from a plugin whose validation failed. The severity of the finding does not matter.
+// addTo adds each validation finding to the messages of the affected stacks. As in the CDK CLI, the plugin's overall result decides whether
+// a stack gets an error, and the finding's severity does not. A stack gets one only if it has a finding from a plugin that failed.
 func (v validationReport) addTo(stacks []*Stack) {
 	for _, plugin := range v.Plugins {
 		for s, messages := range plugin.messages(stacks) {
@@ -74,7 +75,8 @@ func (p pluginReport) failed() bool { return p.Conclusion != "success" }
 
 func (p pluginReport) messages(stacks []*Stack) map[*Stack][]Message {
 	violations := p.Violations
-	if p.failed() && len(violations) == 0 { // the plugin has thrown an exception, so nothing was validated
+	// A failure without any violation means that the plugin threw an exception, so nothing was validated.
+	if p.failed() && len(violations) == 0 {
 		violations = []violation{{Description: "the validation has failed without a finding; see " + validationFile}}
 	}
 	byStack := map[*Stack][]Message{}
@@ -121,8 +123,9 @@ func (v violation) paths() []string {
 	return paths
 }
 
-// stacksAt returns the stacks that contain the construct at path. If there are none, it returns the stacks that the construct contains.
-// Failing that, it returns all stacks, so that no finding is lost.
+// stacksAt returns the stacks that a finding about the construct at path applies to. These are the stacks that contain the construct.
+// If the construct is outside any stack, as a Stage is, they are the stacks inside it. Failing that, they are all stacks, so that no
+// finding is lost.
 func stacksAt(stacks []*Stack, path string) []*Stack {
 	var around, inside []*Stack
 	for _, s := range stacks {

@@ -33,7 +33,7 @@ type Env struct {
 	Region  string
 	// Partition is "aws", "aws-cn" and so on. If it is empty, it is derived from the region.
 	Partition string
-	// Build is true if every image must be built. If it is false, the publisher may skip an image that it can't build.
+	// Build makes it an error if a container image can't be built. If it is false, the publisher may skip such an image.
 	Build bool
 }
 
@@ -87,8 +87,8 @@ type Publisher struct {
 	Commands bool
 	// Images publishes container images. If it is nil, an image asset is an error.
 	Images Images
-	// Create, if set, stores an object only if it does not exist yet. Publishing a small asset then takes one request instead of two. The
-	// field is a pointer so that Publisher stays comparable, as it is in released versions.
+	// Create, if set, uploads an object only if it does not exist yet. Publishing a small asset then takes one request instead of a check and
+	// an upload. It is a pointer because a func field would break existing code that compares Publisher values with ==.
 	Create *func(ctx context.Context, at Location, body io.ReadSeeker, size int64) (created bool, err error)
 }
 
@@ -112,7 +112,8 @@ func (p *Publisher) Publish(ctx context.Context, a assembly.Asset, env Env) (Out
 	out := Outcome{Status: Present}
 	type missing struct {
 		Location
-		ctx context.Context // the context for requests to this destination; it identifies the destination's account
+		// ctx is for the requests to this destination. If the destination is in another account, ctx carries that account (see To).
+		ctx context.Context
 	}
 	var todo []missing
 	for _, d := range a.Destinations {
@@ -235,8 +236,8 @@ func Resolve(d assembly.Destination, env Env) (Location, error) {
 	return loc, nil
 }
 
-// substitute replaces placeholders. An unknown placeholder or a missing value is an error, because an object under a literal "${…}" would
-// never be found again.
+// substitute replaces placeholders such as ${AWS::Region}. An unknown placeholder or a missing value is an error. Otherwise the asset would
+// be uploaded under a name that contains "${…}", where the template would not find it.
 func substitute(s string, env Env) (string, error) {
 	for _, r := range []struct{ placeholder, value string }{
 		{"${AWS::AccountId}", env.Account},

@@ -8,7 +8,7 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/assembly"
 )
 
-// Foreign is the destination account of an asset, if that differs from the stack's account.
+// Foreign describes how to publish an asset to an account other than the stack's own.
 type Foreign struct {
 	Account string
 	// Role is the ARN of the publishing role in the destination account. The role is created by `cdk bootstrap`, and the app specifies its
@@ -25,8 +25,9 @@ func ForeignOf(ctx context.Context) Foreign {
 	return f
 }
 
-// To returns the context and the environment for requests to a destination. The destination's account is taken from the ARN of its
-// publishing role. If that is the stack's own account, the role does not need to be assumed, and the context is returned unchanged.
+// To prepares the requests to an asset's destination, which may be in another account. It takes that account from the ARN of the
+// destination's publishing role. For another account, it returns env with that account, and a context that carries the role to assume (see
+// [ForeignOf]). For the stack's own account, no role is needed, and it returns ctx unchanged.
 func To(ctx context.Context, d assembly.Destination, env Env) (context.Context, Env, error) {
 	if d.AssumeRoleARN == "" {
 		return ctx, env, nil

@@ -9,13 +9,13 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/assembly"
 )
 
-// smallSource is the maximum size of a small asset, in bytes. Up to this size, uploading an asset costs about as much as checking whether
-// it already exists.
+// smallSource is the largest asset, in bytes, that is uploaded without first checking whether it exists. Up to this size, the upload costs
+// about as much as the check.
 const smallSource = 1 << 20
 
-// createSmall publishes a small asset with one conditional request. It returns false if the asset does not qualify or the request fails.
-// The caller then falls back to checking for the asset before uploading it, and reports only the errors of that fallback. The fallback lets
-// a role with read-only access succeed if the asset already exists.
+// createSmall publishes a small asset with a single upload that S3 accepts only if the object does not exist. It returns false if the asset
+// does not qualify or anything fails, and drops the error. The caller then checks whether the object exists, and uploads it if not. That
+// way, a role with read-only access still succeeds if the asset is already there.
 func (p *Publisher) createSmall(ctx context.Context, a assembly.Asset, env Env) (_ Outcome, ok bool) {
 	if p.Create == nil || p.Source != nil || Made(a) || len(a.Destinations) != 1 || !isSmall(a.Path) {
 		return Outcome{}, false

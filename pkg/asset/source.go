@@ -20,14 +20,14 @@ type MissingSource string
 const (
 	// RefuseMissing treats a missing source as an error. It is the default.
 	RefuseMissing MissingSource = ""
-	// SkipMissing skips the asset and reports that in the Outcome. It is suitable for the sandbox, which never reads the content of assets.
+	// SkipMissing skips the asset and reports that in the Outcome. It suits the simulated AWS of --local, which never reads assets.
 	SkipMissing MissingSource = "skip"
 )
 
 // Source holds the files of assets that are not on the disk. Implementations must be safe for concurrent use.
 type Source interface {
-	// Files returns the files at or under an asset's Path, sorted by name, and a Copy function that reads them. File.Name has the same format
-	// as in the package-level Files function. File.Path is the path to pass to the Copy function. If there are no files, the error wraps
+	// Files returns the files at or under an asset's Path, sorted by name, and a function that reads them. Pass File.Path to that function.
+	// File.Name is relative to the asset's Path, or is the base name if the asset is one file. If there are no files, the error wraps
 	// fs.ErrNotExist.
 	Files(ctx context.Context, path string) ([]File, Copy, error)
 }
@@ -35,8 +35,8 @@ type Source interface {
 // Copy writes the content of a file to w. After an error, the caller must discard what was written.
 type Copy func(ctx context.Context, w io.Writer, path string) error
 
-// fetch is the equivalent of p.open for an asset whose files are in a Source. It builds the body in a temporary file first, so that
-// corrupted content is never published.
+// fetch returns the body to upload for an asset whose files come from p.Source instead of the disk. It writes the whole body to a temporary
+// file first, so that corrupted content is noticed before anything is uploaded.
 func (p *Publisher) fetch(ctx context.Context, a assembly.Asset) (body io.ReadSeeker, size int64, cleanup func(), err error) {
 	files, read, err := p.Source.Files(ctx, a.Path)
 	if err != nil {

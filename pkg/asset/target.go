@@ -70,7 +70,8 @@ type CheckDeniedError struct {
 
 // Error implements error.
 func (e *CheckDeniedError) Error() string {
-	if e.Target.Bucket != "" { // S3 returns the same error for a missing permission and for another account's bucket
+	// S3 returns the same error if the permission is missing and if the bucket belongs to another account.
+	if e.Target.Bucket != "" {
 		return e.Action + " is denied, or the bucket belongs to another account"
 	}
 	return e.Action + " is denied"

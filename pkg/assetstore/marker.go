@@ -1,6 +1,6 @@
-// Package assetstore supports a user's own asset storage, as an alternative to the storage that `cdk bootstrap` creates. The storage
-// consists of one bucket and one repository per region. The bootstrap command of the cdkd tool creates both, and records their names in a
-// marker file in the state bucket.
+// Package assetstore supports Slipway's own asset storage, an alternative to the storage that `cdk bootstrap` creates. The storage is one
+// S3 bucket and one ECR repository per region. Their names are recorded in a marker file in the bucket that holds the stacks' state.
+// cdkd, another CDK deploy tool, creates the same storage and marker file with its bootstrap command.
 package assetstore
 
 import (

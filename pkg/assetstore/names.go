@@ -18,9 +18,9 @@ func CDKNames(qualifier, account, region string) Storage {
 // OwnNames returns the storage that `slipway bootstrap --assets` and cdkd's bootstrap create.
 func OwnNames(account, region string) Storage { return named("cdkd", account, region) }
 
-// OnboardedQualifier is the qualifier of Slipway's own asset storage in accounts that don't own the state bucket. The resulting bucket and
-// repository names match IAM policies written for the CDK's storage. However, no bootstrap stack refers to this storage, so `cdk gc` does
-// not find it.
+// OnboardedQualifier is the CDK qualifier in the names of the asset storage that `slipway onboard` creates in other accounts, such as
+// "cdk-slipway-assets-ACCOUNT-REGION". These names match IAM policies that were written for the CDK's storage. `cdk gc` does not find this
+// storage, because no bootstrap stack refers to it.
 const OnboardedQualifier = "slipway"
 
 // OnboardedNames returns the names of Slipway's own asset storage in an account that does not own the state bucket. `slipway onboard`
@@ -39,8 +39,8 @@ func (s Storage) Targets(account, region string) []asset.Target {
 	return []asset.Target{{Account: account, Region: region, Bucket: s.Bucket}, {Account: account, Region: region, Repository: s.Repository}}
 }
 
-// HowToCreate returns a sentence that tells the user how to create a missing target. Set redirected to true if the deploy would use
-// Slipway's own asset storage instead of the CDK's. A --direct deploy uses Slipway's own storage in the account that owns the state bucket.
+// HowToCreate returns a sentence that tells the user how to create a missing asset bucket or repository. Set redirected if the deploy would
+// publish to Slipway's own asset storage instead of the CDK's. A --direct deploy does so in the account of the state bucket.
 func HowToCreate(t asset.Target, redirected bool) string {
 	is := func(s Storage) bool { return t.Bucket == s.Bucket || t.Repository == s.Repository }
 	qualifier, _, _ := strings.Cut(strings.TrimPrefix(cmp.Or(t.Bucket, t.Repository), "cdk-"), "-")

@@ -33,8 +33,8 @@ type rule struct {
 // bootstrapped matches the bucket and repository names that cdk bootstrap creates.
 var bootstrapped = lazy.Regexp(`^(cdk-[a-z0-9]{1,10}-(?:container-)?assets-)(.+)$`)
 
-// These constants match a template's references to the account and the region within a name. A reference is either inside an Fn::Sub, or
-// between the strings of an Fn::Join.
+// These patterns match the account and the region in a bucket or repository name in a template. Each matches two forms: ${AWS::Region} in
+// an Fn::Sub, and {"Ref": "AWS::Region"} between the strings of an Fn::Join.
 const (
 	accountRefPattern = `\$\{AWS::AccountId\}|"\s*,\s*\{\s*"Ref"\s*:\s*"AWS::AccountId"\s*\}\s*,\s*"`
 	regionRefPattern  = `\$\{AWS::Region\}|"\s*,\s*\{\s*"Ref"\s*:\s*"AWS::Region"\s*\}(?:\s*,\s*")?`
@@ -143,8 +143,8 @@ func inName(b byte) bool {
 	return b >= 'a' && b <= 'z' || b >= 'A' && b <= 'Z' || b >= '0' && b <= '9' || b == '-' || b == '_'
 }
 
-// findUnredirected searches a template's text for a reference that was not redirected, and returns "" if there is none. Such a reference starts with
-// the rule's prefix, but does not continue with a complete account and region.
+// findUnredirected returns a bucket or repository name in a template that could not be rewritten, or "" if there is none. Such a name
+// starts with the rule's prefix, such as "cdk-hnb659fds-assets-", but does not continue with a recognizable account and region.
 func (r rule) findUnredirected(text string) string {
 	for from := 0; ; {
 		i := strings.Index(text[from:], r.prefix)

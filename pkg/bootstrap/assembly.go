@@ -15,7 +15,7 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/objectstore"
 )
 
-// stackName is the name that the assembly gives the control plane's stack.
+// stackName is the name of the control plane's stack in the cloud assembly that ships with Slipway.
 const stackName = descriptor.PlaneStack
 
 // StackName returns the stack name of a control plane. A region can have several control planes.
@@ -86,8 +86,9 @@ func Redirect(s *assembly.Stack, bucket string) {
 	}
 }
 
-// MarkedBucket returns the asset bucket recorded in a region's marker file, which cdkd's bootstrap command writes. It returns "" if there
-// is no marker. It never writes a marker itself, because a marker implies that a container repository exists too.
+// MarkedBucket returns the name of a region's asset bucket, or "" if none is recorded. The name is in a marker file in the state bucket,
+// which the bootstrap command of cdkd (another CDK deploy tool) writes. MarkedBucket never creates that file, because its readers expect a
+// container repository to exist too.
 func MarkedBucket(ctx context.Context, objects objectstore.Store, region string) (string, error) {
 	storage, err := assetstore.Read(ctx, objects, region)
 	return storage.Bucket, err

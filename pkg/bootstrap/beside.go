@@ -23,8 +23,8 @@ func planeOf(stack string) (plane string, ok bool) {
 	return plane, ok && plane != ""
 }
 
-// Own reports whether a stack contains a control plane or a control plane's execution role. Bootstrap deploys these stacks with the
-// caller's own permissions.
+// Own reports whether a stack is one of Slipway's own: the stack of a control plane, or of the IAM role that it deploys with.
+// `slipway bootstrap` deploys these stacks with the user's credentials.
 func Own(stack string) bool { return descriptor.IsOwnStack(stack) }
 
 // ownStacks lists the stacks in the account that owns the state bucket. Other accounts are ignored, because control planes in different
@@ -65,7 +65,7 @@ func RemoveAssets(ctx context.Context, cfg aws.Config, states *state.Store, asse
 	return nil, assets.Remove(ctx, cfg)
 }
 
-// CheckRegion rejects a new control plane whose name is already used in another region. The functions' roles are named after the stack, and
+// CheckRegion rejects a new control plane if one in another region has the same name. Both would need IAM roles with the same names, and
 // role names are global in an account. A control plane that already exists in this region always passes.
 func CheckRegion(ctx context.Context, states *state.Store, plane, region string) error {
 	refs, err := ownStacks(ctx, states)

@@ -17,9 +17,10 @@ type Bucket struct {
 	Name, Region, Account string
 	// Versioned enables versioning, which the state bucket needs.
 	Versioned bool
-	// Expires lists key prefixes. Objects under these prefixes expire after the number of days in Days.
+	// Expires lists the key prefixes whose objects a lifecycle rule deletes.
 	Expires []string
-	Days    int32
+	// Days is the age at which those objects are deleted.
+	Days int32
 }
 
 // StateBucket returns the configuration of an account's state bucket.

@@ -46,8 +46,8 @@ func Monthly(parts []Part) float64 {
 	return sum
 }
 
-// MonthlySweeps returns the cost of an idle control plane's scheduled maintenance sweeps, in US dollars a month. This cost is not included
-// in Monthly.
+// MonthlySweeps returns what the scheduled searches for interrupted runs (sweeps) cost on an idle control plane, in US dollars a month.
+// The result of Monthly does not include this cost.
 func MonthlySweeps() (sum float64) {
 	for price, amount := range prices.IdleSweeps() {
 		sum += amount * prices.Table()[price].Each
