@@ -54,8 +54,8 @@ func (in Installation) Guard() iampolicy.Statement {
 
 // Guards returns the statement from Guard, plus statements that deny access to the control plane's secrets. Each Sid begins with GuardSid.
 func (in Installation) Guards() []iampolicy.Statement {
-	// The admission policy and the documents of runs and rollouts contain external IDs. A custom resource's response may contain NoEcho
-	// attributes.
+	// Deny reading the objects that may hold secrets. The admission policy and the files of runs and rollouts contain the external IDs of IAM
+	// roles. A custom resource's response may contain NoEcho attributes.
 	secrets := iampolicy.Statement{Sid: GuardSid + "Secrets", Effect: "Deny", Action: []string{"s3:GetObject*"}}
 	for _, prefix := range []string{layout.PolicyKey, layout.RunFolder.Prefix(), layout.RolloutFolder.Prefix(), layout.ResponsesPrefix} {
 		secrets.Resource = append(secrets.Resource, "arn:"+asset.PartitionOf(in.Region)+":s3:::"+in.StateBucket+"/"+prefix+"*")
@@ -71,8 +71,8 @@ func (in Installation) regional(service, resource string) string {
 	return "arn:" + asset.PartitionOf(in.Region) + ":" + service + ":" + in.Region + ":" + in.Account + ":" + resource
 }
 
-// GeneratedPrefix returns the predictable prefix of the name that Slipway generates for a control plane resource. The rest of the name
-// differs between installations.
+// GeneratedPrefix returns the fixed part of the physical name that Slipway generates for one of the control plane's resources. It is built
+// from the stack name and the logical ID. The full name adds a suffix that differs between installations.
 func GeneratedPrefix(typeName, plane, logicalID string) string {
 	rule, _ := provider.NameRuleOf(typeName)
 	const suffix = "000000000000"

@@ -38,8 +38,8 @@ func ReadInstalled(ctx context.Context, states *state.Store, plane, region strin
 	return in, err
 }
 
-// releaseField matches the "release" field of a control plane's descriptor. In a template, the descriptor is embedded in a JSON string, so
-// its quotes are escaped.
+// releaseField matches the "release" field in a control plane's descriptor, the JSON document that describes the installation. The quotes
+// may be escaped, because a template embeds the descriptor in a JSON string.
 var releaseField = lazy.Regexp(`\\?"release\\?":\s*\\?"([^"\\]+)`)
 
 // ReleaseIn extracts the release version from a control plane's descriptor or template. It returns "" if there is none.

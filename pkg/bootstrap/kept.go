@@ -11,8 +11,8 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/state"
 )
 
-// retainedStore returns the store that tracks the resources retained after a control plane was removed. These resources have custom names,
-// so they would otherwise cause name conflicts in the next installation.
+// retainedStore returns the store that lists the resources left in AWS when a control plane was removed. The next installation needs the
+// list to reuse them. It could not create them again, because their custom names are taken.
 func retainedStore(states *state.Store) *state.Store {
 	return &state.Store{Objects: states.Objects, Clock: states.Clock, Prefix: layout.RemovedPlanePrefix}
 }

@@ -5,9 +5,9 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/statebucket"
 )
 
-// BucketPermissions returns the IAM policy that `bootstrap --bucket-only` needs to find, create and configure the state bucket. The
-// command's region is needed because it is part of the legacy bucket name. The command looks for a legacy bucket but never creates one.
-// The policy omits sts:GetCallerIdentity, which needs no permission.
+// BucketPermissions returns the IAM policy that `bootstrap --bucket-only` needs to find, create and configure the state bucket. The command
+// also looks for a bucket with the legacy name, which contains the region, but never creates one. The policy omits sts:GetCallerIdentity,
+// which needs no permission.
 func BucketPermissions(partition, bucket, account, region string) iampolicy.Document {
 	arn := "arn:" + partition + ":s3:::"
 	return iampolicy.New(

@@ -27,8 +27,8 @@ const roleStackName = descriptor.RoleStack
 // RoleStackName returns the name of the stack that contains the execution role for the control plane's own account.
 func RoleStackName(plane string) string { return named(roleStackName, plane) }
 
-// RoleName returns the name of the execution role. It matches ExecutionRoleNames in the control plane's template, so the control plane's
-// functions may assume the role.
+// RoleName returns the name of the execution role, the IAM role under which a control plane deploys. The name matches ExecutionRoleNames in
+// the control plane's template, which limits the roles that its Lambda functions may assume.
 func RoleName(plane, region string) string { return "slipway-execution-" + plane + "-" + region }
 
 // PoliciesParameter is the name of the stack parameter that lists the ARNs of the execution role's policies.
@@ -123,8 +123,9 @@ func (r ExecutionRole) Stack(planeStack string) (*assembly.Stack, error) {
 	return s, nil
 }
 
-// WritePolicy stores the initial admission policy, which lets every caller do everything under the execution role. It never overwrites an
-// existing policy. isFirst reports whether the stored policy is still the initial policy, as written by this release or by release 0.2.0.
+// WritePolicy stores the initial admission policy (the file that says who may deploy what), unless a policy already exists. The initial
+// policy lets every caller do everything under the given role. isFirst is true if the stored policy is an unedited initial policy, of
+// either this release or release 0.2.0.
 func WritePolicy(ctx context.Context, objects objectstore.Store, roleARN string) (isFirst bool, err error) {
 	first := firstPolicy(admission.Role{ARN: roleARN, SourceIdentity: true})
 	body, err := json.MarshalIndent(first, "", "  ")
@@ -156,8 +157,8 @@ func firstPolicy(role admission.Role) admission.Policy {
 	return p
 }
 
-// UnnamedCommands returns the commands that the initial policy allows but p does not. A policy from an earlier release lacks the newer
-// commands, because Slipway never adds permissions to a stored policy automatically.
+// UnnamedCommands returns the commands that a newly installed admission policy would allow, but that no rule of p allows. A policy from an
+// earlier release lacks the commands added since, because Slipway never adds permissions to a stored policy by itself.
 func UnnamedCommands(p admission.Policy) []string {
 	return slices.DeleteFunc(admission.Open().Rules[0].Commands, func(command string) bool {
 		if command == "plan" || command == "cancel" { // A rule that allows any command implicitly allows "plan" and "cancel".

@@ -10,7 +10,8 @@ import (
 
 // Clock tells the time and waits.
 type Clock interface {
-	// Now is the wall-clock time. It is never scaled: locks and leases are compared across processes.
+	// Now returns the wall-clock time. Even a clock that shortens waits returns the real time, because different processes compare the expiry
+	// times of locks.
 	Now() time.Time
 	// Sleep waits for d, or for less on a scaled clock. If ctx is done first, it returns the context's error.
 	Sleep(ctx context.Context, d time.Duration) error
@@ -25,8 +26,8 @@ func (Real) Now() time.Time { return time.Now() }
 // Sleep implements Clock.
 func (Real) Sleep(ctx context.Context, d time.Duration) error { return sleep(ctx, d) }
 
-// Scaled is a clock that shortens waits. If Speed is positive, a wait of d takes d/Speed. If Speed is 0 ("instant"), the wait takes d/200,
-// up to 25 ms. Such a short wait only lets other goroutines run, and does not simulate latency.
+// Scaled is a clock that shortens waits. For example, with a Speed of 10, a wait of one minute takes six seconds. A Speed of 0 means
+// "instant": a wait of d takes d/200, and at most 25 ms. That only gives other goroutines a chance to run.
 type Scaled struct{ Speed float64 }
 
 // Now implements Clock.
@@ -43,8 +44,8 @@ func (s Scaled) Wall(d time.Duration) time.Duration {
 	return min(d/200, 25*time.Millisecond)
 }
 
-// Span converts a simulated AWS duration to real time. Unlike Wall, it returns d unchanged if Speed is 0, because no latency is simulated
-// at that speed, and all elapsed time is spent on local processing.
+// Span converts a duration in simulated AWS time to real time by dividing it by Speed. If Speed is 0, it returns d unchanged, unlike Wall.
+// Nothing is sped up in that mode: AWS latency is left out, and the remaining time is real processing.
 func (s Scaled) Span(d time.Duration) time.Duration {
 	if s.Speed > 0 {
 		return s.Wall(d)

@@ -29,7 +29,8 @@ func (s *Steady) Now() time.Time {
 	// Sub uses the monotonic clock, so it returns the elapsed time even if the wall clock was changed.
 	passed := max(now.Sub(s.read), 0)
 	s.read = now
-	// Strip the monotonic reading, so that the time compares the same way after it is stored.
+	// Round(0) strips Go's monotonic clock reading. A stored timestamp has none, so comparisons then give the same result before and after
+	// the time is stored.
 	if wall := now.Round(0); s.lastReturned.IsZero() || wall.After(s.lastReturned.Add(passed)) {
 		s.lastReturned = wall
 	} else {

@@ -2,8 +2,8 @@ package clock
 
 import "time"
 
-// Wall returns a function that computes how far c.Now advances during a sleep of a given duration. The two durations differ on a scaled
-// clock, which shortens sleeps but reports real time.
+// Wall returns a function that says how much real time c.Sleep takes for a given duration. The result equals that duration unless c
+// shortens waits, as Scaled does.
 func Wall(c Clock) func(pause time.Duration) time.Duration {
 	if scaled, ok := c.(interface {
 		Wall(time.Duration) time.Duration
@@ -23,7 +23,7 @@ func Span(c Clock) func(time.Duration) time.Duration {
 	return func(d time.Duration) time.Duration { return d }
 }
 
-// Played converts time elapsed on c to the simulated AWS duration. It is the inverse of Span.
+// Played converts real elapsed time to simulated AWS time. If c runs ten times as fast, one second becomes ten. It is the inverse of Span.
 func Played(c Clock, d time.Duration) time.Duration {
 	return time.Duration(float64(d) * float64(time.Second) / float64(max(Span(c)(time.Second), 1))).Round(time.Millisecond)
 }

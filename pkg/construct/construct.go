@@ -20,8 +20,8 @@ type Origin struct {
 	Source string `json:"source,omitempty"`
 }
 
-// longest is the maximum length of a construct path or a source location, in bytes. The limit exists because both are repeated in every
-// event.
+// longest is the maximum length of a construct path or a source location, in bytes. Both are copied into every progress event about the
+// resource, so they must stay short.
 const longest = 512
 
 // NewOrigin returns an Origin, with a long path or source truncated.

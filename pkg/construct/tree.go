@@ -63,7 +63,8 @@ func emptyTree() *Tree { return &Tree{Resources: map[string]Origin{}, Nested: ma
 
 // nearest returns the value for path or its nearest ancestor, or fallback.
 func nearest[T any](at map[string]T, path string, fallback T) T {
-	path = path[:min(len(path), 8*longest)] // truncate a very long path, because the map lookup for each ancestor hashes the whole string
+	// The loop hashes every prefix of the path, which takes quadratic time. Truncate a very long path first.
+	path = path[:min(len(path), 8*longest)]
 	for ; path != ""; path = path[:max(0, strings.LastIndexByte(path, '/'))] {
 		if v, ok := at[path]; ok {
 			return v

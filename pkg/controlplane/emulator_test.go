@@ -77,7 +77,8 @@ func newPlaneFixture(t *testing.T) *planeFixture {
 	clk := clock.Scaled{}
 	tr.plane.Engine.Clock = clk
 	registry := tr.plane.Engine.Providers.(*provider.Registry)
-	registry.Direct = nil // disable the SDK providers, so that resources are deployed to the sandbox
+	// Disable the providers that call service APIs directly. Every resource then goes through Cloud Control, which is simulated.
+	registry.Direct = nil
 	registry.CloudControl = provider.Named{Provider: &cc.Provider{Clock: clk, Client: func(account, region string) cc.API {
 		return cloudcontrol.New(cloudcontrol.Options{
 			Region: region, BaseEndpoint: aws.String(endpoint), Credentials: credentials.NewStaticCredentialsProvider(account, "sandbox", ""),
@@ -111,7 +112,7 @@ func (tr *planeFixture) Invoke(ctx context.Context, name string, payload []byte)
 	return out, err
 }
 
-// run executes a command on one stack, waits for it to finish, and returns the header of that stack's run.
+// run executes a command on one stack, waits for it to finish, and returns the status record (header) of that stack's run.
 func (tr *planeFixture) run(t *testing.T, command runlog.Command, template string) runlog.Header {
 	t.Helper()
 	ctx := t.Context()
@@ -163,7 +164,7 @@ func TestAStackIsDeployedChangedAndDestroyedByTheFunctions(t *testing.T) {
 	if err != nil || len(rec.Resources) != 2 {
 		t.Fatalf("the record is %+v, %v", rec, err)
 	}
-	// The run's events and operations expire, but its header does not.
+	// In DynamoDB, the items for the run's events and operations must have a TTL. The item with the run's status ("header") must not.
 	events, err := tr.plane.Engine.Log.Events(ctx, deployed.RunID, "")
 	if err != nil || len(events) == 0 || events[len(events)-1].Type != runlog.RunFinished {
 		t.Fatalf("the events are %v, %v", events, err)

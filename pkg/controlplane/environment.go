@@ -22,11 +22,12 @@ const (
 	StateBucketRegionVariable = "STATE_BUCKET_REGION"
 	// TableNameVariable holds the name of the DynamoDB table that stores the run log.
 	TableNameVariable = "TABLE_NAME"
-	// RunStateMachineVariable is the ARN of the state machine that executes runs. Its account is the control plane's own.
+	// RunStateMachineVariable holds the ARN of the state machine that executes runs. The functions take the control plane's account ID from
+	// it.
 	RunStateMachineVariable = "RUN_STATE_MACHINE_ARN"
 	// RolloutStateMachineVariable is the ARN of the state machine that executes rollouts.
 	RolloutStateMachineVariable = "ROLLOUT_STATE_MACHINE_ARN"
-	// JournalDaysVariable is the number of days for which the run log keeps a closed run's events and operations. It defaults to 90, and 0
+	// JournalDaysVariable holds the number of days that DynamoDB keeps the events and operations of a finished run. The default is 90, and 0
 	// means forever.
 	JournalDaysVariable = "JOURNAL_DAYS"
 	// VaultKeyVariable identifies the KMS key that encrypts a run's secrets. If it is not set, stacks with NoEcho values are rejected.
@@ -42,10 +43,10 @@ const (
 	// AssetStorageVariable is "slipway" if assets are published to Slipway's own storage. Otherwise assets are published to the storage that
 	// `cdk bootstrap` creates.
 	AssetStorageVariable = "ASSET_STORAGE"
-	// AccountConcurrencyVariable and ConcurrencyLimitVariable hold the values of the stack parameters AccountConcurrency and ConcurrencyLimit.
-	// If neither is set, concurrency is unlimited.
+	// AccountConcurrencyVariable holds the stack parameter AccountConcurrency, the account's Lambda concurrency.
 	AccountConcurrencyVariable = "ACCOUNT_CONCURRENCY"
-	ConcurrencyLimitVariable   = "CONCURRENCY_LIMIT"
+	// ConcurrencyLimitVariable holds the stack parameter ConcurrencyLimit. If neither variable is set, concurrency is unlimited.
+	ConcurrencyLimitVariable = "CONCURRENCY_LIMIT"
 	// StateFormatVariable is the state format version for new stacks, unless a deploy specifies one.
 	StateFormatVariable = state.FormatVariable
 )
@@ -69,7 +70,7 @@ type Environment struct {
 	JournalRetention time.Duration
 	// StateFormat is the state format version for new stacks. 0 selects the newest suitable version.
 	StateFormat int
-	// OwnStorage publishes assets to Slipway's own storage, in the accounts and regions where that storage exists.
+	// OwnStorage makes runs publish assets to Slipway's own asset storage instead of the CDK bootstrap's, wherever that storage exists.
 	OwnStorage bool
 	// Limit is how many operations the control plane runs at once; 0 is no limit.
 	Limit int

@@ -28,7 +28,7 @@ func TestTheExampleRoleTrustsTheControlPlaneForItsStacks(t *testing.T) {
 		`{ "Ref": "ExternalId" }`, `"acme-7f3a"`, `{ "Ref": "StackNames" }`, `["web-*"]`,
 		`{ "Fn::Sub": "arn:${AWS::Partition}:iam::${ControlPlaneAccount}:role/${ControlPlaneRoles}" }`, `"arn:aws:iam::111122223333:role/SlipwayControlPlane-*"`,
 		`{ "Fn::Sub": "arn:${AWS::Partition}:iam::${ControlPlaneAccount}:root" }`, `"arn:aws:iam::111122223333:root"`,
-		// A trust policy has no Resource, because it applies to its own role.
+		// A trust policy has no Resource element. Add one, so that the test can evaluate it like an ordinary policy.
 		`"Effect": "Allow",`, `"Effect": "Allow", "Resource": "*",`,
 	).Replace(string(template.Resources.Role.Properties["AssumeRolePolicyDocument"]))
 	policy, err := iampolicy.Parse([]byte(trust))

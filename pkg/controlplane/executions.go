@@ -66,8 +66,8 @@ func (e executions) Start(ctx context.Context, name string, input []byte) error 
 	return nil
 }
 
-// HolderAlive implements run.Executions. It always returns true, because Lambda does not report whether an execution environment is still
-// running. Recovery therefore waits for the lease to expire.
+// HolderAlive implements run.Executions. It reports whether the process that has claimed an operation is still running. Lambda offers no
+// way to find out, so it always returns true. Recovery therefore waits until the claim (a lease) expires.
 func (executions) HolderAlive(context.Context, string) bool { return true }
 
 // Wake completes the Step Functions task that waits for the given task token. If the task is no longer waiting, Wake still returns nil.

@@ -24,7 +24,7 @@ import (
 // Handler handles the payload of one invocation.
 type Handler func(p *Plane, ctx context.Context, payload []byte) ([]byte, error)
 
-// These are the error names for failures outside the engine. The state machines do not retry these errors.
+// These are the error names that Step Functions sees if a function is misconfigured or panics. The state machines do not retry them.
 const (
 	errorMisconfigured = "Slipway.Misconfigured"
 	errorPanic         = "Slipway.Panic"
@@ -37,7 +37,7 @@ const maxMessage = 4096
 // Function serves the invocations of one Lambda function.
 type Function struct {
 	Handle Handler
-	// Open creates the Plane. It is called during the first invocation.
+	// Open creates the Plane (the deployment engine with its AWS clients). It is called during the first invocation.
 	Open   func(ctx context.Context) (*Plane, error)
 	Logger *slog.Logger
 	// metrics may be nil, which disables metrics.

@@ -171,7 +171,7 @@ func (r *runtimeAPI) ServeHTTP(w http.ResponseWriter, q *http.Request) {
 	var failure struct {
 		ErrorType string `json:"errorType"`
 	}
-	_ = json.Unmarshal(body, &failure) // a successful response has no error type
+	_ = json.Unmarshal(body, &failure) // an error is ignored, because only the body of a failed invocation has an error type
 	w.WriteHeader(http.StatusAccepted)
 	r.outcome <- outcome{path: q.URL.Path, errorType: failure.ErrorType, body: string(body)}
 }

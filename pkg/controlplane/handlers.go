@@ -9,7 +9,7 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/run"
 )
 
-// Planner is the handler that starts a run, chooses each wave of operations, and finishes the run.
+// Planner is the Lambda handler that starts a run, chooses which operations to start next (a wave), and finishes the run.
 func (p *Plane) Planner(ctx context.Context, payload []byte) ([]byte, error) {
 	answer, err := p.expire(ctx, p.Engine.HandlePlanner, payload)
 	if err != nil {
@@ -42,8 +42,8 @@ func (p *Plane) Janitor(ctx context.Context, payload []byte) ([]byte, error) {
 	return p.expire(ctx, p.Engine.HandleJanitor, payload)
 }
 
-// expire calls the given handler, and then sets the TTL on the run log entries of each run that has ended. By then the run is closed and
-// its lock is released. If setting the TTL fails, the entries never expire, and the only cost is a little storage.
+// expire calls the given handler. For each run that the handler has ended, it then sets a TTL on the run's events and operations in
+// DynamoDB. A failure to set the TTL is only logged. The run has already released its lock, so the only cost is a little storage.
 func (p *Plane) expire(ctx context.Context, handle func(context.Context, []byte) ([]byte, error), payload []byte) ([]byte, error) {
 	ctx, wait := sendInBackground(ctx)
 	defer wait()

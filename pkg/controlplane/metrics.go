@@ -19,14 +19,16 @@ const (
 	ResultDimension = "Result" // a dimension of RunsMetric: SUCCEEDED, FAILED or PARTIAL
 	StatusDimension = "Status" // a dimension of OperationsMetric: SUCCEEDED, FAILED or SKIPPED
 
-	RunsMetric        = "Runs"             // finished runs, including both whole deployments and their per-stack runs
+	// RunsMetric counts finished runs. A deploy of several stacks counts once as a whole, and once more for each stack.
+	RunsMetric        = "Runs"
 	RunDurationMetric = "RunDuration"      // from the submission of a run to its end, in seconds
 	OperationsMetric  = "Operations"       // finished operations on resources and assets
 	SettledMetric     = "Settled"          // interrupted runs that were recovered
 	DriftedMetric     = "DriftedResources" // the number of drifted resources in a stack, emitted at each scheduled drift check
 
 	ThrottledMetric = "ThrottledOperations" // operation attempts that AWS throttled in a stack's account
-	QueuedMetric    = "QueuedRuns"          // the number of runs waiting in the control plane's queue, emitted at each periodic maintenance sweep
+	// QueuedMetric is the number of runs that wait in the control plane's queue. The scheduled maintenance job emits it.
+	QueuedMetric = "QueuedRuns"
 )
 
 // metrics writes metrics in CloudWatch's embedded metric format. Each metric is a line in the function's log, from which CloudWatch
@@ -121,7 +123,9 @@ func metricsOf(payload, response []byte, now time.Time) []metric {
 		out = append(out, metric{name: OperationsMetric, unit: "Count", value: output.Before, dimension: StatusDimension, of: string(runlog.OpSucceeded)})
 	}
 	for _, status := range output.Ended {
-		if status.Ended() { // skip values that are not statuses, because a maintenance sweep returns run IDs in the same field
+		// The "ended" field holds the statuses of operations. In the response of the scheduled maintenance job, it holds run IDs instead, which
+		// must not be counted.
+		if status.Ended() {
 			out = append(out, metric{name: OperationsMetric, unit: "Count", value: 1, dimension: StatusDimension, of: string(status)})
 		}
 	}

@@ -22,8 +22,9 @@ import (
 const (
 	// noticeSource is the source of the EventBridge events about runs.
 	noticeSource = "slipway"
-	// noticeTime is how long a run waits for EventBridge. noticeTries is the number of attempts for an entry that EventBridge rejects.
-	noticeTime  = 5 * time.Second
+	// noticeTime is how long a run waits for EventBridge to accept an event.
+	noticeTime = 5 * time.Second
+	// noticeTries is the number of attempts to send an event that EventBridge rejects.
 	noticeTries = 3
 )
 
@@ -31,8 +32,9 @@ var noticeTypes = map[runlog.EventType]string{
 	runlog.RunStarted: "Run Started", runlog.ApprovalRequested: "Approval Requested", runlog.RunFinished: "Run Finished",
 }
 
-// notifyingRunLog is a run log that sends a notification to EventBridge when a run starts or ends. Until a run is closed, each retried invocation
-// appends the run's final event again. A crash can therefore duplicate the notification, but never lose it.
+// notifyingRunLog wraps the DynamoDB store of run events, and also notifies EventBridge when a run starts or ends. If an invocation crashes
+// before it has marked the run as finished, its retry appends the final event again. A notification can therefore be sent twice, but is
+// never lost.
 type notifyingRunLog struct {
 	*dynamo.Store
 	bus bus
@@ -52,8 +54,8 @@ func (n notifyingRunLog) Append(ctx context.Context, events ...runlog.Event) err
 	return nil
 }
 
-// UpdateHeader implements runlog.Store. It waits for this invocation's pending notifications to be sent before it updates the header. Once
-// the header is updated, a retry no longer repeats the events, so a crash would lose any unsent notifications.
+// UpdateHeader implements runlog.Store. It updates the run's status, but first waits until this invocation's EventBridge notifications have
+// been sent. The order matters: once the status is updated, a retry after a crash would not send them again.
 func (n notifyingRunLog) UpdateHeader(ctx context.Context, h runlog.Header) (runlog.Header, error) {
 	if sent, ok := ctx.Value(notificationQueueKey{}).(*notificationQueue); ok {
 		sent.wait()
@@ -104,7 +106,8 @@ func (s *notificationQueue) wait() {
 // bus is an EventBridge event bus.
 type bus struct {
 	put func(context.Context, *eventbridge.PutEventsInput, ...func(*eventbridge.Options)) (*eventbridge.PutEventsOutput, error)
-	// machine is the state machine's ARN, which EventBridge rules use to distinguish control planes.
+	// name is the name of the bus. machine is the ARN of the state machine that executes runs. It is sent with each event, so that
+	// EventBridge rules can tell control planes apart.
 	name, machine string
 	logger        *slog.Logger
 }
