@@ -70,8 +70,8 @@ func (q Queue) Join(ctx context.Context, e Entry) (Position, error) {
 	return q.JoinUnlessServed(ctx, e, e.RunID)
 }
 
-// JoinUnlessServed is like Join, but is for a run that can share another run's capacity. The last argument is the other run's ID. If the
-// other run already has capacity, JoinUnlessServed returns the other run's position and leaves the queue unchanged.
+// JoinUnlessServed is like Join, for a run that can share the capacity (the concurrent Lambda invocations) granted to another run. other is
+// that run's ID. If it already has capacity, JoinUnlessServed returns its position and adds nothing to the queue.
 func (q Queue) JoinUnlessServed(ctx context.Context, e Entry, other string) (Position, error) {
 	e.Wants = max(e.Wants, 1)
 	e.Slots = 0
@@ -95,8 +95,8 @@ func (q Queue) Leave(ctx context.Context, runIDs ...string) error {
 	return err
 }
 
-// Prune removes the runs that ended without leaving the queue. If Limit has changed, the new value takes effect. Prune returns how many
-// runs were waiting.
+// Prune removes the runs that ended without leaving the queue. It then grants the free capacity under the current Limit, so a changed Limit
+// takes effect too. It returns how many runs were waiting.
 func (q Queue) Prune(ctx context.Context, ended func(runID string) (bool, error)) (waiting int, err error) {
 	list, _, err := q.read(ctx)
 	if err != nil || len(list) == 0 {
@@ -117,8 +117,8 @@ func (q Queue) Prune(ctx context.Context, ended func(runID string) (bool, error)
 	return waiting, q.Leave(ctx, gone...)
 }
 
-// update changes the queue, grants the free capacity and stores the result. The argument "own" is the ID of the run that makes the change.
-// Granted is not called for that run.
+// update applies the change callback to the queue, grants free capacity to waiting runs, and stores the result. It calls q.Granted for each
+// of those runs except own, which is the ID of the run that makes the change.
 func (q Queue) update(ctx context.Context, own string, change func(entries) entries) (entries, error) {
 	for attempt := range attempts {
 		before, etag, err := q.read(ctx)

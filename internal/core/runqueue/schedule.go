@@ -12,7 +12,7 @@ import (
 	"slices"
 )
 
-// Class says which part of the capacity a run may use.
+// Class says which part of the control plane's capacity (its concurrent Lambda invocations) a run may use.
 type Class string
 
 // The classes of runs.
@@ -31,11 +31,12 @@ type Entry struct {
 	// Caller identifies who requested the run. The queue serves callers in round-robin order.
 	Caller string `json:"caller"`
 	Class  Class  `json:"class"`
-	// Wants is how many concurrent invocations the run can use. Slots is how many it was granted, which is 0 while it
-	// waits.
+	// Wants is how many concurrent Lambda invocations the run can use.
 	Wants int `json:"wants"`
+	// Slots is how many concurrent Lambda invocations the run was granted. It is 0 while the run waits.
 	Slots int `json:"slots,omitempty"`
-	// Begun is true if the entry is for a stack that is rejoining the queue, after its deployment was granted capacity earlier.
+	// Begun is true for a stack whose deployment already had capacity, gave it up while it was blocked, and now needs it again. Such an
+	// entry goes ahead of the runs that have not started.
 	Begun bool `json:"begun,omitempty"`
 }
 
@@ -48,7 +49,8 @@ func (list entries) index(runID string) int {
 
 // waiting returns the indexes of the waiting runs, in the order in which they get capacity.
 func (list entries) waiting() []int {
-	ahead := map[string]int{} // ahead counts, for each caller, the runs that precede the caller's next waiting run.
+	// Callers take turns. ahead counts each caller's runs that have capacity or are earlier in line. A run with a lower count goes first.
+	ahead := map[string]int{}
 	for _, e := range list {
 		if e.Slots > 0 {
 			ahead[e.Caller]++
@@ -74,7 +76,8 @@ func (list entries) waiting() []int {
 	return order
 }
 
-// place returns a waiting run's place, counted from 1. A small run waits only for other small runs.
+// place returns the place in line of the waiting run at the given index, counted from 1. For a run of class Small, only other Small runs
+// count as being ahead.
 func (list entries) place(at int) int {
 	place := 1
 	for _, i := range list.waiting() {
@@ -88,8 +91,8 @@ func (list entries) place(at int) int {
 	return place
 }
 
-// minShare is the minimum capacity that a large run is granted. The run gets less only if the queue's limit is too low or the run can't
-// use that much.
+// minShare is the fewest concurrent Lambda invocations that a large run is granted. The run gets fewer only if the queue's limit is too low
+// or the run can't use that many.
 const minShare = 16
 
 // grant gives the free capacity to waiting runs, and returns their IDs.
@@ -106,7 +109,8 @@ func (list entries) grant(limit int) (granted []string) {
 		e := &list[i]
 		free := limit - used[Large] - used[Small] - used[Scheduled]
 		spare := min(free, max(reserved-used[Small], 0)) // spare is the unused part of the capacity reserved for small runs.
-		// Leave a share of the capacity for the runs further back in the queue and for runs that arrive later.
+		// share returns this run's part of the available capacity ("of"). It leaves equal parts for each run further back in the queue, and
+		// for one run that may arrive later.
 		share := func(of int) int { return min(e.Wants, max(least, of/(len(order)-n+1))) }
 		switch {
 		case e.Class == Small && blocked:

@@ -12,8 +12,8 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/state"
 )
 
-// maxSiblings is the maximum length of App.Siblings. Every stack stores that list in its sidecar file, so the limit keeps the total size
-// linear in the number of stacks.
+// maxSiblings is the maximum length of App.Siblings. Every stack of an app stores its own list of the app's other stacks. Without a limit,
+// the total size would grow with the square of the number of stacks.
 const maxSiblings = 32
 
 // App describes the CDK app that deployed a stack. It is stored in the stack's sidecar, the metadata file next to the state.
@@ -39,8 +39,8 @@ func Compare(a, b runlog.StackRef) int {
 	return cmp.Or(cmp.Compare(a.Name, b.Name), cmp.Compare(a.Account, b.Account), cmp.Compare(a.Region, b.Region))
 }
 
-// Siblings returns the value of App.Siblings for the given stack: the stacks that follow it in the sorted list, wrapping around at the
-// end.
+// Siblings returns the other stacks of an app that the stack self should list in App.Siblings. They are the stacks that follow self in the
+// sorted list, wrapping around at the end, up to maxSiblings of them.
 func Siblings(sorted []runlog.StackRef, self runlog.StackRef) []runlog.StackRef {
 	at, _ := slices.BinarySearchFunc(sorted, self, Compare)
 	var siblings []runlog.StackRef
@@ -62,8 +62,9 @@ func (a *App) Unrelated(names map[string]bool) bool {
 	return a != nil && len(a.Siblings) < maxSiblings && !slices.ContainsFunc(a.Siblings, func(s runlog.StackRef) bool { return names[s.Name] })
 }
 
-// TakenFrom reports whether the stack that stores this App has moved to another CDK app. That is the case if the stack once shared an app
-// with one of the named stacks, but was last deployed by an app that has none of those stacks.
+// TakenFrom reports whether a stack has moved from one CDK app to another. The receiver describes the app that last deployed the stack, and
+// names are the stacks of the other app. The stack has moved if it once shared an app with one of the named stacks, and its current app has
+// none of them.
 func (a *App) TakenFrom(names map[string]bool) bool {
 	return a.Unrelated(names) && slices.ContainsFunc(a.Left, func(s runlog.StackRef) bool { return names[s.Name] })
 }

@@ -27,9 +27,10 @@ type Group struct {
 	Preview bool   `json:"preview,omitempty"`
 	// Context is a digest of the CDK context values that were passed on the command line when the group was last deployed.
 	Context string `json:"context,omitempty"`
-	// Deployed is when a preview was last deployed, and Expires is when it may be destroyed.
+	// Deployed is when the group was last deployed. It is set only for a preview (a group that expires).
 	Deployed time.Time `json:"deployed,omitzero"`
-	Expires  time.Time `json:"expires,omitzero"`
+	// Expires is the time after which a preview may be destroyed.
+	Expires time.Time `json:"expires,omitzero"`
 	// Plane is the control plane that accepted the preview's deploy and will destroy the preview when it expires. It is empty for --local and
 	// --direct.
 	Plane   string  `json:"plane,omitempty"`
@@ -40,19 +41,23 @@ type Group struct {
 // Entry is a stack in the index.
 type Entry struct {
 	runlog.StackRef
-	// DependsOn is a copy of Part.DependsOn. It determines the order in which stacks are destroyed when the CDK app is not available.
+	// DependsOn lists the stacks that this stack depends on in the CDK app (copied from Part.DependsOn). It determines the order in which
+	// stacks are destroyed when the app is not available.
 	DependsOn []string `json:"dependsOn,omitempty"`
-	// Role is the execution role that a control plane assigned to this stack when it admitted the preview.
+	// Role is the IAM role that the control plane chose for this stack when it accepted the deploy. It is set only in a preview (a group
+	// that expires).
 	Role *acting.Role `json:"role,omitempty"`
 }
 
-// Cleanup is a control plane's progress in cleaning up an expiring preview. Each deploy resets it.
+// Cleanup is a control plane's progress in destroying a preview (a temporary group of stacks) that expires. Each deploy resets it.
 type Cleanup struct {
 	Announced bool `json:"announced,omitempty"`
-	// RunID is the ID of the latest destroy run, and Started is when that run was requested. Attempts is the number of destroy runs so far.
-	RunID    string    `json:"runId,omitempty"`
-	Started  time.Time `json:"started,omitzero"`
-	Attempts int       `json:"attempts,omitempty"`
+	// RunID is the ID of the latest run that was requested to destroy the preview.
+	RunID string `json:"runId,omitempty"`
+	// Started is when the latest destroy run was requested.
+	Started time.Time `json:"started,omitzero"`
+	// Attempts is the number of destroy runs so far.
+	Attempts int `json:"attempts,omitempty"`
 }
 
 // Expired reports whether the group is a preview that has expired.
@@ -68,7 +73,8 @@ func (all Groups) Sorted() []Group {
 	return slices.SortedFunc(maps.Values(all), func(a, b Group) int { return cmp.Compare(a.Name, b.Name) })
 }
 
-// Admits checks whether stacks may be deployed to a group, and returns diagnostics if they may not. limit may be nil.
+// Admits checks whether stacks may be deployed to the group that spec names. It returns an error diagnostic if the deploy would turn a
+// permanent group into a preview (a group that expires) or vice versa, or would exceed the limit on previews. limit may be nil.
 func (all Groups) Admits(spec Spec, limit *Limit) diag.Diagnostics {
 	g, exists := all[spec.Name]
 	if exists && g.Preview != spec.Preview {
@@ -104,8 +110,8 @@ type Joining struct {
 	Now     time.Time
 }
 
-// Join adds a stack to its group, and removes the stack from any other group that is not a preview. If the group is a preview, Join also
-// extends its expiry. The expiry never moves to an earlier time.
+// Join adds a stack to its group. It removes the stack from every other group, except previews (groups that expire). If the stack's own
+// group is a preview, Join also extends its expiry, but never shortens it.
 func (all Groups) Join(j Joining) {
 	for name, other := range all {
 		if name != j.Spec.Name && !other.Preview {
@@ -148,8 +154,8 @@ func (all Groups) Remove(name string, stack runlog.StackRef) {
 	}
 }
 
-// Index is the file that lists all groups. Because it is a single file, the limit on previews can be enforced across concurrent deploys,
-// and the periodic search for expired previews needs only one read.
+// Index is the file that lists all groups of stacks, including previews (groups that expire). Because it is a single file, concurrent
+// deploys can't exceed the limit on the number of previews, and the periodic search for expired previews needs only one read.
 type Index struct {
 	Objects objectstore.Store
 	States  stackstate.Bucket

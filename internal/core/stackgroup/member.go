@@ -6,7 +6,8 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/state"
 )
 
-// A stack's group and app are stored under these keys in its sidecar file. Earlier Slipway releases preserve the values unchanged.
+// A stack's sidecar (the metadata file next to its state) stores the stack's group and its CDK app under these keys. Earlier Slipway
+// releases preserve the values unchanged.
 const (
 	memberKey = "group"
 	appKey    = "app"
@@ -16,14 +17,15 @@ const (
 type Membership struct {
 	Name    string `json:"name"`
 	Preview bool   `json:"preview,omitempty"`
-	// Instance is the stack's instance ID. The sidecar file that stores the membership can outlive its stack, and the ID prevents a later
-	// stack with the same name from inheriting the membership.
+	// Instance is the random ID that distinguishes this stack from earlier and later stacks with the same name. The file that stores the
+	// membership can outlive the stack, and the ID keeps a later stack from inheriting the membership.
 	Instance string `json:"instance,omitempty"`
 	// Context is the digest of the CDK context values given on the command line when the stack was last deployed with the group.
 	Context string `json:"context,omitempty"`
 }
 
-// Member is the group information in a stack's sidecar. The fields after Membership are set only for a preview.
+// Member is what a stack's sidecar (the metadata file next to its state) stores about the stack's group. The fields after Membership are
+// set only if the group is a preview, which expires and is then destroyed with everything that it created.
 type Member struct {
 	Membership
 	// Created has the Key of each resource that the stack has created and has not deleted.
@@ -33,7 +35,8 @@ type Member struct {
 	Retained map[string]state.OldHalf `json:"retained,omitempty"`
 	// LogGroups has the log groups that AWS creates for the stack's resources, by name.
 	LogGroups map[string]LogSource `json:"logGroups,omitempty"`
-	// AbsentLogGroups are the log groups with custom names that did not exist when the latest deploy began.
+	// AbsentLogGroups are the log groups with custom names that did not exist when the latest deploy began. Such a log group can't predate
+	// the deploy, so it may be added to LogGroups.
 	AbsentLogGroups []string `json:"absentLogGroups,omitempty"`
 }
 
@@ -49,8 +52,8 @@ func Key(typeName, physicalID string) string { return typeName + " " + physicalI
 // KeyOf returns the Key of a state entry.
 func KeyOf(r *state.Resource) string { return Key(r.ResourceType, r.PhysicalID) }
 
-// MemberOf returns the membership of a stack, or the zero value. rec is nil if the stack has no state. Such a stack can
-// still belong to a preview, if its first deploy has not saved any state.
+// MemberOf reads a stack's group from its sidecar file. It returns the zero value if the stack is in no group. rec is the stack's state, or
+// nil if there is none. A stack without state can still be in a preview, because its first deploy may not have saved any state yet.
 func MemberOf(rec *state.Record, sidecar *state.Sidecar) Member {
 	m := read[Member](sidecar, memberKey)
 	if m == nil || rec != nil && rec.StackInstanceID != m.Instance {
@@ -75,11 +78,12 @@ func (m Membership) PreviewName() string {
 	return m.Name
 }
 
-// Disposable reports whether the stack belongs to a preview and created the resource with the given key. Only such a
-// resource may be deleted despite its deletion policy.
+// Disposable reports whether the resource with the given key may be deleted despite its deletion policy. That is true only if the stack
+// belongs to a preview (a temporary group of stacks) and created the resource itself.
 func (m Member) Disposable(key string) bool { return m.Preview && m.Created[key] }
 
-// HasLeftovers reports whether a preview may have resources that its state does not list.
+// HasLeftovers reports whether the stack may have resources that its state does not list: retained resources, or log groups that AWS
+// created.
 func (m Member) HasLeftovers() bool { return len(m.Retained)+len(m.LogGroups) > 0 }
 
 // read decodes a value in the sidecar. It returns nil if the value is absent or damaged. That is safe, because no caller deletes anything

@@ -45,7 +45,8 @@ type Spec struct {
 // Life returns Seconds as a duration.
 func (s Spec) Life() time.Duration { return time.Duration(s.Seconds) * time.Second }
 
-// An app uses the name of a preview in stack names and bucket names, so the name may contain only characters that are valid in both.
+// A CDK app puts the name of a preview (a temporary group of stacks) into stack names and bucket names. The name may therefore contain only
+// characters that are valid in both.
 var (
 	previewName = lazy.Regexp(`^[a-z0-9]([a-z0-9-]{0,38}[a-z0-9])?$`)
 	groupName   = lazy.Regexp(`^[A-Za-z0-9][A-Za-z0-9._-]{0,127}$`)
@@ -87,8 +88,8 @@ func Title(name string, preview bool) string {
 	return "group " + name
 }
 
-// Limit is an admission rule's cap on the number of previews. A preview counts toward Max if one of its stacks matches the patterns in
-// Stacks and Accounts.
+// Limit is the maximum number of previews (temporary groups of stacks) that a rule in the control plane's admission policy allows. A
+// preview counts toward Max if one of its stacks matches the patterns in Stacks and Accounts.
 type Limit struct {
 	Stacks   []string `json:"stacks"`
 	Accounts []string `json:"accounts"`

@@ -50,9 +50,9 @@ func Inspect(ctx context.Context, states stackstate.Bucket, stacks []runlog.Stac
 	return found, reads.Wait()
 }
 
-// Members returns the stacks to destroy when a group is destroyed, dependencies first. It skips a stack that the index lists but that is
-// no longer in the group. It includes a stack that has no state, because destroying that stack recovers an interrupted first deploy and
-// removes the index entry.
+// Members returns the stacks to destroy when a group is destroyed, dependencies first. It skips a stack that the index still lists but that
+// has left the group. It does include a stack that has no state, because that stack's first deploy may have been interrupted. Destroying
+// the stack cleans up after that deploy and removes the stack from the index.
 func (x Index) Members(ctx context.Context, g Group) ([]Entry, error) {
 	found, err := Inspect(ctx, x.States, collections.Map(g.Stacks, func(e Entry) runlog.StackRef { return e.StackRef }))
 	if err != nil {
@@ -67,8 +67,8 @@ func (x Index) Members(ctx context.Context, g Group) ([]Entry, error) {
 	return ordered(members), nil
 }
 
-// Forget removes an empty group from the index. It is called after the Members method has returned no stacks. It does nothing if the group
-// has been deployed again since g was read.
+// Forget removes a preview (a group that expires) from the index. It is called after Members has found no stacks in the group. It does
+// nothing if the group is not a preview, or has been deployed again since g was read.
 func (x Index) Forget(ctx context.Context, g Group) error {
 	return x.Update(ctx, func(all Groups) error {
 		if now := all[g.Name]; now.Preview && now.Deployed.Equal(g.Deployed) {
@@ -78,8 +78,8 @@ func (x Index) Forget(ctx context.Context, g Group) error {
 	})
 }
 
-// ordered sorts entries so that dependencies come first. Entries from different deploys can form a cycle, so it keeps only the
-// dependencies that point to earlier entries.
+// ordered sorts entries so that dependencies come first. The entries may have been recorded by different deploys, so their dependencies can
+// form a cycle. To break cycles, ordered removes from each DependsOn the stacks that are not earlier in the result.
 func ordered(entries []Entry) []Entry {
 	unvisited := map[string][]Entry{}
 	for _, e := range entries {

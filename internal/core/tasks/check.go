@@ -34,7 +34,8 @@ type CheckedResource struct {
 	Route string `json:"route"`
 	// Read is true if a provider has read the resource.
 	Read bool `json:"read"`
-	// NotCompared lists the properties that are write-only, secret, unknown or set by something else, in whole or in part.
+	// NotCompared lists the properties that were not fully compared, because all or part of the value is write-only, secret, unknown or set
+	// by something else.
 	NotCompared []string `json:"notCompared,omitempty"`
 }
 
@@ -48,9 +49,10 @@ type CheckFinding struct {
 	Path    string `json:"path,omitempty"`
 	Summary string `json:"summary,omitempty"`
 	Next    string `json:"next,omitempty"`
-	// Slipway is the value that Slipway computes. Actual is the corresponding value in CloudFormation or on the live resource.
+	// Slipway is the value that Slipway computes.
 	Slipway any `json:"slipway,omitempty"`
-	Actual  any `json:"actual,omitempty"`
+	// Actual is the value that CloudFormation or the live resource has.
+	Actual any `json:"actual,omitempty"`
 }
 
 // The kinds of findings.

@@ -22,7 +22,8 @@ const (
 type DriftInput struct {
 	// SkipAbsent skips a stack if it has no state or if there are no credentials for its account.
 	SkipAbsent bool `json:"skipAbsent,omitempty"`
-	// Approved has the fingerprints of the findings that may be accepted or reverted. An empty list approves all findings.
+	// Approved limits an accept or a revert to the drift that the user has approved. Each item is a hash, such as Finding.Fingerprint
+	// returns. An empty list approves everything.
 	Approved []string `json:"approved,omitempty"`
 }
 
@@ -59,8 +60,8 @@ func (n NotCompared) Recordable() bool {
 	return slices.ContainsFunc(n.Properties, func(g drift.Gap) bool { return g.Recordable })
 }
 
-// Fingerprint returns a hash of the values that --accept would add to the baseline. It ignores the other properties, because their Reason
-// can contain a request ID.
+// Fingerprint returns a hash of the values that `drift --accept` would start to track. It leaves out the properties that are not
+// Recordable, because their Reason can contain a request ID, which would change the hash on every check.
 func (n NotCompared) Fingerprint() string {
 	n.Properties = slices.DeleteFunc(slices.Clone(n.Properties), func(g drift.Gap) bool { return !g.Recordable })
 	return fingerprint(n)

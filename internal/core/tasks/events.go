@@ -7,8 +7,8 @@ import (
 // EventsPrune deletes the events of a stack's old runs.
 const EventsPrune runlog.Command = "events-prune"
 
-// PruneInput is the input of EventsPrune. Keep is the number of newest runs whose events are preserved. Events are also preserved for runs
-// that are less than OlderThan seconds old.
+// PruneInput is the input of EventsPrune. A run keeps its events if it is among the newest Keep runs, or is less than OlderThan seconds
+// old.
 type PruneInput struct {
 	Stack     string `json:"stack"`
 	Keep      int    `json:"keep"`

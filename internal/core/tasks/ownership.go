@@ -18,9 +18,10 @@ const (
 type ImportInput struct {
 	// Resources is keyed by logical ID ("Nested/ID" in a nested stack) or construct path.
 	Resources map[string]Selector `json:"resources,omitempty"`
-	// ByName and Tags are used to find the resources that are not listed in Resources.
-	ByName bool              `json:"byName,omitempty"`
-	Tags   map[string]string `json:"tags,omitempty"`
+	// ByName makes the import search by name for each resource that Resources does not list.
+	ByName bool `json:"byName,omitempty"`
+	// Tags makes the import search by these tags for each resource that Resources does not list.
+	Tags map[string]string `json:"tags,omitempty"`
 }
 
 // Selector identifies a live resource by its name, by its primary identifier or by its tags.
@@ -42,8 +43,8 @@ type HandoverInput struct {
 	Custom bool `json:"custom,omitempty"`
 }
 
-// OrphanInput is the input of Orphan. It identifies resources in the same way as ImportInput. A construct path selects all resources in
-// that construct.
+// OrphanInput is the input of Orphan, which makes a stack stop managing resources without deleting them. Each resource is given as a
+// logical ID ("Nested/ID" in a nested stack) or a construct path. A construct path selects all resources in that construct.
 type OrphanInput struct {
 	Resources []string `json:"resources"`
 }
@@ -72,11 +73,11 @@ const (
 	Aborted   = "abort"
 )
 
-// History is the command that reads a stack's past runs from the state bucket, on behalf of a caller who has no access to that bucket.
-// Runs of the cdkd tool are recorded nowhere else.
+// History is the command that reads a stack's past runs from the state bucket, on behalf of a caller who has no access to that bucket. That
+// bucket has the only record of deploys by cdkd, another tool that uses the same state format.
 const History runlog.Command = "events"
 
-// PastRun is a past run in cdkd's format. The report of History is a list of them.
+// PastRun is a past run, in the format that Slipway shares with the cdkd tool. The History command returns a list of them.
 type PastRun struct {
 	Region string                  `json:"region"`
 	Run    state.DeploymentRun     `json:"run"`

@@ -28,19 +28,21 @@ import (
 // Accounts creates the AWS clients for a stack's account and region. It caches the Cloud Control clients and the role sessions, so the
 // invocations of a Lambda function share them. It is safe for concurrent use.
 //
-// The credentials are chosen for each request, from the run.Acting in the request's context. A stack that has a role uses that role. A
-// stack without a role uses the process's credentials if it is in the process's account. If it is in another account, that account needs
-// an entry in Profiles or Roles. Without an entry, requests fail with a RoleError.
+// Credentials are chosen for each request. The request's context names the stack and its IAM role (see run.Acting):
+//   - A stack that has a role uses that role.
+//   - A stack without a role uses the process's credentials if it is in the process's account.
+//   - Any other stack uses its account's entry in Profiles or Roles. Without an entry, requests fail with a RoleError.
 type Accounts struct {
 	Base aws.Config
 	Own  string // Own is the AWS account that the credentials in Base belong to.
 	// Direct is true if Base holds the user's own credentials. Error messages then suggest passing --role-arn instead of editing a control
 	// plane's policy.
 	Direct bool
-	// Profiles has the credentials of other accounts, by account. Roles has the ARNs of roles in other accounts. Both fields are set only with
-	// --direct, and are used for a stack that was given no role.
+	// Profiles maps the IDs of other accounts to the AWS profiles that have their credentials. It is set only with --direct, and is used
+	// for a stack that was given no role.
 	Profiles map[string]*Profile
-	Roles    map[string]string
+	// Roles maps the IDs of other accounts to the ARNs of roles to assume there. It is set and used in the same cases as Profiles.
+	Roles map[string]string
 	// Clock is used to wait between attempts to assume a newly created role. The default is clock.Real.
 	Clock clock.Clock
 
