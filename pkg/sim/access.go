@@ -108,7 +108,8 @@ func (a *accessLog) noteDead(p *process, execution string) {
 	}
 }
 
-// requestedBy wraps a write-behind store, so that its later writes are attributed to the process that requested them.
+// requestedBy wraps a store that writes in the background. It records that p requested each write, so that the write can be checked against
+// p's permissions when it happens later.
 func (a *accessLog) requestedBy(p *process, store objectstore.Store) objectstore.Store {
 	return intercept.Objects(func(c intercept.Call, do func(objectstore.Store) error) error {
 		if c.Writes {
@@ -123,9 +124,11 @@ func (a *accessLog) requestedBy(p *process, store objectstore.Store) objectstore
 
 // permissions lists the stacks that a process may access.
 type permissions struct {
-	// writes lists the stacks that the process may write: the stack of its own run, and the stacks of the dead runs that it recovers. The
-	// field "reads" lists the stacks that it may read. A deployment may read all its stacks in order to plan them. It writes a stack's state
-	// only if the stack runs inline, in the deployment's own execution.
+	// writes lists the stacks that the process may write: the stack of its own run, and the stacks of the dead runs that it recovers. reads
+	// lists the stacks that it may read.
+	//
+	// A run that deploys several stacks may read all of them, in order to plan them. It writes a stack's state only if it deploys that stack
+	// within its own Step Functions execution.
 	writes, reads []runlog.StackRef
 	searching     bool
 }

@@ -41,8 +41,9 @@ func (s *stack) ref() runlog.StackRef {
 // id distinguishes the stack from those with the same name in other environments.
 func (s *stack) id() string { return s.env.qualify(s.name) }
 
-// addEnvironments copies the app to one or two more environments in a third of the simulations. The copies start with identical templates
-// and then change independently. Half of these simulations start by deploying the second environment with Slipway 0.2.0.
+// addEnvironments copies the app to one or two more accounts or regions. It does so in a third of the simulations. The copies start with
+// identical templates and then change independently. In half of those simulations, Slipway 0.2.0 makes the first deploy to the second
+// account.
 func (w *world) addEnvironments(rng *rand.Rand) {
 	if rng.IntN(3) > 0 {
 		return
@@ -69,7 +70,7 @@ func (w *world) addEnvironments(rng *rand.Rand) {
 	}
 }
 
-// shorten keeps only the first n resources. The last remaining resource takes over the imports of the removed resources.
+// shorten keeps only the first n resources. Their last one takes over the Fn::ImportValue references of the removed resources.
 func (s *stack) shorten(n int) {
 	n = min(n, len(s.resources))
 	last := s.resources[n-1]
@@ -131,8 +132,8 @@ func (w *world) submitSeparately(o order) (runID string) {
 	return runID
 }
 
-// bucketAccount returns the ID of the state bucket's account, for configuring a new engine. Release 0.2.0 did not know that ID, and so
-// stored every stack under cdkd's keys, which have no account prefix.
+// bucketAccount returns the ID of the state bucket's account, for configuring a new engine. It returns "" while the simulation acts as
+// release 0.2.0. That release did not know the ID, so it stored every stack under object keys without an account prefix.
 func (w *world) bucketAccount() string {
 	if w.oldRelease {
 		return ""
@@ -141,7 +142,8 @@ func (w *world) bucketAccount() string {
 }
 
 // upgrade replaces release 0.2.0 with the current engine. The old release's interrupted runs and delayed calls survive the upgrade. Some
-// simulations also remove the account ID from the sidecars, as if an even earlier release had written them.
+// simulations also remove the account ID from each sidecar (the metadata file next to a stack's state), as if an even earlier release had
+// written it.
 func (w *world) upgrade() {
 	w.quiesce()
 	w.oldRelease = false
@@ -157,7 +159,8 @@ func (w *world) upgrade() {
 		}
 		sidecar, etag, err := w.states.LoadSidecar(ctx, s.name, region)
 		if err != nil || sidecar.Next.RunID == "" && len(sidecar.Cleanup) == 0 {
-			continue // keep the account ID: this sidecar refers to no run, so the engine could not infer the account
+			// Keep the account ID. Without it, the engine infers the account from a run that the sidecar names, and this sidecar names none.
+			continue
 		}
 		sidecar.Next.Account = ""
 		if _, err := w.states.SaveSidecar(ctx, sidecar, etag); err != nil {

@@ -28,7 +28,8 @@ const approvalTimeout = 2 * time.Minute
 type approvals struct {
 	// required is true if the admission policy demands an approval for every change.
 	required bool
-	// given is the set of runs for which the approver has submitted an approval, keyed by deploymentOf(runID).
+	// given is the set of deployments for which an approval has been submitted. The key is deploymentOf(runID), the part of the ID that all
+	// runs of a deployment share.
 	given map[string]bool
 }
 
@@ -59,7 +60,8 @@ func (w *world) review(runID string) {
 		sub.Run = runID
 		sub.Protocol = descriptor.Protocol
 		sub.Decision = &approval.Decision{Verdict: verdict}
-		_, fromInbox := w.inbox.announced[deploymentOf(runID)] // fromInbox is true if an inbox upload, rather than a user, requested the run
+		// fromInbox is true if the run was started by an upload to an inbox (an S3 prefix that triggers deploys), and not by a user.
+		_, fromInbox := w.inbox.announced[deploymentOf(runID)]
 		w.approvals.given[deploymentOf(runID)] = (reviewer == approver || fromInbox) && verdict == approval.Approve
 		w.upload(p, reviewer, sub)
 	}()

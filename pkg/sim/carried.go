@@ -23,8 +23,9 @@ func (pl *executionHost) enableWriteBehind() {
 	pl.log = &objects.Store{Objects: pl.writeBehind, Clock: pl.writer, Mark: pl.w.writeIDGenerator(pl.writer, pl.p.name)}
 }
 
-// writeIDGenerator returns a function that generates deterministic IDs for run log writes. That function blocks until the simulation's scheduler
-// resumes it. This lets the scheduler control which concurrently recorded operations are batched into one write.
+// writeIDGenerator returns a function that generates deterministic IDs for writes to the run log. Each call of that function blocks until
+// the simulation's scheduler resumes it. The run log combines concurrent operations into one write, and this pause lets the scheduler
+// decide which operations are combined.
 func (w *world) writeIDGenerator(p *process, who string) func(of string) string {
 	made := map[string]int{}
 	return func(of string) string {
@@ -36,7 +37,8 @@ func (w *world) writeIDGenerator(p *process, who string) func(of string) string 
 	}
 }
 
-// wakeParent wakes the deployment that waits for a stack's run, as --local and --direct do.
+// wakeParent is called when the execution x has ended. If x deployed one stack of a larger deployment, wakeParent wakes that deployment's
+// execution, as --local and --direct do.
 func (pl *executionHost) wakeParent(x asl.Execution) {
 	if x.Machine != runMachine {
 		return
@@ -50,7 +52,7 @@ func (pl *executionHost) wakeParent(x asl.Execution) {
 	}
 }
 
-// inBackground starts background work in a --direct process. No step waits for this work.
+// inBackground starts background work in a --direct process. The state machine continues without waiting for that work.
 func (pl *executionHost) inBackground(p *process, do func()) {
 	pl.writeBehind.Do(func() {
 		p.run(func() error {

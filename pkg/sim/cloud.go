@@ -15,10 +15,11 @@ import (
 // cloud is one region of a simulated account, with its resources and requests. Only the goroutine that the scheduler is currently running
 // may modify a cloud.
 type cloud struct {
-	w        *world
-	env      environment
-	live     map[string]*liveResource // the existing resources, keyed by type and physical ID
-	names    map[string]string        // maps a resource's type and name to its key in the "live" map
+	w    *world
+	env  environment
+	live map[string]*liveResource // the existing resources, keyed by type and physical ID
+	// names maps a resource's type and name to the resource's key in live.
+	names    map[string]string
 	requests map[string]*request
 	tokens   map[string]*request // the requests received so far, keyed by API and client token
 	failed   map[string]bool     // requests whose resource handler has failed, keyed by API and client token
@@ -27,9 +28,9 @@ type cloud struct {
 	mutations int
 	// freed records when each resource name stopped being in use. It is keyed by resource type and name.
 	freed map[string]time.Time
-	// slow is the fraction of requests that complete asynchronously. If strict is set, a resource can't be deleted while another refers to
-	// it.
-	slow          float64
+	// slow is the fraction of requests that complete asynchronously.
+	slow float64
+	// strict is true if a resource can't be deleted while another resource refers to it.
 	strict        bool
 	rejectedSince map[string]time.Time
 }
@@ -69,13 +70,13 @@ func newCloud(w *world, env environment) *cloud {
 // kind describes a resource type of the simulation.
 type kind struct {
 	name string
-	// text is the name of the property in which the simulation stores a resource's references to other resources. The field "createOnly" is the
-	// name of a property that can't change without a replacement.
+	// text is the name of the string property in which the simulation stores a resource's references to other resources. createOnly is the
+	// name of a property whose change replaces the resource.
 	text, createOnly string
 	// secret is the name of the property that can hold a secret, or "" if the type has no such property.
 	secret string
-	// named is the property that holds the resource's unique name, if any. Unnamed resources can be retained, because they can't cause a name
-	// conflict.
+	// named is the name of the property that holds the resource's unique name, or "" if the type has none. A template may retain a resource
+	// without such a name, because a retained resource then can't conflict with a new one.
 	named string
 	route provider.Route
 	// attribute is the name of the attribute that templates read with Fn::GetAtt.

@@ -45,7 +45,7 @@ func (a ccAPI) CreateResource(ctx context.Context, in *cloudcontrol.CreateResour
 		if err := json.Unmarshal([]byte(*in.DesiredState), &props); err != nil {
 			return exception("InvalidRequestException", err.Error())
 		}
-		// A failed create reports the requested name, even if the name belongs to another resource.
+		// If another resource already has the requested name, the failed create still reports that name as its identifier.
 		name, _ := props[kindOf(r.typ).named].(string)
 		if other := a.c.get(r.typ, name); other != nil && !a.c.notYetVisible(other) {
 			r.id = name
@@ -145,7 +145,7 @@ func (a ccAPI) DeleteResource(ctx context.Context, in *cloudcontrol.DeleteResour
 func (a ccAPI) start(operation, typ, id, body, token string, effect func(*request) error) (ev *types.ProgressEvent, err error) {
 	method := "cloudcontrol." + operation[:1] + strings.ToLower(operation[1:]) + "Resource"
 	ans := ccFaults
-	// A handler failure is not an API error. The request exists, and reports the failure.
+	// A failure of the resource handler is not an API error. The call succeeds, and the request's progress event reports the failure.
 	ans.rejected = errHandler
 	once := func(code string) error {
 		now := a.c.w.s.time()
@@ -257,8 +257,8 @@ func patched(props map[string]any, document string) (map[string]any, error) {
 	return out, err
 }
 
-// identifiedByName wraps a provider and supplies it with the schemas of the simulated types. These schemas identify a resource by its name
-// instead of an ARN or a URL.
+// identifiedByName wraps a provider, and changes the schema in each request so that the resource's name is its identifier. The real schemas
+// may use an ARN or a URL instead.
 type identifiedByName struct{ provider.Provider }
 
 // Create implements provider.Provider.

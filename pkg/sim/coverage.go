@@ -53,7 +53,7 @@ func (c *Coverage) site(method string) int {
 	return -1
 }
 
-// among returns the call site of the first frame that is in product code.
+// among searches the stack frames for the first one in Slipway's own code, outside the simulation. It returns that call site's ID.
 func (c *Coverage) among(frames []uintptr, method string) (int, bool) {
 	c.mu.Lock()
 	defer c.mu.Unlock()

@@ -68,7 +68,8 @@ func (d *custom) once(ctx context.Context, method string, req provider.Request, 
 	return orZero(out, err)
 }
 
-// response returns the result of a request. If the custom resource's handler will never respond, it returns a handle for polling instead.
+// response returns the result of a request. If the custom resource's handler will never respond, response reports that the request is still
+// in progress, so that the engine polls it.
 func (d *custom) response(req provider.Request, r *request) provider.Progress {
 	if !r.ready.IsZero() {
 		handle := &provider.Handle{Version: 1, Provider: "custom", Data: json.RawMessage(encodeJSON(handleData{Ready: r.ready}))}
@@ -81,8 +82,8 @@ func (d *custom) response(req provider.Request, r *request) provider.Progress {
 	return provider.Progress{Done: true, PhysicalID: r.id, Attributes: object{"Out": r.id}}
 }
 
-// create creates a resource. In a third of the simulations, the physical ID is one of only two values, selected by a hash of the
-// properties. An update can then return the ID of an old resource that is waiting to be deleted.
+// create creates a resource. In a third of the simulations, each resource has only two possible physical IDs, and a hash of its properties
+// selects one. A later update can then return the ID of an old resource that is still waiting to be deleted.
 func (d *custom) create(ctx context.Context, req provider.Request) *liveResource {
 	t, _ := d.c.create(ctx, req.Type, deepCopy(req.Properties), req.Token)
 	t.stackID = req.StackID

@@ -83,7 +83,8 @@ func (p *shownPlan) deletes(env environment, t *liveResource) bool {
 	if !found {
 		return false
 	}
-	// A rollback that spans several deploys may switch back to a previously replaced resource, and then delete that resource too.
+	// A rollback may revert several deploys. It may then switch back to a resource that one deploy replaced, and delete that resource when it
+	// reverts an earlier deploy. In a rollback, any physical ID therefore counts as current.
 	current := p.current[env][t.owner] == t.id || view.Command == string(runlog.CommandRollback)
 	return slices.ContainsFunc(view.Changes, func(c diff.Change) bool {
 		switch {

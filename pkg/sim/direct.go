@@ -8,8 +8,9 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/provider"
 )
 
-// direct is a fake SDK provider. A retried create finds a named resource by its name and a tag with the request's token. It finds an
-// unnamed resource by the client token, which never expires.
+// direct is a fake SDK provider. When a create is retried, it finds the resource that the first attempt created. It looks up a resource
+// with a name by that name and by a tag that holds the request's token. It looks up any other resource by the client token, which never
+// expires.
 type direct struct {
 	p *process
 	c *cloud
@@ -30,7 +31,8 @@ func providerError(kind provider.Kind, message string) error {
 	return &provider.Error{Kind: kind, Code: string(kind), Message: message}
 }
 
-// handleData is the content of the handle that Poll receives: the resource's ID, and the time at which the request completes.
+// handleData is what the provider needs to poll a request in progress: the resource's ID, and the time at which the request completes. It
+// is passed to Poll in a provider.Handle.
 type handleData struct {
 	ID    string    `json:"id"`
 	Ready time.Time `json:"ready"`

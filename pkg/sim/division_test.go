@@ -27,7 +27,8 @@ func TestDivisionsWithFaults(t *testing.T) {
 		return
 	}
 	for _, seed := range []uint64{
-		52,   // A run missed a replacement, because a nested stack's outputs were unknown. The nested stack's only work was to delete old resources.
+		// A run missed a replacement, because it treated a nested stack's outputs as unknown. That stack only had old resources to delete.
+		52,
 		111,  // A parent stack deleted a resource that old resources in its nested stack still used.
 		245,  // A rollback deleted a resource that an interrupted nested stack still used.
 		1012, // After an interrupted destroy, the stack still exported values of deleted resources.
@@ -43,13 +44,13 @@ type divided struct {
 	*world
 	graph    *division.Graph
 	division division.Division
-	// app holds the top-level stacks among which the graph is divided. The simulation's other stacks conflict with each other: they define the
-	// same export, or the same inline policy of a role.
+	// app holds the top-level stacks among which the resource graph is divided. The simulation also has other stacks, which conflict with
+	// each other on purpose: they define the same export, or the same inline policy of a role.
 	app []*stack
 }
 
 // divide replaces the simulation's app with an app whose resource graph is split among several stacks. It disables forced unlocks and
-// writes by other tools, because both ignore the claims (reservations, such as of an export name) that runs hold.
+// writes by other tools. A run reserves what it changes, such as an export name, and both of those would ignore the reservation.
 func divide(w *world) *divided {
 	d := &divided{world: w, graph: division.NewGraph(w.seed / 2), division: division.Divide(w.seed)}
 	for _, name := range d.division.Stacks() {

@@ -11,7 +11,8 @@ import (
 // of the engine is attributed to p, and blocks until the simulation's scheduler lets it proceed.
 func (pl *executionHost) engine(p *process) *run.Engine {
 	w := pl.w
-	roles := functionroles.Guard{Errorf: w.denied} // checks calls against the Lambda function's role; outside Lambda, it only rejects unknown object keys
+	// In a Lambda function, the guard checks each call against the function's IAM role. Elsewhere it only rejects unknown object keys.
+	roles := functionroles.Guard{Errorf: w.denied}
 	c := wiring.Config{
 		Objects:    roles.Objects(w.objectsOf(p)),
 		Log:        w.logOf(p),
@@ -55,8 +56,8 @@ func (w *world) connectCloud(e *run.Engine, p *process) {
 	e.Secrets = secretsManager{p}
 }
 
-// shareMemory connects an engine to the in-memory caches of its process. A Lambda invocation runs either in one of two warm processes or
-// in a new process.
+// shareMemory connects an engine to the in-memory caches of its process. A Lambda invocation runs in one of two warm execution
+// environments, which keep their caches, or starts cold and gets no shared cache.
 func (pl *executionHost) shareMemory(e *run.Engine, p *process) {
 	if pl.local {
 		e.Work = &pl.work

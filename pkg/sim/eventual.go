@@ -10,9 +10,9 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/provider"
 )
 
-// The account is eventually consistent, following the rules of the "eventual" package. Two of those rules cover all simulated types. A
-// reference to a new policy uses the rule for a Lambda function with a new role. A reference to any other new resource uses the rule for a
-// subnet in a new VPC.
+// The simulated account is eventually consistent. Package eventual has the rules for how long a new resource takes to become usable. The
+// simulation borrows two of them for all its types. A reference to a new policy is delayed like a Lambda function's reference to a new
+// role. A reference to any other new resource is delayed like a subnet's reference to a new VPC.
 var (
 	policyPropagationRule  = ruleOf("AWS::Lambda::Function", "AWS::IAM::Role")
 	defaultPropagationRule = ruleOf("AWS::EC2::Subnet", "AWS::EC2::VPC")
@@ -27,15 +27,15 @@ func ruleOf(typ, of string) eventual.Rule {
 	panic("there is no rule of " + typ + " about " + of)
 }
 
-// isPropagating reports whether a change to the named resource is still propagating. The last argument is the time of the change, and the rule r
-// determines the delay.
+// isPropagating reports whether a change to the named resource is still propagating. The change happened at the given time, and the rule r
+// determines how long it takes.
 func (c *cloud) isPropagating(r eventual.Rule, name string, event eventual.Event, at time.Time) bool {
 	lag := r.Lag.Draw(c.w.seed, r.Service(), eventual.News{Type: r.Of, Name: name, Event: event})
 	return c.w.s.time().Sub(at) < lag
 }
 
-// propagationError returns an error if props refer to a resource that has not propagated yet. It ignores references that the previous
-// properties already had. For a create, the previous properties are nil.
+// propagationError returns an error if props refer to a resource that is too new to be visible yet. previous holds the properties from
+// before an update, and is nil for a create. References that are already in previous are not checked.
 func (c *cloud) propagationError(typ string, props, previous map[string]any) *provider.Error {
 	text := strings.Fields(textOf(typ, props))
 	before := strings.Fields(textOf(typ, previous))

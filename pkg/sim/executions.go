@@ -43,8 +43,9 @@ var machines = sync.OnceValues(func() (map[string]*asl.Machine, error) {
 	})
 })
 
-// executionHost runs state machine executions. It simulates either Step Functions or a single --local or --direct process. Step Functions never
-// dies, and runs each invocation in its own Lambda function. A process can die, and its executions and functions die with it.
+// executionHost runs state machine executions. It simulates one of two things. The first is Step Functions, which never dies and runs each
+// task as a separate Lambda invocation. The second is a single --local or --direct process, which can die together with all its executions
+// and invocations.
 type executionHost struct {
 	w        *world
 	p        *process
@@ -52,13 +53,15 @@ type executionHost struct {
 	local    bool
 	// running are the invocations that have not ended.
 	running []*process
-	// work tracks the active invocations of a simulated process. The field "logCache" is the run log cache that these invocations share.
-	work     run.AtWork
+	// work tracks the active invocations of a simulated process.
+	work run.AtWork
+	// logCache is the cache of the run log that those invocations share.
 	logCache *carried.Memory
-	// writeBehind is the write-behind store of a --direct process, and writer performs its background writes.
+	// writeBehind is the store through which a --direct process writes in the background.
 	writeBehind *behind.Store
 	log         *objects.Store
-	writer      *process
+	// writer is the simulated process that performs those background writes.
+	writer *process
 	// schedulerCaches holds the engine's scheduler cache for each of the two warm Lambda processes.
 	schedulerCaches [2]run.Memory
 }
@@ -134,8 +137,9 @@ func (pl *executionHost) Invoke(ctx context.Context, function string, payload []
 	pl.p.s.setOutcome(v.step, "as "+inv.name)
 	failsAtOnce := v.fault == Lost && v.step%2 == 0
 	if failsAtOnce {
-		// The executor cancels the context when Invoke returns, which would race with the start of an in-process handler. Cancelling the
-		// context in advance keeps the simulation deterministic. A Lambda function does not get this context.
+		// Invoke is about to return while the handler is only starting. The executor then cancels the context, which would race with an
+		// in-process handler. Cancel the context in advance, to keep the simulation deterministic. A simulated Lambda function does not use
+		// this context, so it is not affected.
 		cancelled, cancel := context.WithCancel(ctx)
 		cancel()
 		ctx = cancelled
@@ -205,7 +209,7 @@ func (pl *executionHost) invocation(function string, payload []byte) *process {
 	return inv
 }
 
-// adopt registers p, so that p is killed when pl is killed.
+// adopt adds p to the processes that run on this host, so that killing the host also kills p.
 func (pl *executionHost) adopt(p *process) {
 	if pl.p.dead {
 		p.dieLocked()
@@ -268,7 +272,8 @@ func (pl *executionHost) removeInvocation(inv *process) {
 	pl.w.s.mu.Lock()
 	defer pl.w.s.mu.Unlock()
 	for i, r := range pl.running {
-		if r == inv && pl.writeBehind == nil { // with --direct, the invocation stays in the list, so that killing the process also kills the invocation's background work
+		// With --direct, the invocation stays in the list, so that killing the process also kills the invocation's background work.
+		if r == inv && pl.writeBehind == nil {
 			pl.running = append(pl.running[:i], pl.running[i+1:]...)
 			break
 		}

@@ -37,16 +37,18 @@ var faultNames = [numFaults]string{
 // String implements fmt.Stringer.
 func (f Fault) String() string { return faultNames[f] }
 
-// faults decides which faults are injected. Suppressing a fault does not change the sequence of random numbers. A simulation with fewer
-// faults therefore matches the original up to the first suppressed fault.
+// faults decides which faults are injected. Single faults can be suppressed, to find those that cause a failure. Suppressing a fault does
+// not change the sequence of random numbers, so the simulation repeats the original exactly up to the first suppressed fault.
 type faults struct {
 	rng *rand.Rand
 	// rate is each fault's probability for a call that it can affect.
 	rate [numFaults]float64
 	off  bool
-	// n counts the faults so far. A fault is suppressed if its sequence number exceeds the limit or is in the skip set.
-	n     int
+	// n counts the faults so far. The count also gives each fault its sequence number.
+	n int
+	// Faults with a sequence number above limit are suppressed.
 	limit int
+	// skip has the sequence numbers of further faults to suppress.
 	skip  map[int]bool
 	count [numFaults]int
 }
@@ -97,7 +99,8 @@ func (f *faults) decide(g *gate) Fault {
 		return None
 	}
 	if g.p.moving {
-		u /= 6 // raise the fault rate during a move of a stack's state, because a move happens only once and makes few calls
+		// Raise the fault rate while a stack's state moves to new object keys. A move happens only once and makes few calls.
+		u /= 6
 	}
 	if g.kind&rareCall != 0 {
 		u /= 5

@@ -18,19 +18,19 @@ type process struct {
 	name string
 	// host is true if the process represents a whole machine. When a host dies, its goroutines return normally instead of being terminated.
 	host bool
-	// If "noFaults" is set, the process gets no faults. If "noDelays" is set, its calls are never delayed, because the simulation is waiting for
-	// the process.
+	// noFaults is true if no faults are injected into the process's calls. noDelays is true if its calls are never delayed, which is needed
+	// when the simulation waits for the process.
 	noFaults, noDelays bool
 	// skew is the offset of the process's clock.
 	skew time.Duration
 
 	dead bool
-	// execution and runID are the state machine execution and the run that a function invocation belongs to. The flag "zombie" is set once one
-	// of the invocation's calls has been delayed. The flag "aborted" is set once the execution has been aborted.
+	// execution and runID are the state machine execution and the run that a function invocation belongs to.
 	execution, runID string
 	function, action string
 	decision         int
-	zombie, aborted  bool
+	// zombie is set once one of the invocation's calls has been delayed. aborted is set once its execution has been aborted.
+	zombie, aborted bool
 	// reads and writes list the stacks that the process may access outside of a run. They are set for a CLI command, a rollout or another
 	// tool.
 	reads, writes []runlog.StackRef
@@ -40,10 +40,10 @@ type process struct {
 	moving bool
 	// closing is set when the process marks a stack's run as finished, and is cleared at the process's next call.
 	closing atomic.Bool
-	// began is set once the scheduler has let the process's first call proceed. The flag "ended" is set once the process has finished. The
-	// field "machine" is the process's host; if the host dies, so does the process.
+	// began is set once the scheduler has let the process's first call proceed. ended is set once the process has finished.
 	began, ended bool
-	machine      *executionHost
+	// machine is the host on which the process runs. If the host dies, so does the process.
+	machine *executionHost
 	// died is closed when the process dies.
 	died chan struct{}
 }
