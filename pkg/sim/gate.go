@@ -87,8 +87,8 @@ const (
 
 // faultResponses holds the result that a call returns for each kind of fault.
 type faultResponses struct {
-	// unknownOutcome is the error for a call whose outcome is unknown. The fields "throttled" and "rejected" are errors for a call that definitely
-	// failed. The field "echo" is the error for a retried conditional write whose first attempt succeeded.
+	// These are the errors that a call returns for a fault. unknownOutcome means that the call may or may not have taken effect. throttled
+	// and rejected mean that it definitely failed. echo is for a conditional write that succeeded, but whose retry then failed the condition.
 	unknownOutcome, throttled, rejected, echo error
 	// stale performs the call against outdated data.
 	stale func() error
@@ -156,10 +156,11 @@ func (p *process) crash(v verdict) {
 	runtime.Goexit()
 }
 
-// ignorePanicIfDead recovers from a panic in a simulated process that has died. The process's first goroutine must defer it. When a
-// process dies, the goroutines that are waiting for the scheduler exit without producing results. Another goroutine that needs those
-// results may then panic before the scheduler can stop it. Only panics in the first goroutine are recovered. Code that runs in any other
-// goroutine must therefore check for missing results.
+// ignorePanicIfDead recovers from a panic in a simulated process that has died. The process's first goroutine must defer it.
+//
+// When a process dies, its blocked goroutines exit without producing results. A goroutine that needs those results may then panic before
+// the scheduler can stop it. Panics outside the first goroutine are not recovered, so code in other goroutines must check for missing
+// results.
 func (p *process) ignorePanicIfDead() {
 	if p.isDead() {
 		_ = recover()

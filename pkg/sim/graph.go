@@ -22,10 +22,10 @@ type stack struct {
 	child, outer *stack
 	// badReader is true if the service rejects the resource that uses the nested stack's output.
 	badReader bool
-	// customTemplate is a template to use instead of the generated template. The field "descendants" lists the nested stacks that this template may
-	// contain, at any depth.
+	// customTemplate is a template to use instead of the generated template.
 	customTemplate []byte
-	descendants    []*stack
+	// descendants lists the nested stacks that customTemplate may contain, at any depth.
+	descendants []*stack
 	// everRetained is the set of logical IDs that any version of the template has marked to be retained.
 	everRetained map[string]bool
 }
@@ -33,8 +33,7 @@ type stack struct {
 // resource is one resource of an app.
 type resource struct {
 	id, typ string
-	// text is the number of changes so far that update the resource in place. The field "replacements" is the number of changes that require
-	// replacement.
+	// text counts the changes so far that update the resource in place. replacements counts the changes that replace it.
 	text, replacements int
 	refs               []string // the logical IDs that this resource refers to; all come earlier in the stack
 	imports            []string // the exports of other stacks that this resource imports
@@ -92,7 +91,7 @@ func (s *stack) connect(rng *rand.Rand, r *resource, earlier []*resource) {
 	}
 }
 
-// mutate changes the app.
+// mutate makes random changes to the stack's resources, as a developer would between two deploys.
 func (s *stack) mutate(rng *rand.Rand) {
 	s.clearFailures()
 	for range 1 + rng.IntN(4) {
@@ -161,7 +160,8 @@ func (s *stack) failAfterReplacing(rng *rand.Rand) {
 		if k := kindOf(r.typ); k.createOnly != "" || k.custom {
 			can = append(can, r)
 			if k.route == provider.RouteSDK {
-				can = append(can, r, r, r) // add r three times to make it a likelier choice, because most other types use Cloud Control
+				// Make resources with an SDK provider likelier to be chosen, because most types use Cloud Control.
+				can = append(can, r, r, r)
 			}
 		}
 	}
@@ -182,7 +182,7 @@ func (s *stack) clearFailures() {
 	}
 }
 
-// template renders the app as it is now.
+// template generates the stack's CloudFormation template from its current resources.
 func (s *stack) template() ([]byte, string) {
 	if s.customTemplate != nil {
 		return s.customTemplate, run.TemplateKey(digestOf(s.customTemplate))

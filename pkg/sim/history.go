@@ -16,7 +16,7 @@ func runOf(x asl.Execution) string {
 	return of.RunID
 }
 
-// direct drives a simulation. It runs the users' commands, then recovery, and then the final checks.
+// direct is the main loop of a simulation. It runs the users' commands, then recovery, and then the final checks.
 func (w *world) direct() {
 	commands := 2 + w.rng.IntN(3)
 	if w.manualRollback {
@@ -109,7 +109,7 @@ func (w *world) command(i int) {
 	}
 	destroys := 8
 	if w.legacy && i == 1 {
-		destroys = 3 // make a destroy more likely while the state from release 0.2.0 is still at its old keys
+		destroys = 3 // make a destroy likelier while the state that release 0.2.0 wrote has not yet moved to new object keys
 	}
 	if i > 0 && w.rng.IntN(destroys) == 0 && !w.manualRollback {
 		o.command = runlog.CommandDestroy
@@ -203,7 +203,8 @@ func (w *world) recoverDead(pl *executionHost) {
 	}
 }
 
-// sweep runs the janitor, the scheduled job that recovers runs whose failure event was lost. The janitor may read a stale index of runs.
+// sweep runs the janitor once. The janitor is the scheduled job that recovers dead runs if the event for their failure was lost. It may
+// read an outdated list of runs.
 func (w *world) sweep() {
 	pl := w.executionHost
 	if pl.p.isDead() {
@@ -221,8 +222,8 @@ func (w *world) sweep() {
 	w.quiesce()
 }
 
-// startSweep starts a janitor sweep in the background. A caller that waits for the sweep must pass prompt=true, so that the sweep's calls
-// are not delayed.
+// startSweep starts the janitor (the scheduled job that recovers dead runs) in the background. A caller that waits for it must pass
+// prompt=true, so that the janitor's calls are not delayed.
 func (w *world) startSweep(prompt bool) (*process, <-chan invokeResult) {
 	payload := []byte(`{"action":"sweep"}`)
 	inv := w.executionHost.invocation(janitor, payload)

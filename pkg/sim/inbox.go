@@ -33,12 +33,13 @@ const (
 
 const inboxKey = "inbox/pipeline/app.zip"
 
-// inbox tracks the uploads to one object key in an inbox. An upload's ID is deploymentOf(runID). Later uploads have greater IDs.
+// inbox tracks the uploads to one object key in an inbox, which is an S3 prefix where each uploaded cloud assembly starts a deploy. An
+// upload's ID is deploymentOf(runID) of the run that it starts. Later uploads have greater IDs.
 type inbox struct {
 	// used is true if a pipeline submits some of this simulation's deploys through the inbox.
 	used bool
-	// announced has an entry for each upload that the trigger function has recorded. The value is normally "". If a newer upload had already
-	// changed one of the same stacks when the entry was added, the value is that newer upload's ID.
+	// announced has an entry for each upload that the Lambda function for upload events has recorded. The value is normally "". An event can
+	// arrive late, after a newer upload has already changed one of the same stacks. The value is then that newer upload's ID.
 	announced map[string]string
 	// uploads lists all uploads, oldest first.
 	uploads []*inboxUpload
@@ -49,8 +50,8 @@ type inboxUpload struct {
 	stacks []runlog.StackRef
 	// changed is true once the upload has changed a resource.
 	changed bool
-	// overwrittenBy is the run ID of an older upload that overwrote this upload's work, or "". Once this upload has changed a resource or
-	// succeeded, any resource change by an older upload counts as an overwrite.
+	// overwrittenBy is the run ID of an older upload that overwrote this upload's work, or "". An older upload overwrites the work if it
+	// changes any resource after this upload has changed a resource or has succeeded.
 	overwrittenBy string
 }
 
@@ -80,7 +81,8 @@ func (w *world) uploadToInbox(id string, at time.Time, o order) {
 	event.Detail.Bucket.Name = uploadsBucket
 	event.Detail.Object.Key = inboxKey
 	event.Detail.Object.VersionID = w.uploads.Store(inboxKey, files.archive())
-	event.Detail.Object.Sequencer = fmt.Sprintf("%X", 13+w.runs) // start near 0xF, so that S3's sequencer gains a hex digit during the simulation
+	// S3 orders the events for a key by this hex number. Start near 0xF, so that the number gains a digit during the simulation.
+	event.Detail.Object.Sequencer = fmt.Sprintf("%X", 13+w.runs)
 	for i := range 1 + int(hashed(w.seed, "deliveries", id)%3)/2 {
 		delay := time.Millisecond << (hashed(w.seed, "delivery", id, number(i)) % 19)
 		if hashed(w.seed, "overtaken", id)%3 == 0 {
@@ -90,8 +92,8 @@ func (w *world) uploadToInbox(id string, at time.Time, o order) {
 	}
 }
 
-// deliver sends an upload event to the trigger function once. The function may die after it records the upload but before it starts the
-// execution. The janitor must then start the execution.
+// deliver sends an upload event to the Lambda function that starts deploys. The function may die after it records the upload but before it
+// starts the execution. The janitor (the scheduled recovery job) must then start the execution.
 func (w *world) deliver(p *process, event trigger.Event, delay time.Duration) {
 	ctx := context.Background()
 	_ = p.Sleep(ctx, delay) // Sleep can't fail, because the context is never cancelled
@@ -114,8 +116,8 @@ func (w *world) outage(service, runID string) bool {
 	return fromInbox && !w.s.faults.off && w.s.faults.limit > 0 && hashed(w.seed, "outage", service, runID)%13 == 0
 }
 
-// watchNotice is called when the trigger function stores the notice that announces an upload. It records whether a newer upload has
-// already changed a resource.
+// watchNotice is called when the Lambda function for upload events records an upload. watchNotice notes whether a newer upload has already
+// changed a resource by then.
 func (w *world) watchNotice(runID string) {
 	id := deploymentOf(runID)
 	if _, repeated := w.inbox.announced[id]; repeated {
@@ -130,8 +132,8 @@ func (w *world) watchNotice(runID string) {
 	}
 }
 
-// checkUploadOrder is called when a run changes a resource. It reports a violation if a newer inbox upload had already changed a resource
-// when the trigger function recorded this run's upload.
+// checkUploadOrder is called when a run changes a resource. It checks that an upload whose event arrived late changes nothing. An event is
+// late if a newer upload had already changed a resource when the event was recorded.
 func (w *world) checkUploadOrder(runID string) {
 	id := deploymentOf(runID)
 	newest, fromInbox := w.inbox.announced[id]
@@ -170,7 +172,8 @@ func (w *world) checkInbox(when string) {
 	}
 }
 
-// checkSuccessor checks the run that, according to the engine, superseded the upload u. The caller must hold the scheduler's mutex.
+// checkSuccessor is called if the engine reports that the upload u was superseded by another run. It checks that run. The caller must hold
+// the scheduler's mutex.
 func (w *world) checkSuccessor(when string, u *inboxUpload, successor string) {
 	w.s.met[supersededUpload] = true
 	covers := func(newer *inboxUpload) bool {

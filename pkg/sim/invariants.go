@@ -103,7 +103,8 @@ func (w *world) watchLock(key string, was, body []byte) {
 	}
 	h, err := w.log.Header(context.Background(), runID)
 	if f, _ := parseKey(key); f.prefix != "" && slices.Contains(h.Moving, f.in(f.prefix)) {
-		return // skip the lock at the destination of a state move, which is held only during the move
+		// A run that moves a stack's state to new object keys holds the lock there only during the move. It may release that lock early.
+		return
 	}
 	if err == nil && h.Status != runlog.StatusClosed {
 		w.violate("a lock is freed after the end of its run has been told", "run %s is %s and its lock goes", runID, h.Status)
@@ -257,14 +258,14 @@ func (w *world) checkStack(s *stack, when string, named map[string]string) {
 	}
 }
 
-// undetectablyDeleted reports whether a custom resource may have been deleted by another tool, or by a concurrent run after a forced
-// unlock. Only the resource's handler could detect the deletion, so the state still lists the resource.
+// undetectablyDeleted reports whether a custom resource may have been deleted without the state showing it. Another tool may have deleted
+// it, or a concurrent run after a forced unlock. The engine can't read a custom resource, so it can't notice the deletion.
 func (w *world) undetectablyDeleted(s *stack, id, typ string) bool {
 	return kindOf(typ).custom && (w.forced[s.id()] || w.touched[s.id()+"/"+id])
 }
 
-// leftByDeadProcess reports whether a lock's holder died after closing its run but before releasing the lock. Without a control plane, no
-// janitor removes such a lock. The next run takes it over instead.
+// leftByDeadProcess reports whether a lock's holder died after finishing its run but before releasing the lock. With --local and --direct,
+// no scheduled job removes such a lock. The next run takes it over instead.
 func (w *world) leftByDeadProcess(lock state.StandingLock) bool {
 	runID, ours := state.RunOfOwner(lock.Owner)
 	if !ours || !w.local || w.s.phase != phaseFaults {

@@ -51,7 +51,8 @@ func (w *world) mayRead(p *process, f stackFile, owner string) bool {
 	case r.inAccount(owner) && (f.stack == "" || f.name == stateName):
 		return true // a process may resolve references, and search for exports or importers, within its own account
 	case r.inAccount(owner) && (f.name == sidecarName || f.name == lockName || f.name == journalName):
-		return true // the engine reads these files to find imported values, and to check whether a run's claims are still valid
+		// The engine reads these files to find imported values, and to check whether another run still reserves an export or a policy.
+		return true
 	case f.isLocking():
 		return f.prefix == "" && f.name == lockName || w.mayLock(p, r, f)
 	case w.mayMove(p, r, f):
@@ -61,25 +62,31 @@ func (w *world) mayRead(p *process, f stackFile, owner string) bool {
 	case f.prefix != "":
 		return false
 	case f.name == sidecarName || f.name == stateName && !w.sidecarNamesAccount(p, f):
-		return true // the key has no account ID, so the engine must read the sidecar to learn the account
+		// The key has no account ID. The engine must read the stack's metadata file (the sidecar) to learn which account owns the key.
+		return true
 	case f.name == journalName && r.inAccount(second.account) && p.id <= w.lastTenancy(f):
-		return true // the process was checking another stack's claim, and that stack's state moved after the process located it
+		// The process was checking what another stack has reserved, such as an export. That stack's state moved to new keys after the process
+		// had looked up its location.
+		return true
 	case f.name == journalName && r.inAccount(account) && w.lastTenancy(f) == 0:
-		return true // the process is checking another stack's claim; release 0.2.0 left this journal, but no state, under that stack's keys
+		// The process is checking what another stack has reserved, such as an export. Under that stack's keys, release 0.2.0 left a rollback
+		// journal but no state.
+		return true
 	case f.name == stateName && r.searching && (r.inAccount(account) || w.legacy && r.inAccount(second.account)):
-		// A process may search the keys that have no account prefix if its account stores state there. It may also rebuild the exports index for
-		// those keys. The engine reads each state file before it checks which account owns the file.
+		// The process is searching the keys that have no account prefix, or rebuilding the exports index for them. It may do so if its own
+		// account stores state there. It also reads other accounts' state files, because it can check a file's owner only after reading it.
 		return true
 	}
 	if f.isHistory() {
-		return w.usesSharedKeys(r, f) && (w.tenant(f.stack, f.region) != owner || w.wasTenant(p, r, f)) // a stack may read the history files that another account left under its keys; see also writeShared
+		// A stack may read the history files that another account's stack left under the same keys. See also writeShared.
+		return w.usesSharedKeys(r, f) && (w.tenant(f.stack, f.region) != owner || w.wasTenant(p, r, f))
 	}
 	// The planner loads all files under a stack's keys at once. It can't tell that the files belong to another account until it has read them.
 	return w.usesSharedKeys(r, f) && (f.name == stateName || f.name == journalName)
 }
 
-// sidecarNamesAccount reports whether a stack's sidecar already contained an account ID when the process started. It applies to object
-// keys without an account prefix.
+// sidecarNamesAccount reports whether a stack's sidecar (the metadata file next to its state) already contained an account ID when the
+// process started. It applies to object keys without an account prefix.
 func (w *world) sidecarNamesAccount(p *process, f stackFile) bool {
 	sidecar, err := w.objects.Get(context.Background(), w.states.SidecarKey(f.stack, f.region))
 	w.access.mu.Lock()
@@ -98,8 +105,9 @@ func accountIn(sidecar []byte) string {
 	return s.Next.Account
 }
 
-// usesSharedKeys reports whether a process acts for a stack that may own f, a file whose key has no account prefix. Two stacks qualify:
-// the stack in the bucket's own account, and a stack of the same name that release 0.2.0 deployed to another account.
+// usesSharedKeys reports whether the process with the permissions r works on a stack that may own f. The key of f has no account prefix, so
+// two stacks with f's stack name may own it. One is in the state bucket's own account. The other is one that release 0.2.0 deployed to a
+// second account.
 func (w *world) usesSharedKeys(r permissions, f stackFile) bool {
 	legacy := f.in(second.account)
 	return slices.Contains(r.reads, f.in(account)) || w.isLegacy(legacy) && slices.Contains(r.reads, legacy)
@@ -117,8 +125,8 @@ func (w *world) mayLock(p *process, r permissions, f stackFile) bool {
 	return slices.Contains(r.reads, f.in(f.prefix)) || w.mayMove(p, r, f)
 }
 
-// mayMove reports whether the process may access a file in order to move state from release 0.2.0 to an account prefix. A run must have
-// recorded the move, and the process must be allowed to continue the move.
+// mayMove reports whether the process may access a file in order to move a stack's state. Release 0.2.0 stored state under keys without an
+// account prefix, and a move takes it to keys with one. A run must have recorded the move, and the process must be allowed to continue it.
 func (w *world) mayMove(p *process, r permissions, f stackFile) bool {
 	if f.prefix != "" && f.prefix != second.account || !w.legacy {
 		return false
@@ -156,7 +164,8 @@ func (w *world) watchWrite(p *process, c intercept.Call, was, body []byte) {
 	}
 	r := w.access.permissionsOf(p)
 	if f.isHistory() {
-		r.writes = r.reads // if a deployment never starts a stack's run, the deployment itself writes that run's history
+		// If a deployment of several stacks never starts the run for one of them, it writes that run's history file itself.
+		r.writes = r.reads
 	}
 	var allowed bool
 	switch {
@@ -168,7 +177,7 @@ func (w *world) watchWrite(p *process, c intercept.Call, was, body []byte) {
 			p.moving = body != nil
 		}
 	case f.prefix != "":
-		// The account that owns the bucket stores no state under its account prefix. The only files written under that prefix are the
+		// The account that owns the bucket keeps its state under keys without an account prefix. Under its own prefix, it writes only the
 		// history files of runs that had nothing to do.
 		allowed = slices.Contains(r.writes, f.in(f.prefix)) && (f.prefix != account || f.isHistory()) || w.mayMove(p, r, f) && w.isCopy(f, body)
 	default:
@@ -215,7 +224,9 @@ func (w *world) writeShared(p *process, r permissions, f stackFile, was, body []
 		return true // a destroyed stack's history remains, and the next stack with the same keys appends to it
 	}
 	if f.name == journalName && w.lastTenancy(f) == 0 {
-		creator = "" // a first deploy that fails before creating anything leaves no state, only a journal that refers to no resource
+		// Ignore who created the rollback journal. A first deploy that fails before creating anything leaves no state, only a journal that
+		// refers to no resource.
+		creator = ""
 	}
 	return (creator == "" || creator == writer) && (tenant == "" || tenant == writer)
 }
@@ -228,9 +239,11 @@ func (w *world) newestProcess() int {
 }
 
 // writerOf returns the account on whose behalf a process writes a file whose key has no account prefix. It returns "" if none of the
-// process's stacks may be stored there. A process that recovers runs can act for two accounts: the bucket's own, and the account that
-// release 0.2.0 deployed to. In that case, a new sidecar belongs to the account whose ID it contains. A new history file belongs to the
-// account of the run that it describes.
+// process's stacks may be stored under that key.
+//
+// A process that recovers runs can act for two accounts at once: the state bucket's own, and the one that release 0.2.0 deployed to. The
+// content of a new file then decides. A sidecar (a stack's metadata file) belongs to the account whose ID it contains. A history file
+// belongs to the account of the run that it describes.
 func (w *world) writerOf(p *process, r permissions, f stackFile, body []byte) string {
 	legacy := f.in(second.account)
 	forOwn := slices.Contains(r.writes, f.in(account))
@@ -256,9 +269,11 @@ func (w *world) accountOfRunIn(text string) string {
 	return h.Stack.Account
 }
 
-// wasTenant reports whether a process may write history files to the old keys of a stack that release 0.2.0 deployed. The process must act
-// for that stack, and must have started before the stack's state moved to an account prefix. This exception is needed because a run writes
-// its history even if it fails to acquire the lock. Such a run can't prevent the state from moving after it has looked up the keys.
+// wasTenant reports whether a process may write history files under the keys that a stack had in release 0.2.0, even after its state has
+// moved to keys with an account prefix. The process must work on that stack, and must have started before the move.
+//
+// This is allowed because a run writes its history even if it never gets the lock. Without the lock, the state can move between the time
+// when the run looks up the keys and the time when it writes.
 func (w *world) wasTenant(p *process, r permissions, f stackFile) bool {
 	return slices.Contains(r.reads, f.in(second.account)) && p.id <= w.lastTenancy(f)
 }
@@ -308,8 +323,9 @@ func (c *cloud) checkImports(typ string, props map[string]any) {
 	}
 }
 
-// checkMoved checks that state from release 0.2.0 was moved completely. Once the bucket's own account has deployed a stack under the same
-// keys, none of the old stack's files may remain there.
+// checkMoved checks that the state which release 0.2.0 wrote for the second account has moved completely to keys with an account prefix. It
+// is called after the bucket's own account has deployed stacks under the old keys. Except for history files, no file of the second account
+// may remain there.
 func (w *world) checkMoved() {
 	w.access.mu.Lock()
 	defer w.access.mu.Unlock()

@@ -20,10 +20,15 @@ var mutants = flag.Int("mutants", 0, "play up to this many histories of every mu
 
 // patches lists the patches for mutation testing. Each patch adds one documented bug to the product.
 //
-// Three candidate bugs cause no failure in 5,000 simulations, because other mechanisms compensate for them. In the first, recovery does
-// not wait for leases to expire. Fencing still rejects late writes, and client tokens identify the requests that had started. In the
-// second, a recovery applies results after another recovery has finished. That is harmless, because saves are conditional and applying
-// results is idempotent. In the third, results are ordered by the processes' clocks. Tests in pkg/run cover these three cases.
+// Three other bugs cause no failure in 5,000 simulations, because other mechanisms compensate for them. Tests in pkg/run cover them.
+//
+// The first is that recovery does not wait for leases to expire. The dead run's late writes are still rejected, and client tokens identify
+// the requests that had started.
+//
+// The second is that a recovery applies results after another recovery has finished. That is harmless, because saves are conditional and
+// applying results is idempotent.
+//
+// The third is that results are ordered by the processes' clocks.
 func patches(t *testing.T) []string {
 	t.Helper()
 	list, err := filepath.Glob("testdata/mutants/*.patch")

@@ -8,8 +8,8 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/state"
 )
 
-// This file determines which stack owns a key, based on the key itself and on who created the file. It relies neither on package
-// stackstate nor on the account ID in a sidecar, because both are under test.
+// This file determines which stack owns an object key. It uses only the key itself and the account that created the file. It does not use
+// package stackstate or the account ID that the engine stores with a stack, because both are under test.
 
 // The names of the files in a stack's state that the invariant checks treat specially.
 const (
@@ -22,7 +22,8 @@ const (
 // stackFile is a parsed key of the state store.
 type stackFile struct {
 	key string
-	// prefix is the account ID in the key's prefix. It is empty for cdkd's keys, which have no account ID and are also called the shared keys.
+	// prefix is the account ID in the key's prefix. It is empty if the key has no account ID, as in the layout of the tool cdkd. Such keys
+	// are called shared keys, because stacks of different accounts can map to the same one.
 	prefix string
 	// stack is the name of the file's stack, which may be a nested stack. It is empty if the file belongs to no stack, as with an index.
 	stack, region, name string
@@ -74,8 +75,8 @@ func (w *world) creator(key string) string {
 	return w.access.creators[key]
 }
 
-// noteCreator records that a stack's account created those of the stack's files that have no account prefix. It is needed for files that
-// the simulation itself writes before the first run, because watchWrite does not see those writes.
+// noteCreator records the stack's account as the creator of the stack's files that have no account prefix. The simulation itself writes
+// some files before the first run. It must then call noteCreator, because watchWrite does not see those writes.
 func (w *world) noteCreator(s *stack) {
 	if s.env.account != account && !w.isLegacy(s.ref()) {
 		return
@@ -109,8 +110,8 @@ func (w *world) storeAt(at runlog.StateAddress) *state.Store {
 	return w.states
 }
 
-// storeOf returns the store that currently holds a stack's state. It returns an empty store if the stack is in the bucket's own account
-// and another account's state occupies the stack's keys.
+// storeOf returns the store that currently holds a stack's state. A stack in the bucket's own account normally uses keys without an account
+// prefix. If another account's stack occupies those keys, storeOf returns a store in which the stack has no state.
 func (w *world) storeOf(s *stack) *state.Store {
 	prefixed := w.states.OfAccount(s.env.account)
 	tenant := w.tenant(s.name, s.env.region)

@@ -23,7 +23,8 @@ import (
 
 const previewTTL = 12 * time.Hour
 
-// TestPreviews deploys a preview and a permanent stack, with faults. One deploy of the preview races with the preview's expiry.
+// TestPreviews injects faults while it deploys a permanent stack and a preview, which is a group of stacks that is destroyed when it
+// expires. One deploy of the preview races with the preview's expiry.
 func TestPreviews(t *testing.T) {
 	playAll(t, max(*seed, 1), cmp.Or(*seeds, sample.Count(t, 40)))
 }
@@ -117,7 +118,7 @@ func (h *previewHistory) deploy(stacks []*stack) {
 	h.disposable[deploymentOf(id)] = true
 }
 
-// expire handles expired previews, as the janitor does after each sweep.
+// expire handles expired previews, as the control plane's scheduled job (the janitor) does each time it runs.
 func (h *previewHistory) expire() {
 	h.restartCLI()
 	pl := h.executionHost

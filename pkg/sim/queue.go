@@ -55,7 +55,8 @@ func (w *world) watchQueue(body []byte) {
 	}
 }
 
-// sweepWhileRunsWait simulates the janitor's scheduled sweeps. A waiting run needs a sweep if the run ahead of it has died unnoticed.
+// sweepWhileRunsWait runs the janitor, the scheduled job that recovers dead runs, while runs wait in the queue. If a run dies unnoticed,
+// the runs behind it can start only after the janitor has run.
 func (w *world) sweepWhileRunsWait(schedule *process) {
 	for schedule.Sleep(context.Background(), 5*time.Minute) == nil && w.queue.hasWaitingRun() {
 		w.startSweep(false)

@@ -20,19 +20,20 @@ import (
 // race holds the data of a simulation in which two rollouts and a hotfix compete for one stack. This file simulates the users, and
 // raceoracle.go checks the result.
 type race struct {
-	// racers lists all rollouts, in the order in which users started them. The field "hotfix" represents every deploy or destroy that is not
-	// part of a rollout.
+	// racers lists all rollouts, in the order in which users started them.
 	racers []*racer
+	// hotfix stands for all deploys and destroys that are not part of a rollout.
 	hotfix *racer
-	// deployments holds all requested deploys, by run ID. The field "writes" lists the changes to the stack's resources, in order.
+	// deployments holds all requested deploys, by run ID.
 	deployments map[string]deployment
-	writes      []cloudWrite
-	// discarded is the number of leading entries in `writes` that a user agreed to lose by approving a revert. Those entries include the
-	// revert's own writes.
+	// writes lists the changes to the stack's resources, in order.
+	writes []cloudWrite
+	// discarded is an index into writes. By approving a revert, a user agreed to lose the changes before this index. The revert's own changes
+	// also come before it.
 	discarded int
 	// requested has the IDs of all runs that rollouts have requested, including plans.
 	requested map[string]bool
-	// versions is the number of app versions so far. The field "requests" is the number of retries and reverts that users may still request.
+	// versions is the number of app versions so far. requests is the number of retries and reverts that users may still request.
 	versions, requests int
 }
 
@@ -43,15 +44,15 @@ type racer struct {
 	of *racer
 	// app is the app version that the rollout deploys. It is nil for a revert.
 	app *stack
-	// age orders the rollouts. Newer rollouts have greater values. A retry inherits the value of the failed rollout, unless the retry is
-	// allowed to overwrite newer changes.
+	// age orders the rollouts: a newer rollout has a greater value. A retry keeps the value of the failed rollout, unless the user allows the
+	// retry to overwrite newer changes.
 	age int
 	// start is the moment at which the rollout began.
 	start moment
-	// stepPlan is the rollout's latest plan for a deploy step, and revertPlan is its latest plan for a revert. planFailed is true if an
-	// earlier plan failed.
+	// stepPlan is the rollout's latest plan for a deploy step, and revertPlan is its latest plan for a revert.
 	stepPlan, revertPlan planned
-	planFailed           bool
+	// planFailed is true if an earlier attempt to create a plan failed.
+	planFailed bool
 	// failing is true if the rollout's smoke test fails. The flag "retried" is set once a user has retried the rollout.
 	failing, retried bool
 	// deployed is true once a deploy step has succeeded. revertApproved is true once a user has tried to approve a revert of the rollout.
@@ -91,8 +92,8 @@ func (w *world) playRace() {
 		newer = live
 	}
 	todo := []func(){func() { w.beginRelease("the older rollout", older) }, func() { w.beginRelease("the newer rollout", newer) }}
-	// Most rollouts fail as stale if a hotfix changes the stack while they run. Many simulations therefore deploy the hotfix before the
-	// rollouts start or after they end.
+	// If a hotfix changes the stack during a rollout, the rollout usually fails because it is out of date. Many simulations therefore deploy
+	// the hotfix before the rollouts start or after they end.
 	hotfixRound := []int{0, w.rng.IntN(8), w.rng.IntN(16), 60}[w.rng.IntN(4)]
 	w.race.requests = w.rng.IntN(3)
 	for round := 0; len(todo) > 0 || hotfix != nil || w.rolloutOpen(); round++ {
