@@ -75,8 +75,9 @@ func (p *patcher) property(name string, was, is, live any) {
 	p.value(at, was, is, live, edited)
 }
 
-// value patches one path, given its previous, desired and live values. The edited flag is true if the template has changed the enclosing
-// top-level property. The update handler must then receive that whole property, including the parts that the read handler does not return.
+// value adds the patch operations for one path. "was", "is" and "live" are its previous, desired and live values. "edited" is true if the
+// template has changed the enclosing top-level property. The update handler must then receive that whole property, including the parts that
+// the read handler does not return.
 func (p *patcher) value(at []string, was, is, live any, edited bool) {
 	if p.immutable(at) || p.fields(at, was, is, live, edited) || p.items(at, was, is, live, edited) {
 		return
@@ -115,8 +116,8 @@ func (p *patcher) fields(at []string, was, is, live any, edited bool) bool {
 	}
 	property := p.t.At(at)
 	structured := property != nil && (property.Kind == schema.KindObject || property.Kind == schema.KindMap)
-	// In a retried update, the live model may already have the object that the update adds. Patch that object as a whole anyway, so that
-	// the retry sends the same patch as the first request.
+	// The update adds this object, but the live model already has it. That happens in a retry, if the first request took effect. Patch the
+	// object as a whole, as the first request did, so that both send the same patch.
 	repeated := was == nil && jsonvalue.Equal(is, live)
 	if (!structured || is == nil || repeated || p.t.IsWriteOnly(at)) && !contains(live, at, p.immutable) {
 		return false
@@ -157,8 +158,8 @@ func (p *patcher) resent(at []string, v any) bool {
 	if compared && slices.Contains(p.t.ConditionalCreateOnly, strings.Join(at, "/")) {
 		return false
 	}
-	// Resending a value that is documented as create-only could count as a change, even if the registry schema does not mark the value as
-	// create-only.
+	// Don't resend a value that the documentation describes as create-only, even if the registry schema doesn't. Resending it could count as
+	// a change.
 	return p.t.Replacement(at) != schema.ReplaceAlways && contains(v, at, p.t.IsWriteOnly)
 }
 

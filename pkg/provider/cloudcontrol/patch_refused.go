@@ -19,10 +19,11 @@ func (p *patcher) dropRejected(live map[string]any) {
 	}
 }
 
-// satisfySchema repairs a model that violates the type's own schema, because Cloud Control validates the whole model. Read handlers cause
-// such violations by returning empty values for unset properties and by omitting required properties. An empty or missing value is
-// replaced with the template's value. If the template has no value, the empty value is removed; removing it can't reset a setting. Other
-// invalid values stay, because the embedded schema may be older or stricter than AWS's.
+// satisfySchema repairs a model that violates the type's own schema, because Cloud Control validates the whole patched model. Read handlers
+// cause such violations when they return empty values for unset properties, or omit required properties.
+//
+// An empty or missing value is replaced with the template's value. If the template has none, the empty value is removed, which is harmless
+// because it holds no setting. Other invalid values stay, because the schema embedded in Slipway may be older or stricter than AWS's.
 func (p *patcher) satisfySchema() {
 	if p.t.Properties == nil {
 		return

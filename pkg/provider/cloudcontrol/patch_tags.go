@@ -23,11 +23,11 @@ func (p *patcher) tags(name string, was, is, live any) bool {
 	previous := tagsByKey(was)
 	desired := tagsByKey(is)
 	current := tagsByKey(live)
-	// A property with a tag-like name may be a resource selector instead of the resource's own tags. In such a property, only AWS's reserved
-	// tags are preserved.
+	// Tags that were added outside the template are preserved only in the resource's own tag property. Another property with a tag-like name
+	// may select resources by tag instead. In such a property, only AWS's reserved ("aws:") tags are preserved.
 	own := name == cmp.Or(p.t.TagProperty, "Tags")
-	// If a tag key in the previous template is secret, any live tag could have come from that template. Only AWS's reserved tags are then
-	// preserved.
+	// If a tag key in the previous template was a secret, its real value is unknown here. Any live tag could then be the template's own, so
+	// only AWS's reserved ("aws:") tags are preserved.
 	for key := range previous {
 		own = own && !strings.Contains(key, secret.Mask) && !secret.HasReference(key)
 	}

@@ -38,8 +38,8 @@ func (p *Provider) readBack(ctx context.Context, req provider.Request, id string
 	return provider.Progress{Done: true, PhysicalID: id, Attributes: found.Attributes, Observed: found.Properties}, nil
 }
 
-// transient reports whether a failed read is worth retrying. A retry has a cost, because the write request that follows the read has to
-// wait. It returns false if the read handler crashed, because a handler that crashes once tends to crash every time.
+// transient reports whether a failed read is worth retrying. Each retry delays the create or update that follows the read. The result is
+// false if the read handler crashed, because a handler that crashes once tends to crash every time.
 func transient(err error) bool {
 	return provider.IsUndecided(err) && codeOf(err) != "HandlerInternalFailureException"
 }
@@ -67,7 +67,8 @@ func (p *Provider) finish(ctx context.Context, req provider.Request, ev *types.P
 		h.Reads++
 		return unfinished(req, h, readDelay(h.Reads-1))
 	case updated && provider.IsNotFound(err):
-		return done, err // Cloud Control could read the resource before the update, so the resource has been deleted since.
+		// The resource was readable before the update, so NotFound means that it has been deleted since.
+		return done, err
 	case updated:
 		return resultWithoutRead(req, h.Identifier, attributesAfterUpdate(req), err)
 	case provider.IsNotFound(err) && h.Repeat:
@@ -84,16 +85,17 @@ func (p *Provider) finish(ctx context.Context, req provider.Request, ev *types.P
 	return done, err
 }
 
-// resultWithoutRead builds the result of an operation whose resource can't be read. The result has no drift baseline, and has only the attributes
-// that are known without a read. If the template needs any other attribute, unread returns an error.
+// resultWithoutRead builds the result of an operation whose resource can't be read. The result has no live properties for later drift
+// checks, and has only the attributes that are known without a read. If the template needs any other attribute, the function returns an
+// error.
 func resultWithoutRead(req provider.Request, id string, attributes map[string]any, cause error) (provider.Progress, error) {
 	home := partition.Of(req.Region)
 	scope := &intrinsic.Scope{Pseudo: intrinsic.Pseudo{AccountID: req.Account, Region: req.Region, Partition: home.Name, URLSuffix: home.URLSuffix}}
 	resource := intrinsic.Resource{Type: req.Type, PhysicalID: id, Properties: req.Properties, Attributes: attributes}
 	code := cmp.Or(codeOf(cause), string(provider.KindOf(cause)))
 	for _, name := range req.WantAttributes {
-		// In a rollback, require only the attributes that the schema defines. A rollback requests every attribute in the state, and the state also
-		// stores the resource's ordinary properties as attributes.
+		// In a rollback, require only the attributes that the schema defines. A rollback requests every attribute in the resource's state
+		// entry, but the entry also stores the resource's ordinary properties as attributes.
 		if _, known := intrinsic.Attribute(scope, resource, name); !known && (!req.Undoing || req.Schema().Attributes[name] != nil) {
 			return provider.Progress{}, &provider.Error{
 				Kind: provider.KindOf(cause), Code: code, Err: cause,
