@@ -39,7 +39,7 @@ func orders(repeat bool) provider.Request {
 	}
 }
 
-// Somebody else's route may have the same key and all the same properties.
+// A create must not adopt somebody else's route, even if that route has the same key and the same properties.
 func TestAForeignRouteIsNeverAdopted(t *testing.T) {
 	theirs := &call{Request: orders(true)}
 	theirs.Operation = "another operation"
@@ -68,7 +68,7 @@ func TestARouteThatAnEarlierCallCreatedIsFound(t *testing.T) {
 	}
 }
 
-// An API may have many identical integrations.
+// An API may have many identical integrations. A retried create must adopt only the one whose description has this operation's ID.
 func TestOnlyTheIntegrationWithTheMarkIsOurs(t *testing.T) {
 	req := provider.Request{
 		Account: "123456789012", Region: "eu-west-1", Stack: "App", LogicalID: "Orders", Type: "AWS::ApiGatewayV2::Integration",

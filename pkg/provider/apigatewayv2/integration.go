@@ -29,9 +29,9 @@ var integrationProperties = []string{
 	"IntegrationUri", "PassthroughBehavior", "PayloadFormatVersion", "TemplateSelectionExpression", "TimeoutInMillis", "TlsConfig",
 }
 
-// integration returns the provider for integrations. To recognize an integration that it has created, the provider appends an ownership
-// mark to the Description. Nothing else identifies a new integration: the service generates the ID, allows duplicates, and does not support
-// tags on integrations. Updating the Description removes the mark.
+// integration returns the provider for integrations. To recognize a new integration after a lost response, the provider appends an
+// ownership mark (a hash that identifies the operation) to the Description. Nothing else would identify it: the service generates the ID,
+// allows duplicates, and does not support tags on integrations. Updating the Description removes the mark.
 func integration() direct.Kind[*apigatewayv2.Client] {
 	return direct.Kind[*apigatewayv2.Client]{
 		Type: "AWS::ApiGatewayV2::Integration", Identity: direct.ByMark,

@@ -27,8 +27,9 @@ var routeProperties = []string{
 const maxOperationName = 64
 
 // route returns the provider for routes. The service generates a route's ID, so the provider looks the route up by its route key, which is
-// unique in an API. A route has no tags, so it is created with the ownership mark as its OperationName. The template's OperationName, if
-// any, then replaces the mark.
+// unique in an API. To recognize its own route after a lost response, the provider needs an ownership mark (a hash that identifies the
+// operation). A route has no tags, so the create stores the mark as the OperationName. The template's OperationName, if any, then replaces
+// the mark.
 func route() direct.Kind[*apigatewayv2.Client] {
 	return direct.Kind[*apigatewayv2.Client]{
 		Type: "AWS::ApiGatewayV2::Route", Identity: direct.ByName,

@@ -29,7 +29,7 @@ func targetKey(id string) mapped.Doc {
 	return mapped.Doc{"ResourceId": parts[0], "ScalableDimension": parts[1], "ServiceNamespace": parts[2]}
 }
 
-// mustExist wraps an update step (a facet) so that updating a deleted resource fails instead of recreating the resource.
+// mustExist makes an update step check first that the resource exists. Otherwise, updating a deleted resource would recreate it.
 func mustExist(r *mapped.Resource, f mapped.Facet) mapped.Facet {
 	put := f.Put
 	f.Put = func(ctx context.Context, c *mapped.Call) error {

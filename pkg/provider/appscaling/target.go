@@ -46,8 +46,8 @@ func target() mapped.Kind {
 	find := k.Find
 	k.Find = func(ctx context.Context, c *mapped.Call) (direct.Found, error) {
 		found, err := find(ctx, c)
-		// Ignore the scheduled actions when comparing the target with the template, because an interrupted create may have added only some
-		// of them.
+		// The caller compares the target with the template to tell whether this operation created it. Leave the scheduled actions out, because
+		// an interrupted create may have added only some of them.
 		delete(found.Properties, "ScheduledActions")
 		return found, err
 	}

@@ -55,8 +55,8 @@ func api() mapped.Kind {
 	)
 }
 
-// immutable builds the update step (a facet) for a property that can't be updated and does not cause a replacement. A template may still
-// switch between omitting the property and setting it to its default value.
+// immutable builds an update step that rejects any change to a property. It is for a property that AWS can't update, and whose change does
+// not cause a replacement. Omitting the property and setting it to its default value count as the same.
 func immutable(property, defaultValue string) mapped.Facet {
 	return mapped.Facet{Properties: []string{property}, Created: true, Put: func(_ context.Context, c *call) error {
 		if cmp.Or(c.Text(property), defaultValue) == cmp.Or(mapped.Text(c.Previous, property), defaultValue) {

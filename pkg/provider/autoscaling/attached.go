@@ -13,7 +13,8 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/provider/direct"
 )
 
-// tagList converts tags and sets PropagateAtLaunch on each. The ownership mark is not propagated to instances.
+// tagList converts tags for the SDK and sets PropagateAtLaunch on each. Only the template's tags can propagate to instances. Slipway's own
+// tag, which identifies the operation that created the group, does not.
 func tagList(c *call, group string, tags map[string]string) []types.Tag {
 	propagated := map[string]bool{}
 	given, _ := c.Properties["Tags"].([]any)

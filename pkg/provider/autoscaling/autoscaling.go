@@ -34,7 +34,8 @@ func Service() direct.Set {
 	}
 }
 
-// errorKinds classifies the service's own codes. There is no code for a missing group, so each step describes the group first.
+// errorKinds classifies the service's own error codes. There is no code for a missing group, so each step first calls
+// DescribeAutoScalingGroups to check that the group exists.
 // https://docs.aws.amazon.com/autoscaling/ec2/APIReference/API_DeleteAutoScalingGroup.html#API_DeleteAutoScalingGroup_Errors
 var errorKinds = direct.Codes(map[provider.Kind]string{
 	provider.KindAlreadyExists: "AlreadyExists",

@@ -18,13 +18,13 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/provider/direct"
 )
 
-// These are the keys under which a rolling update saves its progress with Call.Note. Before each action, the update saves a note and
-// pauses, because notes are stored only when a step pauses. A process that takes over therefore terminates the same instances and restores
-// the same sizes.
+// These are the keys under which a rolling update saves its progress with Call.Note. Notes are stored only when a step returns to wait. The
+// update therefore notes each action and waits once before performing it. After a crash, another process can then terminate the same
+// instances and restore the same group sizes.
 const (
 	noteOld      = "old"      // the instances to replace
 	noteSizes    = "sizes"    // the minimum and desired size before the group was enlarged
-	notePrepared = "prepared" // set once processes are suspended and the group is enlarged
+	notePrepared = "prepared" // set once the scaling processes are suspended and the group is enlarged
 	noteBatch    = "batch"    // the instances that are being terminated
 	noteWaiting  = "waiting"  // when the batch finished terminating
 	notePausing  = "pausing"  // when the batch's replacements came up
@@ -90,7 +90,8 @@ func (r rolling) current(c *call, i types.Instance) bool {
 	case c.Has("LaunchConfigurationName"):
 		return aws.ToString(i.LaunchConfigurationName) == c.Text("LaunchConfigurationName")
 	case direct.Text(direct.Dig(c.Previous, mixed)) == direct.Text(want):
-		return false // The mixed instances policy has changed.
+		// The launch template is the same, so the change is elsewhere in the mixed instances policy, and the instance doesn't show it.
+		return false
 	}
 	return direct.Covers(c.Type, "LaunchTemplate", direct.Tree(i.LaunchTemplate), want)
 }
@@ -111,8 +112,9 @@ func (r rolling) prepare(ctx context.Context, c *call) error {
 	return direct.ErrWait
 }
 
-// restore reverts the changes that the prepare method made. After a failure, it explicitly terminates the surplus new instances, unhealthy
-// ones first, because Auto Scaling would otherwise choose the old instances when it scales in.
+// restore returns the group to its original size and resumes the suspended scaling processes. If the update has failed, old instances
+// remain, and Auto Scaling would terminate those first when it scales in. So restore itself terminates the surplus new instances, unhealthy
+// ones first.
 func (r rolling) restore(ctx context.Context, c *call) error {
 	var least, size int
 	if _, none := fmt.Sscan(c.Noted(noteSizes), &least, &size); none == nil {

@@ -8,8 +8,9 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/schema"
 )
 
-// This test looks for Fn::GetAtt attributes that GetResource never returns, because reading them would take an extra API call. The only
-// ones allowed are those listed below, and Id for types whose handlers don't return it. None of these attributes is documented.
+// The provider takes Fn::GetAtt attributes from the response to GetResource, and makes no extra API call for them. This test finds the
+// attributes that GetResource never returns. The only ones allowed are those listed below, and Id for types whose handlers don't return it.
+// None of these attributes is documented.
 func TestWhatFnGetAttReadsIsInTheModel(t *testing.T) {
 	known := []string{
 		"AWS::EC2::TransitGatewayMulticastGroupMember.SourceType", "AWS::EC2::TransitGatewayMulticastGroupSource.MemberType",

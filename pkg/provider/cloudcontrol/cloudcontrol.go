@@ -1,18 +1,19 @@
-// Package cloudcontrol provisions resources through the AWS Cloud Control API, one asynchronous protocol for every type that has
-// handlers in the CloudFormation registry.
+// Package cloudcontrol provisions resources through the AWS Cloud Control API, one asynchronous protocol for every type that has handlers
+// in the CloudFormation registry.
 //
-// A step starts a request with the caller's client token and returns a handle. If the step is retried within 36 hours, the token leads to
-// the same request. Poll reads the request's status. When the request has finished, Poll reads the resource and returns its model as the
-// attributes. The model has the values that Fn::GetAtt reads (attributes_test.go counts the exceptions). Package intrinsic computes the
-// attributes that derive from the identifier alone.
+// Create, Update and Delete start a request with the caller's client token. They return a handle, which has the data needed to poll the
+// request. A retry within 36 hours uses the same token, and so refers to the same request. Poll reads the request's status. When the
+// request has finished, Poll reads the resource and returns its model (its properties, as Cloud Control reports them) as the attributes.
+// The model has the values that Fn::GetAtt reads (attributes_test.go counts the exceptions). Package intrinsic computes the attributes that
+// derive from the identifier alone.
 //
 // Cloud Control runs the same handlers as CloudFormation, but passes them less information. A failed create reports the requested name,
 // even if that name belongs to somebody else's resource (create.go). An update is a patch of the live model (update.go, patch.go), and a
 // delete receives only the identifier.
 //
-// The provider never calls CancelResourceRequest, because an aborted request leaves the resource in an unknown state. A canceled run,
-// and the recovery of an interrupted run, both wait for the requests in flight. If someone else cancels a request, the step fails and
-// its error names the resource that was left behind.
+// The provider never calls CancelResourceRequest, because an aborted request leaves the resource in an unknown state. A canceled run, and
+// the recovery of an interrupted run, both wait for the requests in flight. If someone else cancels a request, the step fails and its error
+// names the resource that was left behind.
 package cloudcontrol
 
 import (
@@ -70,14 +71,14 @@ const (
 	providerName  = provider.CloudControlHandle
 )
 
-// handle is what Poll needs to continue an operation.
+// handle is the saved progress of an operation. It lets Poll continue the operation, even in another process.
 type handle struct {
 	// RequestToken identifies the Cloud Control request in progress. It is empty if Unsent is true.
 	RequestToken string `json:"requestToken"`
 	Operation    string `json:"operation"`
-	// Unsent is true if Poll has to send the request.
+	// Unsent is true if the Cloud Control request has not been sent yet. The next Poll sends it.
 	Unsent bool `json:"unsent,omitempty"`
-	// Identifier is the resource's identifier, once the resource is known to be ours.
+	// Identifier is the resource's identifier. In a create, it is set only once this operation is known to have created the resource.
 	Identifier string `json:"identifier,omitempty"`
 	// Reads counts the failed reads of the resource. The count restarts when the request is sent.
 	Reads int `json:"reads,omitempty"`
@@ -127,7 +128,7 @@ func (p *Provider) Poll(ctx context.Context, req provider.Request, h provider.Ha
 	return p.progress(ctx, req, out.ProgressEvent, data)
 }
 
-// open decodes a handle of this provider, which may come from another process.
+// open decodes the saved progress of an operation. Another process may have saved it, so open checks its provider and version.
 func open(req provider.Request, h provider.Handle) (handle, error) {
 	var data handle
 	if h.Provider != providerName || h.Version != handleVersion {

@@ -22,9 +22,11 @@ const (
 // maxChecks is the maximum number of retries of the read that precedes a create. The retries take about half a minute in total.
 const maxChecks = 5
 
-// Create implements provider.Provider. If the properties determine the identifier, Create first checks whether a resource with that
-// identifier exists. If none does, Poll sends the create request. If the create then fails, the result of the check shows whether a
-// resource with that identifier was partly created or belongs to somebody else.
+// Create implements provider.Provider. If the identifier follows from the properties, such as a name, Create first checks whether a
+// resource with that identifier exists. If none does, Create returns, and the next Poll sends the create request.
+//
+// The check matters if the create fails and a resource with that identifier exists. The resource is this create's leftover only if it did
+// not exist before.
 func (p *Provider) Create(ctx context.Context, req provider.Request) (provider.Progress, error) {
 	return p.create(ctx, req, handle{Operation: string(types.OperationCreate), Unsent: true})
 }
@@ -34,15 +36,16 @@ func (p *Provider) create(ctx context.Context, req provider.Request, h handle) (
 	if err != nil {
 		return provider.Progress{}, invalid("the desired state of %s can't be written as JSON", req.LogicalID, err)
 	}
-	// Check whether the identifier is in use. If it is unused, Poll sends the create later. Skip the check if the request has a physical
-	// ID, because provider.Named would not add the generated name to the request that Poll receives.
+	// Check whether the identifier is in use. If it is unused, return, and let the next Poll send the create. Skip the check if the request
+	// already has a physical ID. The wrapper provider.Named adds no generated name to the Poll of such a request, so Poll would send the
+	// create without the name.
 	if id := expectedIdentifier(req); id != "" && h.Name == "" && req.PhysicalID == "" {
 		switch _, err := p.readBack(ctx, req, id); {
 		case err == nil:
 			h.Name = nameTaken // Send the create anyway, because some resources are settings that are readable before they are created.
 		case provider.IsNotFound(err):
-			// Return now, so that the engine stores the handle before the request is sent. If the read were repeated after a crash, it could find the
-			// resource that this operation created.
+			// Return now, so that the engine saves the result of this check before the create is sent. Repeating the check after a crash could
+			// find the resource that this operation created, and mistake it for somebody else's.
 			h.Name = nameFree
 			return unfinished(req, h, 0)
 		case provider.IsThrottled(err), provider.IsUndecided(err) && codeOf(err) == "":

@@ -110,8 +110,9 @@ var apiKinds = map[string]provider.Kind{
 	"UnknownOperationException":   provider.KindUnsupported,
 }
 
-// wrap classifies an error of the API call itself. The error is Undecided if the service did not accept the call or the response was lost.
-// In those cases, Cloud Control has recorded no failure for the client token, and a request with that token may be in progress.
+// wrap classifies an error of the API call itself, as opposed to an error of the resource's handler. It sets Undecided (the outcome is
+// unknown) if the call was throttled, the service was unavailable or the response was lost. In those cases, Cloud Control has recorded no
+// failure for the client token, and a request with that token may be in progress.
 func wrap(err error) error {
 	e := classified(err)
 	e.Undecided = e.Kind == provider.KindUnavailable || e.Kind == provider.KindThrottled

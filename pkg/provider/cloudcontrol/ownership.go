@@ -59,9 +59,11 @@ func givenParts(req provider.Request) []string {
 	})
 }
 
-// generated reports whether an identifier ends in a value that does not come from the request, such as "vpc-0a1b2c3d". A handler normally
-// gets such an identifier only by creating the resource. The exception is a type that occupies a slot, meaning a setting of another
-// resource. Its create may find the slot already occupied, so the result is always false for such a type.
+// generated reports whether AWS generated the last part of an identifier, as in "vpc-0a1b2c3d", instead of taking it from the request. A
+// handler normally gets such an identifier only by creating the resource.
+//
+// The result is always false for a type that is really a setting of another resource, such as a queue's policy. The create of such a type
+// may find that the setting already exists.
 func generated(req provider.Request, id string) bool {
 	given := givenParts(req)
 	parts := strings.Split(id, "|")
