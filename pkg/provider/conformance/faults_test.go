@@ -25,7 +25,8 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/provider/internal/measured"
 )
 
-// TestFaults injects each fault for one resource of every type, on the emulator that supports the type better.
+// TestFaults injects each kind of fault into the API calls for one resource of every type. Each type runs on whichever of the two emulators
+// supports it better.
 func TestFaults(t *testing.T) {
 	cases, err := Cases()
 	if err != nil {
@@ -75,7 +76,7 @@ func faultRun(t *testing.T, c Case, emulator string) faultResults {
 	}
 	slices.Sort(r.Without)
 	r.Without = slices.Compact(r.Without)
-	// Don't omit a property that the create requires. The case lists the properties that may be removed.
+	// Omit only properties that the test case lists as removable, because the create may require the others.
 	r.Without = slices.DeleteFunc(r.Without, func(name string) bool {
 		_, given := c.Properties[name]
 		return given && !c.has(name)
@@ -151,7 +152,8 @@ func proxyConfig(t *testing.T, proxy *faultproxy.Proxy) aws.Config {
 	return cfg
 }
 
-// everyCall injects the fault into the nth call of each step, for every n. It skips the API call given in the spared argument.
+// everyCall injects a fault into each API call of a create, an update and a delete, one call at a time. It injects nothing into the API
+// operation named by "spared".
 func (l *life) everyCall(t *testing.T, proxy *faultproxy.Proxy, f faultColumn, spared string, list func() (map[string]bool, error)) (cell faultCell, err error) {
 	t.Helper()
 	cell.Result = pass
@@ -161,7 +163,8 @@ func (l *life) everyCall(t *testing.T, proxy *faultproxy.Proxy, f faultColumn, s
 	}
 	for n := 1; n <= 40; n++ {
 		reached := false
-		// during runs one step with the fault on its nth call, and waits for the requests in flight.
+		// during runs one create, update or delete, with the fault injected into its nth API call. It then waits for the requests that are
+		// still in flight.
 		during := func(count *int, do func() error) error {
 			proxy.Use(func(c faultproxy.Call) faultproxy.Fault {
 				switch {
@@ -200,7 +203,8 @@ func (l *life) everyCall(t *testing.T, proxy *faultproxy.Proxy, f faultColumn, s
 	return cell, errors.New("a step makes more than 40 calls")
 }
 
-// faultLife creates, updates and deletes a resource, and checks the number of resources.
+// faultLife creates, updates and deletes a resource while faults are injected. It also counts the resources in the emulator, to detect
+// duplicates and leftovers.
 func (l *life) faultLife(during func(*int, func() error) error, cell *faultCell, before map[string]bool, list func() (map[string]bool, error)) (createdResource, error) {
 	req := l.request(l.c.Type, "Resource", l.c.Properties)
 	r := createdResource{properties: l.c.Properties}

@@ -14,7 +14,8 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/state"
 )
 
-// law is a rule that every provider must obey, unless exemptions.go lists an exemption for the type.
+// law is a rule that every provider must obey, such as "a delete must not succeed while the resource exists". exemptions.go lists the types
+// that are exempt from a rule.
 type law string
 
 const (
@@ -30,7 +31,8 @@ const (
 // violation records that a provider broke one of the rules that all providers must obey.
 type violation struct {
 	law law
-	// subject is the property or API operation that violated the law. Exemptions are matched against it.
+	// subject is the property or API operation that broke the rule. The exemptions in exemptions.go are matched against it. The field
+	// "detail" describes what happened.
 	subject, detail string
 }
 
@@ -40,7 +42,7 @@ func (v violation) Error() string { return fmt.Sprintf("%s, %s: %s", v.law, v.su
 // all.
 type audit struct {
 	*life
-	// entry is the resource's entry in the state, including its drift baseline.
+	// entry is the resource's entry in the state. It includes the live properties that later drift checks compare against.
 	entry      *state.Resource
 	violations []violation
 }
@@ -62,7 +64,8 @@ func (l *life) checkLaws() error {
 	for _, v := range a.violations {
 		err = errors.Join(err, v)
 	}
-	// Clean up and ignore errors. The checks make out-of-band changes, which may prevent deleting the case's dependencies.
+	// Clean up, and ignore errors. The checks change the resource behind the provider's back, which may block the deletion of its
+	// dependencies.
 	l.cleanUpAfterFailure()
 	l.all = nil
 	l.order = nil
@@ -85,9 +88,9 @@ func (a *audit) run() error {
 	return a.checkFalseNotFound()
 }
 
-// forLaws chooses the emulator on which to check a case against the provider rules in this file. It prefers the first emulator that can
-// create and update the resource, and falls back to the first that can create it. The returned case omits the properties that this
-// emulator handles incorrectly. The emulator is "" if none can create the resource.
+// forLaws chooses the emulator on which to check a test case against the rules that all providers must obey. It prefers the first emulator
+// that can create and update the resource, and falls back to the first that can create it. It returns "" if none can create it. It also
+// returns the case without the properties that the chosen emulator handles incorrectly.
 func (c Case) forLaws(known results) (emulator string, lawful Case) {
 	for _, needed := range [][]string{{"create", "change", "delete"}, {"create", "delete"}} {
 		for _, emulator := range emulatorNames {
@@ -130,7 +133,8 @@ func (a *audit) updateState(p provider.Progress, to map[string]any) {
 	a.entry = a.entryOf(p, to)
 	var drifted []string
 	if drift.MayHaveSideEffects(before, to) {
-		drifted = []string{} // This update may have side effects, so the engine would check for drift first. Assume that it finds none.
+		// A real deploy would check for drift before an update that may have side effects. An empty list means that it found no drift.
+		drifted = []string{}
 	}
 	drift.AfterUpdate(before, a.entry, drifted, p.Unread)
 }
@@ -141,14 +145,15 @@ func (a *audit) entryOf(p provider.Progress, properties map[string]any) *state.R
 	}
 }
 
-// asStored returns a model as it comes back from the state file.
+// asStored returns properties as they would be after being written to the state file and read back.
 func asStored(model map[string]any) map[string]any {
 	stored := map[string]any{}
 	_ = format.Unmarshal([]byte(text(model)), &stored) // If the model is not valid JSON, the result is empty and the checks fail.
 	return stored
 }
 
-// checkNoDiff checks the law "Quiet afterwards": after an operation, neither a diff nor a drift check reports a difference.
+// checkNoDiff checks that neither a diff nor a drift check reports a difference after an operation. The documentation calls this rule
+// "Quiet afterwards".
 func (a *audit) checkNoDiff(after string, p provider.Progress) error {
 	if p.Effective != nil && !direct.Same("", "", p.Effective, a.entry.Properties) {
 		a.violates(noDiffAfterwards, "diff", "after %s, the state has other properties than the template", after)
@@ -156,14 +161,16 @@ func (a *audit) checkNoDiff(after string, p provider.Progress) error {
 	subject := drift.Subject{Resource: a.entry, Unread: map[string]string{}}
 	req := a.removal(a.c.Type, a.resource())
 	if len(req.Previous) == 0 {
-		// Pass the generated name, as the engine does. A request without any properties would make the provider read every property.
+		// The template sets no properties. Pass the live create-only properties, such as the generated name, as a real drift check does. A
+		// request without any properties would make the provider read every property.
 		req.Previous = maps.Clone(a.entry.ObservedProperties)
 		maps.DeleteFunc(req.Previous, func(name string, _ any) bool { return !slices.Contains(req.Schema().CreateOnly, name) })
 	}
 	req.AlsoRead = subject.AlsoRead()
 	live, err := a.readWithRetry(req)
 	if err != nil {
-		req.AlsoRead = nil // Retry without AlsoRead, because the emulator may not implement the extra calls that it requires.
+		// Retry without the additional properties (AlsoRead), because the emulator may not implement the API calls that read them.
+		req.AlsoRead = nil
 		if live, err = a.readWithRetry(req); err != nil {
 			return fmt.Errorf("reading after %s: %w", after, err)
 		}

@@ -26,9 +26,9 @@ func (l *lab) withoutDelays(step func()) {
 	l.yield = yield
 }
 
-// checkNameCollision checks the law "Not ours, not touched" for a create. A second operation tries to create a resource that already exists,
-// and its first write fails with an unknown outcome. Whether that operation succeeds or fails, it must not adopt or change the existing
-// resource.
+// checkNameCollision checks that a create leaves somebody else's resource alone (the rule "Not ours, not touched"). A second operation
+// tries to create a resource that already exists, and its first write fails with a server error. That operation may succeed or fail, but it
+// must not adopt or change the existing resource.
 func (a *audit) checkNameCollision() error {
 	if a.c.Shared {
 		return nil
@@ -67,8 +67,9 @@ func (a *audit) checkNameCollision() error {
 	return nil
 }
 
-// checkForeignAttachments checks the law "Not ours, not touched" for a delete. The resource's list properties have items that are not in
-// the template. The delete may fail because of those items, but no request may refer to any of them.
+// checkForeignAttachments checks that a delete leaves somebody else's attachments alone (the rule "Not ours, not touched"). The resource's
+// list properties have items that are not in the template. The delete may fail because of those items, but no request may remove any of
+// them.
 func (a *audit) checkForeignAttachments(declared createdResource) {
 	writes := a.tap.during(nil, func() {
 		a.withoutDelays(func() { _, _ = a.runStep(a.provider().Delete, a.removal(a.c.Type, declared)) })
@@ -87,8 +88,8 @@ func (a *audit) checkForeignAttachments(declared createdResource) {
 	}
 }
 
-// checkFalseNotFound checks the law "Gone means gone". During a delete, the first call of each mutating API operation gets a spurious
-// NotFound. The delete may fail, but it must not succeed while the resource exists.
+// checkFalseNotFound checks that a delete does not trust a NotFound error blindly (the rule "Gone means gone"). During a delete, the first
+// call of each mutating API operation gets a spurious NotFound. The delete may fail, but it must not succeed while the resource exists.
 func (a *audit) checkFalseNotFound() error {
 	if a.c.Stays {
 		return nil

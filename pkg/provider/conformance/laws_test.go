@@ -58,7 +58,8 @@ type (
 	queueCall = direct.Call[*sqs.Client]
 )
 
-// auditOfQueue checks the real SQS queue provider against the rules in laws.go. The callback modifies the provider first.
+// auditOfQueue checks the real SQS queue provider against the rules that all providers must obey. The function "plant" first modifies the
+// provider, for example to add a bug.
 func auditOfQueue(t *testing.T, plant func(*queueKind)) error {
 	t.Helper()
 	service := queues.Service().(direct.Service[*sqs.Client])

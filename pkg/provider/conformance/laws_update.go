@@ -35,8 +35,8 @@ func (a *audit) checkUpdates() error {
 		if _, err := a.watch(name, a.c.Properties); err != nil {
 			return fmt.Errorf("changing %s back: %w", name, err)
 		}
-		// An ignored change is detectable only if the value is readable before and after the update. Detecting it for one property is enough to
-		// prove that the provider verifies its updates.
+		// Check that the provider notices when the service ignores an update. That is possible only if the value is readable before and after
+		// the update. One such property is enough to prove that the provider verifies its updates.
 		unread := slices.Contains(a.c.Unread, name) || provider.Request{Type: a.c.Type}.Schema().IsWriteOnly([]string{name})
 		if detected || !plainlyDiffers(a.c.Properties[name], to[name]) || len(writes) == 0 || unread || !resourcetype.Of(a.c.Type).ReadsBack(name) {
 			continue
@@ -73,8 +73,8 @@ func plainlyDiffers(was, is any) bool {
 	return !strings.Contains(a, b) && !strings.Contains(b, a) && strings.HasPrefix(a, "arn:") == strings.HasPrefix(b, "arn:")
 }
 
-// failsWhenDropped reports whether an update fails when the service ignores it. It repeats the update and replays the recorded responses
-// instead of sending the writes.
+// failsWhenDropped reports whether an update fails when the service ignores it. It repeats the update without sending the write requests.
+// The provider receives the responses that were recorded for the same API operations earlier.
 func (a *audit) failsWhenDropped(to map[string]any, writes []write) bool {
 	var err error
 	a.withoutDelays(func() {
@@ -103,8 +103,9 @@ func (a *audit) watch(name string, to map[string]any) (writes []write, err error
 	return writes, a.checkNoDiff("a change of "+name, p)
 }
 
-// checkAccess checks the rule "Grant before revoke". It runs between two write requests of an update. Every grant that is in both the old
-// and the new template must exist at that moment. If both templates set a property that grants access, its live value must not be empty.
+// checkAccess checks that an update never interrupts access (the rule "Grant before revoke"). It runs between two write requests of the
+// update. Every grant that is in both the old and the new template must exist at that moment. If both templates set a property that grants
+// access, its live value must not be empty.
 func (a *audit) checkAccess(changed string, r createdResource, to map[string]any, next string) {
 	if !granting.MatchString(changed) || r.properties[changed] == nil || to[changed] == nil {
 		return
@@ -128,8 +129,9 @@ func among(list []any, item any) bool {
 	return slices.ContainsFunc(list, func(other any) bool { return direct.Covers("", "", other, item) })
 }
 
-// checkDestruction checks the law "No hidden destruction". A request may delete or disable something only if the plan shows that removal
-// or flags the update as destructive. Shortening a retention period must always be flagged as destructive.
+// checkDestruction checks that the plan announces anything destructive (the rule "No hidden destruction"). A request may delete or disable
+// something only if the plan shows that removal or flags the update as destructive. Shortening a retention period must always be flagged as
+// destructive.
 func (a *audit) checkDestruction(name string, was, is any, writes []write) {
 	if planned(a.c.Type, name, was, is).Destructive() {
 		return
@@ -165,8 +167,8 @@ func removes(was, is any) bool {
 	return is == nil || direct.Text(is) == "false" && direct.Text(was) != "false"
 }
 
-// checkOutsideChanges changes every property out of band. An update of one property must leave the others as they are, and the delete must not
-// detach anything that the template does not have.
+// checkOutsideChanges first changes every property outside the template, as somebody might in the AWS console. An update of one property
+// must then leave the others as they are. The delete must not detach anything that the template does not have.
 func (a *audit) checkOutsideChanges() error {
 	declared := a.resource()
 	outside := declared

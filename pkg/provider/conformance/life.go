@@ -28,7 +28,7 @@ type lab struct {
 	region  string
 	// yield gives the emulator real time to work while an operation waits.
 	yield func(time.Duration)
-	// plain holds functions that create dependencies with plain API calls, for types that have no SDK provider.
+	// plain has functions that create a test's dependencies by calling AWS directly. They are for types that Slipway has no SDK provider for.
 	plain map[string]func(properties map[string]any) (id string, remove func() error, err error)
 	// seed makes the tokens of this run differ from those of any other.
 	seed   string
@@ -45,7 +45,7 @@ type life struct {
 	// needs are the resources that the case refers to.
 	needs map[string]createdResource
 	order []Need
-	// all lists every resource of the case's type that createResource has created, including leftovers of failed creates.
+	// all lists every resource of the tested type that createResource has created, including those that failed creates left behind.
 	all []createdResource
 }
 
@@ -53,7 +53,8 @@ type createdResource struct {
 	id         string
 	attributes map[string]any
 	properties map[string]any
-	remove     func() error // deletes the resource; set only if a function in lab.plain created it
+	// remove deletes the resource. It is set only if the resource was created without a provider, by a function in lab.plain.
+	remove func() error
 }
 
 func (l *lab) token() string {
@@ -75,8 +76,9 @@ func (l *life) change(r createdResource, to map[string]any) provider.Request {
 	req.PhysicalID = r.id
 	req.Attributes = r.attributes
 	req.Previous = r.properties
-	// Deletion protection stays enabled when its property is removed from the template. Set the property to false in req.Former, as a rollback
-	// would. The provider then disables the protection, so that the checks can delete the resource.
+	// Removing the deletion protection property from the template normally leaves the protection enabled. A rollback is the exception,
+	// because it restores the value in req.Former. Imitate a rollback, so that the provider disables the protection and the checks can delete
+	// the resource.
 	for _, name := range []string{"DeletionProtection", "DeletionProtectionEnabled", "DisableApiTermination"} {
 		if direct.Text(r.properties[name]) == "true" && to[name] == nil {
 			req.Former = map[string]any{name: false}
@@ -270,7 +272,8 @@ func (l *life) prepare() error {
 		l.needs[n.ID] = r
 		l.order = append(l.order, n)
 		if n.Type == "AWS::S3::Bucket" && properties["Tags"] != nil {
-			// Set the tags again with an update, because moto's CreateBucket drops them. A bucket is emptied only if it has the auto-delete tag.
+			// Set the tags again with an update, because the moto emulator drops them in CreateBucket. The tags matter, because a bucket is
+			// emptied before its deletion only if it has the auto-delete tag.
 			req := l.request(n.Type, n.ID, properties)
 			req.PhysicalID = r.id
 			req.Previous = collections.Omit(properties, "Tags")

@@ -21,8 +21,8 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/schema"
 )
 
-// unobserved lists the nested fields that this test can't observe, grouped by reason. The test's fake service returns only empty responses,
-// and a create then never sends these fields.
+// unobserved lists the nested fields that this test can't see being sent, grouped by reason. A create never sends these fields here,
+// because the test's fake service returns only empty responses.
 var unobserved = map[string][]string{
 	"put after a read": {
 		"ApiGateway::Stage AccessLogSetting", "ApiGateway::Stage MethodSettings", "AutoScaling::AutoScalingGroup MetricsCollection",
@@ -43,8 +43,9 @@ var unobserved = map[string][]string{
 	"is for updates": {"ECS::Service ForceNewDeployment"},
 }
 
-// TestEveryFieldOfAPropertyIsSentOrRouted creates each type twice for every nested field of a handled property, with two different values.
-// Either the requests must differ, or the field must route the resource to Cloud Control.
+// TestEveryFieldOfAPropertyIsSentOrRouted checks that no provider silently drops a nested field of a property that it supports. For each
+// field, it creates the resource twice, with two different values. Either the two creates must send different requests, or the field must
+// make Slipway use Cloud Control for the resource.
 func TestEveryFieldOfAPropertyIsSentOrRouted(t *testing.T) {
 	cases, err := Cases()
 	if err != nil {
@@ -81,8 +82,8 @@ func TestEveryFieldOfAPropertyIsSentOrRouted(t *testing.T) {
 	t.Log(counts)
 }
 
-// baseProperties returns base properties to which the test can add a field. Each case of the type contributes three sets: its initial
-// properties, its changed properties, and its properties without the given one.
+// baseProperties returns sets of properties to which the test can add a field. Each test case of the type contributes three sets: its
+// initial properties, its properties after the update, and its initial properties without "property".
 func baseProperties(cases []Case, typeName, property string) (all []any) {
 	for _, c := range cases {
 		if c.Type != typeName {
@@ -152,8 +153,8 @@ func recordWrites(set direct.Set) *recordingService {
 	return l
 }
 
-// missing matches the error for a missing required field, in the formats of both kinds of client. The error occurs when the API requires a
-// field that is optional in the schema.
+// missing matches a client's error message for a missing required field, in two formats: "X is missing" and "missing required field,
+// Input.X.". The error occurs when the API requires a field that is optional in the schema.
 var missing = regexp.MustCompile(`(\w+) is missing|missing required field, \S*\.(\w+)\.`)
 
 // sends reports whether a nested field reaches the service when it is added to the base properties.

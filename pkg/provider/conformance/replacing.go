@@ -49,8 +49,9 @@ func (l *life) replace(old createdResource) error {
 	return nil
 }
 
-// checkOnce runs instead of the retry checks for a create whose response contains a secret. If that response is lost, neither this process
-// nor the next may create a second resource. Both must return an error that identifies the existing resource.
+// checkOnce replaces the retry checks for a create that can't be retried, because its response contains a secret. The check loses that
+// response. Neither the same process nor one that takes over may then create a second resource. Both must return an error that identifies
+// the existing resource.
 func (l *life) checkOnce() error {
 	l.wire.Reset()
 	l.wire.Lose = func(_ int, operation string) (error, bool) {

@@ -25,8 +25,8 @@ func empty(v any) bool {
 	return v == nil || v == ""
 }
 
-// unsourced checks the values that a type's properties are reset to when they are removed from the template. It returns the problems that
-// it finds, such as a value without a documented source.
+// unsourced checks the values that a type's properties are reset to when they are removed from the template. It returns a problem for each
+// value that has no documented source in package resourcetype, or that differs from the value given there.
 func unsourced(typeName string, results map[string]any) (problems []string) {
 	for _, name := range slices.Sorted(maps.Keys(results)) {
 		stated := resourcetype.Of(typeName).Reset(name)
@@ -42,8 +42,9 @@ func unsourced(typeName string, results map[string]any) (problems []string) {
 	return problems
 }
 
-// TestEveryResetHasASource checks that the value of each removed property has a documented source. It checks both the defaults that the
-// providers declare and the values that the test cases expect. The test cases also cover resets that a provider makes in its own code.
+// TestEveryResetHasASource checks the value that each property is reset to when it is removed from the template. That value must have a
+// documented source. The test checks the defaults that the providers declare. It also checks the values that the test cases expect, which
+// covers resets that a provider makes in its own code.
 func TestEveryResetHasASource(t *testing.T) {
 	cases, err := Cases()
 	if err != nil {

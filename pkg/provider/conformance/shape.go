@@ -15,13 +15,13 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/schema"
 )
 
-// shapesFile records the format of the IDs and attributes that the SDK providers return, by case and emulator. The sandbox's results must
-// have the same format.
+// shapesFile records the format of the IDs and attributes that the SDK providers return, by test case and emulator. Slipway's simulated AWS
+// (the sandbox) must return IDs and attributes in the same format.
 const shapesFile = "shapes.json"
 
-// shape is the format of a new resource's entry in the state. Placeholders replace everything that varies between runs: the run's names,
-// property values ({QueueName}), dependencies ({Key}, {Key.Arn}), the physical ID ({id} in Ref and the attributes), and values that the
-// service generates ({uuid}, {hex}, {random}, {time}, {ip}).
+// shape is the format of a new resource's physical ID, Ref value and attributes. Placeholders replace everything that varies between test
+// runs. That includes the test run's names, property values ({QueueName}), dependencies ({Key}, {Key.Arn}) and values that the service
+// generates ({uuid}, {hex}, {random}, {time}, {ip}). In Ref and the attributes, {id} stands for the physical ID.
 type shape struct {
 	ID         string         `json:"id"`
 	Ref        any            `json:"ref"`
@@ -188,8 +188,8 @@ func (w words) value(v any) any {
 	})
 }
 
-// differences describes the parts of a shape that match none of the recorded shapes. A part needs to match only one emulator's shape,
-// because each emulator gets some formats wrong.
+// differences describes the parts of a resource's ID and attributes whose format matches none of the recorded formats. Matching the format
+// from one emulator is enough, because each emulator gets some formats wrong.
 func (s shape) differences(recorded map[string]shape) []string {
 	var out []string
 	differ := func(what string, of func(shape) any) {

@@ -72,7 +72,8 @@ func sandboxLab(t *testing.T) *lab {
 	return l
 }
 
-// implied lists, by type, the properties that the lab.plain functions set when they create a dependency in an emulator.
+// implied lists, by type, the properties that a test case may omit from a dependency. In an emulator, the function that creates the
+// dependency (lab.plain) sets them itself.
 var implied = map[string]map[string]any{
 	"AWS::ApiGatewayV2::Authorizer": {"AuthorizerType": "REQUEST", "Name": "implied"},
 	"AWS::EC2::PrefixList":          {"AddressFamily": "IPv4", "PrefixListName": "implied"},

@@ -34,7 +34,7 @@ func stableError(err error) string {
 	return generated.ReplaceAllString(unstable.ReplaceAllString(line, "$1"), "*")
 }
 
-// expectedError separates the reason from the error text in the recorded result of a check that is expected to fail.
+// expectedError is used in the recorded result of a check that is expected to fail. It separates the reason from the error text.
 const expectedError = ". The expected error is "
 
 func TestAStableErrorKeepsTheCauseAndNoGeneratedValue(t *testing.T) {

@@ -21,8 +21,9 @@ import (
 // standInName is the key in shapes.json for results that were recorded from a fake service. Other results use the emulator's name.
 const standInName = "stand-in"
 
-// standInCases lists the cases that need API calls that neither emulator implements. The value is true if neither emulator can even create
-// the resource. The format of its ID and attributes is then recorded from a fake service.
+// standInCases lists the test cases that need API calls that neither emulator implements, and that therefore run against a fake service.
+// The value is true if neither emulator can even create the resource. The format of its ID and attributes is then recorded from the fake
+// service too.
 var standInCases = map[string]bool{
 	"cloudwatch-anomalydetector": true, "dms-replicationinstance": true, "ec2-clientvpnendpoint": true,
 	"ec2-clientvpntargetnetworkassociation": true, "ec2-networkinterfacepermission": true, "cloudfront-originaccessidentity": true,

@@ -1,9 +1,10 @@
-// Package custom provisions custom resources (Custom::* and AWS::CloudFormation::CustomResource), whose handler is a Lambda function or
-// a subscriber of an SNS topic (https://docs.aws.amazon.com/AWSCloudFormation/latest/UserGuide/template-custom-resources.html).
+// Package custom provisions custom resources (Custom::* and AWS::CloudFormation::CustomResource), whose handler is a Lambda function or a
+// subscriber of an SNS topic (https://docs.aws.amazon.com/AWSCloudFormation/latest/UserGuide/template-custom-resources.html).
 //
-// A step sends the handler one request and waits for the response, which the handler uploads to a presigned URL. The request ID derives
-// from the step's token, so the handler sees a repeated step as the same request. If the response already exists, the step finishes
-// without an invocation. A step never waits long; it returns a handle for polling instead.
+// A create, update or delete sends the handler one request and waits for the response, which the handler uploads to a presigned URL. The
+// request ID derives from the caller's idempotency token, so the handler sees a retry as the same request. If the response already exists,
+// the handler is not invoked again. The provider never blocks for long. Instead, it returns a handle with which the caller polls for the
+// response.
 package custom
 
 import (
@@ -30,9 +31,9 @@ type Provider struct {
 	Topics    func(account, region string) Topics
 	Responses Responses
 	Clock     clock.Clock
-	// Attend is how long a step waits for a Lambda invocation to return. Request.Release can end the wait early. If the function returns or
-	// fails within this time, the step sees the result immediately. Otherwise the function keeps running and the provider polls for its
-	// response. 0 means five seconds.
+	// Attend is how long the provider waits for a Lambda invocation to return. The caller can end the wait early by closing Request.Release.
+	// If the function returns or fails within this time, the result is known immediately. Otherwise the function keeps running and the
+	// provider polls for its response. 0 means five seconds.
 	Attend time.Duration
 }
 
