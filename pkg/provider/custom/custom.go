@@ -80,8 +80,8 @@ const (
 	defaultTimeout = time.Hour
 	// readyTimeout is how long the function may take to become ready.
 	readyTimeout = 10 * time.Minute
-	// defaultInvokeWait is the default of Provider.Attend. Most handlers finish within this time. The wait does not delay a wave, because a
-	// wave always gives its operations at least this much time.
+	// defaultInvokeWait is the default of Provider.Attend. Most handlers finish within this time. The wait does not slow the deploy down,
+	// because the engine always gives operations that start together at least this much time.
 	defaultInvokeWait = 5 * time.Second
 )
 
@@ -93,7 +93,8 @@ const (
 	phaseResponse phase = "response" // the request was delivered, and the response is pending
 )
 
-// handle holds the state that Poll needs. It does not store the request for the handler, because Poll can rebuild that request.
+// handle is the saved progress of an operation, from which Poll continues. It does not store the request for the handler, because Poll can
+// rebuild that request.
 type handle struct {
 	Request string    `json:"request"` // the RequestType sent to the handler: Create, Update or Delete
 	Phase   phase     `json:"phase"`
@@ -103,8 +104,8 @@ type handle struct {
 	Until time.Time `json:"until,omitzero"`
 }
 
-// endsEarly reports whether the response URL expires before the handler's timeout. It ignores differences of under a minute, because the
-// expiry of credentials is in whole seconds and comes from another clock.
+// endsEarly reports whether the response URL expires before the handler's timeout. It ignores differences of under a minute. The URL
+// expires with the credentials that signed it, and their expiry time is rounded to whole seconds and comes from AWS's clock.
 func (h handle) endsEarly(limit time.Duration) bool {
 	return !h.Until.IsZero() && h.Until.Before(h.Since.Add(limit-time.Minute))
 }
@@ -162,8 +163,8 @@ func (p *Provider) Clean(ctx context.Context, req provider.Request) error {
 	return nil
 }
 
-// unlessDeleted converts a permanent failure of a delete into a skipped delete, so that the resource stays in the state. NotFound counts as a
-// success, and retryable errors are returned unchanged.
+// unlessDeleted adjusts the result of a delete. If the delete has failed permanently, it is reported as skipped, so that the resource stays
+// in the state. NotFound counts as a success, and retryable errors are returned unchanged.
 func unlessDeleted(req provider.Request, progress provider.Progress, err error) (provider.Progress, error) {
 	switch kind := provider.KindOf(err); {
 	case err == nil || provider.IsUndecided(err) || provider.RetryableKind(kind):

@@ -49,7 +49,8 @@ func CallByID[C, In, Out, O any](operation Operation[C, In, Out, O], field strin
 	}
 }
 
-// PutByID builds a Facet.Put function. It is like CallByID, but also writes the listed properties into the input.
+// PutByID builds the function that updates a group of properties (Facet.Put). It is like CallByID, but also writes the listed properties
+// into the input.
 func PutByID[C, In, Out, O any](operation Operation[C, In, Out, O], field string, renames Renames, properties ...string) func(context.Context, *Call[C]) error {
 	name := inputBuilder[In](field)
 	return func(ctx context.Context, c *Call[C]) error {
@@ -62,7 +63,7 @@ func PutByID[C, In, Out, O any](operation Operation[C, In, Out, O], field string
 	}
 }
 
-// PutOrRemove builds a Facet.Put function for a property that one API call sets and another removes.
+// PutOrRemove builds the update function (Facet.Put) for a property that one API call sets and another removes.
 func PutOrRemove[C any](property string, put, remove func(context.Context, *Call[C]) error) func(context.Context, *Call[C]) error {
 	return func(ctx context.Context, c *Call[C]) error {
 		if c.Has(property) {
@@ -72,8 +73,9 @@ func PutOrRemove[C any](property string, put, remove func(context.Context, *Call
 	}
 }
 
-// TagsBy builds the Tags facet from calls like TagResource and UntagResource, whose inputs have Tags and TagKeys. The id function returns
-// the resource's identifier, usually an ARN, which goes into the named field of each input.
+// TagsBy builds the step that updates a resource's tags, from two calls like TagResource and UntagResource. Their inputs must have the
+// fields Tags and TagKeys. The function "id" returns the resource's identifier, usually an ARN, which goes into the named field of each
+// input.
 func TagsBy[C, Set, SetOut, Drop, DropOut, O any](set Operation[C, Set, SetOut, O], drop Operation[C, Drop, DropOut, O], field string, id func(*Call[C]) *string) Facet[C] {
 	tagged := inputBuilder[Set](field)
 	untagged := inputBuilder[Drop](field)
@@ -99,8 +101,8 @@ func TagsBy[C, Set, SetOut, Drop, DropOut, O any](set Operation[C, Set, SetOut, 
 // ID returns the physical ID. It can be passed to TagsBy.
 func ID[C any](c *Call[C]) *string { return &c.PhysicalID }
 
-// inputBuilder returns a function that builds an input with a resource's ID in the named field. If there is no such field, it panics when the
-// Kind is built rather than during a deploy.
+// inputBuilder returns a function that builds an SDK input with a resource's ID in the named field. inputBuilder itself panics if there is
+// no such field, so the mistake shows when the provider is built rather than during a deploy.
 func inputBuilder[In any](field string) func(id *string) *In {
 	f, ok := reflect.TypeFor[In]().FieldByName(field)
 	if !ok || f.Type != reflect.TypeFor[*string]() {

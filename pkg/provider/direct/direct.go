@@ -1,14 +1,14 @@
 // Package direct is the framework for SDK providers, which provision resources through their services' own APIs. A Kind describes one
-// resource type with data and small functions. The package turns it into a provider.Provider, and supplies recovery from lost
-// responses, waiting, retries, tags, error classification, property mapping and reading back. README.md shows how to write a Kind.
+// resource type with data and small functions. The package turns it into a provider.Provider, and supplies recovery from lost responses,
+// waiting, retries, tags, error classification, property mapping and reading back. README.md shows how to write a Kind.
 //
-// A facet is a group of properties that has its own API call. The ownership mark, or just "the mark", identifies the operation that
-// created a resource. It is usually stored in a tag, and lets the provider find the resource after a lost response.
+// A facet is a group of properties that has its own API call. The ownership mark, or just "the mark", identifies the operation that created
+// a resource. It is usually stored in a tag, and lets the provider find the resource after a lost response.
 //
-// An operation is a sequence of phases. A create sends the request (create), searches for the resource if the outcome is unknown
-// (doubt), waits for it (stable), applies the facets that the request did not set (facets), waits again, and reads the resource. An
-// update applies the facets whose properties differ. A delete prepares the resource, deletes it, and waits until it is gone. Instead of
-// sleeping, a step returns a handle, with which any process can continue.
+// An operation is a sequence of phases. A create sends the request (phase "create"), and searches for the resource if the outcome is
+// unknown ("doubt"). It waits for the resource ("stable"), and applies the facets that the request did not set ("facets"). It then waits
+// again and reads the resource. An update applies the facets whose properties differ. A delete prepares the resource, deletes it, and waits
+// until it is gone. Instead of sleeping, the provider returns a handle (its saved progress), from which any process can continue.
 package direct
 
 import (
@@ -25,11 +25,12 @@ type Identity int
 
 // These are the values of Identity.
 const (
-	// ByName is for types whose name comes from the template or from provider.Named. Find reads the resource with that name. The resource
-	// belongs to this operation if its tags include the ownership mark. For a type without tags, its properties must match instead.
+	// ByName is for types whose name is known before the create, because the template sets it or provider.Named generates it. Find reads the
+	// resource with that name. The resource belongs to this operation if it has a tag with this operation's ID (Call.Mark). For a type
+	// without tags, its properties must match the template instead.
 	ByName Identity = iota
-	// ByMark is for types whose ID the service generates and whose create call accepts tags. Find searches for the ownership mark (Call.Mark).
-	// After a lost response, the provider searches for the duration of Kind.Window before it retries the create.
+	// ByMark is for types whose ID the service generates and whose create call accepts tags. Find searches for a tag with this operation's ID
+	// (Call.Mark). After a lost response, the provider keeps searching for the duration of Kind.Window before it retries the create.
 	ByMark
 	// ByToken is for types whose create call accepts a client token (Call.Token), so that a retry returns the same resource.
 	ByToken
@@ -60,32 +61,34 @@ type Kind[C any] struct {
 	// LookFirst is true if the service's create call returns the existing resource when the name is already in use. Find is then called before
 	// the first create. It applies only to ByName.
 	LookFirst bool
-	// Unmarkable is true for a type that has nowhere to store the ownership mark. Find then returns the resource's properties instead.
-	// Properties can't distinguish this operation's resource from somebody else's identical resource, so Find is also called before the first
-	// create. Only a resource that appears after that call can belong to this operation. Unmarkable applies only to ByName.
+	// Unmarkable is true for a type that has no tags or other place to store the ID of the operation that created it (Call.Mark). Find then
+	// returns the resource's properties, to be compared with the template. Somebody else's resource could have the same properties, so Find
+	// is also called before the first create. Only a resource that appears after that call can belong to this operation. Unmarkable applies
+	// only to ByName.
 	Unmarkable bool
 
-	// Create creates the resource and returns its physical ID (docs/state-format.md#physical-ids). It makes one API call. Properties
-	// that this call can't set belong in a facet.
+	// Create creates the resource and returns its physical ID (docs/state-format.md#physical-ids). It makes one API call. Properties that
+	// need another call belong in Facets.
 	Create func(ctx context.Context, c *Call[C]) (id string, err error)
-	// NeedsMark is true if the resource must never be created without the ownership mark, because the reads of other resources use the mark
-	// to recognize this one.
+	// NeedsMark is true if the resource must never be created without the tag that identifies its operation (Call.Mark). The providers of
+	// other resources need that tag to recognize this resource when they read their own.
 	NeedsMark bool
 	// DeniedAtFirst is true if the service may briefly deny access to a new resource, even to the account that created it.
 	DeniedAtFirst bool
-	// CreateOnly lists the top-level properties that Create sets and no facet changes. If AWS can update one of them in place and
-	// provider.SharesID is true for the type, that update is left to Cloud Control.
+	// CreateOnly lists the top-level properties that Create sets and that this provider can't update. If AWS can update one of them in place,
+	// Cloud Control makes that update, provided that it uses the same physical IDs for the type (provider.SharesID).
 	CreateOnly []string
 	// Implied has the default values of create-only properties. If such a property has its default value, adding it to the template or
 	// removing it from the template does not count as a change.
 	Implied map[string]any
-	// CheckUpdate rejects an update that would fail partway through. It is called before the first facet and sends no request.
+	// CheckUpdate rejects an update that would fail partway through. It is called before anything is changed, and sends no request.
 	CheckUpdate func(c *Call[C]) error
 	// Find looks for a resource that an earlier create request created, by name or by Call.Mark. If there is none, it returns KindNotFound or
 	// a zero Found.
 	Find func(ctx context.Context, c *Call[C]) (Found, error)
-	// Stable returns how far the resource has stabilized. If Stable is nil, the resource is Settled as soon as the API call returns. An error
-	// means that the resource will not stabilize, and ends the operation. When Call.Peek is set, Stable and Gone must not change anything.
+	// Stable returns how far the resource has stabilized. If Stable is nil, the resource counts as fully stable (Settled) as soon as the API
+	// call returns. An error means that the resource will not stabilize, and ends the operation. If the poll is read-only (Call.Peek), Stable
+	// and Gone must not change anything.
 	Stable func(ctx context.Context, c *Call[C]) (Level, error)
 	// Facets are the groups of properties that can be updated, in the order in which they are applied.
 	Facets []Facet[C]
@@ -104,7 +107,8 @@ type Kind[C any] struct {
 	// Unhandled lists the properties that this Kind can't set, with the reason. A resource that uses any of them is created through Cloud
 	// Control.
 	Unhandled map[string]string
-	// Window is how long to search for a resource after the response to its create was lost. 0 means 30 seconds. ByMark only.
+	// Window is how long to search for a resource after the response to its create was lost. 0 means 30 seconds. It applies only if Identity
+	// is ByMark.
 	Window time.Duration
 	// Deadline is how long an operation may take. 0 means 30 minutes.
 	Deadline time.Duration
@@ -118,15 +122,18 @@ type Facet[C any] struct {
 	Created bool
 	// AfterCreate is true if Put must run after every create. It is for a side effect that no property describes.
 	AfterCreate bool
-	// Defaults has the values for properties that are removed from the template. Put sees them as if the template had set them. If a
-	// property has no default, Put must detect the removal with Call.Removed. If provider.KeptWhenRemoved is true for a property, its
-	// default applies only in a rollback, and only if the property was unset before the failed deploy. For all other properties, a
-	// non-empty default needs a documented source under Removals in package resourcetype.
+	// Defaults has the values for properties that are removed from the template. Put sees them as if the template had set them. If a property
+	// has no default, Put must detect the removal with Call.Removed.
+	//
+	// Some properties keep their value when they are removed (provider.KeptWhenRemoved). The default of such a property applies only in a
+	// rollback, and only if the property was unset before the failed deploy. For all other properties, a non-empty default needs a documented
+	// source in the type's Removals field in package resourcetype.
 	Defaults map[string]any
-	// Put applies the facet's values from c.Properties. It must be idempotent. Some facets need several API calls, with a wait after each. Put
-	// then makes one call at a time, and returns ErrAgain until no calls remain.
+	// Put applies the values of these properties from c.Properties. It must be idempotent. If it needs several API calls with a wait after
+	// each, it makes one call at a time and returns ErrAgain until no calls remain.
 	Put func(ctx context.Context, c *Call[C]) error
-	// Settle is true if the provider must wait until the resource is Usable again before it applies the next facet.
+	// Settle is true if, after Put, the provider must wait until the resource accepts calls again (Usable) before it applies the next group
+	// of properties.
 	Settle bool
 }
 
@@ -137,7 +144,7 @@ var ErrAgain = errors.New("the facet is to be put again")
 type Found struct {
 	// ID is the physical ID, or "" if no resource was found.
 	ID string
-	// Tags are the resource's tags, including the ownership mark.
+	// Tags are the resource's tags, including the one that identifies the operation that created it (MarkKey).
 	Tags map[string]string
 	// Properties is set for a type without tags, and is compared with the desired properties.
 	Properties map[string]any
@@ -148,18 +155,18 @@ type Live struct {
 	Properties map[string]any
 	// Attributes are what Fn::GetAtt reads.
 	Attributes map[string]any
-	// unread lists the properties that the read skipped because Call.Asks returned false.
+	// unread lists the properties that the read skipped to save an API call (see Call.Asks).
 	unread []string
 }
 
-// Call is one step on one resource. It has the request, with defaults filled in for removed properties, and the client for the
-// resource's account and region.
+// Call is the argument of a Kind's functions. It has the request for one resource, with defaults filled in for removed properties. It also
+// has the client for the resource's account and region.
 type Call[C any] struct {
 	provider.Request
 	Client C
 	// Doubt is true if an earlier call of this operation has an unknown outcome, and may already have created the resource.
 	Doubt bool
-	// unmarked is true if the create is sent without the ownership mark. It is copied from position.Unmarked.
+	// unmarked is true if the create is sent without the tag that identifies the operation (MarkKey). It is copied from position.Unmarked.
 	unmarked bool
 	pos      *position
 	now      time.Time

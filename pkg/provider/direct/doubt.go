@@ -9,9 +9,9 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/provider"
 )
 
-// findCreated looks for a resource that an earlier create request created. A resource with the ownership mark belongs to this operation. A
-// resource without tags must meet three conditions instead: its name was unused before the first create, an earlier request may have
-// created it, and it has the desired properties.
+// findCreated looks for a resource that an earlier create request of this operation created. A resource belongs to this operation if it is
+// tagged with the operation's ID (Call.Mark). A resource without tags must meet three conditions instead: its name was unused before the
+// first create, an earlier request may have created it, and it has the desired properties.
 func (m *machine[C]) findCreated(ctx context.Context, c *Call[C], pos *position) (time.Duration, error) {
 	var found Found
 	if m.kind.Find != nil {
@@ -19,8 +19,8 @@ func (m *machine[C]) findCreated(ctx context.Context, c *Call[C], pos *position)
 		switch found, err = m.kind.Find(ctx, c); {
 		case err == nil, m.errors.IsKind(err, provider.KindNotFound):
 		case pos.Unsent && !m.kind.LookFirst && m.errors.IsKind(err, provider.KindAccessDenied):
-			// The lookup was denied. The create can proceed without it, because the service itself rejects a duplicate name. The provider only loses
-			// the ability to recover from a lost response.
+			// The check that the name is unused was denied. The create can proceed without it, because the service itself rejects a duplicate
+			// name. The provider only loses the ability to recover from a lost response.
 			found = Found{}
 			pos.Unchecked = true
 		default:
@@ -40,14 +40,15 @@ func (m *machine[C]) findCreated(ctx context.Context, c *Call[C], pos *position)
 		pos.Phase = phaseCreate
 		pos.Unsent = false
 		if pos.Tries > 0 {
-			return time.Second, nil // The stored handle still has Unsent set. Pause, so that an updated handle is stored before the create is sent.
+			// The saved progress still says that no create was sent. Pause, so that the engine saves the new progress before the create is sent.
+			return time.Second, nil
 		}
 		return 0, nil
 	case pos.Taken && pos.Tries < maxTries:
 		return pause(pos.Tries), nil // The name is taken by a resource that can't be read yet.
 	case pos.Taken:
-		// Retry the create, because the resource with that name may have been deleted in the meantime. If it still exists, the retry fails with
-		// the service's own error.
+		// The service reported the name as taken, but repeated lookups found nothing. The resource with that name may have been deleted in the
+		// meantime, so retry the create. If the resource still exists, the retry fails with the service's own error.
 	case m.kind.Identity == ByMark && m.clock.Now().Sub(pos.since(m.clock.Now())) < orElse(m.kind.Window, defaultWindow):
 		return pause(pos.Tries), nil
 	}
@@ -74,8 +75,8 @@ func (m *machine[C]) checksNameFirst() bool {
 	return m.kind.Identity == ByName && (m.kind.LookFirst || m.kind.Unmarkable)
 }
 
-// withoutEffect sets NoEffect on the error of a create if the operation has certainly created nothing, because no request was sent or the
-// service rejected every request.
+// withoutEffect sets NoEffect on the error of a create if the operation has certainly created nothing. That is the case if no create
+// request was sent, or if the service rejected every one.
 func withoutEffect[C any](c *Call[C], err error) error {
 	failure, ok := errors.AsType[*provider.Error](err)
 	if !ok || !c.Creating() || c.pos.ID != "" || failure.PhysicalID != "" {

@@ -91,7 +91,7 @@ func TestAHandleThatSaysNothingWasSentIsReplacedBeforeTheCreate(t *testing.T) {
 	if err != nil || progress.Done || b.store.created != 0 {
 		t.Fatalf("after the lookup: %d resources, %+v, %v", b.store.created, progress, err)
 	}
-	// The process dies after the create, and the next one polls the same handle.
+	// The process dies after the create, and the next process resumes from the progress that was saved before it.
 	for _, req.Repeat = range []bool{false, true} {
 		if p, err := b.p.Poll(t.Context(), req, *progress.Handle); err != nil || p.PhysicalID != "q" || b.store.created != 1 {
 			t.Errorf("repeated %t: %d resources, %+v, %v", req.Repeat, b.store.created, p, err)

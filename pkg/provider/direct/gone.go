@@ -11,9 +11,9 @@ import (
 // goneTimeout is how long a resource may stay readable while its delete returns NotFound.
 const goneTimeout = 5 * time.Minute
 
-// deleteOrConfirm sends the delete and reports whether the resource is known to be gone already. It confirms a NotFound error with a read,
-// because the error may refer to another resource or result from eventual consistency. The delete is retried for as long as the resource
-// exists.
+// deleteOrConfirm sends the delete, and reports whether the resource is known to be gone already. If the delete returns NotFound, it
+// confirms that with a read, because the error may refer to another resource or result from eventual consistency. If the read still finds
+// the resource, the delete is sent again after a pause.
 func (m *machine[C]) deleteOrConfirm(ctx context.Context, c *Call[C]) (gone bool, err error) {
 	notFound := m.kind.Delete(ctx, c)
 	if !m.errors.IsKind(notFound, provider.KindNotFound) {

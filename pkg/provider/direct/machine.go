@@ -19,7 +19,7 @@ const (
 	// maxTries limits the retries of a phase whose call was throttled, lost its response or was made too early. With the delays from pause(),
 	// the retries take about a minute.
 	maxTries = 10
-	// maxRounds limits how many times one facet may return ErrAgain.
+	// maxRounds limits how many times the update of one group of properties (Facet.Put) may ask to be called again with ErrAgain.
 	maxRounds = 100
 	// maxUnknownCreates limits how many times a create is retried after a lost response.
 	maxUnknownCreates = 4
@@ -80,8 +80,8 @@ func (m *machine[C]) Poll(ctx context.Context, req provider.Request, h provider.
 	return m.run(ctx, req, pos)
 }
 
-// peek checks once whether a resource is stable or gone, without running the next phase. It does not increment pos.Tries, so the handle
-// stays the same while the AWS operation is in progress.
+// peek is a read-only poll. It checks once whether a resource is stable or gone, without running the next phase. It does not increment
+// pos.Tries, so the saved progress stays the same for as long as AWS is still working.
 func (m *machine[C]) peek(ctx context.Context, req provider.Request, pos position) (provider.Progress, error) {
 	_, wait, err := m.step(ctx, m.call(req, &pos), &pos)
 	if err != nil {
@@ -185,7 +185,8 @@ func (m *machine[C]) done(req provider.Request, pos position, live Live) provide
 	return provider.Progress{Done: true, PhysicalID: pos.ID, Attributes: live.Attributes, Observed: live.Properties, Unread: live.unread}
 }
 
-// step makes the calls of one phase and advances the position. If wait is positive, the operation continues after that delay.
+// step makes the API calls of the operation's current phase, and moves pos to the next phase when this one is finished. If wait is
+// positive, the operation continues after that delay.
 func (m *machine[C]) step(ctx context.Context, c *Call[C], pos *position) (live Live, wait time.Duration, err error) {
 	switch pos.Phase {
 	case phaseCreate:
@@ -208,7 +209,8 @@ func (m *machine[C]) step(ctx context.Context, c *Call[C], pos *position) (live 
 		}
 		pos.Phase = phaseFacets
 		if level >= needed(c.Wait) && !m.pending(c, *pos) {
-			pos.Phase = phaseRead // The resource has stabilized as far as required, and no facet is left to apply.
+			// The resource has stabilized as far as required, and no properties are left to apply.
+			pos.Phase = phaseRead
 		}
 	case phaseFacets:
 		return live, 0, m.facets(ctx, c, pos)
@@ -218,7 +220,8 @@ func (m *machine[C]) step(ctx context.Context, c *Call[C], pos *position) (live 
 			return live, 0, err
 		}
 		if level < needed(c.Wait) {
-			delete(pos.Notes, staleNote) // The service is still working, so restart the timer for readBackTimeout.
+			// The service is still working, so restart the timer that limits how long reads may return old values (readBackTimeout).
+			delete(pos.Notes, staleNote)
 			return live, pause(pos.Tries), nil
 		}
 		pos.Phase = phaseRead
@@ -262,7 +265,7 @@ func (m *machine[C]) step(ctx context.Context, c *Call[C], pos *position) (live 
 	return live, wait, err
 }
 
-// facets applies the next facet that the operation needs.
+// facets applies the next group of properties (a Facet) that the operation has to create or update.
 func (m *machine[C]) facets(ctx context.Context, c *Call[C], pos *position) error {
 	for ; pos.Facet < len(m.kind.Facets); pos.Facet++ {
 		f := m.kind.Facets[pos.Facet]
@@ -290,12 +293,12 @@ func (m *machine[C]) facets(ctx context.Context, c *Call[C], pos *position) erro
 	return nil
 }
 
-// pending reports whether any remaining facet needs to be applied.
+// pending reports whether any group of properties (a Facet) still has to be applied.
 func (m *machine[C]) pending(c *Call[C], pos position) bool {
 	return slices.ContainsFunc(m.kind.Facets[min(pos.Facet, len(m.kind.Facets)):], func(f Facet[C]) bool { return f.due(c, pos.Operation) })
 }
 
-// due reports whether the operation has to apply the facet.
+// due reports whether the create or update has to call f.Put.
 func (f Facet[C]) due(c *Call[C], operation string) bool {
 	if operation == opCreate {
 		return f.AfterCreate || !f.Created && slices.ContainsFunc(f.Properties, c.Has)

@@ -20,7 +20,7 @@ type Operation struct {
 	Request provider.Request
 	// Answer returns the fake service's response. call is the request's Action or X-Amz-Target, or else its method and path.
 	Answer func(call, sent string) (status int, answer string)
-	// Crashing makes every poll run twice, as if a process had crashed before storing its handle and another had taken over.
+	// Crashing makes every poll run twice, as if a process had crashed before saving its progress and another had taken over.
 	Crashing bool
 }
 
