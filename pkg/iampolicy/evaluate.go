@@ -80,8 +80,8 @@ func (s *Statement) coversAction(action string) bool {
 // Matches reports whether text matches a pattern, in which "*" stands for any characters and "?" for one
 // (https://docs.aws.amazon.com/IAM/latest/UserGuide/reference_policies_elements_resource.html).
 func Matches(pattern, text string) bool {
-	// p and t are the positions in the pattern and the text at the last "*". On a mismatch, backtrack to them and let the "*" match one more
-	// character.
+	// p is the position of the latest "*" in the pattern, and t is the corresponding position in the text. On a mismatch, go back to those
+	// positions and let the "*" match one more character.
 	i := 0
 	j := 0
 	p := -1
@@ -108,16 +108,16 @@ func Matches(pattern, text string) bool {
 
 var variable = lazy.Regexp(`\$\{([^}]*)\}`)
 
-// substitute puts the request's values in place of policy variables
-// (https://docs.aws.amazon.com/IAM/latest/UserGuide/reference_policies_variables.html). IAM treats wildcards in a substituted value as
-// literal characters.
+// substitute replaces policy variables, such as ${aws:userid}, with the request's values
+// (https://docs.aws.amazon.com/IAM/latest/UserGuide/reference_policies_variables.html). The result "known" is false if a variable can't be
+// replaced. That includes a value with "*" or "?", which IAM takes literally but Matches would treat as a wildcard.
 func substitute(pattern string, context map[string][]string) (out string, known bool) {
 	known = true
 	out = variable().ReplaceAllStringFunc(pattern, func(v string) string {
 		name := variable().FindStringSubmatch(v)[1]
 		switch name {
 		case "*", "?", "$":
-			known = false // literal wildcards are not supported
+			known = false // The escapes ${*}, ${?} and ${$} are not supported.
 			return v
 		}
 		values := context[name]

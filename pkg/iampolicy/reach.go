@@ -65,7 +65,7 @@ func reaches(call Call, documents []Document) (Reach, []string, error) {
 			switch {
 			case err != nil:
 				return Denied, nil, err
-			case applies == Denied: // the statement does not match the call
+			case applies == Denied: // Here, Denied only means that the statement does not match the call.
 			case s.Effect != "Deny":
 				reach = max(reach, applies)
 				allowing = append(allowing, keys...)
@@ -114,8 +114,8 @@ func (s *Statement) appliesPartially(call Call) (applies Reach, keys []string, e
 	return Allowed, nil, nil
 }
 
-// matchesCallResource reports whether the statement matches the call's resource. If the call has no resource, any Allow matches, and a Deny matches only if
-// it covers all resources.
+// matchesCallResource reports whether the statement matches the call's resource. A call without a resource asks whether the action is
+// allowed anywhere. For such a call, every Allow statement matches, and a Deny statement matches only if it covers all resources.
 func (s *Statement) matchesCallResource(call Call) (bool, []string) {
 	if call.Resource == "" {
 		return s.Effect != "Deny" || len(s.NotResource) == 0 && slices.ContainsFunc(s.Resource, coversEverything), nil
@@ -129,7 +129,7 @@ func (s *Statement) matchesCallResource(call Call) (bool, []string) {
 	var keys []string
 	for _, p := range patterns {
 		filled, known := substitute(p, call.Context)
-		if !known { // assume that the variable can have any value
+		if !known { // The value of a policy variable is unknown, so let the variable match anything.
 			filled = variable().ReplaceAllString(p, "*")
 		}
 		switch {
@@ -159,8 +159,8 @@ func hasContextKey(context map[string][]string, key string) bool {
 	return false
 }
 
-// coversEverything reports whether a pattern matches all resources of its service. The S3 pattern "bucket/*" has the same form but covers
-// only one bucket's objects, so it does not count.
+// coversEverything reports whether an ARN pattern matches all resources of a service or of a resource type, as "…:table/*" does. The S3
+// pattern "arn:aws:s3:::bucket/*" looks similar but covers only one bucket's objects, so it does not count.
 func coversEverything(pattern string) bool {
 	return everything().MatchString(pattern) && (!strings.Contains(pattern, ":s3:::") || !strings.HasSuffix(pattern, "/*"))
 }

@@ -157,7 +157,7 @@ func checkDirectory(dir, file string) error {
 	}
 	if file == "" {
 		if _, err := os.Stat(filepath.Join(dir, "Containerfile")); err == nil {
-			return nil // Podman's name for a Dockerfile
+			return nil // Podman accepts a Containerfile in place of a Dockerfile.
 		}
 	}
 	return fmt.Errorf("there is no %s", path)
@@ -248,7 +248,8 @@ func (b *Builder) start(ctx context.Context, silence time.Duration, p process) e
 	return &failure{fmt.Errorf("%s %s: %w", p.line[0], verb(p.line), err), masked(last, p.hide)}
 }
 
-// verb returns the part of a command line that is safe to show. The remaining arguments may be secret.
+// verb returns the subcommand of a command line, such as "build", or "…" if there is none. Only this part is safe to show, because the
+// other arguments may be secret.
 func verb(line []string) string {
 	if len(line) > 1 && !strings.ContainsAny(line[1], " /\\=") {
 		return line[1]

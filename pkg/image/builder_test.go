@@ -24,7 +24,8 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/diag"
 )
 
-// When these variables are set, the test binary acts as docker. It logs its calls, and the second variable selects its behaviour.
+// When these environment variables are set, the test binary acts as docker. The first says where it logs its calls, and the second selects
+// its behaviour.
 const (
 	fakeBuilderLogEnv    = "SLIPWAY_TEST_BUILDER_LOG"
 	fakeBuilderActionEnv = "SLIPWAY_TEST_BUILDER_DO"

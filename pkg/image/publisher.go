@@ -26,8 +26,8 @@ var _ Source = (*Builder)(nil)
 type Publisher struct {
 	Registry Registry
 	Source   Source
-	// Lenient makes the publisher skip an image that has no source or can't be built on this machine, and report that it was skipped.
-	// Lenient is meant for the sandbox, which starts no containers. It has no effect if asset.Env.Build is set.
+	// Lenient makes the publisher skip an image, and report it as skipped, if the image has no source or can't be built on this machine. It
+	// is meant for the sandbox (Slipway's simulated AWS), which starts no containers. It has no effect if asset.Env.Build is set.
 	Lenient bool
 }
 
@@ -39,7 +39,7 @@ func (p *Publisher) PublishImage(ctx context.Context, a assembly.Asset, env asse
 	out := asset.Outcome{Status: asset.Present}
 	type missing struct {
 		Place
-		ctx context.Context // carries the destination's account
+		ctx context.Context // This context selects the destination's account for AWS calls.
 	}
 	var todo []missing
 	for _, d := range a.Destinations {

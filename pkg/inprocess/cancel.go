@@ -12,8 +12,8 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/runlog"
 )
 
-// Cancel requests the cancellation of a run. The process that executes the run sees the request when choosing the run's next step. If there
-// is nothing left to cancel, Cancel returns run.ErrEnded. In either case, Cancel recovers the run if its process has died.
+// Cancel requests the cancellation of a run. The process that executes the run sees the request before the run's next step. Cancel returns
+// run.ErrEnded if there is nothing left to cancel. Cancel also recovers any runs whose process has died, even if it returns run.ErrEnded.
 func (p *Plane) Cancel(ctx context.Context, runID, by string) error {
 	switch err := p.Engine.Cancel(ctx, runID, by); {
 	case errors.Is(err, run.ErrEnded):
@@ -40,7 +40,7 @@ func (p *Plane) checkRecoverable(ctx context.Context, runID string) error {
 	return cannot
 }
 
-// waitOrRecover waits for the end of a run that another process executes. If that process dies, attend recovers the run.
+// waitOrRecover waits for the end of a run that another process executes. If that process dies, waitOrRecover recovers the run.
 func (p *Plane) waitOrRecover(ctx context.Context, runID string) error {
 	for n := 0; ; n++ {
 		h, err := p.Engine.Log.Header(ctx, runID)
@@ -51,8 +51,8 @@ func (p *Plane) waitOrRecover(ctx context.Context, runID string) error {
 			return nil
 		}
 		if n%10 == 9 {
-			// Recover all runs whose process has died, not just this run. The process of the parent deployment may have died before it started this
-			// run.
+			// Recover all runs whose process has died, not just this one. A stack's run is started by a parent run that covers the whole
+			// deployment. If the parent's process died before starting this run, the parent is the run to recover.
 			if running, err := p.Running(ctx, h.Execution); err == nil && !running {
 				if err := p.recoverDeadRuns(ctx); err != nil {
 					return err

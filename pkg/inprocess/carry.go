@@ -13,7 +13,8 @@ import (
 // Carrier starts a background process that executes a run by calling Carry. It returns a channel that is closed when that process exits.
 type Carrier func(ctx context.Context, runID string) (ended <-chan struct{}, err error)
 
-// Carry executes a detached run, and returns when it has ended. The run's execution has a fixed name, so only one process can start it.
+// Carry executes a detached run (one that continues in a background process), and returns when it has ended. The run's state machine
+// execution has a fixed name, so only one process can start it.
 func (p *Plane) Carry(ctx context.Context, runID string) error {
 	h, err := p.Engine.Log.Header(ctx, runID)
 	if err != nil {
@@ -35,8 +36,9 @@ func (p *Plane) start(ctx context.Context, h runlog.Header) error {
 	return nil
 }
 
-// startDetached starts a background process for a run, and returns once the background process is executing the run. If the current process
-// dies before then, recovery closes the run as not started. A background process that starts after that finds the run already closed.
+// startDetached starts a background process for a run, and returns once that process is executing the run. If the current process dies
+// before then, a later recovery may close the run as not started. A background process that comes up afterwards finds the run closed and
+// does not execute it.
 func (p *Plane) startDetached(ctx context.Context, h runlog.Header) error {
 	if p.Carrier == nil {
 		return diag.Errorf("the run can't be detached", "no background process is available")

@@ -18,9 +18,11 @@ import (
 // SettleDead recovers the runs whose process has died, so that their results can be inspected. Submit does this automatically.
 func (p *Plane) SettleDead(ctx context.Context) error { return p.recoverDeadRuns(ctx) }
 
-// recoverDeadRuns recovers the runs whose process has died. In a control plane, Step Functions reports failed executions, and a periodic sweep
-// finds the remaining dead runs. Without a control plane, the next command has to do both jobs. A dead execution is marked as ended only
-// after its run is recovered, so that another process can finish the recovery if this process dies too.
+// recoverDeadRuns recovers the runs whose process has died. A control plane finds such runs through Step Functions' failure events and a
+// periodic sweep. Without a control plane, the next Slipway command has to find them.
+//
+// A run's state machine execution is marked as ended only after the run is recovered. If this process dies too, another process can
+// therefore finish the recovery.
 func (p *Plane) recoverDeadRuns(ctx context.Context) error {
 	began := p.Clock.Now()
 	var dead []runlog.Header
@@ -46,7 +48,8 @@ func (p *Plane) recoverDeadRuns(ctx context.Context) error {
 		if err := json.Unmarshal(x.Input, &of); err != nil {
 			return fmt.Errorf("reading the input of execution %s: %w", x.ARN, err)
 		}
-		if x.Machine != rolloutMachine { // a rollout is resumed, not recovered
+		// A rollout (a deploy to several environments in steps) needs no recovery here, because it is resumed later.
+		if x.Machine != rolloutMachine {
 			if p.postponed(ctx, of.RunID) {
 				continue
 			}
@@ -61,7 +64,7 @@ func (p *Plane) recoverDeadRuns(ctx context.Context) error {
 	if errors.Is(searchErr, errStaleSearch) {
 		dead, searchErr = p.Engine.Dead(ctx)
 	}
-	// The remaining open runs have no execution. Their process died between submitting and starting them.
+	// The runs that are left in "dead" have no state machine execution. Their process died after submitting them and before starting them.
 	for _, h := range dead {
 		if p.postponed(ctx, h.RunID) {
 			continue
@@ -85,9 +88,9 @@ func (p *Plane) postponed(ctx context.Context, runID string) bool {
 	return err != nil
 }
 
-// recoverable returns an error if a run used a profile to access an account, and this process has no credentials for that account.
-// Recovery queries AWS for the outcome of the run's operations. Without credentials, recovery would lose track of the resources that those
-// operations created.
+// recoverable returns an error if this process lacks the credentials to recover a run. That happens if the run accessed another account
+// through an AWS profile, and this process has no credentials for that account. Recovery has to ask AWS for the outcome of the run's
+// operations, or it would lose track of the resources that they created.
 func (p *Plane) recoverable(ctx context.Context, runID string) error {
 	if p.Engine.Roles == nil {
 		return nil
@@ -113,7 +116,7 @@ func (p *Plane) recoverable(ctx context.Context, runID string) error {
 	return nil
 }
 
-// lastSearchTime returns the last time at which every run was known to be either alive or recovered.
+// lastSearchTime returns the time of the latest search for runs whose process had died. Every run was then either alive or recovered.
 func (p *Plane) lastSearchTime() time.Time { return time.Unix(0, p.lastSearch.Load()) }
 
 // errStaleSearch means that some runs were recovered after the search for dead runs, so the search must be repeated.

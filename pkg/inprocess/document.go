@@ -16,8 +16,8 @@ type document struct {
 	Mark      string `json:"mark,omitempty"`
 }
 
-// EncodeExecution encodes an execution for a store. The optional mark is stored with it, so that a writer can recognize its own write if
-// the response is lost.
+// EncodeExecution encodes a state machine execution for storage. "mark" is an optional token that is stored with it. If the response to a
+// write is lost, the writer can read the token back to learn whether its write succeeded.
 func EncodeExecution(e asl.Execution, mark string) ([]byte, error) {
 	d := document{Execution: e, RawInput: e.Input, RawOutput: e.Output, Mark: mark}
 	d.Input = nil

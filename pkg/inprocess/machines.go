@@ -34,7 +34,8 @@ var machines = sync.OnceValues(func() (map[string]*asl.Machine, error) {
 	})
 })
 
-// ended is called when an execution ends. If the execution belongs to a stack's run, it wakes the deployment that is waiting for that run.
+// ended is called when a state machine execution ends. If the execution was the run of one stack, ended wakes the parent run, which covers
+// the whole deployment and waits for its stacks.
 func (p *Plane) ended(x asl.Execution) {
 	var of struct {
 		RunID string `json:"runId"`
@@ -42,7 +43,7 @@ func (p *Plane) ended(x asl.Execution) {
 	if x.Machine != runMachine || json.Unmarshal(x.Input, &of) != nil {
 		return
 	}
-	// If a header can't be read, the deployment notices the end at its next poll.
+	// Errors can be ignored here. If the parent run is not woken, it notices at its next poll that the stack's run has ended.
 	h, err := p.Engine.Log.Header(context.Background(), of.RunID)
 	if err != nil || h.Parent == "" {
 		return
@@ -58,8 +59,8 @@ type functions struct{ plane *Plane }
 // Invoke implements asl.Functions.
 func (f functions) Invoke(ctx context.Context, name string, payload []byte) ([]byte, error) {
 	if f.plane.Fresh != nil && !f.plane.Fresh() {
-		// Abandon the runs. After a long suspension, another process may have taken them over. This process must then send no more
-		// requests, so retries would never succeed.
+		// This process was suspended for so long that another process may have taken over its runs. It must send no more requests, so a retry
+		// could never succeed. Abandon the runs instead.
 		f.plane.abandonRuns(suspension(name))
 		return nil, errSuspended
 	}
@@ -89,7 +90,9 @@ func (f functions) Invoke(ctx context.Context, name string, payload []byte) ([]b
 	if failed, ok := errors.AsType[*run.HandlerError](err); ok {
 		name := failed.Name
 		if name == run.ErrorUnavailable && !awscall.Temporary(err) {
-			name = run.ErrorRejected // Unlike an AWS outage, a problem with the user's disk, network or credentials won't go away by itself.
+			// Report the error as permanent. Unlike an AWS outage, a problem with the user's disk, network or credentials won't go away by
+			// itself.
+			name = run.ErrorRejected
 		}
 		return nil, &asl.FunctionError{Type: name, Message: failed.Error()}
 	}

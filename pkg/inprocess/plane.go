@@ -30,7 +30,8 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/state"
 )
 
-// Holder identifies this process in executions and leases, and reports whether other processes are alive.
+// Holder gives this process a name, and reports whether other processes are alive. The name marks this process as the owner of its state
+// machine executions and of its leases on operations.
 type Holder interface {
 	Name() string
 	// Alive reports whether the process of that name may still be running.
@@ -41,8 +42,8 @@ type Holder interface {
 // search again.
 const searchInterval = 10 * time.Second
 
-// snapshotStacks is the maximum number of stacks for which a plan run briefly caches the state files that it reads, for the deploy that
-// follows. With more stacks, the cached files would expire before the stacks' runs could use them.
+// snapshotStacks is the maximum number of stacks for which state files are cached between planning and the deploy that follows. The cache
+// is short-lived. With more stacks, the cached files would expire before the deploy got to use them.
 const snapshotStacks = 8
 
 // Plane executes runs in this process. Set its exported fields before Start, and don't change them afterwards. It is safe for concurrent
@@ -60,16 +61,17 @@ type Plane struct {
 	Role *run.Role
 	// Roles overrides Role for individual accounts. See submit.Accounts.
 	Roles map[string]string
-	// OwnStorage is true if assets are published to Slipway's own asset storage, provided that such storage is configured in the state bucket.
+	// OwnStorage is true if assets should be published to Slipway's own asset storage. It takes effect only if the state bucket has a
+	// configuration for such storage.
 	OwnStorage bool
-	// Announce optionally registers this process before it submits a run. Other processes assume that the run of an unregistered process
-	// will never start.
+	// Announce, if set, is called before a run is submitted, to tell other processes that this process is alive. Otherwise they could see the
+	// new run, find no live process for it, and conclude that it will never start.
 	Announce func(ctx context.Context) error
 	// Glances is true if the engine's store briefly caches a stack's files. In that case Submit prefetches the files while it searches for
 	// runs whose process has died.
 	Glances bool
-	// Transient, if set, is called with the ID of a transient run before that run is created. A transient run is a plan run that only the
-	// submitting process uses (see run.Submission).
+	// Transient, if set, is called with the ID of a transient run before that run is created. A transient run only computes a plan, and only
+	// the process that submitted it uses the result (see run.Submission).
 	Transient func(runID string)
 	// Executions keeps the executions of the state machines.
 	Executions asl.Store
@@ -80,17 +82,18 @@ type Plane struct {
 	Carrier Carrier
 	// Invoking, when set, returns the context for an invocation of a function, such as "slipway-planner".
 	Invoking func(ctx context.Context, function string) context.Context
-	// RolloutDir stores the assemblies of open rollouts. If it is empty, rollouts are not available. Accounts returns the AWS configuration
-	// with which a rollout invokes its Lambda functions, and is nil if AWS is simulated.
+	// RolloutDir stores the cloud assemblies of unfinished rollouts. If it is empty, rollouts are not available.
 	RolloutDir string
-	Accounts   func(account, region string) aws.Config
-	// CloudWatch returns the reader of alarms for the bake steps of rollouts. It is not used where AWS is simulated.
+	// Accounts returns the AWS configuration with which a rollout invokes its Lambda functions. It is nil if AWS is simulated.
+	Accounts func(account, region string) aws.Config
+	// CloudWatch returns a reader of CloudWatch alarms. A rollout uses it in bake steps, which watch alarms for a time. It is not used if AWS
+	// is simulated.
 	CloudWatch func(as run.Acting) alarms.Reader
 	// Poll is the polling interval for a run of another process. Zero means 20 ms.
 	Poll time.Duration
 
-	// Unwritable optionally reports whether an error means that the stores can't be written to. A run can't end without writing to the stores.
-	// After such an error, this process therefore abandons its runs as if the process had exited, and Wait returns the error.
+	// Unwritable, if set, reports whether an error means that the stores can't be written to. A run can't even record its own failure then.
+	// After such an error, this process therefore abandons its runs as if it had exited, and Wait returns the error.
 	Unwritable func(error) bool
 
 	executor   *asl.Executor
@@ -194,7 +197,7 @@ func (p *Plane) Submit(ctx context.Context, asm *assembly.Assembly, stacks []*as
 	}
 	before.Go(func() error {
 		if sub.PlanRun != "" && p.Clock.Now().Sub(p.lastSearchTime()) < searchInterval {
-			return nil // the preceding plan run has just searched for dead runs
+			return nil // The run that computed this deploy's plan has just searched for runs whose process has died.
 		}
 		if err := p.recoverDeadRuns(ctx); err != nil {
 			// This error is not fatal. If a dead run holds a stack's lock, recovery of the dead run is retried when the new run needs that
@@ -243,8 +246,8 @@ func (p *Plane) Wait(ctx context.Context, runID string) (runlog.Header, error) {
 		if h, err = p.Engine.Log.Header(ctx, runID); err != nil || h.Status == runlog.StatusClosed {
 			return h, err
 		}
-		// The execution has ended, but its run is still open. The recovery state machine closes the run, unless this process has abandoned the
-		// run.
+		// The state machine execution has ended, but the run is still open. Keep polling until the recovery state machine closes the run. If
+		// this process has abandoned its runs, that won't happen, so return the reason instead.
 		if err := p.abandonCause(nil); err != nil {
 			return h, fmt.Errorf("waiting for run %s: %w", runID, err)
 		}
