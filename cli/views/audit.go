@@ -10,7 +10,8 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/runlog"
 )
 
-// requester returns the name of a run's requester for a table. It prefers the verified principal to the self-reported name.
+// requester returns the name of a run's requester for a table. It prefers the IAM principal, which AWS has verified, to the user@host name
+// that the requester's own CLI sent.
 func requester(a *runlog.Audit) string {
 	if a == nil {
 		return "-"

@@ -21,14 +21,15 @@ const (
 	valueBytes  = 120
 )
 
-// Comment returns the Markdown for a pull request comment. A comment has more readers than a job's log. By default, it therefore omits
-// property values, and shows stack outputs only for previews. If the argument is true, both are included.
+// Comment returns the Markdown for a pull request comment. More people can read such a comment than the CI job's log. So if values is
+// false, the comment omits property values, and shows stack outputs only for a preview (a group of temporary stacks). If values is true, it
+// includes both.
 func (r *Report) Comment(values bool) string {
 	return CommentMarker + "\n" + r.markdown(commentLimit, style{comment: true, values: values})
 }
 
-// style controls the Markdown output: whether it is a pull request comment instead of a job summary, and whether it includes property
-// values.
+// style controls the Markdown output. comment is true for a pull request comment, and false for a job summary. values is true if the output
+// includes property values.
 type style struct{ comment, values bool }
 
 // hidesValues reports whether the text must leave out the details that may quote a value.
@@ -45,8 +46,8 @@ func (r *Report) previewLine() string {
 	return "<p>Preview " + code(r.Preview) + " expires on " + r.Expires.UTC().Format("2006-01-02 at 15:04") + " UTC.</p>\n\n"
 }
 
-// The plan already redacts the secrets that Slipway knows about. secretName matches names that suggest a secret, to catch secrets that an
-// app has put into its template as plain text.
+// secretName matches text that suggests a secret, such as "password" or a URL with credentials. It catches secrets that an app has put into
+// its template as plain text. The plan already redacts the secrets that Slipway knows about.
 var secretName = lazy.Regexp(`(?i)passw|secret|token|credential|(private|api|access).?key|://[^/@\s]+:[^/@\s]+@`)
 
 // valuesCell shows the old and the new value of each changed property.

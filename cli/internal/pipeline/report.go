@@ -28,15 +28,17 @@ type Report struct {
 	Command string
 	// Plans is nil if the command computed no plan.
 	Plans []plan.StackView
-	// Run is the header of the finished run, or zero if the command did not follow a run to its end. Stacks has the result of each stack.
-	Run    runlog.Header
+	// Run is the header of the finished run. It is zero if the command did not follow a run to its end.
+	Run runlog.Header
+	// Stacks has the result of each stack.
 	Stacks []views.Outcome
 	// Waited is the time from the start of the command to the end of the run. It is 0 if another command started the run.
 	Waited time.Duration
 	// Problems are the errors and warnings other than failed operations.
 	Problems diag.Diagnostics
-	// Preview is the name of the command's preview. Expires is zero if the preview is not deployed.
+	// Preview is the name of the preview (a group of temporary stacks) that the command works on, if any.
 	Preview string
+	// Expires is the time at which the preview expires. It is zero if the preview is not deployed.
 	Expires time.Time
 
 	steps []*step
@@ -45,7 +47,8 @@ type Report struct {
 	reported map[[2]string][]diag.Diagnostic
 }
 
-// step is one operation on a resource or an asset. Event is its start event at first, and its final event once it has ended.
+// step is one operation on a resource or an asset. While the operation is in progress, the embedded Event is the event that started it.
+// Afterwards, it is the event that ended it.
 type step struct {
 	runlog.Event
 	began   time.Time

@@ -20,11 +20,13 @@ import (
 const SummaryLimit = 1 << 20
 
 const (
-	// A table has at most tableRows rows, and is collapsed if it has more than openRows. A cell has at most cellBytes of text.
+	// tableRows is the maximum number of rows in a table.
 	tableRows = 500
-	openRows  = 20
+	// openRows is the number of rows above which a table is shown collapsed.
+	openRows = 20
+	// cellBytes is the maximum size of a cell's text.
 	cellBytes = 2000
-	// frameBytes is the space reserved for everything other than table rows.
+	// frameBytes is the part of the summary's size limit that is reserved for headings and all other text outside the table rows.
 	frameBytes = 4096
 )
 
@@ -85,8 +87,8 @@ func (r *Report) markdown(room int, as style) string {
 	return s.String()
 }
 
-// changeRows returns the table rows for replacements and deletions, and those for all other changes. In a pull request comment, they are
-// sorted by construct path, with replacements first.
+// changeRows returns the table rows for the planned changes. losses has the replacements and deletions, and others has the rest. In a pull
+// request comment, replacements come before deletions, and each stack's rows are sorted by construct path.
 func (r *Report) changeRows(as style) (losses, others []string) {
 	var replacements []string
 	names := r.stacks()

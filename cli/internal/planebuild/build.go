@@ -70,7 +70,8 @@ func (b Builder) Assembly(ctx context.Context) (string, error) {
 		return "", failure(ctx, "the build failed", err)
 	}
 	if !complete(dir) {
-		_ = os.RemoveAll(dir) // A cache cleaner may have left a partial assembly. If removing it fails, Rename fails too.
+		// Remove what a cache cleaner may have left of an earlier assembly. If the removal fails, the Rename below reports an error.
+		_ = os.RemoveAll(dir)
 	}
 	// Rename fails if another process finished first. That is harmless, because both processes built the same assembly.
 	if err := os.Rename(out, dir); err != nil && !complete(dir) {

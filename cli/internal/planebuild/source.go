@@ -96,7 +96,8 @@ func (b Builder) byCommit(ctx context.Context, work string) (archive, error) {
 	if err != nil {
 		return archive{}, err
 	}
-	// Not every proxy reports the module's origin, but a pseudo-version also contains the commit hash.
+	// Verify that the download is the requested commit. Not every proxy reports a module's commit in Origin.Hash. If it is missing, use the
+	// abbreviated commit hash at the end of the pseudo-version.
 	short, notPseudo := module.PseudoVersionRev(m.Version)
 	if m.Origin.Hash != b.Program.Commit && (m.Origin.Hash != "" || notPseudo != nil || !strings.HasPrefix(b.Program.Commit, short)) {
 		return archive{}, fmt.Errorf("module version %s is not known to be that commit", m.Version)

@@ -43,8 +43,8 @@ func (t *Test) ref(stack string) runlog.StackRef {
 	return runlog.StackRef{Account: t.Descriptor.Account, Region: t.Descriptor.Region, Name: stack}
 }
 
-// rule returns the admission rule that the self-test needs. The rule uses the first role in the policy that belongs to the control plane's
-// account. A placeholder replaces the role's external ID.
+// rule returns, as JSON, the rule that the user must add to the admission policy to allow the self-test. As its execution role, the rule
+// reuses the policy's first role in the control plane's account. That role's external ID is replaced by a placeholder.
 func (t *Test) rule(policy admission.Policy) string {
 	rule := admission.Rule{
 		Name: checkName, Principals: []string{t.Principal}, Inboxes: []string{Inbox}, Stacks: []string{StackPrefix + "*"},

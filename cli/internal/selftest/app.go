@@ -17,15 +17,15 @@ import (
 const (
 	created = `{"First": {"Type": "AWS::SQS::Queue", "Properties": {"DelaySeconds": 1}}, "Second": {"Type": "AWS::SQS::Queue"}}`
 	changed = `{"First": {"Type": "AWS::SQS::Queue", "Properties": {"DelaySeconds": 2}}, "Second": {"Type": "AWS::SQS::Queue"}}`
-	// The queue named Clash fails after one update and one create have succeeded, because it uses another queue's name. That name is unknown
-	// at planning time, so the plan can't detect the conflict.
+	// failing is the version that must be rolled back. First is updated and Third is created, and then Clash fails because it reuses
+	// Third's name. That name is not known until Third exists, so the planner can't reject this version in advance.
 	failing = `{"First": {"Type": "AWS::SQS::Queue", "Properties": {"DelaySeconds": 3}}, "Second": {"Type": "AWS::SQS::Queue"},
 		"Third": {"Type": "AWS::SQS::Queue", "DependsOn": "First"},
 		"Clash": {"Type": "AWS::SQS::Queue", "Properties": {"DelaySeconds": 4, "QueueName": {"Fn::GetAtt": ["Third", "QueueName"]}}}}`
 )
 
-// writeApp writes a cloud assembly with one stack into a new directory. The commit argument goes into the assembly's options file, so that
-// the self-test can recognize the run that an upload starts.
+// writeApp writes a cloud assembly with one stack into a new directory. It stores commit in the assembly's options file. If the assembly is
+// uploaded, the self-test uses that value to recognize the run that the upload has started.
 func (t *Test) writeApp(stack, resources, commit string) (*assembly.Assembly, error) {
 	dir, err := os.MkdirTemp(t.dir, "")
 	if err != nil {

@@ -19,8 +19,8 @@ import (
 // deliveryTimeout is how long to wait for an upload to start a run. A new bucket can take several minutes to start sending notifications.
 const deliveryTimeout = 5 * time.Minute
 
-// uploadKey returns the same key for every self-test. The control plane keeps a file for each key in an inbox, so varying the key would
-// accumulate files.
+// uploadKey returns the S3 key to which the self-test uploads its app. The key is always the same, because the control plane keeps a file
+// for every key that has triggered a deploy, and such files would accumulate.
 func uploadKey() string { return layout.InboxUpload.Key(Inbox, "app.zip") }
 
 func (t *Test) deploy(ctx context.Context, stack, resources string) (string, error) {
@@ -68,8 +68,8 @@ func (t *Test) upload(ctx context.Context, stack, resources string) (string, err
 	return "", fmt.Errorf("the upload to %s was not admitted as a run within %.0f minutes", uploadKey(), deliveryTimeout.Minutes())
 }
 
-// await waits for a run to end and returns its header. If await stops waiting early, it cancels the run, so that the run can't recreate
-// the stack after the cleanup.
+// await waits for a run to end and returns its header. After a timeout or an interrupt, it cancels the run. Otherwise the run could
+// recreate the stack after the self-test has destroyed it.
 func (t *Test) await(ctx context.Context, runID string) (runlog.Header, error) {
 	waiting, stop := context.WithTimeout(ctx, runTimeout)
 	defer stop()

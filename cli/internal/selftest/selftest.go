@@ -20,13 +20,15 @@ import (
 )
 
 const (
-	// StackPrefix is the name prefix of the self-test's stacks. Inbox is the name of the self-test's inbox.
+	// StackPrefix is the name prefix of the self-test's stacks.
 	StackPrefix = "SlipwaySelfTest-"
-	Inbox       = "self-test"
+	// Inbox is the name of the self-test's inbox (an S3 prefix where each uploaded assembly starts a deploy).
+	Inbox = "self-test"
 
 	checkName = "self-test"
-	// runTimeout is how long one run may take. sweepTimeout is slightly longer than the interval between the janitor's scheduled sweeps.
-	runTimeout   = 10 * time.Minute
+	// runTimeout is how long one run may take.
+	runTimeout = 10 * time.Minute
+	// sweepTimeout is slightly longer than the interval at which the janitor function runs. That function recovers interrupted runs.
 	sweepTimeout = 6 * time.Minute
 )
 
@@ -53,8 +55,8 @@ type step struct {
 	name      string
 	resources string
 	want      runlog.Counts
-	// model is the expected overhead of the control plane for this step in whole seconds, with warm Lambda functions. It comes from the most
-	// similar scenario in docs/performance.md, and is 0 if there is no such scenario.
+	// model is the time in seconds that the control plane itself is expected to add to this step, if its Lambda functions are warm. The
+	// number comes from the most similar scenario in docs/performance.md. It is 0 if there is no such scenario.
 	model int
 }
 
@@ -63,7 +65,7 @@ func steps() []step {
 		{"deploy", created, runlog.Counts{Created: 2}, 4},
 		{"change", changed, runlog.Counts{Updated: 1, Unchanged: 1}, 4},
 		{"rollback", failing, runlog.Counts{Created: 1, Updated: 1, Unchanged: 1, Failed: 1}, 0},
-		// This step also shows that the rollback has restored the stack.
+		// This step deploys the version from before the failed step again. If nothing changes, the rollback has restored the stack.
 		{"no change", changed, runlog.Counts{Unchanged: 2}, 2},
 	}
 }

@@ -10,22 +10,23 @@ import (
 	"github.com/aws/aws-sdk-go-v2/service/sts"
 )
 
-// mfaClient assumes a role that needs MFA, and asks for the code only once.
+// mfaClient assumes a role that needs MFA, and asks for the MFA code only once.
 //
-// An MFA code is valid for only one request. The client uses the code to get a 12-hour MFA session, and can then assume the role
-// repeatedly (https://docs.aws.amazon.com/STS/latest/APIReference/API_GetSessionToken.html). This works only with an IAM user's long-term
-// keys, and for role sessions of at most an hour. In other cases, the client passes the code to AssumeRole, and the role session can't be
-// renewed.
+// An MFA code is valid for only one request. The client therefore exchanges it for 12-hour session credentials, with which it can assume
+// the role repeatedly (https://docs.aws.amazon.com/STS/latest/APIReference/API_GetSessionToken.html). That works only with an IAM user's
+// long-term keys, and only for role sessions of at most an hour. In other cases, the client passes the code directly to AssumeRole, and the
+// role's credentials can't be renewed.
 //
-// mfaClient needs no lock, because the session that owns it serializes the calls.
+// mfaClient needs no lock, because its only caller (the type session) makes one call at a time.
 type mfaClient struct {
 	client  *sts.Client
 	device  string
 	askCode func(string) (string, error)
 
-	// One of the next two fields is set once AWS has accepted the MFA code.
+	// withMFA is an STS client that uses the credentials from GetSessionToken. It is nil until AWS has accepted the MFA code there.
 	withMFA *sts.Client
-	only    *sts.AssumeRoleOutput
+	// only is set instead if the code was passed to AssumeRole. It holds that response, because the call can't be repeated.
+	only *sts.AssumeRoleOutput
 }
 
 // AssumeRole implements stscreds.AssumeRoleAPIClient.

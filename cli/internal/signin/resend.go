@@ -13,8 +13,8 @@ import (
 	"github.com/slipway-cdk/slipway/internal/aws/awscall"
 )
 
-// signer records which session's credentials signed a request. This is needed because one client may use several profiles, or assumed
-// roles that no session manages.
+// signer records the credentials that signed a request, and the session (a profile's credential cache) that supplied them. The AWS client
+// alone does not tell which they were. One client may use several profiles, or an assumed role that has no such cache.
 type signer struct {
 	session     *session
 	credentials aws.Credentials
@@ -45,8 +45,8 @@ func resend(ctx context.Context, in middleware.FinalizeInput, next middleware.Fi
 	case strings.HasPrefix(code, "ExpiredToken"):
 		used.session.reject(used.credentials)
 	case code == "RequestExpired", request.Method == http.MethodHead && awscall.Status(err) == http.StatusBadRequest:
-		// These errors don't prove that the credentials have expired. EC2 also returns RequestExpired for clock skew, and a HEAD response
-		// has no error code. Resend the request only if a renewal returns different credentials.
+		// These errors may or may not mean that the credentials have expired. EC2 also returns RequestExpired for clock skew, and a failed
+		// HEAD request has no error code at all. So renew the credentials, and resend the request only if that yields different ones.
 		if now, failed := used.session.renew(ctx); failed != nil || sameKeys(now, used.credentials) {
 			return out, metadata, cmp.Or(failed, err)
 		}

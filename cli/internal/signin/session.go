@@ -18,10 +18,11 @@ import (
 )
 
 const (
-	// requestMargin is the minimum remaining lifetime that credentials should have when they sign a request. urlMargin is the minimum for
-	// signing a presigned URL. urlMargin is one hour, because that is the longest timeout of a custom resource.
+	// requestMargin is how long credentials should still be valid when they sign a request.
 	requestMargin = 5 * time.Minute
-	urlMargin     = time.Hour
+	// urlMargin is how long they should still be valid when they sign a presigned URL. A custom resource's handler may use its response URL
+	// for up to an hour, which is its longest timeout.
+	urlMargin = time.Hour
 	// renewalPause is the minimum time between attempts to renew credentials that are still valid.
 	renewalPause = time.Minute
 )
@@ -110,8 +111,8 @@ func (s *session) store(c aws.Credentials, err error) (aws.Credentials, error) {
 		s.rejected = s.rejected && sameKeys(c, s.current)
 		s.current = c
 	}
-	// Don't check the expiry time of freshly fetched credentials, because this machine's clock may be wrong. Use them unless AWS has rejected
-	// them.
+	// Use freshly fetched credentials unless AWS has rejected them. Don't check their expiry time, because this machine's clock may be
+	// wrong. If the fetch failed, keep using the old credentials while they are valid.
 	if err == nil && !s.rejected || s.validFor(0) {
 		return s.current, nil
 	}

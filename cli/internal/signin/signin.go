@@ -37,7 +37,8 @@ func Load(ctx context.Context, o Options) (cfg aws.Config, needsCode bool, err e
 		// lines.
 		config.WithLogger(logging.Nop{}), config.WithRegion(o.Region), config.WithSharedConfigProfile(o.Profile),
 	}
-	// Load the settings in a separate first pass, because the SDK creates its credential clients before it reads the configured endpoint.
+	// Load the configuration twice. This first pass finds settings such as a custom endpoint. The second pass needs them in advance,
+	// because the SDK creates its credential clients before it reads the configured endpoint.
 	settings, err := config.LoadDefaultConfig(ctx, append(common, config.WithCredentialsProvider(aws.AnonymousCredentials{}))...)
 	if err != nil {
 		return cfg, false, err

@@ -14,11 +14,12 @@ import (
 const (
 	// historyDelay is how long to wait before reading the timings of earlier runs. A run that ends sooner causes no such requests.
 	historyDelay = 2 * time.Second
-	// A run with at most editOperations operations usually ends before an estimate would be useful. For such a run, editDelay replaces
-	// historyDelay.
+	// editOperations is the number of operations up to which a run counts as small. A small run usually ends before an estimate is useful.
 	editOperations = 5
-	editDelay      = 10 * time.Second
-	// An operation counts as slow once its elapsed time exceeds 1.25*d + leeway, where d is its duration in an earlier run.
+	// editDelay replaces historyDelay for a small run.
+	editDelay = 10 * time.Second
+	// leeway is added to the threshold for a slow operation. An operation is slow once it has taken 25% longer than in an earlier run, plus
+	// leeway. For example, one that took 20 seconds before is slow after 30 seconds.
 	leeway = 5 * time.Second
 )
 
@@ -35,15 +36,16 @@ type Estimate struct {
 // from one goroutine, and only Finish blocks.
 type Forecast struct {
 	log Log
-	// left maps each unfinished operation to its start time, which is zero if it has not started. The field "ended" holds the finished
-	// operations.
-	left  map[Operation]time.Time
+	// left maps each unfinished operation to its start time. The time is zero if the operation has not started.
+	left map[Operation]time.Time
+	// ended is the set of finished operations.
 	ended map[Operation]bool
 	// planUnknown is true if some or all of the plan is unknown. offPlan is true once a failure has made the run deviate from its plan.
 	planUnknown, offPlan bool
 
 	since time.Time
-	// requested has an entry for each stack with remaining work. The value is true once the stack's history has been requested.
+	// requested has an entry for each stack with remaining work. The value is true once the read of that stack's earlier runs has been
+	// started.
 	requested map[runlog.StackRef]bool
 	reading   chan []timings
 	stop      context.CancelFunc
@@ -157,7 +159,8 @@ func (f *Forecast) Finish() {
 	}
 }
 
-// learn takes each operation's timing from the earlier run that is most similar to the current run. Ties go to the newest run.
+// learn stores the timings of earlier runs in f.earlier. If several runs have a timing for an operation, it prefers the run that has the
+// most operations in common with the remaining work. If that is a tie, it prefers the newer run.
 func (f *Forecast) learn(runs []timings) {
 	shared := func(run timings) (n int) {
 		for op := range run {
@@ -173,9 +176,9 @@ func (f *Forecast) learn(runs []timings) {
 	}
 }
 
-// Estimate predicts the remaining time as the sum of two parts. The first is the longest remaining time of any operation in flight. The
-// second is the time that the operations that have not started yet needed in earlier runs, without the time in which they overlapped with
-// those in flight. Estimate takes O(n log n) time.
+// Estimate predicts the remaining time of the run. It starts with the longest time that any operation in progress still needs. It then adds
+// the time that the operations that have not started yet took in earlier runs. Time in which operations ran in parallel counts only once,
+// and time in which they ran alongside an operation that is now in progress does not count. Estimate takes O(n log n) time.
 func (f *Forecast) Estimate(now time.Time) Estimate {
 	if f.offPlan {
 		return Estimate{}
@@ -186,7 +189,8 @@ func (f *Forecast) Estimate(now time.Time) Estimate {
 		t, known := f.earlier[op]
 		if !known {
 			t, known = f.earlier[op.kind()]
-			e.AtLeast = e.AtLeast || !known || began.IsZero() // the history does not show when this operation will start
+			// This operation has no timing of its own. Another resource of its type may show how long it takes, but not when it will start.
+			e.AtLeast = e.AtLeast || !known || began.IsZero()
 		}
 		switch took, elapsed := t.end.Sub(t.start), now.Sub(began); {
 		case !known:

@@ -17,8 +17,8 @@ import (
 
 func at(second int) time.Time { return time.Unix(1e9+int64(second), 0) }
 
-// parseEvents builds events from text such as "A:0-10 B:10", in which A ran from second 0 to 10, and B started at 10 and is still in flight. A
-// name's first letter is its resource type.
+// parseEvents builds events from text such as "A:0-10 B:10". That example means that resource A ran from second 0 to second 10, and that B
+// started at second 10 and has not ended. The first letter of a name is used as the resource type.
 func parseEvents(text string, shift int) (list []runlog.Event) {
 	for word := range strings.FieldsSeq(text) {
 		id, times, _ := strings.Cut(word, ":")

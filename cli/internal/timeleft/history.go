@@ -2,7 +2,8 @@
 //
 // The package uses no dependency graph. Instead, the timestamps of an earlier run show which operations ran in parallel and which in
 // sequence. The timestamps reflect dependencies, throttling and concurrency limits alike, and they also cover stacks that have not started
-// yet. The estimate is the total time during which any of the remaining operations was in flight in the earlier run.
+// yet. The estimate is how long the earlier run was busy with at least one of the operations that now remain. For example, two operations
+// that ran from second 0 to 10 and from 5 to 20 give an estimate of 20 seconds.
 package timeleft
 
 import (
@@ -20,8 +21,8 @@ type Log interface {
 	Events(ctx context.Context, runID, after string) ([]runlog.Event, error)
 }
 
-// listedRuns is how many of a stack's newest runs are considered for the history. readRuns is the maximum number of those runs whose
-// events are read. Only runs that changed something are used.
+// These constants limit how much of a stack's history is read. The newest listedRuns runs are listed. Among those that changed something,
+// at most readRuns have their events read.
 const (
 	listedRuns = 20
 	readRuns   = 5
@@ -44,11 +45,12 @@ func (o Operation) kind() Operation {
 	return o
 }
 
-// timing holds three timestamps of an operation. The field "free" is when the operation could have started if the engine had no overhead.
-// The other two fields are when it actually started and when it succeeded.
+// timing holds three timestamps of an operation. free is when it could have started if the engine had no overhead. start is when it
+// actually started, and end is when it succeeded.
 type timing struct{ free, start, end time.Time }
 
-// timings has an entry for each operation, and also one for each combination of resource type and action; see Operation.kind.
+// timings maps operations to their timestamps in an earlier run. It also has entries without a logical ID (see Operation.kind). Such an
+// entry is the fallback for other resources of the same type and action.
 type timings map[Operation]timing
 
 // timingsOf extracts the timings from the events of one run.
