@@ -20,17 +20,17 @@ const driftValueWidth = 200
 // driftNames is the maximum number of resource names listed for each group without --verbose.
 const driftNames = 3
 
-// Drift prints how the live resources differ from their recorded baselines. It also lists the resources and properties that were not
-// compared.
+// Drift prints how the live resources differ from the properties that Slipway expects them to have (their baselines). It also lists the
+// resources and properties that were not compared.
 func (s *Streams) Drift(w io.Writer, r tasks.DriftReport) { s.DriftAmong(w, r) }
 
-// DriftAmong is like Drift, but also takes the stacks that the user selected. Those stacks only help to decide how the report labels
-// accounts and regions, and need not have been checked for drift.
+// DriftAmong is like Drift, but also takes the stacks that the user selected. They are used only to decide whether the stack names in the
+// output need an account or a region. They need not have been checked for drift.
 func (s *Streams) DriftAmong(w io.Writer, r tasks.DriftReport, asked ...runlog.StackRef) {
 	s.drift(w, r, asked, s.Verbose)
 }
 
-// DriftToAccept is like DriftAmong, but also prints the values that --accept adds to the baselines.
+// DriftToAccept is like DriftAmong, but also prints the live values that --accept stores as the expected values for later checks.
 func (s *Streams) DriftToAccept(w io.Writer, r tasks.DriftReport, asked ...runlog.StackRef) {
 	s.drift(w, r, asked, true)
 }
@@ -71,8 +71,8 @@ func printDifference(w io.Writer, d drift.Difference, limit int) {
 	}
 }
 
-// printRecordable prints the live values of properties that are missing from the drift baseline. It returns the entries with those
-// properties removed.
+// printRecordable prints the live values of properties that could not be compared because no expected value is stored for them. It returns
+// the entries without those properties.
 func printRecordable(w io.Writer, entries []tasks.NotCompared, limit int) (rest []tasks.NotCompared) {
 	for _, n := range entries {
 		if n.Recordable() {

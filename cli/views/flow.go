@@ -50,7 +50,9 @@ func (s *Streams) flowFailure(what string, d rollout.Data) {
 func (s *Streams) flowDiagnostic(what string, d rollout.Data) diag.Diagnostic {
 	problem := diag.Diagnostic{Severity: diag.Error, Summary: what + ": " + d.Error, Path: d.Path()}
 	if code := d.Reason; code != "" {
-		if !s.Verbose { // Strip the built-in prefixes from the reason code. A driver's prefix is kept, because it shows which driver failed.
+		// Shorten a built-in reason code by removing its prefix. A code from a driver (a module that adds step types) keeps its prefix,
+		// which shows which driver failed.
+		if !s.Verbose {
 			code = strings.TrimPrefix(strings.TrimPrefix(code, "com.gitlab.cd.reason."), "com.slipway.reason.")
 		}
 		problem.Detail = "reason code " + code

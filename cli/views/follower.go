@@ -34,20 +34,21 @@ const (
 	// followInterval is the time between polls. It is short enough for the display to look live, and long enough to put negligible load on a
 	// local store.
 	followInterval = 60 * time.Millisecond
-	// followPerRun, multiplied by the number of followed runs, is a lower bound for the time between polls. It limits the rate of reads
-	// when many stacks deploy at once.
+	// followPerRun slows polling down when many stacks deploy at once, to limit the rate of reads. The time between polls is at least this
+	// much for each followed run, so 50 runs are polled at most every 200 ms.
 	followPerRun = 4 * time.Millisecond
-	// A run with at most fullReadLimit events is read in full at every poll. A larger run is read in full at most once every followSweep polls.
+	// fullReadLimit is the number of events up to which every poll rereads all of a run's events.
 	fullReadLimit = 256
-	followSweep   = 16
+	// followSweep is the minimum number of polls between two full reads of a larger run.
+	followSweep = 16
 	// followRetryTimeout is how long the follower keeps retrying when reads of the run log fail.
 	followRetryTimeout = 30 * time.Second
 	// followConcurrency is how many runs are read concurrently from a remote store.
 	followConcurrency = 16
 )
 
-// Follower reads the events of a deployment run and its child runs, and passes the events to its renderers. It stops when the deployment
-// run is closed.
+// Follower polls the run log for the events of a deployment, and passes them to its renderers. A deployment has a parent run, and a child
+// run for each stack. The Follower stops when the parent run has ended.
 type Follower struct {
 	Log       RunSource
 	Clock     clock.Clock
@@ -64,18 +65,19 @@ type Follower struct {
 	known map[string]bool
 }
 
-// incrementalSource is a RunSource that tracks the arrival order of events for some runs. For those runs, it can return just the new
-// events.
+// incrementalSource is a RunSource that can return just the new events of some runs, because it knows the order in which they arrived.
 type incrementalSource interface {
 	News(runID string, known int) (list []runlog.Event, ok bool)
 }
 
 // followedRun tracks which of a run's events have been read.
 //
-// Event IDs sort by wave and then by operation, so a new event may have a smaller ID than one already read. This happens within a wave, and
-// when the planner ends an operation outside any wave. The follower therefore rereads events and drops those that it has seen. Each poll
-// reads all of a small run, or the two newest waves of a large one. A large run is also read in full when it ends, and at intervals that
-// grow with its size.
+// Event IDs sort first by wave (a batch of operations that start together) and then by operation, not by time. So a new event may have a
+// smaller ID than one that was already read. This happens within a wave, and when the planner ends an operation outside any wave. The
+// follower therefore rereads events, and drops those that it has seen.
+//
+// For a small run, each poll rereads all events. For a large run, it rereads only the two newest waves. A large run is also read in full
+// when it ends, and at intervals that grow with its size.
 type followedRun struct {
 	id   string
 	seen map[string]bool
@@ -107,8 +109,8 @@ func (f *Follower) Follow(ctx context.Context, runID string) (runlog.Header, err
 	f.known = map[string]bool{}
 	f.runs = nil
 	f.add(runID)
-	// When the run ends, the goroutine stores the run's header in the variable "closed". It then cancels the context "open" to interrupt the
-	// current poll or sleep.
+	// When the run ends, the goroutine below stores its final header in closed and cancels the context open. That interrupts the current
+	// poll or sleep.
 	var closed atomic.Pointer[runlog.Header]
 	open, ended := context.WithCancel(ctx)
 	defer ended()
@@ -190,8 +192,9 @@ func (f *Follower) open() int {
 	return n
 }
 
-// poll reads and shows the new events of every followed run. It reads the header before the events, so if the header is CLOSED, no event
-// can have been missed. A caller that already has the CLOSED header passes it as the last argument.
+// poll reads and shows the new events of every followed run. It reads the root run's header before the events. If that header says that the
+// run has ended, the events read afterwards are therefore complete. If closed is not nil, poll uses it as the header instead of reading
+// one.
 func (f *Follower) poll(ctx context.Context, root string, closed *runlog.Header) (header runlog.Header, err error) {
 	if closed != nil {
 		header = *closed
@@ -200,7 +203,7 @@ func (f *Follower) poll(ctx context.Context, root string, closed *runlog.Header)
 	}
 	last := header.Status == runlog.StatusClosed
 	var batch []runlog.Event
-	// f.runs grows during the loop, so a child run is read in the poll that discovers it.
+	// Reading a run may discover child runs, which are appended to f.runs. Loop until those have been read too.
 	for next := 0; next < len(f.runs) && err == nil; {
 		var list []runlog.Event
 		list, err = f.readAll(ctx, f.runs[next:], last)

@@ -89,7 +89,8 @@ func TestFollowerShowsEachEventOnceInTheOrderOfTime(t *testing.T) {
 	s := &source{polls: []func(*source){
 		add(event("d1", 0, "", runlog.RunStarted, 0)),
 		add(child, event("s1", 1, "B", runlog.OpStarted, 2)),
-		// A's event sorts before B's, but arrives later. After that, wave 1 gets a late event although wave 2 has started.
+		// Events arrive out of ID order: A's start sorts before B's, which was already read. In the next poll, A's end arrives in wave 1
+		// (the first batch of operations), although wave 2 has already started.
 		add(event("s1", 1, "A", runlog.OpStarted, 3), event("s1", 2, "Z", runlog.OpStarted, 3.5)),
 		add(grandchild, event("s1", 1, "A", runlog.OpDone, 3.8), event("n1", 1, "N", runlog.OpDone, 5)),
 		closing(event("s1", runlog.FinalWave, "", runlog.RunFinished, 6), event("d1", runlog.FinalWave, "", runlog.RunFinished, 6)),
@@ -113,8 +114,9 @@ func TestFollowerShowsEachEventOnceInTheOrderOfTime(t *testing.T) {
 	}
 }
 
-// The planner starts and ends some operations itself, outside any wave. Their event IDs have wave number 0 even late in the run. The
-// follower must read those events promptly, so that it discovers a stack's run as soon as that run starts.
+// Event IDs begin with the number of a wave (a batch of operations that start together). Operations that the planner performs itself always
+// have wave number 0, even late in the run. The follower must still read their events promptly, because such an event announces that a
+// stack's run has started.
 func TestFollowerShowsAnEventOfNoWaveAtOnce(t *testing.T) {
 	late := event("d1", 0, "stack.web", runlog.StackStarted, 2)
 	late.ChildRun = "s2"
@@ -245,7 +247,8 @@ func (failingWriter) Write([]byte) (int, error) { return 0, fmt.Errorf("disk ful
 func TestFollowerReadsTheLastEventsAsSoonAsItLearnsOfTheEnd(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		s, r, ended := &source{status: runlog.StatusOpen}, &recorder{}, make(chan runlog.Header)
-		// The clock never advances, and the log never shows the closed header.
+		// The clock never advances, and the run log never shows that the run has ended. Only the Ended channel can make the follower
+		// finish.
 		f := &Follower{Log: s, Clock: &clock.Fake{}, Every: time.Second, Ended: ended, Renderers: []Renderer{r}}
 		go func() {
 			synctest.Wait()

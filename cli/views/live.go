@@ -116,8 +116,9 @@ func (l *Live) style(t tone) (mark string, paint func(string) string) {
 	}
 }
 
-// block returns the rows that are redrawn: a status line, and a line for each operation in flight. The block uses at most a third of the
-// terminal's height. Even if the window shrinks to a third of its width, the reflowed block still fits on the screen and can be erased.
+// block returns the rows that are redrawn: a status line, and a line for each operation in progress. It uses about a third of the
+// terminal's height at most. If the user narrows the window to a third of its width, each row wraps into three. The rows then still fit on
+// the screen, so the next frame can erase them.
 func (l *Live) block(width, height int) []string {
 	rows := min(height-1, max((height-1)/3, 4), maxBlock)
 	if l.p.quiet {
@@ -162,7 +163,7 @@ func (l *Live) block(width, height int) []string {
 	return lines
 }
 
-// draw replaces the block that is on the terminal with a new one, writing pending finished lines above it.
+// draw erases the status rows that the previous frame drew. It then prints the permanent lines in l.pending, and draws block below them.
 func (l *Live) draw(block []string, width int) {
 	if len(l.pending) == 0 && len(block) == 0 && len(l.drawn) == 0 {
 		return

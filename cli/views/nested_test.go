@@ -40,7 +40,7 @@ func TestNestedStacksCount(t *testing.T) {
 	if c := CountPlan(list); c != want {
 		t.Errorf("counted %+v, want %+v", c, want)
 	}
-	// A nested stack that can't be compared is reported, but does not count as a difference.
+	// A nested stack whose changes can't be determined is reported in the plan, but does not count as a difference.
 	c := CountPlan(list[3:4])
 	if got := c.String(); c.Any() || got != "no changes, 1 nested stack not compared, 0 unchanged" {
 		t.Errorf("got %+v (%q), want no changes and 1 nested stack not compared", c, got)

@@ -20,7 +20,9 @@ func (s *Streams) Outputs(outputs map[string]any, indent string) {
 			continue
 		}
 		if _, output, _ := strings.Cut(name, ":"); !s.Verbose && generatedOutput.MatchString(output) && outputs[output] != nil {
-			continue // Skip this duplicate: the state stores a generated output a second time, under its export name.
+			// Skip the entry named "Stack:Output". It is a second copy of a CDK-generated output, which the state also stores under its
+			// export name.
+			continue
 		}
 		text := value(outputs[name], 0)
 		if v, ok := outputs[name].(string); ok {

@@ -22,8 +22,8 @@ import (
 // PlanStyle says how much of a plan is shown.
 type PlanStyle int
 
-// Summary has one line per changed property, and is shown before a deploy's prompt. Detail has the full old and new values on separate
-// lines, and is shown by diff.
+// The Summary style has one line for each changed property. It is shown before a deploy's prompt. The Detail style has the full old and new
+// values on separate lines. It is shown by the diff command.
 const (
 	Summary PlanStyle = iota
 	Detail
@@ -106,7 +106,8 @@ func (p planPrinter) stack(v plan.StackView) {
 	p.broadened(v)
 	printed := map[[2]string]bool{}
 	for _, e := range v.Replay {
-		// Skip duplicates, because a resource has a separate entry for each failed deploy.
+		// Print each resource and reason only once. A rollback's plan has a separate entry for every failed deploy that changed the
+		// resource.
 		if key := [2]string{e.LogicalID, e.Reason}; !printed[key] {
 			printed[key] = true
 			p.entry(e)
@@ -118,7 +119,7 @@ func (p planPrinter) stack(v plan.StackView) {
 	p.line("")
 }
 
-// entry prints a change that the rollback does not revert, with the reason.
+// entry prints a change from a failed deploy that the rollback will not revert, and the reason. It prints nothing for other changes.
 func (p planPrinter) entry(e plan.Entry) {
 	word := map[plan.Fate]string{
 		plan.EntryReverted: "skipped", plan.EntryLeft: "not reverted", plan.EntryLost: "can't be reverted",
@@ -129,8 +130,8 @@ func (p planPrinter) entry(e plan.Entry) {
 	p.line(fmt.Sprintf("  %s %s  %s", p.dim("·"), p.bold(Clean(e.LogicalID))+"  "+p.dim(Clean(e.Type)), word+": "+Clean(e.Reason)))
 }
 
-// stackTitle returns a stack's display name. The name of a nested stack is split at "~" and shown as a path. This is unambiguous, because
-// no real stack name contains that character.
+// stackTitle returns a stack's display name. A nested stack is stored under a name such as "Parent~Child", which is shown as a path. That
+// is unambiguous, because the name of a top-level stack can't contain "~".
 func stackTitle(name string) string { return addrs.Title(Clean(name)) }
 
 // title returns the display name of a plan's stack.
@@ -364,7 +365,8 @@ func (p planPrinter) outputs(list []diff.OutputChange) bool {
 	var generated []diff.OutputChange
 	added := map[string]bool{}
 	for _, o := range list {
-		name := o.Name[strings.LastIndexByte(o.Name, ':')+1:] // a generated export is named "Stack:Output"
+		// The CDK names its generated exports "Stack:Output", so keep only the part after the colon.
+		name := o.Name[strings.LastIndexByte(o.Name, ':')+1:]
 		switch {
 		case !generatedOutput.MatchString(name):
 			p.output(o)

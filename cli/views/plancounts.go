@@ -12,12 +12,12 @@ import (
 // PlanCounts says how many resources a plan would touch, by action.
 type PlanCounts struct {
 	Create, Update, Replace, Delete int
-	// Retain is the number of resources that are removed from the state but stay in AWS. Record is the number of changes that affect only the
-	// state.
+	// Retain is the number of resources that are removed from the state but stay in AWS. Record is the number of changes that only update
+	// the state and leave the resource in AWS unchanged.
 	Retain, Record     int
 	Unchanged, Outputs int
-	// Undecided is the number of nested stacks that can't be compared. Later is the number of stacks that can be compared only after other
-	// stacks are deployed. A stack in Later does not count as a difference.
+	// Undecided is the number of nested stacks whose changes can't be determined. Later is the number of stacks whose changes can be
+	// determined only after other stacks are deployed. Those stacks don't count as differences.
 	Undecided, Later int
 }
 
@@ -64,8 +64,8 @@ func CountPlan(list []plan.StackView) PlanCounts {
 	return c
 }
 
-// outputDiffers reports whether an output counts as changed. An output whose value is unknown until the deploy counts as changed only if a
-// resource changes too.
+// outputDiffers reports whether a stack output counts as changed. If the output's new value is unknown until the deploy, it counts only if
+// the plan also changes at least one resource.
 func outputDiffers(o diff.OutputChange, resourceChanges int) bool {
 	return !(o.Kind == "modify" && o.Unknown && resourceChanges == 0)
 }

@@ -23,10 +23,12 @@ type progress struct {
 	command  runlog.Command
 	runs     map[string]*runProgress
 	inFlight map[opKey]*activeOp
-	done     map[opKey]int // attempts that have ended; used to ignore a start event that arrives late
+	// done records the attempts that have ended, so that a start event that arrives after its end event can be ignored.
+	done     map[opKey]int
 	failures []runlog.Event
-	stacks   map[string]int // expected operations by stack, from the plan that was shown
-	names    *addrs.Set
+	// stacks holds the number of operations that the displayed plan expects for each stack that has not started yet.
+	stacks map[string]int
+	names  *addrs.Set
 }
 
 type runProgress struct {
@@ -49,7 +51,8 @@ type activeOp struct {
 	since   time.Time
 }
 
-// Expectation has the number of planned operations for each stack. Its keys come from the plan's addrs.Set.
+// Expectation has the number of planned operations for each stack. A stack's key is the result of addrs.Set.Key, for the set of all stacks
+// in the plan.
 type Expectation map[string]int
 
 func newProgress(expect Expectation) *progress {
@@ -117,8 +120,8 @@ func (p *progress) take(e runlog.Event) (l line, ok bool) {
 		return p.opLine(e, toneWarn, "retrying "+e.Action), true
 	case runlog.OpDone, runlog.AssetPublished:
 		p.end(e)
-		// This operation deleted a nested stack's old resources. Label it a cleanup, because the nested stack's own progress lines list
-		// those resources.
+		// This operation deleted the old resources inside a nested stack. Print only "cleaned up", because the nested stack's own progress
+		// lines already list each deleted resource.
 		if e.ChildRun != "" && plan.RoleOf(e.Subject()) == (plan.Role{Old: true}) {
 			return p.opLine(e, toneGood, "cleaned up"), true
 		}
@@ -129,7 +132,8 @@ func (p *progress) take(e runlog.Event) (l line, ok bool) {
 		return p.opLine(e, toneBad, "FAILED "+cmp.Or(e.Action, "publish")), true
 	case runlog.OpSkip, runlog.AssetSkipped:
 		p.end(e)
-		if plan.RoleOf(e.Subject()).Old { // this operation deletes the old resource, so label it a cleanup; the replacement has its own line
+		// The skipped operation was the deletion of a replaced resource. The replacement itself has its own line.
+		if plan.RoleOf(e.Subject()).Old {
 			return p.opLine(e, toneQuiet, "skipped cleanup"), true
 		}
 		return p.opLine(e, toneQuiet, "skipped"), true
@@ -147,7 +151,7 @@ func (p *progress) take(e runlog.Event) (l line, ok bool) {
 		return line{at: e.Time, tone: toneWarn, verb: "warning", name: p.name(e), detail: Clean(e.Message)}, true
 	case runlog.StackFinished:
 		if p.runs[e.ChildRun] != nil {
-			return line{}, false // The line was already printed for the child run's RUN_FINISHED event.
+			return line{}, false // The stack has a run of its own, and that run's RUN_FINISHED event prints the stack's result.
 		}
 		return p.finished(e), true
 	case runlog.RunFinished:
@@ -183,12 +187,13 @@ func (p *progress) drop(runID string) {
 	maps.DeleteFunc(p.inFlight, func(k opKey, _ *activeOp) bool { return k.run == runID })
 }
 
-// counts returns the finished and total numbers of operations on resources and assets. The total uses the engine's plan for stacks that
-// have started, and the displayed plan for the others.
+// counts returns the number of finished operations and the total number, for resources and assets. For a stack that has started, the total
+// comes from the stack's run. For the other stacks, it comes from the plan that was shown to the user.
 func (p *progress) counts() (ended, total int) {
 	for _, r := range p.runs {
 		if r.deployment {
-			// For a deployment's run, count only the asset operations. The operations of each stack are counted under that stack's run.
+			// This is the parent run of all the stacks, so count only its asset operations. Each stack's operations are counted under the
+			// stack's own run.
 			ended += r.ended
 			total += r.ended
 			continue
@@ -286,7 +291,9 @@ func (p *progress) finished(e runlog.Event) line {
 	if e.Counts != nil {
 		l.detail = CountsLine(*e.Counts)
 		if *e.Counts == (runlog.Counts{}) && p.run(e).ended > 0 && e.Command == runlog.CommandDeploy {
-			l.detail = "cleaned up" // This is the stack's second run, which only cleans up. Its counts are zero because the first run already counted the replacements.
+			// This is the stack's second run, which only deletes the old resources of replacements. Its counts are zero, because the first
+			// run already counted those replacements.
+			l.detail = "cleaned up"
 		}
 	}
 	if e.Failure != nil && e.Failure.Summary != "" {
@@ -295,16 +302,16 @@ func (p *progress) finished(e runlog.Event) line {
 	return l
 }
 
-// neverStartedMillis is the duration, in milliseconds, that the final event reports for a run that never started. The value is the largest
-// time.Duration, and results from an overflow.
+// neverStartedMillis is the duration that a run's final event reports if the run never started. The computed duration overflows in that
+// case, and becomes the largest time.Duration. This constant is that value in milliseconds.
 const neverStartedMillis = math.MaxInt64 / int64(time.Millisecond)
 
 func (p *progress) stackName(e runlog.Event) string {
 	return Clean(cmp.Or(p.names.Label(addrs.OfEvent(e)), e.LogicalID))
 }
 
-// plannedAs returns a stack's key in the Expectation. Events from a 0.2.0 control plane have no account, so they are matched by stack name
-// and region, which are unique in that release.
+// plannedAs returns the key under which p.expected lists a stack. Events from a control plane of release 0.2.0 have no account. They are
+// matched by stack name and region, which identified a stack uniquely in that release.
 func (p *progress) plannedAs(stack runlog.StackRef) string {
 	for _, known := range p.names.Named(stack.Name) {
 		if stack.Account == "" && known.Region == stack.Region {
