@@ -124,8 +124,8 @@ func (p *Plane) bus(cfg aws.Config) bus {
 	return bus{eventbridge.NewFromConfig(cfg).PutEvents, p.env.EventBus, p.env.RunStateMachine.String(), p.Engine.Logger}
 }
 
-// AnnounceApproval sends the "Approval Requested" event for an approval request that is not part of a run, such as a rollout's request. It
-// does nothing if the control plane has no event bus. Errors are logged instead of returned.
+// AnnounceApproval sends an "Approval Requested" event to EventBridge for an approval that no run waits for, such as a manual approval step
+// of a rollout (a staged deploy). It does nothing if no event bus is configured. It logs errors instead of returning them.
 func (p *Plane) AnnounceApproval(ctx context.Context, cfg aws.Config, detail any) {
 	if p.env.EventBus == "" {
 		return

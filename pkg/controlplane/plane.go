@@ -36,15 +36,15 @@ type Plane struct {
 	events *bus
 }
 
-// ForAssets is a variant of New for Lambda functions that don't operate on resources. Pass it to ServeOn. It avoids linking the resource
-// providers into the function's binary.
+// ForAssets is like New, for the Lambda functions that never change resources, such as the one that publishes assets. Pass it to ServeOn.
+// The code for the resource types is then left out of the function's binary.
 func ForAssets(cfg aws.Config, env Environment, logger *slog.Logger) (*Plane, error) {
 	p, _ := withoutProviders(cfg, env, logger)
 	return p, nil
 }
 
-// ownRoleMacros is the advice for a stack that uses macros but has no execution role. The planner's own role is not allowed to run macros,
-// because the permission to create a change set allows running any macro in the account.
+// ownRoleMacros is the advice shown if a stack uses CloudFormation macros but has no execution role. The Lambda functions' own roles may
+// not run macros. That needs the permission to create a change set, which would let a template run any macro in the account.
 const ownRoleMacros = "Name an execution role for the stack in the control plane's policy, and allow it cloudformation:CreateChangeSet, DescribeChangeSet, GetTemplate and DeleteStack on stack/cdkd-macro-expand-*, and CreateChangeSet on transform/*: the functions' own roles may not run macros."
 
 func withoutProviders(cfg aws.Config, env Environment, logger *slog.Logger) (*Plane, *Accounts) {
@@ -90,8 +90,8 @@ func newPlane(cfg aws.Config, env Environment, logger *slog.Logger, uploads func
 	return &Plane{Engine: engine, env: env, bucket: bucket, log: log, clock: clk, machine: machine}
 }
 
-// leaseHolderName returns the name that identifies this Lambda execution environment in leases. The name is based on the log stream, which is
-// unique to each environment.
+// leaseHolderName returns the name under which this Lambda execution environment takes a lease (a time-limited claim on an operation).
+// The name contains the log stream, which is unique to each environment.
 func leaseHolderName(env Environment) string {
 	if env.LogStream != "" {
 		return env.FunctionName + "/" + env.LogStream

@@ -9,11 +9,12 @@ import (
 	"github.com/slipway-cdk/slipway/internal/util/texts"
 )
 
-// FailedCleanupsMetric counts the expired previews that could not be cleaned up. The janitor's periodic sweep emits the metric only if the
-// count is nonzero.
+// FailedCleanupsMetric counts the previews (temporary groups of stacks) that have expired but could not be destroyed. The scheduled
+// maintenance job emits it only if the count is not zero.
 const FailedCleanupsMetric = "FailedPreviewCleanups"
 
-// withPreviews starts the clean-up of expired previews after a sweep, and adds the number of failures to the sweep's response.
+// withPreviews starts destroying the previews (temporary groups of stacks) that have expired. It runs after the scheduled search for
+// interrupted runs, and receives that search's response and error. It adds the number of failed cleanups to the response.
 func (p *Plane) withPreviews(ctx context.Context, response []byte, sweepErr error) ([]byte, error) {
 	_, failures := schedule.Previews{Engine: p.Engine, Announce: p.announceExpiry}.Expire(ctx)
 	if len(failures) == 0 {

@@ -40,8 +40,8 @@ func (p *Plane) sweep(ctx context.Context, payload []byte) ([]byte, error) {
 	return out, errors.Join(sweepErr, err)
 }
 
-// withDrift adds the number of drifted resources to the planner's final response for a scheduled drift check. That number is then emitted
-// as a metric. Nothing is added for a check that a user started, because its result goes to that user.
+// withDrift changes the planner's response if that response ends a scheduled drift check. It adds the number of drifted resources, which is
+// then emitted as a metric. It adds nothing if a user started the check, because the user gets the result directly.
 func (p *Plane) withDrift(ctx context.Context, payload, answer []byte) ([]byte, error) {
 	var asked run.PlannerInput
 	var ended run.Ended

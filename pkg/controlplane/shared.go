@@ -20,7 +20,7 @@ type (
 	Descriptor = descriptor.Descriptor
 	// ParameterReader is the part of the SSM client that ReadDescriptor calls.
 	ParameterReader = descriptor.ParameterReader
-	// CallerScope identifies the resources that appear in the callers' IAM policy.
+	// CallerScope names the control plane's resources to which CallerPolicy grants access.
 	CallerScope = descriptor.CallerScope
 )
 

@@ -36,8 +36,8 @@ type Diagnostic struct {
 	Path string `json:"path,omitempty"`
 	// Next is one sentence that tells the user how to fix the problem.
 	Next string `json:"next,omitempty"`
-	// ShowValue is true if the problem is the value at Path. The CLI then adds the value to the message, because only the CLI has the
-	// template.
+	// ShowValue asks the CLI to add the value at Path to the message, because that value is the problem. A diagnostic never contains a value
+	// itself, so the CLI looks it up in its own copy of the template.
 	ShowValue bool `json:"showValue,omitempty"`
 	// Origin holds the resource's construct path and source location in the CDK app.
 	construct.Origin

@@ -9,11 +9,12 @@ import (
 )
 
 // outOfBounds reports a value that violates an enumeration, a pattern or a range in the schema. Without this check, AWS would reject the
-// value in the middle of the run. A value that is already deployed is not reported, because AWS has accepted it, which shows that the
-// schema is stricter than the service.
+// value in the middle of the deploy. A value that is already deployed is not reported. AWS has accepted it, so the schema must be too
+// strict.
 func outOfBounds(in *Input, r *template.Resource, t *schema.Type, properties map[string]any, p schema.Problem) diag.Diagnostics {
 	value, _ := jsonvalue.At(properties, p.Path)
-	if in.Closed && madeup.Is(value) { // don't validate a placeholder that Slipway itself generated for a parameter or an import
+	// Against the simulated AWS, Slipway makes up values for missing parameters and imports. Such a value need not satisfy the schema.
+	if in.Closed && madeup.Is(value) {
 		return nil
 	}
 	if was := in.recorded(r.LogicalID); was != nil && was.ResourceType == r.Type {

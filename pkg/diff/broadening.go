@@ -19,11 +19,12 @@ type Broadening struct {
 	Allows string `json:"allows"`
 	// To is the principal of a statement, or the peer of a security group rule. It is empty for an identity-based policy.
 	To string `json:"to,omitempty"`
-	// On is the resource that the permission applies to. The If field holds the permission's conditions.
+	// On is the resource that the permission applies to.
 	On string `json:"on,omitempty"`
+	// If holds the permission's conditions.
 	If string `json:"if,omitempty"`
-	// Holder lists the targets that the policy or rule is attached to, as property names and values: "Roles: deployer" or "GroupId: sg-1". It
-	// includes only the targets whose access changes. It is empty if the policy or rule applies to the resource that declares it.
+	// Holder lists what the policy or rule is attached to, such as "Roles: deployer" or "GroupId: sg-1". It includes only the roles, groups
+	// and other targets whose access changes. It is empty for an inline policy or rule, which applies to the resource that declares it.
 	Holder string `json:"holder,omitempty"`
 }
 
@@ -45,10 +46,9 @@ func Broadened(changes []Change, rec *state.Record, desired map[string]map[strin
 			before = reader.read(rec.Resources[c.LogicalID].ResourceType, rec.Resources[c.LogicalID].Properties)
 		}
 		if c.Action == ActionDelete {
-			// Skip a retained resource, because its restrictions stay in effect. The exception is a retained policy that another resource
-			// overwrites (HeldBy is set), because the old policy's restrictions then no longer apply. Also skip a resource left over from
-			// an earlier replacement. The state entry does not describe that resource, and its restrictions were already compared during
-			// the replacement.
+			// Deleting a resource broadens access if the resource has a restriction, such as a Deny. Two cases are skipped:
+			// A retained resource stays in AWS, so its restrictions still apply, unless another resource overwrites it (HeldBy).
+			// The old resource of an earlier replacement (Leftover) was checked during that replacement, and the state no longer describes it.
 			if c.Retain && c.HeldBy == "" || c.Leftover != "" {
 				continue
 			}
@@ -57,7 +57,8 @@ func Broadened(changes []Change, rec *state.Record, desired map[string]map[strin
 			after = reader.read(c.Type, desired[c.LogicalID])
 		}
 		if c.Action == ActionReplace {
-			// The replacement is a different resource, so its inline grants count as new.
+			// A replacement is a new resource. The permissions of its inline policies and rules therefore count as new, even if they are the
+			// same.
 			before.grants = slices.DeleteFunc(before.grants, func(e accessEntry) bool { return len(e.targets) == 0 })
 		}
 		secretChanged := slices.ContainsFunc(c.Changes, func(pc PropertyChange) bool { return hasMask(pc.Old) || hasMask(pc.New) })
@@ -74,14 +75,13 @@ func Broadened(changes []Change, rec *state.Record, desired map[string]map[strin
 	return out
 }
 
-// unmatched returns the access entries that appear only in the first list. It also returns entries that appear in both lists but are
-// attached to additional targets in the first. All masked secrets look the same, so masked values count as equal only if none of the
-// resource's secrets has changed.
+// unmatched returns the statements and rules that are in entries but not in others. It also returns those that are in both, but are
+// attached to more targets in entries. Every secret is masked as "***", so two masked values count as equal only if secretChanged is false.
 func unmatched(entries, others []accessEntry, secretChanged bool) []Broadening {
 	comparable := func(text string) bool {
 		return !strings.Contains(text, dynamicReference) && !(secretChanged && strings.Contains(text, Mask))
 	}
-	// All entries of a resource have the same targets.
+	// All statements and rules of one resource are attached to the same targets, so the targets of others[0] stand for all of them.
 	keys := map[string]bool{}
 	targets := map[string]bool{}
 	for _, e := range others {

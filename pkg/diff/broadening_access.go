@@ -20,7 +20,8 @@ type access struct {
 	// grants are the entries that allow access, and limits are those that restrict it, such as Deny statements. Adding a grant or removing a
 	// limit broadens access.
 	grants, limits []accessEntry
-	// boundaries are the permissions boundaries. Unlike other limits, they can be deleted along with their resource without broadening access.
+	// boundaries are the permissions boundaries. They are kept apart from limits because deleting a role removes its boundary too, which does
+	// not broaden access.
 	boundaries []accessEntry
 }
 
@@ -28,9 +29,9 @@ type access struct {
 type accessEntry struct {
 	// Broadening describes the entry to the user.
 	Broadening
-	// key is used to compare entries. It includes everything that affects what the entry allows, even details that the report omits.
+	// key is used to compare entries. It includes everything that affects what the entry allows, even details that the user is not shown.
 	key string
-	// targets are the identities or resources that the entry is attached to. It is empty if the entry applies to its own resource.
+	// targets are the identities or resources that the entry is attached to. It is empty for an inline policy or rule.
 	targets []string
 }
 
@@ -91,9 +92,9 @@ func (a *access) limit(b Broadening, compared ...any) {
 	a.limits = append(a.limits, entryOf(b, compared...))
 }
 
-// walk searches v recursively for policy documents, which it recognizes by their Statement key. The property parameter is the top-level
-// property that contains v. The name parameter is the key of v, or of the list that contains v. The policy parameter is true if that key
-// suggests a policy.
+// walk searches v recursively for policy statements, managed policies and security group rules. v is part of the top-level property named
+// by "property", and "name" is the nearest key above v. "policy" is true if that key looks like the name of a policy, such as
+// PolicyDocument.
 func (a *access) walk(property, name string, v any, policy bool) {
 	switch name {
 	case "Statement":
@@ -167,8 +168,8 @@ func (a *access) statement(property string, v any) {
 		compared["Not"+name] = asSet(s["Not"+name])
 		exception = exception || s["Not"+name] != nil
 	}
-	// The CDK treats NotAction, NotPrincipal and NotResource as inverting the effect of a statement. Slipway reports both adding and
-	// removing such a statement, so that it asks for approval whenever the CDK does.
+	// The CDK treats a statement with NotAction, NotPrincipal or NotResource as having the opposite effect. Slipway counts such a statement
+	// as both granting and restricting access. Adding it and removing it then both need approval, so Slipway asks whenever the CDK would.
 	if s["Effect"] == "Deny" {
 		a.limit(labelled("no longer denied: "), property, compared)
 		if exception {
@@ -218,8 +219,8 @@ func entryOf(b Broadening, compared ...any) accessEntry {
 	return accessEntry{Broadening: b, key: comparisonKey(compared)}
 }
 
-// comparisonKey returns the same key for equivalent values, such as 443 and "443". The key of an unknown value never matches a value in
-// the state.
+// comparisonKey returns a string that is the same for equivalent values, such as 443 and "443". A value that is not known until the deploy
+// becomes "?", which never matches a deployed value.
 func comparisonKey(v any) string {
 	var parts []string
 	switch v := v.(type) {

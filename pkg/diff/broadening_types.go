@@ -58,8 +58,8 @@ func (a *access) ofType(typ string, p map[string]any) {
 	}
 }
 
-// attachmentTargets returns the targets to which a resource attaches its policy or rule. For the many types named "…Policy", all
-// properties count as targets, except those that contain or describe the policy itself.
+// attachmentTargets returns what a resource attaches its policy or rule to, such as "Roles: deployer". For a type named "…Policy" whose
+// target properties are not listed, it takes every property except those that contain or describe the policy itself.
 func attachmentTargets(typ string, properties map[string]any) []string {
 	names := resourcetype.Of(typ).Access.Targets
 	if names == nil && resourcetype.IsPolicy(typ) {
@@ -82,8 +82,8 @@ var otherPolicies = []string{
 	"Routing", "Scaling", "Security", "Ssl", "Termination", "Tls",
 }
 
-// namesPolicy reports whether a property's name suggests an access policy. The name matters when no statements can be found in the
-// property's value. typ is empty for a nested property.
+// namesPolicy reports whether a property's name, such as PolicyDocument, suggests an access policy. The name is the only clue if the value
+// is unknown or has no statements. Pass "" as typ for a property that is not at the top level.
 func namesPolicy(typ, name string) bool {
 	if name == "Content" {
 		return resourcetype.ContentIsPolicy(typ)

@@ -67,7 +67,7 @@ func Check(in Input) diag.Diagnostics {
 			value any
 			path  string
 		}{{o.Value, ".Value"}, {o.ExportName, ".Export.Name"}} {
-			// References to resources resolve to Unknown instead of failing. Any error here would therefore also occur during the deploy.
+			// A reference to a resource is not an error here, because it resolves to Unknown. Any error that remains would also fail the deploy.
 			if _, err := resolver.Resolve(expr.value, "Outputs."+name+expr.path); err != nil {
 				diags = append(diags, diag.From(err)...)
 				if budget.Exceeded(diag.From(err)) != nil {
@@ -91,9 +91,8 @@ type resolution struct {
 	problems   diag.Diagnostics
 }
 
-// resolveAll resolves the properties of the resources to deploy. A value can grow as each resource passes it to the next. The resources are
-// resolved in dependency order, so that the resolver can track the size of such a value. If a limit is exceeded, resolveAll stops and
-// returns only the diagnostics.
+// resolveAll resolves the properties of the resources to deploy. It goes in dependency order, so that the resolver can track the size of a
+// value that each resource makes longer and passes to the next. If a limit is exceeded, it stops and returns only the diagnostics.
 func resolveAll(in Input, g *graph.Graph, resolver *intrinsic.Resolver) (resolved map[string]resolution, exceeded diag.Diagnostics) {
 	order, err := g.TopologicalOrder()
 	if err != nil {
@@ -146,7 +145,7 @@ func problem(r *template.Resource, t *schema.Type, p schema.Problem) diag.Diagno
 	}
 	switch p.Kind {
 	case schema.ProblemType, schema.ProblemEnum, schema.ProblemPattern, schema.ProblemRange:
-		d.ShowValue = !t.IsWriteOnly(p.Path) // a write-only value may be a secret
+		d.ShowValue = !t.IsWriteOnly(p.Path) // the value of a write-only property is not shown, because it may be a secret
 	}
 	if p.Suggestion != "" {
 		d.Detail = "did you mean " + p.Suggestion + "?"

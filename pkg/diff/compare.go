@@ -113,7 +113,8 @@ func (c *comparer) set(path []string, old, desired []any) {
 	c.pairs(path, old, desired, restWas, is)
 }
 
-// pairs compares old[was[n]] with desired[is[n]] for each n. Items without a counterpart are additions or removals.
+// pairs compares the items of two lists in pairs. The "was" and "is" slices hold indexes into old and desired: the first index of one is
+// paired with the first of the other, and so on. Extra indexes in "was" are removals, and extra ones in "is" are additions.
 func (c *comparer) pairs(path []string, old, desired []any, was, is []int) {
 	for n := range max(len(was), len(is)) {
 		switch {
@@ -144,9 +145,9 @@ func sameIdentity(a, b any) bool {
 	return false
 }
 
-// verdict decides whether a difference requires replacing the resource. If a whole object or list differs, it returns the most severe
-// verdict among the nested values. If the new value is not known yet, the create-only fields of the old object may turn out to be
-// unchanged, so they count only as ReplaceMaybe.
+// verdict decides whether a difference requires replacing the resource. For an object or a list, the most severe verdict of any value
+// inside it applies. If the new object is not known until the deploy, its create-only fields may turn out unchanged, so they yield only
+// ReplaceMaybe.
 func (c *comparer) verdict(l leaf) schema.Replacement {
 	if c.t == nil {
 		return schema.ReplaceNever

@@ -57,14 +57,16 @@ const (
 )
 
 type differ struct {
-	in                   Input
-	scope                *intrinsic.Scope
-	resolver             *intrinsic.Resolver
-	changeKinds          map[string]changeKind
-	changedAttributeRefs map[string]bool // references to attributes whose value changes with an update: "Machine.RevisionId"
-	expected             map[string]bool // resources whose update may change their attributes; see mayChangeAttributes
-	changes              map[string]Change
-	secrets              map[string][]secretPlace // the property paths that derive from secrets, by logical ID
+	in          Input
+	scope       *intrinsic.Scope
+	resolver    *intrinsic.Resolver
+	changeKinds map[string]changeKind
+	// changedAttributeRefs has the attributes that an update is certain to change, in the form "LogicalID.Attribute".
+	changedAttributeRefs map[string]bool
+	// expected is true for each resource whose update is expected to modify a property, and so may change its attributes.
+	expected map[string]bool
+	changes  map[string]Change
+	secrets  map[string][]secretPlace // the property paths that derive from secrets, by logical ID
 	// readersOf maps each resource to the resources that refer to it. It is built on first use.
 	readersOf map[string][]string
 	result    Result
@@ -245,7 +247,8 @@ func (d *differ) compare(change *Change, r *template.Resource, was *state.Resour
 	}
 }
 
-// addUncertain adds a change for each property that a partly failed update may have modified, even if the state matches the template.
+// addUncertain handles an earlier update that failed partway, and left some properties with unknown values in AWS. It adds a change for
+// each of those properties, even if the state matches the template.
 func (d *differ) addUncertain(change *Change, r *template.Resource, was *state.Resource, desired map[string]any) {
 	for _, name := range was.UnsettledProperties {
 		if slices.ContainsFunc(change.Changes, func(pc PropertyChange) bool {
@@ -263,8 +266,8 @@ func (d *differ) addUncertain(change *Change, r *template.Resource, was *state.R
 	}
 }
 
-// recreate forces the replacement of a resource that is listed in Input.Recreate. If its entry in that map is "", the replacement uses the
-// same provider as the old resource.
+// recreate forces the replacement of a resource that is listed in Input.Recreate. The value in that map says whether Cloud Control or the
+// service's own API creates the replacement. "" means the same as for the old resource.
 func (d *differ) recreate(change *Change, was *state.Resource) {
 	via, wanted := d.in.Recreate[change.LogicalID]
 	if !wanted {
@@ -279,9 +282,8 @@ func (d *differ) recreate(change *Change, was *state.Resource) {
 	change.Changes = append([]PropertyChange{reason}, change.Changes...)
 }
 
-// decide compares old and desired properties, and chooses between no action, an update and a replacement. It calls the callback for each
-// unknown value. The callback returns the resource whose change makes the value unknown, and the kind of that change. The callback may be
-// nil if all values are known.
+// decide compares the old and the desired properties, and chooses no action, an update or a replacement. For each value that is not known
+// yet, it calls cause to learn which referenced resource changes, and how. cause may be nil if all values are known.
 func (c *comparer) decide(old, desired map[string]any, cause func(refs []string) (string, changeKind)) (Action, []PropertyChange) {
 	action := ActionNone
 	var changes []PropertyChange
@@ -297,7 +299,7 @@ func (c *comparer) decide(old, desired map[string]any, cause func(refs []string)
 		if len(pc.NewRefs) > 0 && cause != nil {
 			var how changeKind
 			if pc.Cause, how = cause(pc.NewRefs); how == updated && pc.Replacement == schema.ReplaceAlways {
-				// The value may stay the same, so a replacement is not certain.
+				// The referenced resource is only updated, so the value may stay the same. A replacement is therefore not certain.
 				pc.Replacement = schema.ReplaceMaybe
 			}
 		}
@@ -330,8 +332,8 @@ func (c *comparer) display(l leaf) PropertyChange {
 	return pc
 }
 
-// causeOf returns the resource whose change makes a value unknown. It returns "" if the value refers to a new resource, because the cause
-// is then an edit of the template itself. The first argument is the logical ID of the resource that uses the value.
+// causeOf takes the references (refs) in an unknown value of the resource "reader". It returns the referenced resource whose change makes
+// the value unknown. It returns "" for a reference to a new resource, because the user must have added that reference to the template.
 func (d *differ) causeOf(reader string, refs []string) (string, changeKind) {
 	var from [updated + 1]string
 	for _, ref := range refs {
@@ -373,7 +375,8 @@ func (d *differ) pending(id string, f changeKind) {
 	d.scope.Resources[id] = r
 }
 
-// propagate determines which of a resource's values are unknown after its update or replacement, and marks them as unknown in the scope.
+// propagate marks the Ref value and the attributes that a resource's update or replacement may change as unknown. The resources that refer
+// to them, which are compared later, then see a changed property.
 func (d *differ) propagate(change *Change, r *template.Resource) {
 	id := change.LogicalID
 	switch change.Action {
@@ -431,8 +434,8 @@ func (d *differ) finish() {
 	d.diags = append(d.diags, d.renamed(refused)...)
 }
 
-// Reassess compares the properties in the state with the fully resolved properties, just before an operation runs. It determines the
-// actual action for a change that the plan marked as Speculative.
+// Reassess decides a resource's action again just before its operation runs, when all references have their real values. The plan can only
+// guess the action for a resource that changes solely because a resource that it refers to changes (see Change.Speculative).
 func Reassess(t *schema.Type, _ string, recorded, resolved map[string]any) (Action, []PropertyChange) {
 	c := &comparer{t: t}
 	return c.decide(recorded, resolved, nil)

@@ -42,9 +42,10 @@ type Change struct {
 	Adopted bool `json:"adopted,omitempty"`
 	// Imported is the physical ID of an existing resource that the deploy imports instead of creating one.
 	Imported string `json:"imported,omitempty"`
-	// Leftover is the physical ID of a resource that the stack no longer uses. This change deletes or retains that resource. It is the old
-	// resource of an earlier replacement, a resource left by a failed create, or a previously retained resource (an orphan). There may be a
-	// second Change with the same logical ID.
+	// Leftover is set if this change cleans up a resource that the stack no longer uses, by deleting or retaining it. The value is that
+	// resource's physical ID. The resource may be the old one of an earlier replacement, one left by a failed create, or one retained
+	// earlier.
+	// The plan may have another Change with the same logical ID, for the resource that is in use.
 	Leftover string `json:"leftover,omitempty"`
 	// MayReplace is true for an update that may turn into a replacement, in which case the old resource is deleted. This can happen in three
 	// ways: a custom resource's handler returns a new resource, the service can't update a conditionally create-only property in place, or a
@@ -57,10 +58,11 @@ type Change struct {
 	RebuiltIndexes []string `json:"rebuiltIndexes,omitempty"`
 	// DeleteFirst is true if the old resource and its replacement can't coexist, so the old one is deleted first.
 	DeleteFirst bool `json:"deleteFirst,omitempty"`
-	// TakesOver and SharedWith apply to a resource that is really a setting of another resource, such as a queue policy. Such a setting is
-	// called a slot. TakesOver is the resource that previously managed the slot, such as the same policy under its old logical ID. SharedWith
-	// is another resource that continues to manage the slot, such as an identical security group rule. In both cases, nothing is created.
-	TakesOver  string `json:"takesOver,omitempty"`
+	// TakesOver applies to a resource that is really a setting of another resource, such as a queue's policy. It names the resource that
+	// managed the setting until now, such as the same policy under its old logical ID. If it is set, nothing is created.
+	TakesOver string `json:"takesOver,omitempty"`
+	// SharedWith names another resource that already manages the same setting and continues to, such as an identical security group rule. If
+	// it is set, nothing is created.
 	SharedWith string `json:"sharedWith,omitempty"`
 	// HeldBy applies to a resource that is a setting of another resource, such as a queue policy (see TakesOver). It identifies the resource
 	// that manages the setting after this resource is removed or replaced. If HeldBy is set, nothing is deleted and Retain is true.
