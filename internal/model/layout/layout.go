@@ -19,16 +19,18 @@ import (
 // Entry describes one kind of file, or a folder. Entries are compared by pointer, and must not be modified.
 type Entry struct {
 	Bucket Bucket
-	// Pattern is the key, with variables in braces. The value of {name} can't contain slashes, but the value of {name...} can. A folder's
-	// pattern ends with a slash, or is empty for the whole bucket.
+	// Pattern is the object key with variables in braces, such as "{prefix...}/{stack}/{region}/state.json". A variable's value can contain
+	// slashes only if its name ends in "...". A folder's pattern ends with a slash, or is empty for the whole bucket.
 	Pattern string
 	// Contents describes a file for the manual, in Markdown.
 	Contents string
 
 	Order Order
-	// DeletedAfterLog is true for a Guarded file whose deletion waits until the pending writes of the run log are stored.
+	// DeletedAfterLog is true if the file may be deleted only after all background writes to the run log have been stored. It applies to
+	// files whose Order is Guarded.
 	DeletedAfterLog bool
-	// UnneededOnceEnded files only serve to continue or recover a run. The write of the run's result does not wait for them.
+	// UnneededOnceEnded is true if the file serves only to continue or recover a run. The run's result can then be written without waiting
+	// for this file to be stored.
 	UnneededOnceEnded bool
 	// Immutable files never change until they are deleted, and every process caches them.
 	Immutable bool
@@ -56,13 +58,13 @@ const (
 	UploadsBucket
 )
 
-// Order says how the write of a file is ordered relative to other writes. It matters with --direct, which writes some files in the
-// background. Package objectstore/behind, the write-behind store, implements the ordering and exports these values.
+// Order says when a file is written relative to other writes, and whether the writer waits for it. It matters with --direct, which writes
+// some files in the background. Package objectstore/behind does those background writes, and exports these values too.
 type Order int
 
 const (
-	// Shared files are also written by other processes. The writer first waits for pending writes of Head and Document files, and then writes
-	// the file synchronously. This order is safe for any file.
+	// Shared is for files that other processes write too. The writer first waits for its background writes of files whose Order is Head or
+	// Document. It then writes the file synchronously. This order is safe for any file.
 	Shared Order = iota
 	// Note is for files that are written in the background. It doesn't matter to the writer whether such a file already exists.
 	Note
@@ -71,18 +73,19 @@ const (
 	// Own is for files that one process writes twice. The first write creates the file in the background. The second write happens after all
 	// earlier writes.
 	Own
-	// Head is the file through which readers find a run's other files. It is written after all earlier writes.
+	// Head is for the file through which readers find a run's other files. It is written only after all earlier writes have finished.
 	Head
 	// Last is a run's final event. It is written after all earlier writes.
 	Last
-	// Private files are read only by their run. The writer waits until the run is stored, and then writes the file synchronously.
+	// Private is for files that only their own run reads. The writer waits until the run itself has been stored, and then writes the file
+	// synchronously.
 	Private
-	// Sign is for files that any process can write to signal a run. The absence of such a file is cached briefly.
+	// Sign is for files that any process can write to send a signal to a run. If a read finds no such file, that result is cached briefly.
 	Sign
 	// Lock is a stack's lock. It is acquired after the run is stored, and released after all earlier writes.
 	Lock
-	// Guarded files are written immediately. They stay cached while the process holds their stack's lock. Without the lock, they are cached
-	// only briefly.
+	// Guarded is for files that a stack's lock protects. They are written immediately. They stay cached while the process holds the lock.
+	// Without the lock, they are cached only briefly.
 	Guarded
 	// Listed is for files that are written immediately and that nothing else depends on.
 	Listed
@@ -100,15 +103,16 @@ const (
 	WithRun
 	// WithLog files are part of the run log, which deletes them together with their run.
 	WithLog
-	// AfterLog files are deleted by gc after their run is removed from the run log, because the run log reads them
-	// until then.
+	// AfterLog is for files that the run log reads for as long as it has their run. gc therefore removes the run from the run log first,
+	// and deletes these files afterwards.
 	AfterLog
-	// WhileReferenced files are named after their digest. When such a file is old, gc deletes it, unless the digest appears in a file marked
-	// KeepsTemplates or KeepsRuns.
+	// WhileReferenced is for files that are named after their digest. gc deletes such a file once it is old and nothing refers to it. Only
+	// references from files with the flag KeepsTemplates or KeepsRuns count.
 	WhileReferenced
 )
 
-// Keeps is a set of flags. It says which kinds of objects a file protects from gc by referring to them.
+// Keeps is a set of flags for a kind of file. If such a file refers to a run, a template or an asset, the flags say whether that stops
+// `slipway gc` from deleting it.
 type Keeps uint8
 
 const (
@@ -120,8 +124,10 @@ const (
 	KeepsAssets
 	// KeepsAssetsWhileOpen acts like KeepsAssets, but only until the file's rollout ends. The file's key contains the rollout ID.
 	KeepsAssetsWhileOpen
-	// KeepsAssetsOfRun protects the assets that a file refers to, under any of three conditions: the file's run is recent, another file
-	// refers to that run, or the run is a saved plan that can still be deployed.
+	// KeepsAssetsOfRun protects the assets that a run's file refers to, if any of these is true:
+	//   - The run is recent.
+	//   - Another file refers to the run.
+	//   - The run is a saved plan that can still be deployed.
 	KeepsAssetsOfRun
 )
 

@@ -46,7 +46,7 @@ func TestLookupFindsEveryFileWhateverItsStackIsCalled(t *testing.T) {
 		}
 		for _, prefix := range []string{"cdkd", "team/a", "cdkd/_accounts/1"} {
 			if (e == LegacyState || e == LegacyLock) && strings.Contains(prefix, "/") {
-				continue // with a slash in the prefix, a legacy key looks like a key that includes a region
+				continue // A legacy key has no region. With a slash in the prefix, it can't be distinguished from a key that has one.
 			}
 			for _, stack := range stacks {
 				key := example(e, map[string]string{"prefix": prefix, "stack": stack})
@@ -68,7 +68,7 @@ func TestLookupPrefersAFileAndThenTheInnermostFolder(t *testing.T) {
 		"slipway/runs/R/plan.json.bak":      RunFolder,
 		"slipway/rollouts/1/new.json":       RolloutFolder,
 		"slipway/rollouts/kept/1/new":       KeptFolder,
-		"slipway/templates/r/state.json":    State, // a stack named "templates" under the prefix "slipway"
+		"slipway/templates/r/state.json":    State, // This is a stack named "templates" under the prefix "slipway".
 		"slipway/rollouts/r/lock.json":      StackLock,
 		"slipway/audit/2026/01/02/T-R.json": Audit,
 	} {

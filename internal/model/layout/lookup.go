@@ -33,8 +33,8 @@ func section(key string) string {
 	return rest[:end]
 }
 
-// candidates maps each folder name that section returns to the entries that can match a key in that folder. The most specific entry comes
-// first.
+// candidates narrows down the entries that Lookup has to try. It maps the name of each folder directly below SlipwayPrefix to the entries
+// that can match a key in that folder. The most specific entry comes first.
 var candidates = sync.OnceValue(func() map[string][]*Entry {
 	index := map[string][]*Entry{}
 	for _, e := range table {
@@ -55,8 +55,9 @@ var candidates = sync.OnceValue(func() map[string][]*Entry {
 	return index
 })
 
-// rank returns a sort key that puts files with a fixed prefix first, then files whose prefix the user chooses, and then folders. This way,
-// the file in cdkd's stack registry for a stack named "lock" is not mistaken for a lock file.
+// rank returns a sort key for the order in which entries are matched. Files with a fixed prefix come first, then files whose prefix the
+// user chooses, and then folders. The order matters for a stack named "lock", for example. That stack has a file in the stack registry of
+// cdkd (another deploy tool), which must not be mistaken for a lock file.
 func (e *Entry) rank() int {
 	switch {
 	case e.IsFolder():
@@ -67,8 +68,9 @@ func (e *Entry) rank() int {
 	return 0
 }
 
-// Group returns the stack or run that a key belongs to. Order applies only among the keys of one group. For a Lock or a Guarded file, the
-// group is the stack, as "[account:]stack[/region]". For a key in a run's folder, it is the run ID. Other keys have no group.
+// Group returns the stack or run that a key belongs to. Writes are ordered (see Order) only among the keys of one group. If the entry's
+// Order is Lock or Guarded, the group is the stack, as "[account:]stack[/region]". For a key in a run's folder, the group is the run ID.
+// Other keys have no group.
 func (e *Entry) Group(key string) string {
 	switch {
 	case e.Order == Lock || e.Order == Guarded:

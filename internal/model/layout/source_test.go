@@ -17,8 +17,8 @@ import (
 
 const root = "../../.."
 
-// notProduct lists the source folders that may hard-code object keys. Test code that checks the layout table must not depend on that
-// table.
+// notProduct lists the source folders that may hard-code object keys. Apart from this package, they hold tools and test code. A test that
+// took its keys from this package's table could not find a mistake in the table.
 var notProduct = []string{
 	"internal/model/layout", "internal/testsupport", "internal/tools", "internal/feature/console/standin",
 	"pkg/sim", "pkg/emulators", "pkg/objectstore/objectstoretest",
@@ -79,8 +79,9 @@ func TestTheCheckFindsSpelledKeysAndWrongCalls(t *testing.T) {
 }
 
 type checker struct {
-	// entries maps Go names to table entries. The folders field holds the top-level folders, and the files field holds the file names.
-	entries        map[string]*Entry
+	// entries maps the Go name of each table entry, such as "State", to the entry.
+	entries map[string]*Entry
+	// folders is the set of the bucket's top-level folders, and files is the set of the file names in the table.
 	folders, files map[string]bool
 }
 

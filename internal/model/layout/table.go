@@ -6,12 +6,14 @@ const (
 	DefaultPrefix = "cdkd"
 	// AccountsFolder is the folder for the stacks of other accounts. In a key, it comes between the state prefix and the account ID.
 	AccountsFolder = "_accounts"
-	// HistoryDelimiter appears in the key of every DeploymentEvents file, and in no other key of a stack. The final "2" is the first digit of
-	// the year in a run ID. Without that digit, the delimiter would also match a stack named "deployments".
+	// HistoryDelimiter appears in the key of every DeploymentEvents file, and in no other key of a stack. In those keys, "/deployments/" is
+	// followed by a run ID, which begins with the year and therefore with "2". Without that digit, the delimiter would also match a stack
+	// named "deployments".
 	HistoryDelimiter = "/deployments/2"
 	// RemovedPlanePrefix is the state prefix for the resources that were retained when a control plane was removed. See RemovedPlaneState.
 	RemovedPlanePrefix = "slipway/kept"
-	// OwnersStack and OwnersRegion identify the StackLock that a run acquires to import or move resources.
+	// OwnersStack and OwnersRegion are not a real stack and region. They form the key of the lock file (StackLock) that a run acquires to
+	// import or move resources.
 	OwnersStack  = "_owners"
 	OwnersRegion = "global"
 
@@ -45,8 +47,9 @@ var (
 
 // The files that Slipway shares with cdkd.
 var (
-	// Before State is deleted, the stored run log must show that the destroy has finished its work. If it did not, recovery after a crash
-	// would mark the run as failed. The parent of a nested stack would then keep an entry for a stack that has no state.
+	// State sets DeletedAfterLog, because the run log must record that a destroy has finished its work before the state file is deleted.
+	// Otherwise, recovery after a crash would mark the destroy as failed. If the stack was nested, its parent would then keep an entry for
+	// a stack that has no state.
 	State = add(Entry{
 		Pattern: "{prefix...}/{stack}/{region}/state.json", Order: Guarded, DeletedAfterLog: true, Retention: WhileNeeded, Keeps: KeepsAssets,
 		Contents: "the [state](#state-file)",
@@ -103,8 +106,8 @@ var (
 		Pattern: "_cdkd-registry/{region}/{stack}.json", Order: Guarded, Retention: WhileNeeded,
 		Contents: "the prefix that cdkd has stored a stack under",
 	})
-	// StorageMarker is not protected by a lock. Its Order is Guarded anyway, so that a deploy can reuse the cached copy that its plan has just
-	// read.
+	// StorageMarker has the Order Guarded, which is meant for files that a stack's lock protects, although no lock protects it. Guarded
+	// files are cached briefly, so a deploy can reuse the copy that its plan has just read.
 	StorageMarker = add(Entry{
 		Pattern: MarkerPrefix + "{region}.json", Order: Guarded,
 		Access:   Access{Planner: Read, Rollout: Read},
@@ -122,7 +125,8 @@ var (
 
 // Slipway's own files about stacks.
 var (
-	// A rollout reads the sidecar to find a stack's account and the run that wrote the stack's state.
+	// This is the sidecar, a metadata file that accompanies a stack's state. A rollout reads it to find the stack's account and the run
+	// that wrote the state.
 	_ = add(Entry{
 		Pattern: "slipway/stacks/",
 		Access:  Access{Rollout: Read},
@@ -192,8 +196,8 @@ var (
 		Pattern: "slipway/runs/{run}/view.json", Order: Document, Immutable: true, Retention: WithRun, Keeps: KeepsTemplates,
 		Contents: "the plans as they are shown to the user",
 	})
-	// The write-behind store may report a Private folder as empty without sending a list request. A subfolder whose files are not Private
-	// therefore needs its own entry.
+	// This subfolder needs its own entry, because it would otherwise inherit the Order Private from the run's folder. The store that writes
+	// in the background may report a Private folder as empty without sending a list request.
 	_ = add(Entry{Pattern: "slipway/runs/{run}/waves/", Order: Document, Retention: WithRun})
 	_ = add(Entry{Pattern: "slipway/runs/{run}/decisions/", Order: Document, Retention: WithRun})
 
@@ -456,7 +460,8 @@ var (
 		Bucket: UploadsBucket, Pattern: UploadsPrefix + "{caller}/rollouts/{id}.json",
 		Contents: "a caller's message about a rollout",
 	})
-	// The janitor writes the reports of the runs that it recovers.
+	// The janitor (the maintenance Lambda function) needs write access too, because it writes the final report of each run that it
+	// recovers.
 	_ = add(Entry{
 		Bucket: UploadsBucket, Pattern: UploadsPrefix + "{caller}/reports/",
 		Access: Access{Planner: Write, Janitor: Write, Rollout: Write},

@@ -51,8 +51,8 @@ func Without(v any, path []string, drop func(path []string) bool) any {
 	return v
 }
 
-// CreateOnly reports whether Cloud Control rejects a change at a path. Only the registry's list of create-only properties counts, not the
-// other sources of schema.Type.Replacement.
+// CreateOnly reports whether Cloud Control rejects a change to the property at path. It uses only the create-only properties of the
+// registry schema. schema.Type.Replacement also uses other sources, which don't count here.
 func CreateOnly(t *schema.Type, path []string) bool {
 	registry := schema.Type{CreateOnly: t.CreateOnly}
 	return registry.Replacement(path) == schema.ReplaceAlways
@@ -64,7 +64,8 @@ func Sendable(t *schema.Type, v any, path []string) any {
 	return Without(v, path, func(at []string) bool { return t.IsWriteOnly(at) && CreateOnly(t, at) })
 }
 
-// Unsendable returns the dotted paths of the required properties that are missing from the live model and can't be sent in a patch.
+// Unsendable returns the dotted paths of the required properties that an update through Cloud Control would lack. These properties are
+// write-only, so Cloud Control can't read them. They are also create-only, so a patch can't supply them.
 func Unsendable(t *schema.Type, desired map[string]any) []string {
 	if len(t.WriteOnly) == 0 {
 		return nil
@@ -116,7 +117,7 @@ func removed(t *schema.Type, path []string, was, is any) [][]string {
 	case Sendable(t, is, path) == nil && len(path) > 0 && Without(was, path, t.IsWriteOnly) == nil && Sendable(t, was, path) != nil:
 		return [][]string{path}
 	case t.IsWriteOnly(path):
-		return nil // a write-only value is sent in full, so no part of the old value remains
+		return nil // A write-only value is sent in full, so no part of the old value remains.
 	}
 	var paths [][]string
 	switch was := was.(type) {

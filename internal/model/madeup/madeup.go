@@ -1,5 +1,5 @@
-// Package madeup recognizes the placeholder values that the sandbox generates, so that they are not rejected by the sandbox or by a plan
-// that targets the sandbox.
+// Package madeup recognizes the placeholder values that the sandbox (Slipway's simulated AWS) invents. The sandbox, and plans that target
+// it, use the package to avoid rejecting those values as invalid.
 package madeup
 
 import (
@@ -18,7 +18,7 @@ var (
 		for _, name := range schema.Names() {
 			words[strings.ToLower(name[strings.LastIndex(name, ":")+1:])] = true
 		}
-		// Real subnet and VPC IDs start with these two words, and must not be mistaken for placeholders.
+		// Real IDs begin with "subnet-" and "vpc-" too. Remove these two words, so that such IDs are not mistaken for placeholders.
 		delete(words, "subnet")
 		delete(words, "vpc")
 		return words

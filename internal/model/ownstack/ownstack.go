@@ -1,9 +1,8 @@
-// Package ownstack has the rules for deploying a single resource in its own CloudFormation stack. This is the last resort among the ways
-// to provision a resource. The provider is in internal/feature/accounts/lastresort.
+// Package ownstack has the rules for deploying a single resource in its own CloudFormation stack. Slipway does that only as a last resort.
+// The provider is in internal/feature/accounts/lastresort.
 //
-// A resource with its own stack still has an ordinary state entry. The entry records the physical ID, and which provider can read the
-// resource. An extra field in the entry, the Mark, identifies the CloudFormation stack. A tool that ignores the Mark therefore still
-// addresses the right resource.
+// Such a resource still has an ordinary entry in Slipway's state, with its physical ID and the provider that can read it. One extra field
+// in the entry (see Mark) identifies the CloudFormation stack. A tool that ignores that field still finds the right resource.
 package ownstack
 
 import (
@@ -55,7 +54,7 @@ func Of(r *state.Resource) *Mark {
 	}
 	var mark Mark
 	if json.Unmarshal(r.Extra[markKey], &mark) != nil {
-		return &Mark{} // With a damaged mark, the resource keeps its provider, and its stack is treated as missing.
+		return &Mark{} // The field is damaged. An empty Mark keeps the resource with the same provider, which treats the stack as missing.
 	}
 	return &mark
 }
@@ -79,9 +78,12 @@ func digest(r *state.Resource) string {
 	return hex.EncodeToString(sum[:8])
 }
 
-// Eligible reports whether resources of a type can be deployed in their own CloudFormation stack. A type is not eligible if it needs the
-// engine to invoke a handler, receive signals or take over a slot (a setting of another resource). A type with a secret attribute is not
-// eligible either, because a stack output would expose the secret. Every ineligible type has another provider.
+// Eligible reports whether resources of a type can be deployed in their own CloudFormation stack. These types can't, and each of them has
+// another provider:
+//   - types that Slipway implements itself, such as custom resources
+//   - types that receive cfn-signal calls
+//   - types that are a setting of another resource, such as a queue's policy
+//   - types with a secret attribute, which a stack output would expose
 func Eligible(typeName string) bool {
 	facts := resourcetype.Of(typeName)
 	if resourcetype.IsBuiltIn(typeName) || facts.Policies.ReceivesSignals {

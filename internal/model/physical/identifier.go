@@ -39,7 +39,7 @@ func Identifier(t *schema.Type, r *state.Resource) (parts map[string]string, mis
 			part = "IGW"
 		case path == "AttachmentType":
 			part = "VGW"
-		case path == "AnomalyDetectorId": // the SDK provider's physical ID is derived from the metric
+		case path == "AnomalyDetectorId": // The state lacks this ID, because the SDK provider derives its own physical ID from the metric.
 			return nil, path
 		case len(own) == len(key):
 			part = own[i]
@@ -70,8 +70,8 @@ func CloudControlID(req provider.Request) string {
 }
 
 // Keys returns keys that identify a resource within its account, whichever tool or provider created it. Two state entries that share a key
-// are the same resource. A custom resource has no keys, because its handler may return the same ID for all resources. There are also no
-// keys for a resource in a shared slot, which is a setting that several resources may declare.
+// are the same resource. A custom resource has no keys, because its handler may return the same ID for all resources. A setting of the
+// region has no keys either, because several stacks may declare it.
 func Keys(region string, r *state.Resource) []string {
 	if provider.IsCustom(r.ResourceType) {
 		return nil
@@ -80,7 +80,8 @@ func Keys(region string, r *state.Resource) []string {
 		region = ""
 	}
 	if resourcetype.Of(r.ResourceType).Identity.IsRegionSetting {
-		return nil // For example, the CDK adds API Gateway's account settings to every stack with an API.
+		// Many stacks may declare this setting. For example, the CDK adds API Gateway's account settings to every stack with an API.
+		return nil
 	}
 	prefix := r.ResourceType + " " + state.Region(region) + " "
 	var keys []string
@@ -101,7 +102,8 @@ func Keys(region string, r *state.Resource) []string {
 	}
 	parts, missing := Identifier(t, r)
 	if missing != "" || len(parts) == 1 {
-		keys = append(keys, prefix+Text(r.Properties["ApiId"])+r.PhysicalID) // different APIs may have stages with the same name
+		// The key includes the API's ID, because different APIs may have stages with the same name.
+		keys = append(keys, prefix+Text(r.Properties["ApiId"])+r.PhysicalID)
 	}
 	if missing == "" {
 		prefix += Text(r.Properties["ApiId"])

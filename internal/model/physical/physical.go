@@ -59,8 +59,8 @@ func (d Described) Name() string {
 	return cmp.Or(d.Derived(), d.identifier(""))
 }
 
-// Guesses returns candidate physical IDs for a resource, given its name or ARN. The route selects the provider, which determines the ID
-// format. The most likely ID comes first.
+// Guesses returns the physical IDs that a resource may have, with the most likely ID first. The argument called is the resource's name or
+// ARN. The argument route says which provider manages the resource, because providers can use different ID formats.
 func (d Described) Guesses(called string, route provider.Route) []string {
 	guesses := []string{called}
 	switch {
@@ -113,9 +113,9 @@ func isARN(id string) bool { return strings.HasPrefix(id, "arn:") && strings.Cou
 // Last returns the name at the end of an ARN or a URL.
 func Last(id string) string { return id[strings.LastIndexAny(id, ":/")+1:] }
 
-// Means reports whether an identifier from a list response refers to the resource with the given name or ARN. It is used for IDs that
-// Guesses can't work out. A URL or ARN matches if it ends with the name. A composite identifier matches if the name is one of its parts
-// and no part contradicts the properties.
+// Means reports whether listed, an identifier from a list response, refers to the resource whose name or ARN is called. It is used for IDs
+// that Guesses can't work out. A URL or ARN matches if it ends with the name. A composite identifier, such as "a|b", matches if one part is
+// the name and no part contradicts the resource's properties.
 func (d Described) Means(listed, called string) bool {
 	if parts := strings.Split(listed, "|"); len(parts) > 1 && len(parts) == len(d.Type.PrimaryIdentifier) {
 		for i, path := range d.Type.PrimaryIdentifier {
@@ -138,8 +138,8 @@ func (d Described) Means(listed, called string) bool {
 	return (d.identity().IsQueueURL || isARN(listed) && d.arn(called) == "") && Last(listed) == called
 }
 
-// Fits reports whether a resource's attributes match the full ARN that the user gave. The resource was looked up by only part of that ARN,
-// so the ARN could refer to a resource with the same name in another account or region.
+// Fits reports whether a resource that was looked up is the one whose full ARN the user gave, judging by its attributes. The lookup used
+// only part of that ARN. The user could therefore have meant a resource with the same name in another account or region.
 func Fits(called string, attributes map[string]any) bool {
 	own := Text(attributes["Arn"])
 	return !isARN(called) || !isARN(own) || strings.TrimSuffix(own, ":*") == strings.TrimSuffix(called, ":*")
@@ -189,8 +189,8 @@ func (d Described) arn(name string) string {
 	return arn
 }
 
-// identifier builds the primary identifier from the properties. If the properties lack one part of the identifier, the argument is used as
-// that part. The result is "" if the identifier can't be built.
+// identifier builds the primary identifier from the properties, joining its parts with "|". If the properties lack one part, the argument
+// own is used as that part. The result is "" if the identifier can't be built.
 func (d Described) identifier(own string) string {
 	if strings.Contains(own, "|") {
 		return own

@@ -88,8 +88,8 @@ func Upgrades(updatePolicy any) bool {
 	return strings.EqualFold(fmt.Sprint(policy[VersionUpgrade]), "true")
 }
 
-// Signals describes the signals that a CreationPolicy waits for. Slipway receives cfn-signal calls through a small CloudFormation stack.
-// Without that stack, an instance counts as successful once it has passed its health checks.
+// Signals describes the signals that a CreationPolicy waits for. cfn-signal calls CloudFormation, so Slipway creates a small CloudFormation
+// stack to receive the calls. If there is no such stack, an instance counts as successful once it has passed its health checks.
 type Signals struct {
 	// Count is how many instances must succeed. It is 0 if there is no policy.
 	Count int

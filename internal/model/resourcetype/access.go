@@ -5,7 +5,8 @@ package resourcetype
 type Access struct {
 	// Form says how the properties grant access outside a policy document.
 	Form GrantForm
-	// Grants is set if the whole resource is a single grant. The text describes the grant in a plan, such as "group membership".
+	// Grants is set if the resource's only purpose is to grant access. It is the text that describes the access in a plan, such as "group
+	// membership".
 	Grants string
 	// Grantee is the property that identifies who receives the access described by Grants.
 	Grantee string

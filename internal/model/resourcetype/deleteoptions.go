@@ -13,7 +13,7 @@ type DeleteOption struct {
 	Property string
 	// Default is the value that is equivalent to omitting the property, or "" if there is no such value.
 	Default string
-	// Without describes what happens if the resource is deleted without this property.
+	// Without describes what happens if the delete request lacks this property, such as "no final snapshot is taken".
 	Without string
 	// LosesData is true if deleting the resource without this property destroys data that the property would have preserved.
 	LosesData bool
@@ -22,12 +22,12 @@ type DeleteOption struct {
 	// Backups is true if the property keeps automated backups.
 	Backups bool
 
-	// only, if set, restricts this entry to resources whose property has this value.
+	// only, if set, is the one value of the property that this entry applies to, such as "FORCE_DELETE".
 	only string
 }
 
-// DeleteOptions returns the properties of a resource that change how it is deleted, compared with a delete request that has only the
-// identifier.
+// DeleteOptions returns those of a resource's properties that affect how it is deleted. A delete request that has only the identifier, as
+// Cloud Control sends it, would ignore them.
 func DeleteOptions(typeName string, properties map[string]any) []DeleteOption {
 	var set []DeleteOption
 	for _, option := range deleteOptions[typeName] {
