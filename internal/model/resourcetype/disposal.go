@@ -9,7 +9,7 @@ import (
 	"github.com/slipway-cdk/slipway/internal/util/jsonvalue"
 )
 
-// This file has the facts that are needed to destroy a preview without leaving anything behind.
+// This file has the facts that are needed to destroy a preview (a temporary group of stacks) without leaving anything behind.
 
 // protectionSwitches lists the property names that registry schemas use for deletion protection.
 var protectionSwitches = []string{
@@ -21,8 +21,8 @@ var protectionOff = map[string]any{
 	"true": false, "ACTIVE": "INACTIVE", "ENABLED": "DISABLED", "prevent-force-deletion": "none", "prevent-all-deletion": "none",
 }
 
-// protectionLists covers the types whose deletion protection is set inside a list and not at the top level. It maps each type to that list
-// property.
+// protectionLists is for types that set deletion protection inside a list property, instead of in a top-level property. It maps each type
+// to the name of that list property.
 var protectionLists = map[string]string{
 	"AWS::DynamoDB::GlobalTable":                "Replicas",
 	"AWS::ElasticLoadBalancingV2::LoadBalancer": "LoadBalancerAttributes",
@@ -52,7 +52,8 @@ func Unprotected(value any) (_ any, wasOn bool) {
 			object["Value"] = "false"
 			return object, true
 		}
-		for _, name := range []string{"DeletionProtectionEnabled", "Mode"} { // These fields belong to a table replica and a policy store, respectively.
+		// DeletionProtectionEnabled is a field of a table replica. Mode is a field of a policy store's deletion protection.
+		for _, name := range []string{"DeletionProtectionEnabled", "Mode"} {
 			if off, on := Unprotected(v[name]); on {
 				object[name] = off
 				wasOn = true
@@ -66,7 +67,8 @@ func Unprotected(value any) (_ any, wasOn bool) {
 	return value, false
 }
 
-// EmptiedBySDK reports whether the SDK provider of a type can delete a resource with its contents, even if Cloud Control has created it.
+// EmptiedBySDK reports whether a type's SDK provider (Slipway's own code for the type) can empty a resource in order to delete it. That
+// also works for a resource that Cloud Control has created.
 func EmptiedBySDK(typeName string) bool { return typeName == S3Bucket || typeName == ECRRepository }
 
 // ImplicitLogGroup returns the name of the log group that AWS creates when a resource first writes logs. It returns "" if there is no such

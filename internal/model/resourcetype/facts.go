@@ -13,9 +13,11 @@ type Facts struct {
 	// UniqueBy lists the properties whose combined values must be unique, starting with the name. It is set only if the schema doesn't provide
 	// this information.
 	UniqueBy []string
-	// IDFrom lists the properties that are joined to form the physical ID, for types whose ID in CloudFormation is different. An item "A/B"
-	// means property A if it is set, and otherwise property B. "0A" means the first item of the list A. "A/=x" means A if it is set, and
-	// otherwise the literal value x.
+	// IDFrom lists the properties whose values are joined to form Slipway's physical ID. It is set for types whose ID in CloudFormation is
+	// different. Besides a plain property name, an item can have these forms:
+	//   - "InternetGatewayId/VpnGatewayId" is the first of these properties that is set.
+	//   - "Egress/=false" is the property Egress if it is set, and otherwise the literal "false".
+	//   - "0Queues" is the first item of the list property Queues.
 	IDFrom []string
 	// IDScope is set if the physical ID is unique only within a parent resource. It is the property that identifies the parent. For example,
 	// every API may have a stage named "prod".
@@ -29,14 +31,14 @@ type Facts struct {
 
 	// Ref and Fn::GetAtt. The formats of ARNs are from https://docs.aws.amazon.com/service-authorization/latest/reference/.
 
-	// RefIsAttribute is true if Ref returns a recorded attribute, because the service has several IDs for the resource and the physical ID is
-	// not the Ref value.
+	// RefIsAttribute is true if Ref returns one of the attributes recorded in the state, instead of the physical ID. This is needed where a
+	// service has several IDs for one resource.
 	RefIsAttribute bool
-	// Ref derives the Ref value from a physical ID that differs from the schema's identifier. If the function is nil or returns false, the
-	// schema determines the value.
+	// Ref computes the value that the intrinsic function Ref returns. It is for types whose physical ID differs from the schema's
+	// identifier. If the function is nil or returns false, the schema determines the value.
 	Ref func(Deployed) (string, bool)
-	// Attribute derives the attributes that the fields IDAttributes, ARN and IAMResource can't describe. It returns nil for any other
-	// attribute. The function is optional.
+	// Attribute computes an attribute for Fn::GetAtt. It is for attributes that the fields IDAttributes, ARN and IAMResource can't
+	// describe, and returns nil for all others. The function may be nil.
 	Attribute func(r Deployed, name string) any
 	// PropertyAttributes lists the attributes that simply return the property of the same name.
 	PropertyAttributes []string
@@ -60,7 +62,8 @@ type Facts struct {
 	SecretAttribute string
 	// SecretOnlyAtCreate is true if only the response to the create contains SecretAttribute.
 	SecretOnlyAtCreate bool
-	// RestoredAttribute is the attribute that gets its previous value back when an update is rolled back.
+	// RestoredAttribute is the attribute that gets its previous value back when an update is rolled back, such as the LatestVersionNumber
+	// of a launch template.
 	RestoredAttribute string
 	// AttributesChangedBy lists the attributes of this resource that other resources can change. The key is the other resource's type.
 	AttributesChangedBy map[string][]string
@@ -88,9 +91,9 @@ type Facts struct {
 
 	// Updates.
 
-	// Immutable lists the properties that can't be changed at all. According to the schema, changing them does not replace the resource.
-	// However, the SDK provider can't update them, and Cloud Control doesn't support the type. A test in pkg/provider/services compares the
-	// list with the providers.
+	// Immutable lists the properties that Slipway can't change at all. The schema says that they are updated in place. However, the SDK
+	// provider (Slipway's own code for the type) can't update them, and Cloud Control doesn't support the type. A test in
+	// pkg/provider/services compares the list with the providers.
 	Immutable []string
 	// ReplacedOnChange lists the paths that require a replacement according to the documentation, although the registry says nothing or is
 	// less strict. The list is applied when a schema is built, so regenerate the embedded schemas after changing it.
@@ -110,15 +113,16 @@ type Facts struct {
 	TLSSettings []string
 	// Policies says which fields of an UpdatePolicy or a CreationPolicy apply to the type.
 	Policies Policies
-	// Unsent lists the nested fields that the SDK provider can't send, as dotted paths without list indexes. A resource that sets such a field
-	// is provisioned through Cloud Control. The conformance suite tries every field of the schemas, and reports any unsent field that is
-	// missing from this list.
+	// Unsent lists the nested fields that the SDK provider (Slipway's own code for the type) can't send to AWS. Each is a dotted path
+	// without list indexes. A resource that sets such a field is provisioned through Cloud Control instead. The providers' conformance
+	// tests try every field of the schemas, and report any field that should be in this list.
 	Unsent []string
 	// Removals say what happens to settings that are removed from the template.
 	Removals []Removal
-	// NotReadBack lists the settings that the SDK provider does not verify after an update.
+	// NotReadBack lists the settings that the SDK provider does not read back after an update to verify that they have changed.
 	NotReadBack []Unverified
-	// ComparedWith lists the sources that the SDK provider's behavior was checked against, apart from the checks recorded in Removals.
+	// ComparedWith lists the evidence, such as the code of CloudFormation's handler, that the SDK provider's behavior was checked against.
+	// Evidence about settings that are removed from the template is in Removals instead.
 	ComparedWith []Source
 
 	// These fields correct errors in the sources that the schemas are built from. Regenerate the embedded schemas after editing them.
@@ -150,18 +154,19 @@ type Facts struct {
 
 	// Console is the resource's page in the AWS Management Console.
 	Console ConsolePage
-	// IdleCost is the billing unit, as defined in package prices, for the monthly cost of an unused resource. It is set only for the types
-	// that a control plane uses.
+	// IdleCost names the item in package prices, such as "key" or "alarm", that gives the monthly cost of the resource while it is unused.
+	// It is set only for the types that Slipway's control plane uses.
 	IdleCost string
 
 	// Waiting and order.
 
-	// UnusableEarly is true if the resource must be ready before its dependents can be created or its attributes are known. A deploy then
-	// waits for the resource despite --no-wait, unless nothing depends on it.
+	// UnusableEarly is true if the resource can't be used until it has stabilized: its dependents can't be created before then, or its
+	// attributes are not known. If anything depends on such a resource, a deploy waits for it even with --no-wait.
 	UnusableEarly bool
 	// ServesOldConfiguration is true if a resource goes on serving its old configuration for minutes after AWS has accepted an update.
 	ServesOldConfiguration bool
-	// GrantsFirst is true if a new policy that refers to the resource must be created before the resource is updated.
+	// GrantsFirst is true if a new policy that refers to this resource must be created before this resource is updated. For example, a
+	// CloudFront distribution needs the policy of a new origin as soon as it switches to that origin.
 	GrantsFirst bool
 	// FreeToKeep is true if it costs nothing to keep an old resource until the next deploy. A deploy then has no reason to wait just to delete
 	// the resource.
@@ -184,19 +189,20 @@ type Facts struct {
 	// Quota is the default service quota. It is set for the types whose quota apps tend to reach
 	// (https://docs.aws.amazon.com/general/latest/gr/aws-service-information.html).
 	Quota int
-	// Slots are the settings that this resource occupies on another resource, its target. The target can have only one such resource, or only
-	// one with a given name.
+	// Slots is set if this resource is really a setting of another resource (its target), as a queue policy is a setting of a queue. It
+	// describes the settings that the resource fills. A target can have only one such resource, or only one with a given name.
 	Slots []Slot
-	// InlineSlots lists the properties that declare inline what could also be separate resources, such as the Policies of a role. Each item
-	// occupies a slot (a setting) of this resource.
+	// InlineSlots lists the properties whose items could also be declared as separate resources. For example, an item in the Policies of a
+	// role fills the same setting as a separate AWS::IAM::RolePolicy with that name.
 	InlineSlots []InlineSlot
-	// ShownSlotParts is how many of a slot's identifying values may appear in messages, or 0 for all. The remaining values may be secret. For
-	// example, the endpoint of a subscription may be a URL that contains a password.
+	// ShownSlotParts is how many of the values that identify a slot (see Slots) may appear in messages, or 0 for all. The remaining values
+	// may be secret. For example, a subscription is identified partly by its endpoint, which may be a URL that contains a password.
 	ShownSlotParts int
-	// RecreatedOnExport is true for policies that CloudFormation can't import, but can recreate with a put call.
+	// RecreatedOnExport is true for a policy that CloudFormation can't import when `slipway export` hands the stack over. CloudFormation
+	// creates the policy again instead, with a put call.
 	RecreatedOnExport bool
-	// CopiedOnExport is true for a RecreatedOnExport policy that CloudFormation can't create while the policy's name is in use. `slipway
-	// export` creates a temporary copy of the policy, and then deletes the original.
+	// CopiedOnExport is true for a policy that CloudFormation has to recreate (see RecreatedOnExport), but can't create while the policy's
+	// name is in use. `slipway export` therefore creates a temporary copy of the policy, and then deletes the original.
 	CopiedOnExport bool
 
 	// Drift detection.
@@ -207,13 +213,14 @@ type Facts struct {
 	// AccessLists are the list properties that grant access and are empty by default. Adding the first item to such a list also counts as
 	// drift.
 	AccessLists []string
-	// AttachesTo is set if this resource attaches itself to other resources, and then appears in one of their list properties. It lists the
-	// properties that refer to those other resources.
+	// AttachesTo is set if this resource adds itself to a list property of other resources, as a subscription does with its topic. It names
+	// this resource's properties that refer to those other resources, such as "TopicArn".
 	AttachesTo []string
-	// ListedAs is the property whose value represents this resource in the lists of the resources that it attaches to (see AttachesTo). It is
-	// empty if those lists contain the physical ID.
+	// ListedAs says how this resource appears in the list properties of the resources that it attaches to (see AttachesTo). It names the
+	// property whose value appears there. It is empty if the physical ID appears there.
 	ListedAs string
-	// Sets is used if this resource sets properties on another resource. It identifies that resource and the properties.
+	// Sets is used if this resource sets properties of another resource. For example, a lifecycle hook sets the
+	// LifecycleHookSpecificationList of its Auto Scaling group.
 	Sets Setter
 	// SetIndirectly lists the properties that get a value when another resource, or AWS, starts to use the resource.
 	SetIndirectly []string
@@ -227,8 +234,8 @@ type Facts struct {
 	ReadsAllProperties bool
 	// HasReplicas is true if the Replicas property holds per-region settings. A deploy reads only the settings that are in the template.
 	HasReplicas bool
-	// AllSettersListed is true if all the types that can modify this resource are known. Each of them declares its effect in AttachesTo or
-	// Sets.
+	// AllSettersListed is true if Slipway knows every other resource type that can modify a resource of this type. Each of those types
+	// declares its effect in its own AttachesTo or Sets.
 	AllSettersListed bool
 	// ContentOnly is true for the CDK's custom resources that change only the contents of another resource, and never that resource's
 	// settings.

@@ -72,7 +72,8 @@ func IsPolicy(typeName string) bool {
 	return strings.HasPrefix(typeName, "AWS::") && strings.HasSuffix(typeName, "Policy")
 }
 
-// IsAttachedGrant reports whether a resource is a policy, a permission or a security group rule for the resources that it depends on.
+// IsAttachedGrant reports whether a type is a policy, a permission or a security group rule. Such a resource applies to the resources that
+// it depends on.
 func IsAttachedGrant(typeName string) bool {
 	return !strings.HasSuffix(typeName, "ScalingPolicy") &&
 		slices.ContainsFunc([]string{"Policy", "Permission", "Ingress", "Egress"}, func(end string) bool { return strings.HasSuffix(typeName, end) })

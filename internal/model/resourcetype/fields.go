@@ -1,6 +1,7 @@
 package resourcetype
 
-// NameRule says how a name is generated. It is released as provider.NameRule, so its fields must stay compatible.
+// NameRule says how Slipway generates a resource's physical name. The type is public under the name provider.NameRule, so its fields must
+// stay compatible.
 type NameRule struct {
 	// Property is the property that holds the name.
 	Property string
@@ -13,15 +14,16 @@ type NameRule struct {
 	Prefix string
 	// FifoProperty is a boolean property. If it is true, the name must end in ".fifo".
 	FifoProperty string
-	// Reserved lists the prefixes ("^aws") and suffixes ("-s3alias$") that the service reserves, in lower case. If a generated name has a
-	// reserved prefix or suffix, an "x" is added at that end. A template can't avoid such names itself, because it does not control the name
-	// of its stack.
+	// Reserved lists the prefixes ("^aws") and suffixes ("-s3alias$") that the service does not allow in a name, in lower case. If a
+	// generated name has such a prefix or suffix, an "x" is added at that end. A template can't avoid such names itself, because they
+	// include the stack's name, which the template does not control.
 	Reserved []string
 	// Unless is the name of a property. If that property is set, no name is generated.
 	Unless string
 }
 
-// ARN describes an attribute that is a regional ARN. In Resource, "{id}" stands for the physical ID.
+// ARN describes an attribute whose value is a regional ARN. In Resource, "{id}" stands for the physical ID. For example,
+// ARN{"DBInstanceArn", "rds", "db:{id}"} means that DBInstanceArn is arn:aws:rds:REGION:ACCOUNT:db:ID.
 type ARN struct{ Attribute, Service, Resource string }
 
 // Write is a planned operation on a resource, with its desired properties.
@@ -30,9 +32,10 @@ type Write struct {
 	Properties        map[string]any
 }
 
-// Safeguard is a setting that can lose data or turn off a protection when it changes. There are three kinds. If On is set, the setting
-// enables a protection. If Part is set, the setting lists parts of the resource that hold data. Otherwise the setting is a retention
-// period.
+// Safeguard is a setting whose change can lose data or turn off a protection. There are three kinds:
+//   - If On is set, the setting enables a protection.
+//   - If Part is set, the setting lists parts of the resource that store data.
+//   - Otherwise, the setting is a retention period.
 type Safeguard struct {
 	// Path is the setting's dot-separated property path. "*" stands for every item of a list.
 	Path string
@@ -61,9 +64,12 @@ func part(path, what string) Safeguard { return Safeguard{Path: path, Part: what
 type Slot struct {
 	// Kind is the name of the slot. Resource types that write the same setting have the same Kind. It defaults to the resource type's name.
 	Kind string
-	// On lists the properties that identify the slot, separated by spaces. They are the primary identifier from the registry schema or, if the
-	// service generates that identifier, the create-only properties. The first property identifies the target. A property that ends with "?"
-	// is optional. Only the first property may be a list, in which case the resource occupies one slot for each item.
+	// On lists the properties that identify the slot, separated by spaces, as in "StatementId EventBusName?". A "?" marks an optional
+	// property. The first property identifies the resource that has the setting. Only that property may be a list, and the resource then
+	// occupies one slot for each item.
+	//
+	// The properties are those of the primary identifier in the registry schema. If the service generates that identifier, they are the
+	// create-only properties instead.
 	On string
 	// Global is true if the target's name refers to the same resource in all regions.
 	Global bool
@@ -83,8 +89,8 @@ const (
 // InlineSlot describes a list property in which each item has the same effect as a separate resource of another type.
 type InlineSlot struct {
 	Property string
-	// Like is the resource type that each item is equivalent to. Target is the property through which a resource of that type would refer to
-	// the resource that has the list.
+	// Like is the resource type that each item is equivalent to. Target is the property with which that type refers to the owner of the
+	// list. For example, an item in a role's Policies is like an AWS::IAM::RolePolicy, which refers to the role with RoleName.
 	Like, Target string
 }
 
@@ -102,12 +108,13 @@ type Network struct {
 	// ExtendsVPC is true if the resource adds its CidrBlock to a VPC. DividesVPC is true if the resource allocates its CidrBlock from a VPC's
 	// range, as a subnet does.
 	ExtendsVPC, DividesVPC bool
-	// IPv6From is the resource type that associates IPv6 blocks with this resource. IPv6Target is the property of that type that refers to
-	// this resource.
+	// IPv6From is the resource type that associates IPv6 blocks with this resource, and IPv6Target is the property with which it refers to
+	// this resource. For a VPC, they are "AWS::EC2::VPCCidrBlock" and "VpcId".
 	IPv6From, IPv6Target string
 	// AttachesGateway is true if the resource makes the gateway that it refers to part of a VPC.
 	AttachesGateway bool
-	// ServesWholeVPC is true if Facts.DeletedAfter applies to all resources of the same VPC, even without a reference between them.
+	// ServesWholeVPC is true if this resource is deleted after every resource in its VPC whose type is listed in Facts.DeletedAfter. The
+	// two resources don't have to refer to each other.
 	ServesWholeVPC bool
 	// Routes is true if the resource gives a subnet a route.
 	Routes bool

@@ -7,8 +7,8 @@ import (
 	"github.com/slipway-cdk/slipway/internal/util/jsonvalue"
 )
 
-// HandlerRules are the adjustments that Cloud Control requests need in order to work with a type's handlers. The sandbox has a separate
-// table of the requests that those handlers reject, so a test fails if a rule is removed here.
+// HandlerRules describes how to adjust Cloud Control requests so that a type's resource handlers accept them. The sandbox (the simulated
+// AWS) has its own table of the requests that those handlers reject. A test therefore fails if a rule is removed here.
 type HandlerRules struct {
 	// Source is the URL of the measurement, code or documentation that shows why the rules are needed.
 	Source string
@@ -16,7 +16,8 @@ type HandlerRules struct {
 	NeedsSDK bool
 	// Refused lists the values that the read handler returns and the update handler refuses.
 	Refused []RefusedValue
-	// Resets has the values that clear write-only properties, by path. Any other removed write-only property keeps its value.
+	// Resets maps the path of a write-only property to the value that clears it. That value is sent when the property is removed from the
+	// template. Any other write-only property keeps its value when it is removed.
 	Resets map[string]any
 	// ComparesWriteOnly reports whether the update handler would mistake an unchanged value for a change. This can happen with properties that
 	// are both write-only and conditionally create-only, because Cloud Control can't read their current values. If the function returns true,
@@ -45,8 +46,8 @@ func turnedOff(live any, _ map[string]any) bool {
 	return !jsonvalue.Any(live, func(leaf any) bool { return leaf != nil && leaf != "" && leaf != false && leaf != "false" })
 }
 
-// alongWith returns a predicate that matches if the template sets any of the given properties. These properties can't be combined with the
-// live value.
+// alongWith returns a predicate for RefusedValue.If. Use it for a live value that can't be combined with any of the given properties. The
+// predicate is true if the template sets one of them.
 func alongWith(properties ...string) func(any, map[string]any) bool {
 	return func(_ any, desired map[string]any) bool {
 		return slices.ContainsFunc(properties, func(name string) bool { return desired[name] != nil })

@@ -4,11 +4,11 @@ import "strings"
 
 // Identity holds type-specific exceptions for package physical, which translates between names, ARNs and physical IDs.
 type Identity struct {
-	// Discriminator is a property that distinguishes resources whose Facts.IDFrom properties are equal. If a resource sets the discriminator,
-	// its physical ID is the schema's primary identifier.
+	// Discriminator is a property that distinguishes resources whose Facts.IDFrom properties are equal, such as the SetIdentifier of a
+	// Route 53 record. If a resource sets this property, its physical ID is the schema's primary identifier.
 	Discriminator string
-	// Contains is a substring that occurs in every physical ID but never in a name. To find the ID for a name, the resources have to be
-	// listed.
+	// Contains is a substring that occurs in every physical ID but never in a name, such as "://" in a queue's URL. An identifier without
+	// it is a name, and the resources have to be listed to find the ID for that name.
 	Contains string
 	// IsQueueURL is true if the physical ID is a URL that ends with the account and the name, as sqs:ListQueues returns it.
 	IsQueueURL bool
