@@ -391,8 +391,8 @@ func (m *machine[C]) afterFailure(ctx context.Context, c *Call[C], pos *position
 	return 0, failure
 }
 
-// transient reports whether a failed call is retried within its phase, without losing the operation's progress. Other retries are left to
-// the engine, such as waiting for the name of a deleted resource to become available.
+// transient reports whether the provider itself retries a call that failed with this kind of error, and keeps the operation's progress.
+// Other retries are left to the engine, such as waiting for the name of a deleted resource to become available.
 func transient(k provider.Kind) bool {
 	switch k {
 	case provider.KindThrottled, provider.KindUnavailable, provider.KindConflict, provider.KindPropagation:

@@ -151,7 +151,7 @@ func request(properties map[string]any) provider.Request {
 	return provider.Request{Type: "AWS::SQS::Queue", LogicalID: "Q", Properties: properties, Token: "t1", Operation: "op"}
 }
 
-// runStep calls a step and polls until it finishes. Each poll resumes from a stored handle.
+// runStep starts a create, update or delete, and polls until it finishes. Each poll resumes from the progress that the previous call saved.
 func (b *bench) runStep(do func(context.Context, provider.Request) (provider.Progress, error), req provider.Request) (provider.Progress, error) {
 	b.Helper()
 	progress, err := do(b.Context(), req)

@@ -14,8 +14,8 @@ import (
 // with Call.Note are persisted before the pause. Read must not return ErrWait.
 var ErrWait = errors.New("the step has to wait")
 
-// Note saves a string for the later steps of this attempt. The string is stored in the handle at the next wait, so it must not be secret.
-// It is lost if the process crashes before that wait.
+// Note saves a string for the later steps of this attempt. The string is stored with the operation's progress the next time the operation
+// waits, so it must not be secret. It is lost if the process crashes before that wait.
 func (c *Call[C]) Note(key, text string) {
 	if c.pos.Notes == nil {
 		c.pos.Notes = map[string]string{}
@@ -42,8 +42,9 @@ func (c *Call[C]) Prolong() { c.pos.Begun = c.now }
 // Creating reports whether the step is part of a create.
 func (c *Call[C]) Creating() bool { return c.pos.Operation == opCreate }
 
-// AttemptToken returns a hash of Token as 32 hex digits, which every service accepts. Unlike Mark, it differs between attempts, so that the
-// service does not return a resource that a failed attempt created and deleted.
+// AttemptToken returns an idempotency token for a create call. It is a hash of c.Token in 32 hex digits, a format that every service
+// accepts. Unlike Mark, it differs between attempts. Otherwise the service could return a resource that a failed attempt created and
+// deleted.
 func (c *Call[C]) AttemptToken() *string {
 	sum := sha256.Sum256([]byte(c.Token))
 	return new(hex.EncodeToString(sum[:16]))

@@ -8,8 +8,8 @@ import (
 )
 
 // callTimeout limits one API call. The SDK's client waits for a response indefinitely
-// (https://docs.aws.amazon.com/sdk-for-go/v2/developer-guide/configure-http.html), so a dead connection would block a provisioner until its
-// Lambda function is killed. If a management call takes longer than this, its response is considered lost.
+// (https://docs.aws.amazon.com/sdk-for-go/v2/developer-guide/configure-http.html). A dead connection would therefore block the Lambda
+// function that runs the provider until the function times out. If a call takes longer than this, its response is considered lost.
 const callTimeout = time.Minute
 
 // limitCallTime applies callTimeout to each call, including reading the response. The body of an S3 object is read after the call returns, so

@@ -18,10 +18,12 @@ type PolicyOn[C any] struct {
 	FirstOnly bool
 	// Errors classifies the service's own error codes.
 	Errors Errors
-	// Put sets the policy of a resource. Remove restores the default policy. Get reads the policy, and returns nil for the default.
-	Put    func(ctx context.Context, c *Call[C], resource, policy string) error
+	// Put sets the policy of a resource.
+	Put func(ctx context.Context, c *Call[C], resource, policy string) error
+	// Remove restores the default policy of a resource.
 	Remove func(ctx context.Context, c *Call[C], resource string) error
-	Get    func(ctx context.Context, c *Call[C], resource string) (*string, error)
+	// Get reads the policy of a resource. It returns nil for the default policy.
+	Get func(ctx context.Context, c *Call[C], resource string) (*string, error)
 }
 
 // Kind builds the Kind for the policy type.

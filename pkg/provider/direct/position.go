@@ -13,7 +13,8 @@ const (
 	providerName  = "direct"
 )
 
-// These are the values of position.Operation and position.Phase. They are stored in handles and must not change.
+// These are the values of position.Operation and position.Phase. They are saved with the progress of unfinished operations, which another
+// process may resume, so they must not change.
 const (
 	opCreate = "create"
 	opUpdate = "update"
@@ -21,8 +22,8 @@ const (
 
 	phaseCreate         = "create"
 	phaseUnknownOutcome = "doubt"
-	phaseUnmark         = "unmark" // checking that the name is unused, before a create that omits the ownership mark
-	phaseStable         = "stable" // waiting until the next facet can be applied
+	phaseUnmark         = "unmark" // checking that the name is unused, before a create without the operation's ID tag
+	phaseStable         = "stable" // waiting until the resource accepts the next update call
 	phaseFacets         = "facets"
 	phaseAwait          = "await" // waiting until the resource is as stable as the wait mode (such as --full-wait) requires
 	phaseRead           = "read"
@@ -32,13 +33,13 @@ const (
 	phaseDone           = "done"
 )
 
-// position is the progress of an operation. It is stored in the handle.
+// position is the progress of an operation. It is saved in the provider.Handle between polls, so that any process can continue.
 type position struct {
 	Operation string `json:"operation"`
 	Phase     string `json:"phase"`
-	// Facet is the index of the next facet to apply.
+	// Facet is the index in Kind.Facets of the next group of properties to apply.
 	Facet int `json:"facet,omitempty"`
-	// Rounds counts how many times the facet has returned ErrAgain.
+	// Rounds counts how many times the current Facet's Put function has asked to be called again with ErrAgain.
 	Rounds int `json:"rounds,omitempty"`
 	// ID is the physical ID of the resource, once it is known.
 	ID string `json:"id,omitempty"`
@@ -56,12 +57,13 @@ type position struct {
 	Unchecked bool `json:"unchecked,omitempty"`
 	// Taken is true if the service has reported that the name is taken.
 	Taken bool `json:"taken,omitempty"`
-	// Unmarked is true if the create is sent without the ownership mark. It is set only after the name was found to be unused.
+	// Unmarked is true if the create is sent without the tag that identifies the operation, because the role may not set tags. It is set only
+	// after the name was found to be unused.
 	Unmarked bool      `json:"unmarked,omitempty"`
 	Begun    time.Time `json:"begun,omitzero"`
 	// Notes has the strings that the Kind's steps saved with Call.Note.
 	Notes map[string]string `json:"notes,omitempty"`
-	// described caches the response that Describe received in the current or the previous step. It is not stored in the handle.
+	// described caches the response that Describe received in the current or the previous step. It is kept only in memory.
 	described any
 }
 
@@ -89,7 +91,7 @@ func (p *position) handle() (*provider.Handle, error) {
 	return &provider.Handle{Version: handleVersion, Provider: providerName, Data: data, Passive: passive}, nil
 }
 
-// open decodes a handle of this package, which may come from another process.
+// open decodes the saved progress of an operation. Another process may have saved it.
 func open(req provider.Request, h provider.Handle) (position, error) {
 	var pos position
 	if h.Provider != providerName || h.Version != handleVersion {

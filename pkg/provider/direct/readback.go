@@ -44,9 +44,9 @@ func readBack[C any](c *Call[C], live Live) (time.Duration, error) {
 	}
 }
 
-// stillPrevious reports whether a changed property certainly still has its previous value. Services normalize values, so a difference
-// between the live value and the template proves nothing. The result is true only if the live value matches the previous value, and the new
-// value is not just another spelling of the previous value.
+// stillPrevious reports whether a changed property certainly still has its previous value. A difference between the live value and the
+// template does not prove that, because services normalize values. So two things must hold: the live value matches the previous value, and
+// the new value is not just another spelling of the previous value.
 func stillPrevious[C any](c *Call[C], name string, live any) bool {
 	was := c.Previous[name]
 	is := c.Properties[name]
@@ -63,7 +63,8 @@ func stillPrevious[C any](c *Call[C], name string, live any) bool {
 	return differ([]string{name}, was, is, compared)
 }
 
-// differ reports whether the new value differs from the previous value in a way that a service's normalization could not remove.
+// differ reports whether the new value "is" certainly means something other than the previous value "was". It returns false if a service
+// might normalize both to the same value.
 func differ(path []string, was, is any, compared func(path []string) bool) bool {
 	if was == nil || is == nil || !compared(path) {
 		return false
@@ -90,14 +91,16 @@ func differ(path []string, was, is any, compared func(path []string) bool) bool 
 	return scalarsDiffer(strings.ToLower(Text(was)), strings.ToLower(Text(is)))
 }
 
-// placeholders are keywords that let the service choose a value, or that refer to a value indirectly.
+// placeholders are keywords that the service may replace with a concrete value, such as "latest" or the "x" in "6.x". A new value that
+// contains one may therefore mean the same as the previous value.
 var placeholders = []string{"alias", "all", "auto", "automatic", "default", "intelligent", "latest", "specified", "x"}
 
 func scalarsDiffer(was, is string) bool {
 	before, wasErr := strconv.ParseFloat(was, 64)
 	now, isErr := strconv.ParseFloat(is, 64)
 	if wasErr == nil || isErr == nil {
-		// Zero and negative numbers often select a default. A number may also stand for a name, as 6 does for tcp.
+		// Only two numbers can be compared, and the new one must be positive. Zero and negative numbers often select a default, which may be
+		// the previous value. A number and a name may mean the same, as 6 and "tcp" do.
 		return wasErr == nil && isErr == nil && now > 0 && before != now
 	}
 	if a, isAddress := network(was); isAddress {

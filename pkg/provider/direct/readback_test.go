@@ -18,7 +18,7 @@ func TestAnUpdateIsReadBack(t *testing.T) {
 	const never = 24 * time.Hour
 	for _, c := range []struct {
 		name string
-		// busy is how long the service stays busy. The shown field is the delay until reads return the change.
+		// busy is how long the service stays busy. The field "shown" is how long it takes until reads return the change.
 		busy, shown time.Duration
 		change      func(*provider.Request)
 		fails       bool

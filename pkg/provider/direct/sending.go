@@ -89,8 +89,8 @@ func Filled(object any, defaults map[string]any) map[string]any {
 	return out
 }
 
-// Because builds the value of Kind.Unhandled. Its argument maps each reason to a space-separated list of the properties that are unhandled
-// for that reason.
+// Because builds the value of Kind.Unhandled, which lists the properties that a provider can't set. Its argument maps each reason to a
+// space-separated list of the properties to which that reason applies.
 func Because(reasons map[string]string) map[string]string {
 	out := map[string]string{}
 	for reason, properties := range reasons {

@@ -24,14 +24,16 @@ const (
 // MarkKey is the key of the tag that Find looks for; its value is Call.Mark.
 const MarkKey = markKey
 
-// Mark returns the operation's ownership mark. The mark is the same for all attempts of one operation, and differs between operations.
+// Mark returns the operation's ownership mark, which is a hash of the operation's ID and the logical ID. A provider stores it on a new
+// resource, usually in a tag, to recognize the resource after a lost response. The mark is the same for all attempts of one operation, and
+// differs between operations.
 func (c *Call[C]) Mark() string {
 	sum := sha256.Sum256([]byte(c.operation() + "\x00" + c.LogicalID))
 	return hex.EncodeToString(sum[:16])
 }
 
-// Tags returns the tags for the create call, which are the template's tags and the ownership mark. It omits the mark if the tag limit is
-// reached or the caller may not set tags. It returns nil if there are no tags.
+// Tags returns the tags for the create call: the template's tags, and a tag that identifies this operation (MarkKey). It omits that tag if
+// the tag limit is reached or the caller may not set tags. It returns nil if there are no tags.
 func (c *Call[C]) Tags() map[string]string {
 	tags := TagsOf(c.Properties[tagProperty(c.Type)])
 	if len(tags) < maxTags && !c.unmarked {
@@ -50,8 +52,8 @@ func tagProperty(typeName string) string {
 	return "Tags"
 }
 
-// Tags builds the facet for a type's tags. The first callback adds or overwrites tags, and the second removes tags. Both receive only the
-// tags that changed. If the type's create call does not accept tags, set Created to false in the result.
+// Tags builds the step that updates a type's tags. The function "set" adds or overwrites tags, and "drop" removes tags. Both receive only
+// the tags that changed. If the type's create call does not accept tags, set Created to false in the result.
 func Tags[C any](property string, set func(ctx context.Context, c *Call[C], tags map[string]string) error, drop func(ctx context.Context, c *Call[C], keys []string) error) Facet[C] {
 	return Facet[C]{
 		Properties: []string{property}, Created: true,
@@ -145,7 +147,7 @@ func TagModel(tags map[string]string) any {
 	return list
 }
 
-// withoutMark hides the ownership mark and AWS's own tags.
+// withoutMark hides two kinds of tag from a resource's properties: the tag that identifies its create operation, and AWS's own tags.
 func withoutMark(typeName string, model map[string]any) map[string]any {
 	property := tagProperty(typeName)
 	hidden := func(k string) bool { return k == markKey || strings.HasPrefix(k, awsPrefix) }

@@ -17,8 +17,9 @@ var tagging = lazy.Regexp(`\b[a-z0-9-]+:(?:Tag[A-Z][A-Za-z]*|AddTags[A-Za-z]*|Cr
 // taggingAction returns the IAM tagging action mentioned in an error, or "".
 func taggingAction(failure *provider.Error) string { return tagging().FindString(failure.Message) }
 
-// untaggable handles a create that failed because the caller may not set tags. The create is retried without the ownership mark if the
-// mark is the only tag and the resource can be identified by a name or a client token. The template's tags are never omitted.
+// untaggable handles a create that failed because the caller may not set tags. Slipway normally adds one tag of its own, which identifies
+// the operation. If that is the only tag, the create is retried without it, provided that a name or a client token can identify the
+// resource. The template's tags are never omitted.
 func (m *machine[C]) untaggable(c *Call[C], pos *position, failure *provider.Error) error {
 	why := ""
 	switch {
@@ -37,8 +38,9 @@ func (m *machine[C]) untaggable(c *Call[C], pos *position, failure *provider.Err
 	return &refused
 }
 
-// unmark checks that the name is unused before a create without the ownership mark. Any resource that has the name afterwards then belongs
-// to this operation. unmark returns a delay, so that the result is stored in the handle and survives a crash.
+// unmark prepares a create that omits the tag that identifies the operation. It checks that the name is unused, so any resource that has
+// the name afterwards belongs to this operation. It returns a delay, so that the engine saves the result of the check before the create is
+// sent.
 func (m *machine[C]) unmark(ctx context.Context, c *Call[C], pos *position) (time.Duration, error) {
 	if m.kind.Find != nil {
 		switch found, err := m.kind.Find(ctx, c); {

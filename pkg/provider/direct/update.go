@@ -13,8 +13,8 @@ import (
 func (m *machine[C]) checkUpdate(c *Call[C]) error {
 	for _, name := range changed(c) {
 		if !slices.ContainsFunc(m.kind.Facets, func(f Facet[C]) bool { return slices.Contains(f.Properties, name) }) {
-			// Both "NotUpdatable" and CodeHandOver delegate the update to Cloud Control. The two codes are kept because released versions
-			// report both in events.
+			// Either error code makes the engine pass the update to Cloud Control. There are two codes only because released versions report both
+			// in events.
 			code := "NotUpdatable"
 			if provider.SharesID(c.Type) {
 				code = provider.CodeHandOver
@@ -28,8 +28,9 @@ func (m *machine[C]) checkUpdate(c *Call[C]) error {
 	return m.kind.CheckUpdate(c)
 }
 
-// effective returns the update request to carry out. It drops template changes that have no effect in AWS. In a rollback, a property that
-// the failed deploy added gets its former value instead of a default.
+// effective returns the update request to carry out. It drops template changes that have no effect in AWS, such as adding a create-only
+// property with its default value. In a rollback, a property that the failed deploy added gets the value that it had in AWS before, instead
+// of a default.
 func (m *machine[C]) effective(req provider.Request) provider.Request {
 	if req.Previous == nil {
 		return req
@@ -66,7 +67,7 @@ func (m *machine[C]) effective(req provider.Request) provider.Request {
 	return req
 }
 
-// hasDefault reports whether a facet resets a property when it is removed.
+// hasDefault reports whether the provider has a default to send when the property is removed from the template.
 func (m *machine[C]) hasDefault(property string) bool {
 	return slices.ContainsFunc(m.kind.Facets, func(f Facet[C]) bool { return f.Defaults[property] != nil })
 }

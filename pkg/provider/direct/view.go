@@ -99,9 +99,9 @@ func Dig(v any, path string) any {
 // Asks reports whether a Read should make the extra API call that one property needs. See AsksAny.
 func (c *Call[C]) Asks(property string) bool { return c.AsksAny(property) }
 
-// AsksAny reports whether a Read should make the extra API call that the given properties need. It returns true if the template or the
-// state has any of the properties, or if AsksAll is true for any. Otherwise it marks the properties as unread, so that drift detection
-// does not treat them as unset.
+// AsksAny reports whether a Read needs any of the given properties, and so should make the extra API call that reads them. It returns true
+// if the template or the state has one of them, or if AsksAll is true for one. Otherwise it records the properties as not read, so that
+// drift detection does not treat them as unset.
 func (c *Call[C]) AsksAny(properties ...string) bool {
 	if slices.ContainsFunc(properties, func(name string) bool { return c.Known(name) != nil || c.AsksAll(name) }) {
 		return true
@@ -140,7 +140,8 @@ func FoundAt[C any](ctx context.Context, c *Call[C], id string, read func(contex
 	return Found{ID: found.ID, Tags: TagsOf(found.Properties[tagProperty(c.Type)])}, err
 }
 
-// LikeAt is like FoundAt, for a type without the ownership mark. A resource of such a type is recognized by its properties.
+// LikeAt is like FoundAt, for a type that has no tags. It returns the resource's properties instead, which are compared with the template
+// to tell whether this operation created the resource.
 func LikeAt[C any](ctx context.Context, c *Call[C], id string, read func(context.Context, *Call[C]) (Live, error)) (Found, error) {
 	at := *c
 	at.PhysicalID = id

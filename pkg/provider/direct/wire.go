@@ -10,8 +10,8 @@ import (
 
 // Recorder records the calls that clients make. Add its Middleware to the APIOptions of their configuration.
 type Recorder struct {
-	// Lose, if set, is called before each request, with n counting from 1. It may return an error to inject. If sent is true, the
-	// service still executes the request first.
+	// Lose, if set, lets a test inject errors. It is called before each request, with n counting from 1. If it returns an error, the caller
+	// gets that error. If "sent" is true too, the service still executes the request, as if only the response were lost.
 	Lose func(n int, operation string) (injected error, sent bool)
 
 	// Heard, if set, is called after each call has ended.

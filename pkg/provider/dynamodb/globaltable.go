@@ -61,7 +61,7 @@ func globalTable() direct.Kind[*dynamodb.Client] {
 	return k
 }
 
-// putChanged applies a group of table properties (a facet) if any property in the group has changed.
+// putChanged updates a group of table properties that share an API call, if any property in the group has changed.
 func putChanged(ctx context.Context, t *call, f direct.Facet[*dynamodb.Client]) error {
 	if !slices.ContainsFunc(f.Properties, t.Changed) {
 		return nil
@@ -154,7 +154,8 @@ func asTable(global map[string]any, region string) map[string]any {
 	})
 }
 
-// readGlobal reads the table in each region. The schema decides which properties belong to the global table and which to a replica.
+// readGlobal reads the table in each region. It uses the GlobalTable schema to sort the properties into those of the global table and those
+// of a replica.
 func readGlobal(ctx context.Context, c *call) (direct.Live, error) {
 	t, err := describe(ctx, c)
 	if err != nil {

@@ -81,8 +81,8 @@ func putKinesis(ctx context.Context, c *call) error {
 	return err
 }
 
-// enabledNote returns the Call.Note key for the time when this attempt enabled a destination. The key includes the region, because a
-// global table has a destination in each region.
+// enabledNote returns the key under which Call.Note saves the time at which this attempt enabled a destination. The key includes the
+// region, because a global table has a destination in each region.
 func enabledNote(c *call) string { return "destination enabled in " + c.Region }
 
 // enableDestination enables an inactive destination. It sends the request only once per attempt, and returns an error if the destination

@@ -60,9 +60,9 @@ func changeReplica(ctx context.Context, c *call, note string, change types.Repli
 	return direct.ErrWait
 }
 
-// tooEarly reports whether an error from adding a replica may be temporary. There are two such cases: the table is new, or the region
-// already has a replica that DescribeTable does not list. That replica is either being deleted, or was just created by a call whose
-// response was lost.
+// tooEarly reports whether an error from adding a replica may be temporary. There are two such cases. In the first, the table is too new.
+// In the second, the region already has a replica that DescribeTable does not list. That replica is either being deleted, or was just
+// created by a call whose response was lost.
 func tooEarly(err error) bool {
 	switch awscall.Code(err) {
 	case "AccessDeniedException":
@@ -129,7 +129,8 @@ func putReplica(ctx context.Context, c *call, region string) error {
 	case before != nil && len(differing) > 0 && c.Noted("update "+region) == "":
 		return changeReplica(ctx, c, "update "+region, types.ReplicationGroupUpdate{Update: (*types.UpdateReplicationGroupMemberAction)(&action)})
 	}
-	// The remaining settings are applied in the replica's region. DynamoDB replicates the shared settings itself.
+	// Apply the remaining settings by calling DynamoDB in the replica's region. Skip the settings that all regions share, because DynamoDB
+	// replicates those itself.
 	for _, f := range table().Facets {
 		t := tableIn(c, region)
 		shared := []string{"TimeToLiveSpecification"}
@@ -147,7 +148,8 @@ func putReplica(ctx context.Context, c *call, region string) error {
 	return nil
 }
 
-// overrides returns a replica's changed settings, limited to those that must be updated through the table in the stack's region.
+// overrides returns those changed settings of a replica that can't be updated in the replica's own region. They must be sent in
+// ReplicaUpdates to the table in the stack's region.
 func overrides(before, now map[string]any) map[string]any {
 	limit := func(before, now map[string]any) any {
 		if direct.Text(before[reads]) == direct.Text(now[reads]) {
