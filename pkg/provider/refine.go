@@ -16,12 +16,12 @@ func Refine(kind Kind, code, message string) Kind {
 	return kind
 }
 
-// Refined gives an error a more precise kind when the service has no specific error code for the cause. It modifies e in place. For
-// example, if a role can't be assumed yet, one handler reports InvalidRequest and another reports GeneralServiceException. Refined also
-// adds the service's documented retry delay, or advice on what the user must do first.
+// Refined gives an error a more precise Kind when the service has no specific error code for the cause. It modifies e in place. For
+// example, if a role can't be assumed yet, one Cloud Control handler reports InvalidRequest and another reports GeneralServiceException.
+// Refined gives both KindPropagation. It also adds the service's documented retry delay, or advice on what the user must do first.
 //
-// Causes are recognized by phrases in the error message. A phrase matches only if the error has a kind that services use for that cause.
-// Each phrase is taken from a service's own message, and is longer than any resource name that the message may quote.
+// Causes are recognized by phrases in the error message. A phrase matches only if the error's current Kind is one that services use for
+// that cause. Each phrase is taken from a service's own message, and is longer than any resource name that the message may quote.
 func Refined(e *Error) *Error {
 	if r := refinementOf(e.Kind, e.Code, e.Message); r != nil {
 		e.Kind = r.to
@@ -69,7 +69,7 @@ func (r refinement) matches(kind Kind, code, message string) bool {
 	return slices.ContainsFunc(r.phrases, func(p string) bool { return strings.Contains(message, p) })
 }
 
-// unspecificKinds lists the kinds that handlers use for errors without a specific code.
+// unspecificKinds lists the error kinds that Cloud Control's resource handlers report when they have no specific code for the cause.
 var unspecificKinds = []Kind{KindFailed, KindInvalid, KindUnavailable, KindTimeout}
 
 var refinements = []refinement{
@@ -97,8 +97,9 @@ var refinements = []refinement{
 	{
 		to: KindDependencyViolation, from: unspecificKinds,
 		phrases: []string{
-			"The bucket you tried to delete is not empty",  // S3, through Cloud Control
-			"EventBus can't be deleted since it has rules", // EventBridge, also briefly after the last rule is deleted
+			"The bucket you tried to delete is not empty", // S3, through Cloud Control
+			// EventBridge returns this error for a bus with rules, and for a short time after the last rule is deleted.
+			"EventBus can't be deleted since it has rules",
 		},
 	},
 	{

@@ -7,29 +7,31 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/diag"
 )
 
-// Registry chooses the provider of a resource (docs/state-format.md#state-file). Custom resources have their own provider. An existing
-// resource keeps the route that created it. A new resource uses its type's SDK provider if there is one, and otherwise Cloud Control.
+// Registry chooses the provider of a resource (docs/state-format.md#state-file). Custom resources have their own provider. A new resource
+// uses its type's SDK provider (code that calls the service's own API) if there is one, and otherwise Cloud Control. An existing resource
+// stays with whichever of the two created it.
 //
 // A resource may have been created by an SDK provider that this release does not have. Cloud Control then manages the resource, if it
-// supports the type. Most physical IDs are the same on both routes.
+// supports the type. SDK providers and Cloud Control use the same physical IDs for most types.
 type Registry struct {
 	// Custom serves Custom::* and AWS::CloudFormation::CustomResource.
 	Custom Provider
 	// Direct maps type names to their SDK providers.
 	Direct map[string]Provider
-	// Fallback serves the types that neither Direct nor Cloud Control supports. It may be nil. It is set for the sandbox, which simulates
-	// the services' own APIs for those types too.
+	// Fallback serves the types that neither Direct nor Cloud Control supports. It may be nil. It is set when deploying to the sandbox,
+	// Slipway's simulated AWS, which can simulate those types too.
 	Fallback Provider
 	// CloudControl serves every type for which Provisionable returns true.
 	CloudControl  Provider
 	Provisionable func(typeName string) bool
-	// CloudFormation serves RouteCloudFormation. It may be nil.
+	// CloudFormation deploys a resource in a dedicated CloudFormation stack, when For is called with RouteCloudFormation. It may be nil.
 	CloudFormation Provider
 	// Unhandled filters a list of properties down to those that the type's SDK provider can't set. Nil means that the provider can set them
 	// all.
 	Unhandled func(typeName string, properties []string) []string
-	// Identifier returns the Cloud Control identifier of a resource that an SDK provider manages, or "" if it can't be derived from the
-	// request. If Identifier is nil, only the types for which SharesID is true can be handed over to Cloud Control.
+	// Identifier returns the ID by which Cloud Control knows a resource that an SDK provider manages, or "" if the ID can't be derived from
+	// the request. Cloud Control needs that ID to take over an update. If Identifier is nil, Cloud Control can take over only the types
+	// whose physical ID is also their Cloud Control identifier (see SharesID).
 	Identifier func(Request) string
 }
 
@@ -38,10 +40,12 @@ func IsCustom(typeName string) bool {
 	return strings.HasPrefix(typeName, "Custom::") || typeName == "AWS::CloudFormation::CustomResource"
 }
 
-// For returns the provider and the route for a type. The `recorded` argument is the route in the state, or "" for a new resource. The
-// `properties` argument is the result of [Given], or nil for a delete. A create or update goes to Cloud Control if the SDK provider can't
-// set one of the properties. If no provider supports the type or a property, For returns a diagnostic as its error. The engine then calls
-// For again with RouteCloudFormation.
+// For returns the provider for a type, and its Route, which says whether that is an SDK provider or Cloud Control. The `recorded` argument
+// is the Route that the state has for the resource, or "" for a new resource. The `properties` argument is the result of [Given], or nil
+// for a delete.
+//
+// A create or update goes to Cloud Control if the SDK provider can't set one of the properties. If no provider supports the type or a
+// property, For returns a diagnostic as its error. The engine then calls For again with RouteCloudFormation.
 func (r *Registry) For(typeName string, recorded Route, properties []string) (Provider, Route, error) {
 	var unhandled []string
 	if r.Direct[typeName] != nil && r.Unhandled != nil && recorded != RouteCloudControl {

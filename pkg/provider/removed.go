@@ -46,7 +46,8 @@ func RemovedSettings(typeName string, route Route, old, desired map[string]any) 
 				continue
 			}
 			if route == RouteCloudControl && (Request{Type: typeName}).Schema().IsWriteOnly(strings.Split(path, ".")) {
-				continue // The Cloud Control handler never sees the removal of a write-only property. The planner reports this case.
+				// Cloud Control's handler can't tell that a write-only property was removed. The planner reports this case separately.
+				continue
 			}
 			for at, was := range removedAt(old, desired, path) {
 				setting := RemovedSetting{Path: at, Old: was}
@@ -84,7 +85,8 @@ func removedAttributes(property string, old, desired map[string]any) iter.Seq2[s
 }
 
 // removedAt returns the values at a dotted path that are in `old` but not in `desired`. It ignores a value whose parent object was removed
-// too. The result is keyed by each value's path, with an index or a key in place of each *.
+// too. A * in the path matches every item of a list or map. The result maps each value's actual path to the value, with the item's index or
+// key in place of the *.
 func removedAt(old, desired any, path string) map[string]any {
 	name, rest, nested := strings.Cut(path, ".")
 	found := map[string]any{}
@@ -117,7 +119,8 @@ func removedAt(old, desired any, path string) map[string]any {
 	return found
 }
 
-// entryKeys are the fields that identify a list entry. They cover every list that appears in the paths of a resourcetype.Removal.
+// entryKeys are the fields that identify an entry of a list, so that it can be matched between the old and the new template. They are
+// sufficient for every list that a resourcetype.Removal rule refers to.
 var entryKeys = []string{"ApiId", "HttpMethod", "Key", "ResourcePath", "Stage"}
 
 // sameEntry returns the entry of list whose entryKeys match those of entry, or nil.
@@ -131,8 +134,9 @@ func sameEntry(list []any, entry map[string]any) any {
 	return nil
 }
 
-// RestoredAttribute returns the attribute that is restored when an update is rolled back, or "". The rollback gives dependent resources
-// the attribute's old value. If the attribute kept its new value, the next deploy would update those resources.
+// RestoredAttribute returns the name of the attribute that must get its old value back when an update is rolled back, or "". The rollback
+// gives the old value to the resources that refer to the attribute. If the attribute itself kept its new value, the next deploy would
+// update those resources again.
 func RestoredAttribute(typeName string) string {
 	return resourcetype.Of(typeName).RestoredAttribute
 }

@@ -16,9 +16,11 @@ const (
 // upgradeTimeout is how long an idle database may keep its old version after RDS has accepted an upgrade.
 const upgradeTimeout = 5 * time.Minute
 
-// upgrades reports whether a modification changes the engine version. If the database already has the requested version ("8.0.42" matches
-// "8.0"), the version is removed from the values map. RDS would otherwise pick a minor version itself, and reject the request if that
-// meant a downgrade. The version is still sent if it cancels a pending upgrade. A rollback does not revert a completed upgrade.
+// upgrades reports whether a modification changes the engine version. `values` is the input of the modify call, and upgrades may remove
+// EngineVersion from it.
+// It does so if the database already has the requested version (a live "8.0.42" matches "8.0"). RDS would otherwise pick a minor version
+// itself, and reject the request if that meant a downgrade. It also does so in a rollback, which does not revert a completed upgrade. In
+// both cases, EngineVersion is still sent if it cancels a pending upgrade.
 func upgrades(c *call, values map[string]any, live string, pending any) bool {
 	keepUpgradedGroups(c, values, live)
 	switch want := direct.Text(values["EngineVersion"]); {
@@ -43,8 +45,8 @@ func keepUpgradedGroups(c *call, values map[string]any, live string) {
 	}
 }
 
-// upgraded returns the readiness level of a database that is idle after a modification. It checks the engine version, because a database
-// also becomes available again after an upgrade fails its prechecks.
+// upgraded checks whether an engine upgrade has succeeded, once the database is available again. It compares the engine version, because a
+// database also becomes available again after an upgrade fails its prechecks.
 // https://docs.aws.amazon.com/AmazonRDS/latest/UserGuide/USER_UpgradeDBInstance.PostgreSQL.MajorVersion.Process.html
 func upgraded(c *call, live string) (direct.Level, error) {
 	switch {

@@ -15,8 +15,8 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/provider/direct"
 )
 
-// hostedZone provisions a hosted zone. CreateHostedZone accepts no tags, so the operation's ownership mark goes into the zone's caller
-// reference.
+// hostedZone provisions a hosted zone. Slipway normally tags a new resource with the ID of the operation that created it. CreateHostedZone
+// accepts no tags, so that ID goes into the zone's CallerReference instead.
 func hostedZone() kind {
 	change := func(ctx context.Context, c *call, add map[string]string, drop []string) error {
 		in := route53.ChangeTagsForResourceInput{ResourceId: &c.PhysicalID, ResourceType: types.TagResourceTypeHostedzone}

@@ -57,7 +57,8 @@ func recordSet() kind {
 // key identifies a record set.
 type key struct{ zone, name, kind, set string }
 
-// id returns cdkd's physical ID "zone|name|type". A record with a set identifier gets Cloud Control's "name|zone|type|set" instead.
+// id returns the record's physical ID. The format is "zone|name|type", as in cdkd, whose state format Slipway uses. A record with a set
+// identifier uses Cloud Control's format "name|zone|type|set" instead.
 func (k key) id() string {
 	if k.set != "" {
 		return strings.Join([]string{k.name, k.zone, k.kind, k.set}, "|")
@@ -166,8 +167,9 @@ func putRecord(ctx context.Context, c *call) error {
 	k, old, err := getRecord(ctx, c, c.Previous)
 	swaps := c.Changed("Type") || c.Changed("SetIdentifier")
 	if swaps {
-		// The desired record can exist for two reasons: the delete-and-create batch was already applied, or this is the rollback of a batch that
-		// was never applied. In both cases, a record of the previous type belongs to somebody else.
+		// If the desired record already exists, there is nothing to do. Either the delete-and-create batch was already applied, or this is
+		// the rollback of a batch that was never applied. In both cases, a record of the previous type belongs to somebody else and must
+		// not be deleted.
 		switch live, err := readRecord(ctx, c); {
 		case err == nil && direct.Covers(c.Type, "", sortedRecords(live.Properties), sortedRecords(c.Given(recordSettings...))):
 			return nil

@@ -118,8 +118,8 @@ func createGroup(ctx context.Context, c *call) (string, error) {
 	return attachments.GeneratedID(c), b.send(ctx, c)
 }
 
-// findGroup treats existing records as this group's only if every record exists with its desired values, because a single atomic batch
-// creates them all.
+// findGroup checks whether an earlier attempt has created the group. One atomic batch creates all the records, so existing records count as
+// the group's only if all of them exist with their desired values.
 func findGroup(ctx context.Context, c *call) (direct.Found, error) {
 	members, err := membersOf(ctx, c, c.Properties)
 	if err != nil {
@@ -127,7 +127,7 @@ func findGroup(ctx context.Context, c *call) (direct.Found, error) {
 	}
 	existing, complete, err := existingMembers(ctx, members)
 	if err == nil && c.Doubt && len(existing) > 0 && !complete {
-		// A batch whose response was lost may have been applied between two of the reads.
+		// Read the records again. A batch whose response was lost may have been applied while they were being read one by one.
 		existing, complete, err = existingMembers(ctx, members)
 	}
 	switch {
@@ -177,7 +177,8 @@ func putGroup(ctx context.Context, c *call) error {
 			b.remove(m, set)
 		}
 	}
-	// The batch may have been applied if it was sent before, or if the records that it removes are gone.
+	// An earlier attempt may already have applied this change batch. That is possible if the batch was sent before, or if the records that
+	// it removes are already gone.
 	applied := c.Repeat || c.Noted(batchSent) != "" || len(removed) > 0 && len(b.deletes) == 0
 	for _, m := range after {
 		i := indexOf(before, m.key)
@@ -207,7 +208,8 @@ func putGroup(ctx context.Context, c *call) error {
 	return b.send(ctx, c)
 }
 
-// batchSent is a key for Call.Note. The note is set once an update has sent its change batch to Route 53.
+// batchSent is the key under which Call.Note saves a flag between the steps of an update. The flag is set once the update has sent its
+// change batch to Route 53.
 const batchSent = "batch sent"
 
 func indexOf(members []member, k key) int {

@@ -33,8 +33,8 @@ var errorKinds = direct.Codes(map[provider.Kind]string{
 	provider.KindAlreadyExists:       "ConflictingDomainExists",
 	provider.KindDependencyViolation: "HostedZoneNotEmpty",
 	provider.KindInvalid:             "InvalidChangeBatch InvalidDomainName InvalidVPCId LastVPCAssociation PublicZoneVPCAssociation",
-	// The caller reference is unique to this attempt, so this attempt created the existing zone. Treat the error like a lost response, so that
-	// the zone is looked up.
+	// HostedZoneAlreadyExists means that a zone has the same CallerReference. That reference is unique to this attempt, so this attempt
+	// created the zone. Treat the error like a lost response, so that the provider looks the zone up.
 	provider.KindUnavailable: "HostedZoneAlreadyExists",
 })
 

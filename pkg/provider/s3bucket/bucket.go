@@ -124,8 +124,9 @@ const (
 	maxPages = 10
 )
 
-// deleteBucket deletes a bucket. It empties the bucket first only if the bucket was created for a preview environment or the template has
-// the autoDelete tag. With that tag, the CDK's handler has already emptied the bucket, but objects may have been written since.
+// deleteBucket deletes a bucket. It empties the bucket first in only two cases: the bucket was created for a preview environment, or the
+// template gives it the tag aws-cdk:auto-delete-objects. In the second case the CDK's custom resource has already emptied the bucket, but
+// objects may have been written since.
 func deleteBucket(ctx context.Context, c *call) error {
 	in := s3.DeleteBucketInput{Bucket: &c.PhysicalID}
 	_, err := c.Client.DeleteBucket(ctx, &in)

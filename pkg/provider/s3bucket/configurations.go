@@ -43,13 +43,14 @@ type configuration struct {
 }
 
 // configurations returns the bucket properties that don't depend on other properties, in the order in which they are applied. Replication
-// depends on versioning, so facets() decides when to apply it.
+// is not among them, because it depends on versioning (see facets).
 func configurations() []configuration {
 	return []configuration{
 		{
 			"BucketEncryption",
 			put((*s3.Client).PutBucketEncryption, "BucketEncryption"),
-			drop((*s3.Client).DeleteBucketEncryption), // restores S3 managed keys
+			// Deleting the encryption configuration restores encryption with S3 managed keys.
+			drop((*s3.Client).DeleteBucketEncryption),
 			get((*s3.Client).GetBucketEncryption, "ServerSideEncryptionConfiguration", "ServerSideEncryptionConfigurationNotFoundError"),
 		},
 		{"LifecycleConfiguration", putLifecycle, drop((*s3.Client).DeleteBucketLifecycle), getLifecycle},
@@ -82,8 +83,8 @@ func drop[In, Out any](operation direct.Operation[*s3.Client, In, Out, s3.Option
 
 func nothing(context.Context, *call) error { return nil }
 
-// facets returns the bucket's facets in order. Replication requires versioning, so a removal of replication runs before the versioning
-// facet and an addition runs after it. Object Lock also requires versioning.
+// facets returns the groups of bucket properties that have their own API calls, in the order in which they are applied. Replication appears
+// twice, because it requires versioning. It is removed before versioning changes, and set after that. Object Lock also requires versioning.
 func facets() []direct.Facet[*s3.Client] {
 	replicate := put((*s3.Client).PutBucketReplication, "ReplicationConfiguration")
 	end := drop((*s3.Client).DeleteBucketReplication)
@@ -119,9 +120,9 @@ func ownership(c *call) string {
 	return direct.Text(rule["ObjectOwnership"])
 }
 
-// putAccess applies the ACL, the ownership controls and the public access block. An ACL can be set only while ACLs are enabled and not
-// blocked. ACLs can't be disabled while the bucket's ACL grants access to others. A private ACL is therefore set first, and any other ACL
-// is set last.
+// putAccess applies the ACL, the ownership controls and the public access block. The order matters in two ways. The ownership controls can
+// disable ACLs only if the bucket's ACL is private, so a private ACL is set first. Any other ACL can be set only once ACLs are enabled and
+// not blocked, so it is set last.
 func putAccess(ctx context.Context, c *call) error {
 	list := cmp.Or(cannedACLs[c.Text("AccessControl")], types.BucketCannedACLPrivate)
 	if list == types.BucketCannedACLPrivate {
@@ -136,8 +137,8 @@ func putAccess(ctx context.Context, c *call) error {
 		}
 	}
 	if c.Changed("PublicAccessBlockConfiguration") {
-		// Removing this property from the template leaves the live setting unchanged. The property is therefore absent here only in a rollback to
-		// a template without it. That rollback restores the default of a new bucket, which blocks all public access.
+		// Start with the default of a new bucket, which blocks all public access. The default is sent only in a rollback to a template
+		// without this property. An ordinary update that removes the property leaves the live setting unchanged.
 		// https://docs.aws.amazon.com/AmazonS3/latest/userguide/access-control-block-public-access.html
 		in := s3.PutPublicAccessBlockInput{Bucket: &c.PhysicalID, PublicAccessBlockConfiguration: &types.PublicAccessBlockConfiguration{
 			BlockPublicAcls: aws.Bool(true), BlockPublicPolicy: aws.Bool(true), IgnorePublicAcls: aws.Bool(true), RestrictPublicBuckets: aws.Bool(true),

@@ -69,8 +69,8 @@ func get[In, Out any](operation direct.Operation[*s3.Client, In, Out, s3.Options
 	}
 }
 
-// protections returns the bucket properties that configurations() omits, because facets() applies them in a special order. They are read
-// like any other configuration.
+// protections says how to read the bucket properties that must be applied in a special order, such as versioning and Object Lock. The
+// configurations function omits these properties, and the facets function applies them.
 func protections() []configuration {
 	return []configuration{
 		{property: "VersioningConfiguration", get: get((*s3.Client).GetBucketVersioning, "")},

@@ -80,7 +80,8 @@ func ruleInput(r map[string]any) map[string]any {
 	ends := map[string]any{}
 	move(r, ends, expiration)
 	if len(ends) > 1 && direct.Text(ends["ExpiredObjectDeleteMarker"]) == "false" {
-		delete(ends, "ExpiredObjectDeleteMarker") // S3 rejects this field together with Days or Date, but the CDK emits that combination.
+		// S3 rejects this field together with Days or Date, even if it is false. The CDK emits that combination.
+		delete(ends, "ExpiredObjectDeleteMarker")
 	}
 	if len(ends) > 0 {
 		out["Expiration"] = ends
@@ -107,7 +108,8 @@ func transitions(r map[string]any, many, one string, names map[string]string) []
 	for _, t := range given {
 		n := map[string]any{}
 		move(t, n, names)
-		if n["StorageClass"] == "Glacier" { // CloudFormation accepts this spelling
+		// CloudFormation also accepts "Glacier", so convert it to the API's spelling.
+		if n["StorageClass"] == "Glacier" {
 			n["StorageClass"] = "GLACIER"
 		}
 		out = append(out, n)

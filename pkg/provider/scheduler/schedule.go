@@ -28,7 +28,7 @@ var scheduleProperties = []string{
 const maxDescription = 512
 
 // schedule provisions a schedule. The physical ID is the name, which is unique within the group. A schedule has no tags, so the create
-// appends the operation's ownership mark to the Description property. An update removes the mark.
+// appends the operation's ID to the Description. That lets a retry recognize the schedule as its own. An update removes the ID.
 func schedule() direct.Kind[*scheduler.Client] {
 	return direct.Kind[*scheduler.Client]{
 		Type: "AWS::Scheduler::Schedule", Identity: direct.ByName,
@@ -106,8 +106,8 @@ func updateSchedule(ctx context.Context, c *call) error {
 }
 
 // moveSchedule creates the schedule in its new group and deletes it from the old group, because the API can't move a schedule. The new
-// group may already have a schedule with that name. The ownership mark in its Description then shows whether an earlier call of this
-// operation created it.
+// group may already have a schedule with that name. If its Description has this operation's ID, an earlier attempt created it and the move
+// continues. Otherwise the move fails.
 func moveSchedule(ctx context.Context, c *call) error {
 	if text := c.Text("Description"); direct.Unmarked(c.Marked(text, maxDescription)) != text {
 		return &provider.Error{

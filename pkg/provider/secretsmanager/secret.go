@@ -48,8 +48,9 @@ func secret() direct.Kind[*secretsmanager.Client] {
 func tag(k, v *string) types.Tag      { return types.Tag{Key: k, Value: v} }
 func pair(t types.Tag) (k, v *string) { return t.Key, t.Value }
 
-// createSecret uses the operation's unique ID (Call.Mark) as the ID of the secret's first version. Each retry generates a different secret
-// value. The secret keeps the value from the first request that arrives, because later requests find the name taken.
+// createSecret creates a secret, and uses the operation's unique ID (Call.Mark) as the ID of its first version. If the value is generated,
+// each retry sends a different one. The secret keeps the value from the first request that arrives, because later requests find the name
+// taken.
 func createSecret(ctx context.Context, c *call) (string, error) {
 	value, err := value(ctx, c)
 	if err != nil {
@@ -108,9 +109,9 @@ func describe(ctx context.Context, c *call, id string) (*secretsmanager.Describe
 	return out, nil
 }
 
-// putSecret creates a new version if SecretString or GenerateSecretString has changed. The version ID is unique to the operation
-// (Call.Mark), so an existing version with that ID comes from an earlier call. That version's value is kept, even if this call generated a
-// different value.
+// putSecret updates a secret. It creates a new version if SecretString or GenerateSecretString has changed. The version's ID is the
+// operation's unique ID (Call.Mark). If that version already exists, an earlier attempt created it. Its value is then kept, even if this
+// attempt generated a different value.
 func putSecret(ctx context.Context, c *call) error {
 	in := secretsmanager.UpdateSecretInput{SecretId: &c.PhysicalID}
 	if c.Changed("Description") {
