@@ -2,16 +2,18 @@ package provider
 
 import "time"
 
-// Signals is the desired content of a resource's entry in the signal receiver. The receiver is a CloudFormation stack that responds to
-// cfn-init and cfn-signal. The zero value removes the resource from the receiver.
+// Signals says what a resource's instances need for cfn-init and cfn-signal. Both programs call CloudFormation, so Slipway keeps this data
+// in a helper CloudFormation stack, the receiver. The zero value removes the resource from the receiver.
 type Signals struct {
 	// Metadata is the JSON object that cfn-init reads. It has no secret.
 	Metadata string `json:"metadata,omitempty"`
-	// Count is the number of signals that a create waits for, and Timeout how long it waits once the resource exists.
-	Count   int           `json:"count,omitempty"`
+	// Count is the number of signals that a create waits for.
+	Count int `json:"count,omitempty"`
+	// Timeout is how long the create waits for the signals once the resource exists.
 	Timeout time.Duration `json:"timeout,omitempty"`
-	// KeepReceiver is true if the Slipway stack's state records the receiver, the CloudFormation stack that serves cfn-init and cfn-signal.
-	// The receiver is then kept for as long as the Slipway stack exists. cdkd records its receivers in this way.
+	// KeepReceiver prevents the deletion of the receiver, the helper CloudFormation stack that serves cfn-init and cfn-signal, for as long
+	// as the Slipway stack exists. It is true if the stack's state refers to the receiver. That is the case in state written by cdkd,
+	// another CDK deployment tool.
 	KeepReceiver bool `json:"keepReceiver,omitempty"`
 }
 

@@ -180,7 +180,8 @@ func putReplicas(ctx context.Context, c *call) error {
 			if !known || was == key || *live == key || key == "" && *live == standardKey {
 				continue
 			}
-			gone = append(gone, region) // the key of a replica can't be changed
+			// A replica's KMS key can't be changed, so remove the replica and add it again.
+			gone = append(gone, region)
 		}
 		r := types.ReplicaRegionType{Region: &region}
 		if key != "" {

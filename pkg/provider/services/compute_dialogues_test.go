@@ -12,9 +12,10 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/provider/direct/directtest"
 )
 
-// Recorded check: network-acl-entry-create-duplicate-delete. (Each "Recorded check" in this file is a check in
-// aws/aws-emulator-evaluation-suite.) Creating a duplicate entry would succeed. Two resources would then share the entry, and deleting
-// either resource would delete it.
+// The provider must not adopt an identical entry that already exists, although creating a duplicate entry would succeed. Two resources
+// would then share the entry, and deleting either resource would delete it.
+// Recorded check: network-acl-entry-create-duplicate-delete. (Each "Recorded check" in this file names the check in
+// aws/aws-emulator-evaluation-suite that recorded the behavior on AWS.)
 func TestAnEqualEntryOfANetworkACLIsNotTakenOver(t *testing.T) {
 	req := provider.Request{Type: "AWS::EC2::NetworkAclEntry", Properties: directtest.Object(
 		`{"NetworkAclId": "acl", "RuleNumber": 100, "Protocol": -1, "RuleAction": "ALLOW", "CidrBlock": "10.0.0.1/8"}`)}
@@ -25,6 +26,7 @@ func TestAnEqualEntryOfANetworkACLIsNotTakenOver(t *testing.T) {
 	runScript(t, req, "", there, there)
 }
 
+// DescribeVolumesModifications may return NotFound just after ModifyVolume. That does not mean that the volume is gone.
 // Recorded check: volume-modify-size-and-type-lifecycle
 func TestAVolumeWhoseModificationIsNotListedYetIsNotGone(t *testing.T) {
 	size := func(n string) exchange {
@@ -34,6 +36,7 @@ func TestAVolumeWhoseModificationIsNotListedYetIsNotGone(t *testing.T) {
 		size("1"), exchange{"DescribeVolumesModifications", "", xmlError("InvalidVolumeModification.NotFound")}, size("2"), size("2"), size("2"))
 }
 
+// If an update removes all security groups, the provider passes the update to Cloud Control. A VPC endpoint gets the default group instead.
 // Recorded check: set-security-groups-empty-list-not-silently-accepted
 func TestNoServiceIsSentAnEmptyListOfSecurityGroups(t *testing.T) {
 	runScript(t, updating("AWS::ElasticLoadBalancingV2::LoadBalancer", "b", `{"Subnets": ["a"], "SecurityGroups": ["sg"]}`, `{"Subnets": ["b"]}`), provider.CodeHandOver)
@@ -45,6 +48,7 @@ func TestNoServiceIsSentAnEmptyListOfSecurityGroups(t *testing.T) {
 		exchange{"ModifyVpcEndpoint", "AddSecurityGroupId.1=own RemoveSecurityGroupId.1=sg", ""}, endpoint, endpoint)
 }
 
+// The create fails because the name is taken, but no lookup finds a load balancer with that name. The provider then tries once more.
 // Recorded check: delete-load-balancer-name-and-arn-lookups-refused-then-reused
 func TestACreateIsRetriedOnceIfNoResourceHasTheTakenName(t *testing.T) {
 	req := provider.Request{Type: "AWS::ElasticLoadBalancingV2::LoadBalancer", Properties: directtest.Object(`{"Name": "b"}`)}
@@ -75,8 +79,9 @@ func TestDeletingAnAutoScalingGroup(t *testing.T) {
 	}
 	req := provider.Request{Type: typeName, PhysicalID: "g"}
 	none := exchange{"Describe*", "", ""}
-	// Recorded check: delete-nonexistent-group-fails
+	// The delete succeeds if the group has disappeared in the meantime. Recorded check: delete-nonexistent-group-fails
 	runScript(t, req, "", group(""), exchange{"Delete*", "ForceDelete=true", xmlError("ValidationError AutoScalingGroup name not found - AutoScalingGroup 'g' not found")}, none)
+	// AWS rejects ForceDelete for a group whose lifecycle policy retains instances, so the provider deletes without it.
 	// Recorded check: deep-autoscaling-2-asg-enforce-terminate-hook-abandon-retain-rejects-force-delete, and the adjacent checks in
 	// aws/aws-emulator-evaluation-suite
 	const retains = "<InstanceLifecyclePolicy><RetentionTriggers><TerminateHookAbandon>retain</TerminateHookAbandon></RetentionTriggers></InstanceLifecyclePolicy>"
@@ -87,6 +92,7 @@ func TestDeletingAnAutoScalingGroup(t *testing.T) {
 	runScript(t, req, "is protected", group("<DeletionProtection>prevent-all-deletion</DeletionProtection>"))
 }
 
+// The response to CreateDeployment is lost, and the CodeDeploy deployment then fails. The provider must find it and report the failure.
 // Recorded check: after-allow-traffic-hook-failure-without-auto-rollback-leaves-alias-at-target
 func TestAnUnobservedTrafficShiftFailureFailsTheDeploy(t *testing.T) {
 	req := updating("AWS::Lambda::Alias", "arn:aws:lambda:eu-west-1:111122223333:function:f:live", `{"FunctionVersion": "1"}`, `{"FunctionVersion": "2"}`)
@@ -112,7 +118,8 @@ func TestAnUnobservedTrafficShiftFailureFailsTheDeploy(t *testing.T) {
 func TestABusyCacheThatIsReportedAsAvailable(t *testing.T) {
 	const typeName = "AWS::ElastiCache::ReplicationGroup"
 	available := exchange{"Describe*", "", "<ReplicationGroups><ReplicationGroup><Status>available</Status></ReplicationGroup></ReplicationGroups>"}
-	// Recorded check: delete-replication-group-snapshotting-state-blocked. The delete is rejected for 15 minutes.
+	// ElastiCache rejects the delete for 15 minutes, and the provider keeps retrying.
+	// Recorded check: delete-replication-group-snapshotting-state-blocked
 	refused := exchange{"Delete*", "", xmlError("InvalidReplicationGroupState Cache cluster g-001 is not in a valid state to be deleted.")}
 	runScript(t, provider.Request{Type: typeName, PhysicalID: "g"}, "",
 		append(times(90, available, refused), available, exchange{"Delete*", "", ""}, exchange{"Describe*", "", ""})...)

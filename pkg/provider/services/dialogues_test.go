@@ -27,7 +27,7 @@ func TestCodeDeployMovesAnAlias(t *testing.T) {
 	hour := times(360, status("InProgress"))
 	runScript(t, req, "", slices.Concat([]exchange{none, alias, create}, hour, []exchange{status("Succeeded"), put, moved})...)
 	runScript(t, req, "d-1 has stopped: an alarm is on", none, alias, create, status("Stopped"))
-	// After a truncated response, the provider finds the deployment instead of creating another.
+	// Simulate a truncated response. The provider must then find the deployment instead of creating another.
 	create.response = "{"
 	runScript(t, req, "", none, alias, create, exchange{"ListDeployments", "", `{"deployments": ["d-1"]}`}, status("InProgress"), status("Succeeded"), put, moved)
 }

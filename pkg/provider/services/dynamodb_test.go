@@ -8,7 +8,7 @@ import (
 
 const tableType = "AWS::DynamoDB::Table"
 
-// tableWith returns an exchange whose response describes an active table with these indexes.
+// tableWith returns a scripted request and response, in which the response describes an active table with these indexes.
 func tableWith(indexes ...string) exchange {
 	return exchange{"DescribeTable", "", `{"Table": {"TableStatus": "ACTIVE", "GlobalSecondaryIndexes": [` + strings.Join(indexes, ",") + `]}}`}
 }

@@ -8,7 +8,7 @@ import (
 )
 
 func TestIAMGrantsBeforeItRevokes(t *testing.T) {
-	// Each scripted exchange with IAM ends in an error response. The provider then stops early, so the test need not script the read that
+	// The test scripts end with this error response from IAM. The provider then stops early, so the test need not script the read that
 	// follows a successful write.
 	stop := xmlError("UnmodifiableEntity")
 	managed := updating("AWS::IAM::Role", "r", `{"ManagedPolicyArns": ["old"]}`, `{"ManagedPolicyArns": ["new"]}`)

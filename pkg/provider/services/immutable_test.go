@@ -7,8 +7,9 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/schema"
 )
 
-// An update that an SDK provider can't make goes to Cloud Control. If Cloud Control does not support the type, the planner must replace
-// the resource or reject the change. Otherwise the plan would show an update that then fails in the middle of the deploy.
+// If an SDK provider can't update a property, Cloud Control performs the update. This test covers the types that Cloud Control does not
+// support. For those, the planner must replace the resource or reject the change. Otherwise the plan would show an update that then fails
+// in the middle of the deploy.
 func TestThePlanKnowsWhatNoProviderCanUpdate(t *testing.T) {
 	for _, c := range Coverage() {
 		described, _ := schema.Lookup(c.Type)

@@ -10,8 +10,8 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/provider/direct/directtest"
 )
 
-// resultAfterError returns the result of an operation whose first write always fails with the given error, written as "Code message". Other
-// calls report that no resource exists.
+// resultAfterError runs an operation whose first write request always fails, and returns the operation's result. `refusal` is the error of
+// that request, written as "Code message". All other requests report that no resource exists.
 func resultAfterError(t *testing.T, req provider.Request, refusal string) error {
 	var first string
 	_, err := directtest.Operation{Types: setOf(req.Type), Request: req, Answer: func(call, _ string) (int, string) {
@@ -31,7 +31,8 @@ func resultAfterError(t *testing.T, req provider.Request, refusal string) error 
 	return err
 }
 
-// Each row begins with the check of aws/aws-emulator-evaluation-suite that recorded the error.
+// Each row has an error that AWS returned for a delete. The row's first field names the check in aws/aws-emulator-evaluation-suite that
+// recorded the error.
 func TestRecordedDeleteErrorsAreClassified(t *testing.T) {
 	const done, inUse, busy = provider.Kind(""), provider.KindDependencyViolation, provider.KindConflict
 	for _, c := range []struct {

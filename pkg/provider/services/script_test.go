@@ -24,8 +24,8 @@ import (
 type exchange struct {
 	// call is the name of the API operation, an HTTP method, or a method and a path. A trailing "*" matches any operation with that prefix.
 	call string
-	// sends is a space-separated list of strings that the request body must contain. The prefix "!" means that the body must not contain the
-	// string. The prefix "url:" means that the string must be in the URL instead.
+	// sends is a space-separated list of conditions on the request. "a" means that the body contains a, "!a" means that it does not, and
+	// "url:a" means that the URL contains a.
 	sends string
 	// response is the response body, in the form that the reply function accepts. Use xmlError or jsonError for an error.
 	response string
@@ -53,7 +53,8 @@ func (e exchange) checkSent(t *testing.T, url, body string) {
 	}
 }
 
-// failure is the expected outcome of a dialogue: an error kind, or a substring of the error message. The empty string means success.
+// failure is the expected outcome of a scripted operation: an error kind, or a substring of the error message. The empty string means
+// success.
 type failure interface{ string | provider.Kind }
 
 // runScript runs an operation to its end, and checks that it sends exactly the requests of the script. The operation is a create if

@@ -20,9 +20,11 @@ func setOf(typeName string) direct.Set {
 	})]
 }
 
-// reply builds the HTTP response to a call. A body that starts with "{" or "<R>" is complete, and any other body is wrapped in the query
-// protocol's envelope. The root element R is renamed to the element that the SDK expects for the call. It is not renamed for a REST call,
-// which is given as a method and a path.
+// reply builds the HTTP response to a call. The body can have three forms:
+//
+//	{…}       JSON, which is returned unchanged.
+//	<R>…</R>  XML. R is renamed to "{call}Response", as the SDK expects, unless the call is a REST method and path.
+//	other     XML content, which is wrapped in the envelope of the AWS query protocol.
 func reply(call, body string) (int, string) {
 	if strings.HasPrefix(body, "<R>") && !strings.Contains(call, " ") {
 		return http.StatusOK, strings.NewReplacer("<R>", "<"+call+"Response>", "</R>", "</"+call+"Response>").Replace(body)
@@ -33,11 +35,11 @@ func reply(call, body string) (int, string) {
 	return directtest.Result(call, body)
 }
 
-// slow lists the types that take time to stabilize. Each has one response, which is used for every API call. The states field lists the
-// initial, the successful and the failed state.
+// slow lists the types that take time to stabilize. `answer` is the response to every API call, with STATE as a placeholder. `states` lists
+// the values for STATE: the initial state, the successful state and, if there is one, the failed state.
 var slow = []struct {
 	typeName, properties, answer, states string
-	// from is the lowest wait mode in which the provider waits for this type.
+	// from is the least strict wait mode in which the provider waits for this type. The order is WaitNone, WaitDefault, WaitFull.
 	from provider.WaitMode
 }{
 	{"CloudFront::Distribution", `{"DistributionConfig": {"Enabled": true, "Origins": [{"Id": "o", "DomainName": "d"}],

@@ -11,9 +11,9 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/sandbox"
 )
 
-// Custom sends the requests of custom resources to the sandbox's simulated handler. The client token is the request ID, so the handler
-// sees a repeated step as the same request. As on AWS, a step waits for the handler until Request.Release is closed. Later steps poll for
-// the response.
+// Custom sends the requests of custom resources to a simulated handler in the sandbox, Slipway's simulated AWS. The client token is the
+// request ID, so the handler sees a retry as the same request. Like the provider for real AWS, Custom waits for the handler until the
+// Request.Release channel is closed. It then returns early, and the caller polls for the response.
 type Custom struct{ Client Client }
 
 var _ provider.Provider = (*Custom)(nil)
@@ -80,7 +80,7 @@ func (c *Custom) invoke(ctx context.Context, req provider.Request, requestType s
 	}
 	response, err := c.Client(req.Account, req.Region).InvokeCustomResource(attended, event)
 	if err != nil && ctx.Err() == nil && attended.Err() != nil {
-		// The step was asked to return early. The handler keeps running, and a later poll gets its response.
+		// The caller closed Request.Release to make this call return early. The handler keeps running, and a later poll gets its response.
 		response = sandbox.CustomResourceResponse{}
 		err = nil
 	}

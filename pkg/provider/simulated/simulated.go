@@ -1,6 +1,7 @@
-// Package simulated has the sandbox's providers other than Cloud Control. Direct provisions types through the sandbox's direct API,
-// which simulates the services' own APIs. Custom provisions custom resources through a simulated handler. Both use the route "sdk", and
-// return the same physical IDs and attributes as the real providers.
+// Package simulated has providers for the sandbox, Slipway's simulated AWS. Direct stands in for the SDK providers, and calls the sandbox's
+// simulation of the services' own APIs. Custom provisions custom resources through a simulated handler. Both are recorded in the state as
+// provisionedBy "sdk", and return the same physical IDs and attributes as the real providers. The sandbox's Cloud Control provider is not
+// in this package.
 package simulated
 
 import (
@@ -19,8 +20,8 @@ import (
 // Client returns the sandbox's client for one account and region.
 type Client func(account, region string) *sandbox.Client
 
-// Direct provisions types through the sandbox's direct API: those that have an SDK provider, and those that Cloud Control does not
-// support.
+// Direct provisions resources in the sandbox through its simulation of the services' own APIs. It serves the types that have an SDK
+// provider, and the types that Cloud Control does not support.
 type Direct struct {
 	Client Client
 	Clock  clock.Clock
@@ -64,7 +65,8 @@ func (d *Direct) Update(ctx context.Context, req provider.Request) (provider.Pro
 // Delete implements provider.Provider.
 func (d *Direct) Delete(ctx context.Context, req provider.Request) (provider.Progress, error) {
 	if req.FinalSnapshot != "" {
-		return provider.Progress{}, provider.NoFinalSnapshot(req, "the direct API") // The Snapshots wrapper takes final snapshots.
+		// This provider can't take a final snapshot. Wrap it in Snapshots for that.
+		return provider.Progress{}, provider.NoFinalSnapshot(req, "the direct API")
 	}
 	ev, err := d.Client(req.Account, req.Region).Delete(ctx, req.Type, req.PhysicalID, cloudcontrol.Coerce(req.Type, req.Previous), req.Token)
 	if provider.IsNotFound(wrap(err)) {

@@ -99,8 +99,9 @@ func findSubscription(ctx context.Context, c *call) (direct.Found, error) {
 	return direct.Found{ID: arn, Properties: subscriptionModel(c, out.Attributes)}, nil
 }
 
-// putSubscriptionAttributes makes one call per changed attribute, as the API requires. FilterPolicyScope determines which filter policies
-// are valid. The more permissive scope, MessageBody, is therefore set before the policy, and MessageAttributes is set after the policy.
+// putSubscriptionAttributes makes one call per changed attribute, as the API requires. The order matters, because FilterPolicyScope
+// determines which filter policies are valid. The scope MessageBody allows more policies, so it is set before FilterPolicy. The scope
+// MessageAttributes is set after FilterPolicy.
 func putSubscriptionAttributes(ctx context.Context, c *call) error {
 	names := slices.Sorted(maps.Keys(subscriptionAttributes))
 	if c.Text("FilterPolicyScope") == "MessageBody" {

@@ -134,7 +134,8 @@ func putTopicAttributes(ctx context.Context, c *call) error {
 	}
 	for name := range before {
 		if _, ok := now[name]; !ok {
-			now[name] = topicAttributes[name] // The logging attributes are not in topicAttributes, so they default to "".
+			// Reset the removed attribute to its default. The logging attributes are not in topicAttributes, so they are reset to "".
+			now[name] = topicAttributes[name]
 			if strings.HasSuffix(name, "SampleRate") {
 				now[name] = "0" // SNS rejects an empty rate, and CloudFormation sends 0 (https://github.com/go-to-k/cdkd/issues/1160).
 			}

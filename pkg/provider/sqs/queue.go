@@ -15,13 +15,14 @@ import (
 // queueAttributes lists the properties that map to SQS attributes of the same name, with the API's default values.
 // https://docs.aws.amazon.com/AWSSimpleQueueService/latest/APIReference/API_SetQueueAttributes.html
 var queueAttributes = map[string]any{
-	"ContentBasedDeduplication":     false,
-	"DeduplicationScope":            "queue",
-	"DelaySeconds":                  0,
-	"FifoThroughputLimit":           "perQueue",
-	"KmsDataKeyReusePeriodSeconds":  300,
-	"KmsMasterKeyId":                "",
-	"MaximumMessageSize":            262144, // CloudFormation resets the size to this value, although a new queue has 1 MiB.
+	"ContentBasedDeduplication":    false,
+	"DeduplicationScope":           "queue",
+	"DelaySeconds":                 0,
+	"FifoThroughputLimit":          "perQueue",
+	"KmsDataKeyReusePeriodSeconds": 300,
+	"KmsMasterKeyId":               "",
+	// CloudFormation resets a removed MaximumMessageSize to 256 KiB, although the default for a new queue is 1 MiB.
+	"MaximumMessageSize":            262144,
 	"MessageRetentionPeriod":        345600,
 	"ReceiveMessageWaitTimeSeconds": 0,
 	"RedriveAllowPolicy":            "",

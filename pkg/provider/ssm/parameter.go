@@ -12,11 +12,12 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/provider/direct"
 )
 
-// settings lists the properties that PutParameter sets. settingDefaults has the value to send when one of those properties is removed from
-// the template. https://docs.aws.amazon.com/systems-manager/latest/APIReference/API_PutParameter.html
+// https://docs.aws.amazon.com/systems-manager/latest/APIReference/API_PutParameter.html
 // https://docs.aws.amazon.com/systems-manager/latest/userguide/parameter-store-policies.html
 var (
-	settings        = []string{"AllowedPattern", "DataType", "Description", "Policies", "Tier", "Type", "Value"}
+	// settings lists the properties that PutParameter sets.
+	settings = []string{"AllowedPattern", "DataType", "Description", "Policies", "Tier", "Type", "Value"}
+	// settingDefaults has the value to send when a property is removed from the template.
 	settingDefaults = map[string]any{"AllowedPattern": "", "DataType": "text", "Description": "", "Policies": "[{}]", "Tier": "Standard"}
 )
 

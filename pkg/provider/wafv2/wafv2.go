@@ -135,8 +135,8 @@ func reading(_ context.Context, c *call, acl doc) error {
 	return nil
 }
 
-// association provisions a web ACL association. An association counts as deleted once the protected resource has a different web ACL.
-// Otherwise, deleting the old association in a replacement would remove the new association.
+// association provisions a web ACL association. The association counts as already deleted if the protected resource now has a different web
+// ACL. This matters in a replacement: the call that deletes the old association would remove the new one.
 func association() mapped.Kind {
 	r := &mapped.Resource{
 		Type: "AWS::WAFv2::WebACLAssociation", Identity: direct.ByPut, Fixed: "ResourceArn WebACLArn",

@@ -14,8 +14,9 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/provider/direct"
 )
 
-// condition provisions a wait condition. The physical ID is "stackId/name", where stackId identifies the stack of the condition's
-// WaitConditionHandle. The provider waits in every wait mode, because waiting is the purpose of this resource.
+// condition provisions a wait condition. Slipway creates it in a helper CloudFormation stack that belongs to the condition's
+// WaitConditionHandle. The physical ID is "stackId/name", with the ID of that stack. The provider waits even with --no-wait, because
+// waiting is the purpose of this resource.
 func condition() kind {
 	return kind{
 		Type: "AWS::CloudFormation::WaitCondition", Identity: direct.ByToken, CreateOnly: []string{"Count", "Handle", "Timeout"}, Deadline: 13 * time.Hour,
@@ -97,9 +98,11 @@ func updateHandleStack(ctx context.Context, c *call, s *types.Stack, change func
 	template["Resources"] = resources
 	template["Outputs"] = outputs
 	switch _, err = c.Client.UpdateStack(ctx, &cloudformation.UpdateStackInput{StackName: s.StackId, TemplateBody: new(direct.Text(template))}); {
-	case err == nil, strings.Contains(err.Error(), "No updates are to be performed"): // An earlier call made the update.
+	// "No updates" means that an earlier call has already made this update.
+	case err == nil, strings.Contains(err.Error(), "No updates are to be performed"):
 		c.Note("sent", "yes")
-	case !strings.Contains(err.Error(), "_IN_PROGRESS state"): // The stack may be busy with another condition.
+	// An _IN_PROGRESS error only causes a wait, because the stack may be busy with another wait condition.
+	case !strings.Contains(err.Error(), "_IN_PROGRESS state"):
 		return err
 	}
 	return direct.ErrWait
