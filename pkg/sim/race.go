@@ -227,7 +227,8 @@ func (w *world) begin(r *racer, o *rollouts.Order) {
 		return
 	}
 	if isNew {
-		r.start.writes = len(w.race.writes) // a resource change made while the start command was running may count as either before or after the start
+		// Move the start to now. A resource change made while the start command was running may count as either before or after the start.
+		r.start.writes = len(w.race.writes)
 	}
 	w.supervise(r.id)
 }

@@ -15,8 +15,9 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/state"
 )
 
-// This file is the test oracle for simulations of competing rollouts. It relies only on the order of the changes to the simulated cloud,
-// and on the users' requests. It does not use the engine's own bookkeeping (ranks, baselines and version records).
+// This file checks the outcome of simulations in which rollouts compete for one stack. It relies only on the order of the changes to the
+// simulated cloud, and on the users' requests. It does not use the engine's own records of which rollout is newer, what the stack looked
+// like earlier, or which version is deployed.
 
 // The invariants that must hold when rollouts compete for a stack.
 const (
@@ -31,18 +32,19 @@ const (
 type deployment struct {
 	by        *racer
 	requested time.Time
-	// isRevert is true for a revert. plan is the plan that was made for the deployment, if any.
+	// isRevert is true if the deployment returns the stack to an earlier version.
 	isRevert bool
-	plan     planned
+	// plan is the plan that was created for the deployment, if any.
+	plan planned
 }
 
-// planned holds the run that creates a plan, and the point in the simulation at which the plan was requested.
+// planned identifies a plan by the run that creates it. It also holds the point in the simulation at which the plan was requested.
 type planned struct {
 	runID string
 	moment
 }
 
-// cloudWrite is one change that a deployment makes to a resource. The field "before" describes all resources just before the change.
+// cloudWrite is one change that a deployment makes to a resource. Its field before is a snapshot of all resources just before the change.
 type cloudWrite struct {
 	runID, before string
 	// cleanup is true if the change deletes an old resource that is no longer in the stored state.
@@ -68,8 +70,8 @@ func (w *world) moment() moment {
 	return m
 }
 
-// since returns the index in r.writes of the first resource change after m. If the stack did not exist at m, and was later created and
-// destroyed again, the changes up to the end of that destroy are skipped.
+// since returns the index in r.writes of the first resource change after m. There is one exception. If the stack did not exist at m, and
+// was then created and destroyed again, since returns the index of the first change after that destroy.
 func (r *race) since(m moment) int {
 	for i := len(r.writes) - 1; m.absent && i > m.writes; i-- {
 		if r.writes[i].before == "" {
@@ -81,7 +83,8 @@ func (r *race) since(m moment) int {
 
 // noteRequest records a run that a rollout is about to submit. After a retry, the rollout may request the same run again.
 func (w *world) noteRequest(r *racer, work builtin.Work, runID string) {
-	if w.race.requested[runID] || work.Options.AssetsOnly { // A run that only checks an environment neither plans nor makes changes.
+	// Skip a run that is already recorded. Also skip an AssetsOnly run, which neither plans nor changes resources.
+	if w.race.requested[runID] || work.Options.AssetsOnly {
 		return
 	}
 	w.race.requested[runID] = true
@@ -173,7 +176,8 @@ func (w *world) checkRaceWrite(ctx context.Context) {
 	}
 }
 
-// noteCleanup marks the last recorded change as a cleanup if the sidecar lists the deleted resource as awaiting deletion.
+// noteCleanup is called for a delete. It marks the last recorded change as a cleanup if the stack's metadata file (the sidecar) already
+// listed the resource as an old one that awaits deletion.
 func (w *world) noteCleanup(deleted *liveResource) {
 	if w.race == nil || len(w.race.writes) == 0 {
 		return
@@ -186,8 +190,9 @@ func (w *world) noteCleanup(deleted *liveResource) {
 	})
 }
 
-// changedBy returns a rollout or hotfix that satisfies the predicate and has changed the stack, or nil. It considers the writes between
-// the given index and the last write. A deployment does not count if it rolled everything back, or if it only finished an earlier cleanup.
+// changedBy returns a rollout or hotfix that has changed the stack and for which matches returns true, or nil. It searches r.writes from
+// the index from. It ignores a deployment that rolled everything back, or that only deleted the old resources of an earlier deployment. It
+// also ignores the deployment that made the last write.
 func (r *race) changedBy(from int, matches func(*racer) bool) *racer {
 	first := 0
 	for next, write := range r.writes {
@@ -270,7 +275,8 @@ func (w *world) checkFailureEvent(r *racer, e eventlog.Event) {
 	}
 }
 
-// checkStaleRollout checks a rollout that failed as stale. Some other deployment must exist that could have made the rollout out of date.
+// checkStaleRollout checks a rollout that failed with the result "stale", which means that the stack changed or a newer rollout took over.
+// Some other deployment must exist that could have caused this.
 func (w *world) checkStaleRollout(r *racer, e eventlog.Event) {
 	for _, cause := range []string{"the newer rollout", "after this rollout began", "after the plan"} {
 		if strings.Contains(e.Data.Error, cause) {
@@ -287,7 +293,8 @@ func (w *world) checkStaleRollout(r *racer, e eventlog.Event) {
 		plan = r.revertPlan
 	}
 	if r.planFailed && strings.Contains(e.Data.Error, "were not known") {
-		return // this failure is legitimate: planning failed, so the approver saw no plan and the step may delete nothing
+		// This failure is legitimate. Planning failed, so the approver saw no plan. Without an approved plan, the step may not delete anything.
+		return
 	}
 	for id, d := range w.race.deployments {
 		newer := d.by.age > r.age || d.by == w.race.hotfix && !r.start.ended[id]

@@ -12,12 +12,12 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/run"
 )
 
-// raceSite provides the fake dependencies for a simulation of competing rollouts. It deploys the version that a rollout requests, and
-// tells the test oracle which rollout each run belongs to.
+// raceSite provides the fake dependencies for a simulation of competing rollouts. It deploys the app version that a rollout requests. It
+// also records which rollout each run belongs to, for the checks in raceoracle.go.
 type raceSite struct{ site }
 
-// Keep stores only the manifest of a version, because the engine checks for the manifest before a revert. The templates stay in the
-// simulation's memory.
+// Keep stores an app version, so that a later rollout can revert to it. It writes only the manifest, whose existence the engine checks
+// before a revert. The templates stay in the simulation's memory.
 func (s raceSite) Keep(ctx context.Context, o *rollouts.Order) error {
 	body, err := rollouts.Documents.Encode(kept.Manifest{})
 	if err == nil {

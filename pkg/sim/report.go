@@ -76,7 +76,7 @@ const (
 	often    = 100
 )
 
-// Shortfalls lists the coverage targets that a thorough simulation has missed.
+// Shortfalls lists the coverage targets that the simulations have missed, such as a scenario that occurred too rarely.
 func (r *Report) Shortfalls(sites []Site) []string {
 	if r.Seeds < thorough {
 		return nil

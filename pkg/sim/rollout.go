@@ -53,7 +53,7 @@ func (w *world) rolloutOrder() *rollouts.Order {
 	return o
 }
 
-// rollOut simulates a rollout. Users watch its progress, submit each approval twice, and sometimes cancel the rollout.
+// rollOut simulates a rollout and its users. They watch its progress, submit each approval twice, and sometimes cancel the rollout.
 func (w *world) rollOut() {
 	ctx := context.Background()
 	w.rolloutScenario = &rolloutScenario{receiver: callbacktest.New(rolloutID, "token"), called: map[string]bool{}}
@@ -128,8 +128,8 @@ func (w *world) asUser(do func(*durable.Engine) error) bool {
 	}
 }
 
-// supervise runs a janitor sweep if there is a control plane. With --local or --direct, it simulates a CLI command that watches the
-// rollout. That command exits if the rollout's execution has failed.
+// supervise simulates whatever watches over a running rollout. With a control plane, that is the scheduled recovery job (the janitor). With
+// --local or --direct, it is a CLI command, which exits if the rollout's execution has failed.
 func (w *world) supervise(id string) {
 	w.asUser(func(e *durable.Engine) error {
 		if !w.local {
@@ -185,13 +185,14 @@ func (w *world) checkRollout() {
 	good := got == whole && len(w.rolloutScenario.called) == 2
 	if f := s.Failure; f != nil {
 		before, after, _ := strings.Cut(got, "step_failed")
-		// The stacks of a step are deployed together, so any of them can fail.
+		// The events before the failure must match the start of a successful rollout. A step deploys its stacks together, so any of them may
+		// have reported service_failed instead of service_succeeded.
 		good = strings.HasPrefix(whole, strings.ReplaceAll(before, "service_failed ", "service_succeeded ")) && (after == "" || after == " stage_failed") && f.Error != ""
 		end = f.Reason
 	}
 	end = end[strings.LastIndexByte(end, '.')+1:]
-	// A rollout may legitimately fail as stale: another tool may have changed a stack, or a user may have destroyed the stack after aborting a
-	// run.
+	// A rollout may legitimately fail because a stack changed after it began. Another tool may have changed the stack, or a user may have
+	// destroyed it after aborting a run.
 	overtaken := end == "stale" && (w.s.met[OtherTool] || w.runs > 0)
 	switch {
 	case !good || !s.Over() || s.Stage != nil || s.Step != nil || s.Service != nil:

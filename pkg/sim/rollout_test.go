@@ -26,8 +26,8 @@ func TestRaces(t *testing.T) {
 
 func TestRacesAreDeterministic(t *testing.T) { playTwice(t) }
 
-// playScenarios runs n simulations, unless the -seeds flag sets another number. The variadic arguments are the names of situations that
-// the test must cover. If at least n simulations run, the test fails unless each of those situations has occurred.
+// playScenarios runs n simulations, unless the -seeds flag sets another number. required names the situations that the test must cover. If
+// at least n simulations run, the test fails unless each of those situations has occurred.
 func playScenarios(t *testing.T, n int, required ...string) {
 	if *verbose {
 		fmt.Print(play(t, *seed, Options{Faults: *maxFaults}).History())

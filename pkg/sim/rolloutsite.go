@@ -58,7 +58,7 @@ func (s site) Request(ctx context.Context, _ *rollouts.Order, work builtin.Work,
 	return s.request(ctx, s.pl.w.stacks, work, runID)
 }
 
-// request builds the run request for a rollout's work item, using the stacks of one app version.
+// request builds the request for a run that a rollout step needs, such as a plan or a deploy. app holds the stacks of one app version.
 func (s site) request(ctx context.Context, app []*stack, work builtin.Work, runID string) (run.Request, error) {
 	w := s.pl.w
 	req := run.Request{

@@ -21,7 +21,7 @@ type scheduler struct {
 	syncedTo time.Time
 	// choose is the random source that selects the next goroutine and how much time passes.
 	choose *rand.Rand
-	// order is the random source that selects the next goroutine to resume among those that have yielded.
+	// order is the random source that decides which goroutine to resume next, among those that wait in yield.
 	order    *rand.Rand
 	yielded  []yielded
 	faults   *faults
@@ -37,13 +37,13 @@ type scheduler struct {
 	coverage *Coverage
 	// beforeStep is a hook that runs before every step, while all goroutines are blocked.
 	beforeStep func()
-	// eagerSweep is true if the janitor sweeps whenever a stack's run has finished and is about to release its lock. sweepDue is set when such
-	// a sweep must start.
+	// eagerSweep is true if the janitor (the scheduled recovery job) runs whenever a stack's run has finished and is about to release its
+	// lock. sweepDue is set when the janitor must start for that reason.
 	eagerSweep, sweepDue bool
 }
 
-// maxSteps stops a simulation that does not terminate. For comparison, a simulation with overlapping sweeps and 50 queued runs takes
-// 68,000 steps.
+// maxSteps is the number of steps after which a simulation counts as stuck and is stopped. For comparison, a simulation with 50 queued runs
+// and overlapping runs of the recovery job takes 68,000 steps.
 const maxSteps = 200000
 
 // slowCall is the longest that a call can take if no fault is injected.
@@ -60,8 +60,9 @@ type gate struct {
 	// orderingOnly is true if the goroutine blocks only so that the scheduler can control the order of execution. No call is involved, so no fault is
 	// injected and nothing is logged.
 	orderingOnly bool
-	// until is the time at which a delayed call may proceed. The field "phase" is the simulation phase in which it may proceed.
+	// until is the time from which a delayed call may proceed.
 	until time.Time
+	// phase is the phase of the simulation from which a delayed call may proceed.
 	phase int
 	// late is true if the call has already been delayed.
 	late    bool
@@ -133,7 +134,8 @@ func (s *scheduler) step() bool {
 	ready := s.ready()
 	soonest := s.soonest()
 	if leap := s.choose.IntN(100) == 0; leap && len(ready) > 0 && soonest != nil && soonest.due.Sub(s.now) < slowCall {
-		// Wake a sleeping goroutine first, although other goroutines are ready to make their calls. This simulates slow calls.
+		// Occasionally advance the clock to wake a sleeping goroutine, although other goroutines are waiting to make their calls. Those calls
+		// then appear slow.
 		s.wakeAt(soonest.due)
 		return true
 	}
@@ -282,8 +284,8 @@ func (s *scheduler) release(chosen *gate) {
 	})
 }
 
-// delayForSweep reports whether to delay a call, so that a janitor sweep can run in the meantime. The only call delayed in this way is the
-// first that a process makes after it marks a run as finished.
+// delayForSweep reports whether to delay a call, so that the janitor (the scheduled recovery job) can run in the meantime. This applies
+// only to the first call that a process makes after it marks a run as finished.
 func (s *scheduler) delayForSweep(g *gate) bool {
 	return g.p.closing.Swap(false) && s.eagerSweep && !g.late && !g.p.noFaults && !g.p.noDelays
 }

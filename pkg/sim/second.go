@@ -37,9 +37,9 @@ func (w *world) forceUnlock() {
 	}
 }
 
-// guardsMove reports whether a lock protects a current or imminent move of a stack's state to an account prefix. The simulation never
-// force-unlocks such a lock. During a move, only the locks keep the two copies of the state equal. A write during the move would cause a
-// conflict that must be resolved manually.
+// guardsMove reports whether a lock protects a move of a stack's state to object keys with an account prefix. The move may be running or
+// about to start. The simulation never force-unlocks such a lock. During a move the state exists twice, and only the locks prevent a write
+// to one copy. Such a write would cause a conflict that must be resolved manually.
 func (w *world) guardsMove(s *stack, held state.StandingLock) bool {
 	if !w.legacy || s.env.region != second.region {
 		return false
@@ -83,7 +83,8 @@ func (w *world) simulateOtherTool(s *stack) {
 		}
 		defer lock.Release(ctx) //nolint:errcheck // ignore the error, because it is harmless if the lock has already been removed
 		if w.storeOf(s).OwnPrefix() != prefix {
-			return // the state has moved to an account prefix; cdkd can't detect that, so assume that its user notices and stops
+			// The state has moved to keys with an account prefix. The other tool can't detect that, so assume that its user notices and stops.
+			return
 		}
 		w.s.met[OtherTool] = true
 		removed := "" // the key of the resource that an earlier attempt deleted from the account, if any
@@ -93,7 +94,8 @@ func (w *world) simulateOtherTool(s *stack) {
 				return
 			}
 			if w.storeOf(s).OwnPrefix() != prefix {
-				return // another account's first deploy saved its state under these keys after the other tool took over the lock
+				// These keys now hold another account's state. That account's first deploy saved it after the other tool took over the lock.
+				return
 			}
 			w.s.park(&gate{p: p, method: "works", detail: s.name})
 			w.s.mu.Lock()

@@ -47,8 +47,8 @@ type secrets struct {
 	mu sync.Mutex
 	// renamed maps the original key of each vault entry to the key that stableVaultKeys has assigned.
 	renamed map[string]string
-	// sealed records the run ID of each existing entry in the vault, where runs store their secrets. It includes only entries that were stored
-	// before the run had a result.
+	// sealed maps the key of each existing vault entry (an encrypted secret of a run) to the run's ID. It omits entries that were stored
+	// after the run had finished.
 	sealed map[string]string
 }
 
@@ -97,8 +97,9 @@ func (s *stack) failRotation() {
 	}
 }
 
-// secretSourceOf chooses where a resource gets its secret. Among the resources whose type has a secret property, half use the password and
-// a quarter use a dynamic reference. If a resource refers to a custom resource that returns a secret, it uses that secret.
+// secretSourceOf chooses where a resource gets its secret. A resource that refers to a custom resource which returns a secret uses that
+// secret. Of the other resources whose type has a secret property, half use the NoEcho parameter, a quarter use a dynamic reference, and
+// the rest have no secret.
 func (s *stack) secretSourceOf(r *resource) secretSource {
 	if s.password == 0 || kindOf(r.typ).secret == "" {
 		return noSecret
@@ -125,8 +126,9 @@ func (s *stack) generatorOf(r *resource) string {
 	return ""
 }
 
-// renewLostSecrets forces an update of the custom resources that return secrets. It does so only if another writer of the state may have
-// invalidated their encrypted attributes. In that situation, the plan tells a real user to force such an update.
+// renewLostSecrets forces an update of the custom resources that return secrets. It does so only if another tool or a forced unlock has
+// interfered with the state. That can invalidate the encrypted attributes in which those secrets are stored. In that situation, the plan
+// tells a real user to force such an update.
 func (w *world) renewLostSecrets() {
 	if w.s.faults.count[SecondWriter]+w.s.faults.count[ForceUnlock] == 0 {
 		return
@@ -242,8 +244,9 @@ func (l checkedLog) Write(line []byte) (int, error) {
 	return len(line), nil
 }
 
-// watchVault is called for every write of a vault entry. A delayed process may store an entry after its run has ended. Only the next day's
-// sweep deletes such an entry, and no simulation runs that long.
+// watchVault is called for every write of a vault entry (an encrypted secret of a run). It records the entry, so that checkVaults can check
+// that it gets deleted. It ignores an entry that a delayed process stores after the run has ended. Only the next day's cleanup deletes such
+// an entry, and no simulation runs that long.
 func (w *world) watchVault(root, key string, body []byte) {
 	h, _ := w.log.Header(context.Background(), root) // a run that is being submitted has no header yet
 	w.secrets.mu.Lock()

@@ -6,8 +6,8 @@ import (
 )
 
 // bugSeeds lists the seeds that have found a bug in the product or in the simulation. Add every seed that finds a new bug. A seed always
-// produces the same mode, app and fault rates, but the sequence of events changes whenever the engine's calls change. A fixed bug
-// therefore also needs its own regression test.
+// produces the same mode, app and fault rates. However, the sequence of events changes whenever the engine's calls change, so the seed may
+// stop triggering its bug. A fixed bug therefore also needs its own regression test.
 var bugSeeds = []uint64{
 	29, 266, 378, 1193, 1584, 6480, 500018,
 	1798280372, 1798305922, 1798307360, 1798312943, 1798382814, 1798402584, 1798408572, 1798415622, 1798417455,
@@ -15,7 +15,8 @@ var bugSeeds = []uint64{
 	565,        // With --direct, a destroy deleted the state of a nested stack before its run log was stored.
 	1798600059, // A recovery wrote a rollback journal for a nested stack that had been rolled back and deleted.
 	1798603551,
-	1798700862, // After a force-unlock, a save dropped the pending deletion that a recovery had just written to the sidecar.
+	// After a force-unlock, a recovery recorded that an old resource still had to be deleted. Another save then dropped that record.
+	1798700862,
 	1798711159, // A create was invoked twice. AWS rejected the second request and then accepted the first.
 	1798712726, // An earlier background write failed with a conflict. The vault attributed that error to its own write, and did not store a secret.
 }

@@ -33,11 +33,12 @@ const (
 	phaseRedeployed // the last version has been deployed again
 )
 
-// One simulation in 128 starts a janitor sweep whenever a run ends. In one simulation in 32, some executions fail every attempt to start
-// them.
+// These constants set how rare two special kinds of simulation are.
 const (
+	// In one of this many simulations, the janitor (the scheduled recovery job) runs whenever a run ends.
 	eagerSweep = 128
-	refusing   = 32
+	// In one of this many simulations, some executions fail every attempt to start them.
+	refusing = 32
 )
 
 // The scenarios: situations that must each occur during a long test run.
@@ -78,12 +79,13 @@ type Result struct {
 	Seed uint64
 	// Violation is the name of the invariant that failed, or "" if all hold. The Why field has the details.
 	Violation, Why string
-	// Steps and Elapsed measure the simulation's length. Faults is the total number of injected faults, and Counts is the number for each
-	// kind.
+	// Steps and Elapsed are the simulation's length, in scheduler steps and in virtual time.
 	Steps   int
 	Elapsed time.Duration
-	Faults  int
-	Counts  [numFaults]int
+	// Faults is the total number of injected faults.
+	Faults int
+	// Counts is the number of injected faults of each kind.
+	Counts [numFaults]int
 	// Scenarios is the set of situations that occurred in the simulation, among those that the tests must cover.
 	Scenarios map[string]bool
 	history   []step
@@ -96,20 +98,21 @@ type world struct {
 	s       *scheduler
 	objects *memory.Objects
 	log     runlog.Store
-	// lagging is an earlier copy of the run log, which simulates a stale index.
+	// lagging is an earlier copy of the run log. Listings read it to simulate an index that is out of date.
 	lagging runlog.Store
-	// writeBehind is true if the run log is in the object store and is written in the background, as with --direct. The field "seen" holds the
-	// last checked version of each operation.
-	writeBehind   bool
+	// writeBehind is true if the run log is in the object store and is written in the background, as with --direct.
+	writeBehind bool
+	// seen holds the version of each operation in the run log that watchLog checked last.
 	seen          map[string]int64
 	executions    *asl.MemoryStore
 	executionHost *executionHost
 	hosts         map[string]*executionHost
 	// states reads the current state directly, bypassing the scheduler and fault injection.
 	states *state.Store
-	// environments lists the environments, with the home environment first. The field "clouds" holds the resources of each environment.
+	// environments lists the accounts and regions in use. The first is that of the state bucket.
 	environments []environment
-	clouds       map[environment]*cloud
+	// clouds holds the resources of each environment.
+	clouds map[environment]*cloud
 	// legacy is true if the simulation's first command uses release 0.2.0 to deploy to the second account. oldRelease is true until that
 	// command has finished.
 	legacy, oldRelease bool
@@ -123,7 +126,7 @@ type world struct {
 	// a resource, and a rollback.
 	manualRollback bool
 	local          bool
-	// history is the engine's limit on the number of events in an execution history.
+	// history is the engine's limit on the number of events in the history of a Step Functions execution.
 	history            int
 	published          map[string]bool
 	creates            map[string]int
@@ -136,11 +139,11 @@ type world struct {
 	shown map[string]*shownPlan
 	// onDelete is an optional hook with which a test can check every deletion of a resource.
 	onDelete func(runID string, t *liveResource)
-	// forced is the set of force-unlocked stacks, keyed by stack ID. The field "touched" is the set of resources that the simulated cdkd
-	// has changed (see second.go).
+	// forced is the set of force-unlocked stacks, keyed by stack ID.
 	forced map[string]bool
 	// otherToolStacks is the set of stacks that another tool is currently working on.
 	otherToolStacks map[string]bool
+	// touched is the set of resources that the other tool (cdkd, simulated in second.go) has changed.
 	touched         map[string]bool
 	uploads         uploadtest.Bucket
 	secrets         secrets
@@ -292,7 +295,8 @@ func (w *world) addPastRuns(rng *rand.Rand) {
 	}
 	for _, s := range w.stacks {
 		if w.legacy && s.env == home {
-			continue // skip the stack, because release 0.2.0 stores another stack of the same name under the same object keys
+			// Skip this stack. Its object keys belong to a stack of the same name that release 0.2.0 deploys to the second account.
+			continue
 		}
 		store := w.storeAt(runlog.StateAddress{StackRef: s.ref(), AccountPrefix: s.env.account != account && !w.isLegacy(s.ref())})
 		for i := range state.KeptDeployments {
@@ -434,8 +438,8 @@ func (w *world) abort() {
 	go executor.Stop(context.Background(), x.ARN, "Aborted", "somebody has aborted it") //nolint:errcheck // the simulation continues even if Stop fails
 }
 
-// holdCall looks for a call that is about to change a resource, and delays it. The delay is too short for the operation's lease to expire.
-// holdCall returns the execution that made the call, or its last argument if there is no such call.
+// holdCall looks for a call that is about to change a resource, and delays it by less than 30 seconds, so that the operation's lease does
+// not expire. It returns the execution that made the call. If there is no such call, it returns other.
 func (w *world) holdCall(running []asl.Execution, other asl.Execution) asl.Execution {
 	w.s.mu.Lock()
 	defer w.s.mu.Unlock()
@@ -456,7 +460,7 @@ func (w *world) holdCall(running []asl.Execution, other asl.Execution) asl.Execu
 	return other
 }
 
-// newInstance derives the instance id of a new stack from the seed.
+// newInstance returns the instance ID for a new stack. It derives the ID from the seed, so that the simulation is reproducible.
 func (w *world) newInstance() string {
 	w.instances++
 	id := uuid.NewHash(sha256.New(), uuid.Nil, fmt.Append(nil, w.seed, w.instances), 4)

@@ -60,7 +60,7 @@ func playAll(t *testing.T, first uint64, n int) (*Report, *Coverage) {
 	coverage := NewCoverage()
 	opts := Options{Faults: *maxFaults}
 	if (*seeds >= thorough || *countSites) && !*brief {
-		opts.Coverage = coverage // Counting call sites accounts for a tenth of the running time.
+		opts.Coverage = coverage // only on demand, because counting call sites takes a tenth of the running time
 	}
 	var mu sync.Mutex
 	var next atomic.Int64
@@ -163,7 +163,8 @@ func TestHistories(t *testing.T) {
 func TestASeedIsDeterministic(t *testing.T) {
 	n := runtime.GOMAXPROCS(0)
 	defer runtime.GOMAXPROCS(n)
-	seeds := []uint64{26, 30} // these seeds produce a stack that release 0.2.0 deploys, unlike the low seeds added below
+	// Seeds 26 and 30 produce a stack that release 0.2.0 deploys. The low seeds that the loop adds don't.
+	seeds := []uint64{26, 30}
 	for seed := range uint64(sample.Count(t, 10)) {
 		seeds = append(seeds, seed)
 	}

@@ -16,8 +16,8 @@ var errStore = errors.New("the store did not answer")
 
 var storeFaults = faultResponses{unknownOutcome: errStore, throttled: errStore, rejected: errStore}
 
-// callStore makes one store call under the scheduler's control. It normally runs the callback "do". To simulate a stale index, it runs the
-// callback "stale" instead.
+// callStore makes one store call under the scheduler's control. It normally runs do. If the scheduler decides that the call reads outdated
+// data, it runs stale instead.
 func (p *process) callStore(store string, c intercept.Call, stale, do func() error) error {
 	kind := reads
 	switch {
