@@ -8,9 +8,9 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/schema"
 )
 
-// Effect predicts whether an unknown value in a create-only property causes a replacement. Pass the value's intrinsic.Unknown.Refs as
-// refs. The result is ReplaceAlways if the value comes from a new resource, ReplaceMaybe if an update may change the value, and
-// ReplaceNever if the value is not expected to change.
+// Effect predicts whether a create-only property gets a new value, and so replaces its resource, if that value is not known until the
+// deploy. refs lists what the value refers to (intrinsic.Unknown.Refs). The result is ReplaceAlways if the value comes from a new resource,
+// ReplaceMaybe if an update may change the value, and ReplaceNever if the value is not expected to change.
 func (r Result) Effect(refs []string) schema.Replacement {
 	if r.differ == nil {
 		return schema.ReplaceMaybe
@@ -41,7 +41,7 @@ func (d *differ) externalReplacement(reader, ref string) schema.Replacement {
 }
 
 // mayChangeAttributes reports whether an update is expected to modify any of the resource's properties, and so possibly its attributes. It
-// returns false for a nested stack, whose outputs only Input.Outside can predict.
+// always returns false for a nested stack. Changes to a nested stack's outputs are predicted separately, by the Input.Outside callback.
 func (d *differ) mayChangeAttributes(c Change) bool {
 	return !resourcetype.IsStack(c.Type) && slices.ContainsFunc(c.Changes, func(pc PropertyChange) bool { return d.mayDiffer(c.LogicalID, pc) })
 }

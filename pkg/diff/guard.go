@@ -26,8 +26,8 @@ func StatefulReplacements(changes []Change) []Change {
 	return out
 }
 
-// stateful reports whether deleting a deployed resource loses data. It consults the embedded schema index even if the caller supplies its
-// own schema.
+// stateful reports whether deleting a deployed resource loses data. It is true if either t or Slipway's built-in schema of the type says
+// so.
 func stateful(t *schema.Type, typ string) bool {
 	embedded, known := schema.Lookup(typ)
 	return known && embedded.Stateful || t != nil && t.Stateful
@@ -45,8 +45,8 @@ func (d *differ) replacement(c *Change, was *state.Resource) {
 	c.DeleteFirst = oldType != nil && oldType.DeleteBeforeCreate
 	if c.DeleteFirst {
 		if c.Retain {
-			// Only one such resource can exist at a time, so the old resource can't be retained. CloudFormation also ignores UpdateReplacePolicy in
-			// this case.
+			// This type allows only one such resource at a time, so the old one must be deleted despite UpdateReplacePolicy: Retain.
+			// CloudFormation also ignores the policy in this case.
 			c.Retain = false
 			d.diags = append(d.diags, diag.Diagnostic{
 				Severity: diag.Warning, LogicalID: c.LogicalID, Path: "UpdateReplacePolicy", Summary: "the old " + c.LogicalID + " is deleted, not retained",
@@ -87,8 +87,8 @@ func replacementCauses(changes []PropertyChange) []string {
 }
 
 // renames reports an error if a new resource has the same type and custom name as a removed resource. This usually means that the logical
-// ID has changed. The new resource would be created first, and AWS would reject the duplicate name. Resources that occupy a slot (a
-// setting of another resource) are exempt, because the planner transfers the slot to the new resource.
+// ID has changed. The new resource would be created first, and AWS would reject the duplicate name. A resource that is really a setting of
+// another resource, such as a queue's policy, is exempt. The new resource simply takes over that setting.
 func (d *differ) renames() diag.Diagnostics {
 	leaving := map[string][]string{} // the logical IDs of removed resources, by type and custom name
 	keys := map[string][]string{}
@@ -139,8 +139,9 @@ func collision(t *schema.Type, old, desired map[string]any) string {
 	return key[0]
 }
 
-// FixedName returns the property that holds a resource's custom name, and the normalized name. Two resources of one type have the same
-// normalized name if AWS treats them as the same resource. The name is "" if AWS generates it or it is not known yet.
+// FixedName returns the property that holds a resource's custom name, such as QueueName, and a string for comparing such names. Two
+// resources of one type get the same string if AWS treats them as the same resource. Both results are "" if AWS generates the name, or if
+// the name is not known yet.
 func FixedName(t *schema.Type, properties map[string]any) (property, name string) {
 	key := identity(t)
 	if name = customName(key, properties); name == "" {
@@ -149,8 +150,8 @@ func FixedName(t *schema.Type, properties map[string]any) (property, name string
 	return key[0], name
 }
 
-// customName encodes the values of the identifying properties, which are listed in key, as a string. Two resources get the same string
-// only if their names are equal. It returns "" if AWS generates the name or the name is not known yet.
+// customName joins the values of the properties that identify a resource into one string. The key parameter lists those properties. Two
+// resources get the same string only if their names are equal. It returns "" if AWS generates the name or the name is not known yet.
 func customName(key []string, properties map[string]any) string {
 	if len(key) == 0 || properties[key[0]] == nil {
 		return ""

@@ -44,7 +44,7 @@ func inputIn(pseudo intrinsic.Pseudo, source []byte, parameters map[string]strin
 		return Input{}, err
 	}
 	for _, name := range needs.Imports {
-		// This value is valid both as a name and as a layer ARN.
+		// Every import gets a Lambda layer ARN as its fake value, because that string is accepted both as a name and as a layer ARN.
 		scope.Imports[name] = "arn:aws:lambda:eu-west-1:123456789012:layer:import-" + strings.NewReplacer(":", "-").Replace(name) + ":1"
 	}
 	for _, o := range needs.StackOutputs {
@@ -175,8 +175,8 @@ func change(t testing.TB, from, to string) (Result, diag.Diagnostics) {
 	return Compute(in)
 }
 
-// brief formats each change as one line, such as "update Fn Role?!always<Role". After a property path, "?" marks an unknown value, "!"
-// precedes the replacement behavior, and "<" precedes the resource that causes the change.
+// brief formats each change as one line. For example, "update Fn Role?!always<Role" means that resource Fn is updated. The new value of its
+// Role property is unknown ("?"). A change to that property always replaces ("!always"). The cause is the resource Role ("<Role").
 func brief(changes []Change) string {
 	var lines []string
 	for _, c := range changes {

@@ -22,44 +22,45 @@ type Input struct {
 	Conditions map[string]bool
 	// Dependencies is the result of template.Dependencies.
 	Dependencies map[string][]template.Reference
-	// Scope holds the values that expressions may refer to. Scope.Resources is normally built from Record. If the caller sets Scope.Resources,
-	// that value is used only to evaluate outputs.
+	// Scope holds the values that expressions may refer to, such as parameters and imports. The values of resources come from Record.
+	// The one exception is the evaluation of outputs, which uses Scope.Resources if the caller has set it.
 	Scope *intrinsic.Scope
 	// Schema returns the schema of a resource type. If it is nil, schema.Lookup is used.
 	Schema func(typ string) (*schema.Type, bool)
 	// ChangedParameters is the set of NoEcho parameters whose values have changed since the last deploy. The state stores those values as
 	// "***", so this package can't detect a change. The caller detects changes by keeping digests of the values.
 	ChangedParameters map[string]bool
-	// Kept is a callback that detects changed secrets. It is called for each property value that derives from a secret, as identified by
-	// Scope.Secret. It returns the value as stored in the state, and whether the secret is unchanged. If Kept is set, ChangedParameters is
-	// ignored.
+	// Kept is an optional callback that detects changed secrets. It is called for each property value that derives from a secret (see
+	// Scope.Secret), and m says where that value is. It returns the value as the state stores it, and whether the secret is unchanged. If
+	// Kept is set, ChangedParameters is ignored.
 	Kept func(logicalID string, m intrinsic.Mark) (recorded any, same bool)
 	// StackTags are added to every resource that supports tags. See WithStackTags.
 	StackTags map[string]string
 	// DeleteFirst allows deleting the old resource first when its replacement has the same custom name. If DeleteFirst is false, such a
 	// replacement is an error.
 	DeleteFirst bool
-	// Recreate lists deployed resources to replace even if they are unchanged. Each value selects the provider that creates the replacement:
-	// "sdk" or "cc-api", as in the state's provisionedBy field.
+	// Recreate has the logical IDs of the resources to replace even if they are unchanged. Each map value says how to create the replacement:
+	// "sdk" for the service's own API, or "cc-api" for Cloud Control. The state's provisionedBy field uses the same values.
 	Recreate map[string]string
-	// ServiceDecides applies to changes of conditionally create-only properties. It reports whether the resource's provider lets the AWS
-	// service decide between an update and a replacement. It may be nil.
+	// ServiceDecides is called if a conditionally create-only property changes. It reports whether the deploy would try an update first, and
+	// leave it to the AWS service to demand a replacement. It may be nil.
 	ServiceDecides func(logicalID string, desired map[string]any) bool
 	// ReplaceStateful allows replacing a stateful resource when an update turns out to require a replacement (see ServiceDecides).
 	ReplaceStateful bool
-	// Outside predicts whether an external value, such as an import or a nested stack's output, will change. Its result has the same meaning
-	// as the result of Result.Effect. The reader parameter is the logical ID of the resource that uses the value, if any. If Outside is nil,
-	// external values never cause a replacement.
+	// Outside predicts whether a value from outside the template, such as an import or a nested stack's output, will change. It returns
+	// ReplaceAlways if it will, ReplaceMaybe if it may, and ReplaceNever otherwise. The reader parameter is the logical ID of the resource
+	// that uses the value, if any. If Outside is nil, such values never cause a replacement.
 	Outside func(reader, ref string) schema.Replacement
-	// NestedOutputs predicts the attributes of a nested stack, or returns nil. soFar is the partial result, which contains the nested stack's
-	// desired properties. NestedOutputs may be nil.
+	// NestedOutputs, if set, predicts the attributes (outputs) of a nested stack, or returns nil. soFar is the diff computed up to that
+	// point.
+	// It already has the nested stack's desired properties.
 	NestedOutputs func(logicalID string, soFar Result) map[string]any
 	// Again is the set of resources that must be updated even if their properties are unchanged.
 	Again map[string]bool
 	// Unvalidated leaves the validation of property values to AWS. A value that the schemas forbid is only a warning.
 	Unvalidated bool
-	// Closed is true if the deploy target rejects every value that the schemas forbid, as the local sandbox does. Real AWS is more lenient,
-	// and may accept a value whose violation is marked as schema.Problem.Doubtful.
+	// Closed is true if the deploy target rejects every value that the schemas forbid, as the simulated AWS of --local does. Real AWS accepts
+	// some such values, so those violations (schema.Problem.Doubtful) are certain to fail only if Closed is true.
 	Closed bool
 }
 
@@ -72,7 +73,7 @@ type Result struct {
 	// Desired holds the properties of every resource to deploy. Values that are not known yet are intrinsic.Unknown. The map includes secrets
 	// in plain text, so it must not be displayed.
 	Desired map[string]map[string]any
-	// Secrets marks the values in Desired that derive from secrets, by logical ID.
+	// Secrets says, for each logical ID, which of the property values in Desired derive from secrets.
 	Secrets map[string][]intrinsic.Mark
 	// Dependencies lists the resources that each resource depends on, as the state will store them: DependsOn first, then references,
 	// without duplicates.

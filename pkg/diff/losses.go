@@ -22,8 +22,8 @@ type Loss struct {
 // notKnown represents a value that is unknown until the deploy. The checks assume the worst case for such a value.
 const notKnown = "\x00"
 
-// lossOf describes how a change weakens a data protection setting, or returns "" if it does not. The two slices hold the old and the new
-// values. If the setting is in a list, they have one value per changed item.
+// lossOf describes how a change weakens a setting that protects data, such as a retention period. It returns "" if it does not. "was" has
+// the old values and "is" has the new ones. They are slices because the setting may occur in several items of a list.
 func lossOf(s resourcetype.Safeguard, was, is []string) string {
 	name := strings.ReplaceAll(s.Path, ".*", "")
 	switch {
@@ -106,7 +106,8 @@ func (c Change) Losses() []Loss {
 	return losses
 }
 
-// below strips path from the start of pattern, and returns the remaining segments. ok is false if pattern does not start with path.
+// below removes path from the start of pattern. For the pattern Rules.*.Days and the path Rules.0, it returns Days. ok is false if pattern
+// does not start with path.
 func below(pattern, path []string) (rest []string, ok bool) {
 	if len(path) > len(pattern) {
 		return nil, false

@@ -17,8 +17,8 @@ const (
 	useSlipway  = "Have the pipeline run `slipway deploy`, or leave this stack to CloudFormation."
 )
 
-// needsStack warns about a resource that works only if its stack exists in CloudFormation. The caller passes the resource's resolved
-// properties.
+// needsStack warns about a resource that relies on its stack existing in CloudFormation, such as a pipeline that deploys its own stack.
+// Slipway creates no CloudFormation stack, so such a resource won't work. Pass the resource's resolved properties.
 func needsStack(in *Input, r *template.Resource, properties map[string]any, stack string) diag.Diagnostics {
 	warn := func(property, what, next string) diag.Diagnostics {
 		return diag.Diagnostics{{
@@ -28,7 +28,7 @@ func needsStack(in *Input, r *template.Resource, properties map[string]any, stac
 	}
 	switch resourcetype.Of(r.Type).StackUse {
 	case resourcetype.DeploysInBuildSpec:
-		// A buildspec that refers to a resource can't be resolved yet, so the template's own text is searched too.
+		// If the buildspec refers to another resource, its resolved value is still unknown. So search the unresolved template value too.
 		specs := []any{valueAt(properties, "Source.BuildSpec"), valueAt(r.Properties, "Source.BuildSpec")}
 		if hasText(specs, func(spec string) bool { return runsCDKDeploy(spec, stack) }) {
 			return warn("Source.BuildSpec", "runs `cdk deploy` on its own stack, which would create a second copy of it",
@@ -52,8 +52,8 @@ func needsStack(in *Input, r *template.Resource, properties map[string]any, stac
 			return warn("ResourceCollectionFilter", "selects its own stack, which DevOps Guru will not find", selectByTag)
 		}
 	}
-	// A property may select resources by their aws:cloudformation: tags. Such a filter may be meant to match other stacks, so warn only in
-	// the deploy that adds the filter.
+	// A property may select resources by the aws:cloudformation: tags, which Slipway does not add. The filter may be meant for other stacks
+	// that CloudFormation does deploy. So warn only once, in the deploy that adds the filter.
 	was := in.recorded(r.LogicalID)
 	for _, name := range template.Keys(properties) {
 		if usesStackTag(r.Properties[name]) && (was == nil || !usesStackTag(was.Properties[name])) {
@@ -126,8 +126,8 @@ var cdkDeploy = lazy.Regexp(`\bcdk(?:@\S+)? (?:[^"\n;&|]* )?deploy\b((?:\\"|[^"\
 // runsCDKDeploy reports whether a buildspec runs `cdk deploy` either on the given stack or without any stack argument.
 func runsCDKDeploy(spec, stack string) bool {
 	for _, command := range cdkDeploy().FindAllStringSubmatch(spec, -1) {
-		// This is the self-mutation step of CDK Pipelines. The step selects the stack by its construct path, which may differ from the stack's
-		// name.
+		// This exact form is the self-mutation step of CDK Pipelines, which always deploys its own stack. The check by name below could miss
+		// it, because the step uses the stack's construct path.
 		if strings.HasPrefix(command[0], "cdk -a ") && strings.HasSuffix(command[0], " --require-approval=never --verbose") {
 			return true
 		}

@@ -17,7 +17,7 @@ import (
 type networks struct {
 	in    *Input
 	vpcs  map[string][]netip.Prefix // the CIDR blocks of each VPC
-	open  map[string]bool           // true for a VPC that has a CIDR block whose value is not known
+	open  map[string]bool           // true for a VPC with a CIDR block that is not known until the deploy
 	nets  map[string][]netip.Prefix // the subnets' CIDR blocks, by VPC
 	ids   map[string][]string       // the subnets' logical IDs, by VPC
 	diags diag.Diagnostics
@@ -40,7 +40,8 @@ func (n *networks) add(r *template.Resource, properties map[string]any) {
 	}
 	written, known := properties["CidrBlock"].(string)
 	if !known || strings.Contains(written, dynamicReference) {
-		// An IPv6-only association does not make the VPC's IPv4 blocks unknown.
+		// The CIDR block is not known yet. If it is an IPv4 block of the VPC, and not a subnet's or an IPv6 block, note that the list of the
+		// VPC's blocks is incomplete.
 		n.open[vpc] = n.open[vpc] || !network.DividesVPC && (properties["CidrBlock"] != nil || properties["Ipv4IpamPoolId"] != nil)
 		return
 	}

@@ -24,10 +24,10 @@ type OutputSet struct {
 	Exports map[string]bool
 	// Sources maps each export name to the name of its output.
 	Sources map[string]string
-	// Unknown lists the outputs whose value or export name is known only after the deploy. Failed lists the outputs that can't be resolved.
-	// Diagnostics contains a warning with the reason for each failure.
+	// Unknown lists the outputs whose value or export name is known only after the deploy.
 	Unknown []string
-	Failed  []string
+	// Failed lists the outputs that can't be resolved. Diagnostics has a warning with the reason for each.
+	Failed []string
 	// UnknownRefs holds the references that each unknown value depends on. It is keyed in the same way as Values.
 	UnknownRefs map[string][]string
 	// Changes lists the differences between the outputs in the state and those in Values and Unknown, sorted by name.
@@ -108,8 +108,8 @@ func (o *outputs) warn(name, summary, detail string) {
 	})
 }
 
-// unresolved adds a warning that part of an output can't be resolved. If the error reports an exceeded limit, its message is left
-// unchanged, so that the planner can recognize the error and reject the deploy.
+// unresolved adds a warning that part of an output can't be resolved. If the cause is an exceeded limit, the warning keeps the error's own
+// text. The planner recognizes that text, and rejects the deploy.
 func (o *outputs) unresolved(name, what string, err error) {
 	if exceeded := budget.Exceeded(diag.From(err)); exceeded != nil {
 		exceeded[0].Severity = diag.Warning
@@ -366,8 +366,8 @@ func keepAll(name, why string) diag.Diagnostic {
 	}
 }
 
-// OutputText converts a scalar output to a string, which is how CloudFormation returns it. The state keeps the evaluated type, as cdkd
-// does.
+// OutputText converts a scalar output to a string, which is how CloudFormation returns it. The state itself keeps numbers and booleans as
+// they are, like cdkd, the tool whose state format Slipway uses.
 func OutputText(v any) any {
 	if s, ok := scalar.Format(v); ok {
 		return s

@@ -31,9 +31,9 @@ func (d *differ) readers(id string) []string {
 	return collections.SortUnique(list)
 }
 
-// changedAttributes lists the referenced attributes that the changes may affect. An attribute is affected if it has the same name as a
-// changed property, or if the schema says that it depends on a changed property. Attributes that are read through Ref are included. t may
-// be nil.
+// changedAttributes returns the attributes of resource id that the changes may affect, and that one of the readers refers to with
+// Fn::GetAtt or Ref. An attribute is affected if it has the same name as a changed property, or if the schema says that it depends on one.
+// t may be nil.
 func changedAttributes(deps map[string][]template.Reference, readers []string, id string, t *schema.Type, changes []PropertyChange) []string {
 	changed := map[string]bool{}
 	for _, c := range changes {
@@ -56,8 +56,8 @@ func changedAttributes(deps map[string][]template.Reference, readers []string, i
 	return out
 }
 
-// attributesRead returns the attributes that a reference reads. For Ref it returns only those that an update can change, such as a job
-// definition's ARN, which includes the revision number.
+// attributesRead returns the attributes that a Fn::GetAtt or a Ref reads. A Ref counts only if an update can change its value. For example,
+// Ref of a Batch job definition returns an ARN that includes the revision number.
 func attributesRead(t *schema.Type, ref template.Reference) []string {
 	if ref.Attribute != "" {
 		return []string{ref.Attribute}

@@ -82,7 +82,7 @@ func drawTemplate(t *rapid.T, label string) string {
 		resources[id] = r
 		ids = append(ids, id)
 	}
-	// Subscriptions and permissions have no Arn attribute, so make references to them use a value that exists.
+	// The random references may ask for the Arn of a subscription or a permission, which have none. Point those at a value that exists.
 	for _, r := range resources {
 		fixAttributes(resources, r)
 	}

@@ -82,10 +82,11 @@ const maxWarnings = 10
 type removedResources struct {
 	comparer *comparer
 	record   *state.Record
-	// equal groups the logical IDs by a fingerprint of the resources' properties. The "rest" field lists all logical IDs in order. Both fields
-	// may still include resources that have already been matched to a new resource.
+	// equal groups the logical IDs of the removed resources that have the same properties.
 	equal map[string][]string
-	rest  []string
+	// rest lists the logical IDs of the removed resources in order.
+	rest []string
+	// taken has the resources that are already matched to a new resource. They may still appear in equal and rest.
 	taken map[string]bool
 }
 

@@ -155,8 +155,8 @@ func savedAgain(t *testing.T, path string, rec *state.Record) string {
 	return "same but for empty dependencies"
 }
 
-// sampleTemplate finds the template that produced a sample state file. A sample is a sequence of recorded steps, and the template normally
-// comes from the state file's step or an earlier one. If the deploy was killed, the template can come from a later step. For a nested
+// sampleTemplate finds the template that produced a sample state file. Each sample records a series of commands (steps). The template is
+// normally in the same step as the state file, or in an earlier one. If the deploy was killed, it can be in a later one. For a nested
 // stack, the file name comes from the parent's template, and the parameters come from the parent's state.
 func sampleTemplate(t *testing.T, step string, rec *state.Record) (source []byte, parameters map[string]string) {
 	t.Helper()

@@ -21,7 +21,7 @@ type secretPlace struct {
 	changed bool // the secret has changed since the state was written
 }
 
-// anotherSecret is the placeholder for a changed value that derives from a secret attribute.
+// anotherSecret stands in for a value that derives from a secret attribute and has changed. Unlike Mask, it differs from the stored "***".
 const anotherSecret = Mask + " (another value)"
 
 // secretNames returns scope.Secret if it is set. Otherwise it returns a function that matches the NoEcho parameters, or nil if there
@@ -61,8 +61,8 @@ func (d *differ) maskSecrets(id string, desired map[string]any, marks []intrinsi
 	return desired
 }
 
-// asRecorded takes a property value that derives from a secret, and returns the form in which to compare that value with the state. It also
-// reports whether the secret is unchanged.
+// asRecorded returns what to compare with the state for a property value that derives from a secret, and whether the secret is unchanged.
+// For an unchanged secret, it returns the masked value from the state itself, so that the comparison finds no difference.
 func (d *differ) asRecorded(id string, m intrinsic.Mark, desired map[string]any) (value any, same bool) {
 	if recorded, same := d.in.Kept(id, m); same {
 		return recorded, true
@@ -78,7 +78,7 @@ func (d *differ) asRecorded(id string, m intrinsic.Mark, desired map[string]any)
 	return value, false
 }
 
-// segments normalizes a path for comparison by splitting the keys that contain dots.
+// segments splits the keys of a path at their dots, so that ["a.b", "c"] and ["a", "b", "c"] compare as equal.
 func segments(path []string) []string {
 	if len(path) == 0 {
 		return nil
@@ -153,9 +153,9 @@ func (c *comparer) matchesMask(recorded, desired any) bool {
 	return strings.HasSuffix(s, last)
 }
 
-// resolvedBefore reports whether a stored string may be the resolved form of the desired string. cdkd stores the value of
-// {{resolve:ssm:…}} instead of the expression (docs/state-format.md#secrets). The value may be unchanged, so this difference alone must
-// not replace a resource.
+// resolvedBefore reports whether a string in the state could be the desired string with its {{resolve:ssm:…}} references filled in. cdkd, a
+// tool that shares the state format, stores the value instead of the reference (docs/state-format.md#secrets). The value may be unchanged,
+// so this difference alone must not replace a resource.
 func resolvedBefore(recorded, desired any) bool {
 	was, okWas := recorded.(string)
 	is, okIs := desired.(string)

@@ -39,7 +39,8 @@ func maskRecord(in Input, value string) {
 func TestANoEchoValueIsNeverShown(t *testing.T) {
 	const old, current = "old-marker", "new-marker"
 	in := secretInput(t, current, "x")
-	in.Record = mustDeploy(t, secretInput(t, old, "x")) // stored in plaintext, as cdkd does
+	// This state has the old secret in plaintext, as it would if the cdkd tool had written it.
+	in.Record = mustDeploy(t, secretInput(t, old, "x"))
 	for name, record := range map[string]bool{"an update": true, "a creation": false} {
 		if !record {
 			in.Record = nil
@@ -77,7 +78,7 @@ func TestAMaskedValueDiffersOnlyWhenTheParameterDoes(t *testing.T) {
 	if got, want := brief(result.Changes), "update D MasterUserPassword Tags.0.Value"; got != want {
 		t.Errorf("another value: %s, want %s", got, want)
 	}
-	// The text around the mask is still compared.
+	// The secret ("***") is unchanged, but the text around it differs. That must still count as a change.
 	in.ChangedParameters = nil
 	in.Record.Resources["D"].Properties["Tags"].([]any)[0].(map[string]any)["Value"] = "v:***@h"
 	result, _ = Compute(in)

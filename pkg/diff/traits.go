@@ -32,10 +32,10 @@ func Traits(logicalID, typeName string, properties map[string]any) [3]string {
 	return traits
 }
 
-// Conclusive reports whether a matching key from Traits shows that a deployed resource and a desired resource are the same. The rank
-// parameter is the index of that key. The policy parameters come from the desired resource. A matching custom name is always conclusive.
-// For the other two keys, the DeletionPolicy and UpdateReplacePolicy must match too. A match on the properties alone also requires a
-// property other than tags, because any two buckets with the CDK's defaults look alike.
+// Conclusive reports whether a match on one of the three keys from Traits proves that a deployed and a desired resource are the same.
+// rank is the index of that key, and the two policies are those of the desired resource. A match on the custom name (0) always suffices.
+// For the other keys, both policies must match too. A match on the properties alone (2) also requires a property other than tags, because
+// any two buckets with the CDK's defaults look alike.
 func Conclusive(rank int, deployed *state.Resource, deletionPolicy, updateReplacePolicy string) bool {
 	typeName := deployed.ResourceType
 	switch {

@@ -56,7 +56,7 @@ func updateWarnings(c Change, route provider.Route, old, desired map[string]any)
 func removedSettings(typeName string, route provider.Route, old, desired map[string]any) []provider.RemovedSetting {
 	tlsSettings := resourcetype.Of(typeName).TLSSettings
 	if protocol, _ := scalar.Format(desired["Protocol"]); tlsSettings != nil && protocol != "HTTPS" && protocol != "TLS" {
-		// A listener loses its TLS settings when it switches to a protocol other than HTTPS or TLS.
+		// A listener that no longer uses HTTPS or TLS loses its TLS settings anyway, so don't warn about their removal.
 		old = collections.Omit(old, tlsSettings...)
 	}
 	return provider.RemovedSettings(typeName, route, old, desired)

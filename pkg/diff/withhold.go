@@ -9,7 +9,7 @@ type withholding struct {
 	record map[string]any
 	// all is true if the state was written by a tool that stores plaintext secrets, so that any stored value may be a secret.
 	all bool
-	// declared has the keys that the template still declares. If it is not nil, all other keys are hidden.
+	// declared has the output and export names that are still in the template. If it is not nil, the stored values of all others are hidden.
 	declared map[string]bool
 }
 
