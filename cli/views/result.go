@@ -178,8 +178,8 @@ func errorLines(err *runlog.OpError) string {
 // Result prints each stack's result and outputs, followed by one line for the whole deployment.
 func (s *Streams) Result(root runlog.Header, list []Outcome) { s.ResultAfter(0, root, list) }
 
-// ResultAfter is like Result, but reports the command's total time, given as the first argument, instead of the run's duration. The time
-// appears in the deployment's line, or in the stack's line if there is only one stack. If the argument is 0, the run's duration is used.
+// ResultAfter is like Result, but shows waited, the command's total time, instead of the run's duration. The time appears in the last line,
+// which sums up all stacks. If there is only one stack, it appears in that stack's line. If waited is 0, the run's duration is shown.
 func (s *Streams) ResultAfter(waited time.Duration, root runlog.Header, list []Outcome) {
 	p := s.Out.palette()
 	var total runlog.Counts
@@ -191,7 +191,7 @@ func (s *Streams) ResultAfter(waited time.Duration, root runlog.Header, list []O
 	for _, o := range list {
 		h := o.Header
 		title := "Stack "
-		cleanup := listed[h.Stack] // a stack has a second run if its cleanup waited for other stacks
+		cleanup := listed[h.Stack] // A stack appears twice if a second run deleted its old resources after other stacks were deployed.
 		if cleanup {
 			title = "Cleanup of stack "
 		}
@@ -219,12 +219,14 @@ func rolledBack(h runlog.Header) bool {
 	return h.Command == runlog.CommandDeploy && plan.Phase(h.Phase) == plan.PhaseRollback
 }
 
-// OutcomeLine formats the counts of a stack's run. It mentions any rollback, because the counts don't reflect it.
+// OutcomeLine formats the counts of a stack's run. The counts don't reflect a rollback, so the text mentions one explicitly, as in "rolled
+// back after 3 created, 1 failed".
 func OutcomeLine(h runlog.Header) string {
 	if !rolledBack(h) {
 		return CountsLine(h.Counts)
 	}
-	// The run warns of each resource that its rollback could not revert.
+	// The rollback may be incomplete if the run was cancelled, or if it has a diagnostic about a resource. The run emits a warning for each
+	// resource that its rollback could not revert.
 	if h.Cancelled() || slices.ContainsFunc(h.Diagnostics, func(d diag.Diagnostic) bool { return d.LogicalID != "" }) {
 		return "rollback attempted after " + CountsLine(h.Counts)
 	}

@@ -128,7 +128,8 @@ func (s *Streams) RolloutPlans(r *RolloutDocument) {
 		if p.Commit != "" {
 			s.Text("Commit %s", texts.JoinNonEmpty(": ", shortCommit(p.Commit), p.Subject))
 		}
-		if p.Error != "" || p.Withheld { // Print the accounts and regions only if the plan is not shown, because a plan has them in its stack headings.
+		// The plan itself is not shown in this case, so print the accounts and regions that its stack headings would have named.
+		if p.Error != "" || p.Withheld {
 			for _, at := range p.Locations {
 				s.Text("Account %s, region %s", at.Account, at.Region)
 			}
@@ -230,7 +231,8 @@ func lastWord(name string) string { return name[strings.LastIndexByte(name, '.')
 
 // RolloutResult prints a rollout's status, and the cause if it failed.
 func (s *Streams) RolloutResult(r *RolloutDocument, asJSON bool) error {
-	// When `slipway rollout revert` fails, the cause is the error of one environment. That error is printed below, so don't repeat it here.
+	// If `slipway rollout revert` has failed, r.Failure only repeats the error of one environment. The text output prints each
+	// environment's error below, so skip r.Failure there.
 	if ofRevert := r.Version == "" && len(r.Reverts) > 0; r.Failure != nil && (asJSON || !ofRevert) {
 		s.flowFailure("the rollout has failed", *r.Failure)
 	}
@@ -269,7 +271,8 @@ func (s *Streams) RolloutResult(r *RolloutDocument, asJSON bool) error {
 	return nil
 }
 
-// canBeRetried reports whether a rollout failed after its first step started, with an error that might not occur again on a retry.
+// canBeRetried reports whether a failed rollout is worth retrying. Its first step must have started, and its error must be one that might
+// not occur again.
 func (r *RolloutDocument) canBeRetried() bool {
 	return r.Over() && r.Version != "" && r.Failure != nil && !slices.Contains([]string{"stale", "alarm_not_found", "output_not_found"}, lastWord(r.Failure.Reason)) &&
 		!strings.HasSuffix(r.Failure.Error, spec.StartNew) &&

@@ -47,7 +47,8 @@ func (e *RunEntry) AddStack(stack runlog.StackRef) {
 	}
 }
 
-// labels returns the display names of the run's stacks, separated by commas.
+// labels returns the display names of the run's stacks, separated by commas. A name includes as much of the account and region as is needed
+// to tell the stacks in among apart.
 func (e RunEntry) labels(among *addrs.Set) string {
 	labels := slices.Clone(e.Stacks)
 	for i, stack := range e.stacks {
@@ -56,7 +57,7 @@ func (e RunEntry) labels(among *addrs.Set) string {
 	return strings.Join(labels, ", ")
 }
 
-// ended returns a header with only the run's result and failure.
+// ended converts the entry back to a run header, for functions that take one. Only the result and the failure are filled in.
 func (e RunEntry) ended() runlog.Header {
 	return runlog.Header{Result: e.Result, Failure: (*runlog.Failure)(e.Error)}
 }

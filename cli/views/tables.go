@@ -198,7 +198,8 @@ func (s *Streams) EventTree(stack string, list []runlog.Event) {
 	s.table(header, rows)
 }
 
-// within returns an event's logical ID. For an event of a nested stack, it prepends the nested stack's path, relative to the given stack.
+// within returns an event's logical ID. For an event of a nested stack, it prepends that stack's path below the given stack. For example,
+// resource Queue in "App~Child" is "Child/Queue" within "App".
 func within(stack string, e runlog.Event) string {
 	way, nested := strings.CutPrefix(e.Stack, stack+"~")
 	if !nested {

@@ -8,9 +8,9 @@ import (
 	"github.com/mattn/go-runewidth"
 )
 
-// terminal emulates the terminal features that a frame uses: printing, CR, LF, cursor up, erase below, SGR and private modes. It measures
-// character widths with a different library than the renderer uses. Unless automatic wrapping is turned off, it wraps long lines and
-// counts the wraps.
+// terminal is a terminal emulator for tests. It supports what the live progress display uses: printing, CR, LF, cursor up, erase below,
+// colour codes (SGR) and private modes. As a cross-check, it measures character widths with a different library than the display does.
+// Unless automatic wrapping is turned off, it wraps long lines and counts the wraps.
 type terminal struct {
 	t             *testing.T
 	width, height int
@@ -50,7 +50,7 @@ func (v *terminal) Write(p []byte) (int, error) {
 		case '\r':
 			v.col = 0
 		case '\n':
-			v.col = 0 // the line discipline turns LF into CR LF
+			v.col = 0 // A terminal's driver turns LF into CR LF.
 			v.feed()
 		default:
 			v.put(r)
@@ -121,7 +121,7 @@ func (v *terminal) put(r rune) {
 	}
 	if v.col+w > v.width {
 		if v.noWrap {
-			v.wrapped++ // count this as an overflow too, because the renderer should have truncated the line
+			v.wrapped++ // The line does not wrap, but count it anyway, because the renderer should have truncated it.
 			return
 		}
 		v.wrapped++

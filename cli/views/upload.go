@@ -16,8 +16,10 @@ const (
 )
 
 // Upload shows an upload's progress. On a terminal it redraws one line, and erases that line at the end. In a log it prints a line every
-// few seconds, and only for large uploads. The first returned function takes the bytes sent so far and the total, and may be called
-// repeatedly and concurrently. The second must be called at the end, even if the upload fails.
+// few seconds, and only for large uploads.
+//
+// Call sent with the number of bytes sent so far and the total. It may be called repeatedly and concurrently. Call end afterwards, even if
+// the upload fails.
 func (s *Streams) Upload(now func() time.Time) (sent func(done, total int64), end func()) {
 	u := &upload{streams: s, now: now}
 	return u.sent, u.end

@@ -27,8 +27,8 @@ func SetStacks(view ProgressView, known *addrs.Set) {
 	}
 }
 
-// Progress returns a Live view if Err is an interactive terminal, and a Plain view otherwise. The callback estimates the run's remaining
-// time.
+// Progress returns the view that shows a run's progress. If Err is an interactive terminal, that is a Live view, which redraws in place.
+// Otherwise it is a Plain view, which only appends lines. The function left estimates the run's remaining time.
 func (s *Streams) Progress(title string, expect Expectation, left func(time.Time) timeleft.Estimate) ProgressView {
 	m := verbosity{quiet: s.Quiet, verbose: s.Verbose && !s.Quiet, left: left}
 	if s.Live {
@@ -50,12 +50,14 @@ type verbosity struct {
 	// oneStack is true if the plan has a single stack, so labels can omit its name.
 	oneStack bool
 
-	// estimate caches the result of timeLeft, which is recomputed once a second. The field asOf is the time of the last computation.
+	// estimate caches the result of timeLeft, which is recomputed once a second.
 	estimate string
-	asOf     time.Time
+	// asOf is the time at which estimate was computed.
+	asOf time.Time
 }
 
-// shows reports whether an event gets a line. Quiet mode omits failures, because the final result lists them.
+// shows reports whether the progress display prints a line for an event. In quiet mode it prints only warnings, waits and the start of a
+// rollback. It omits even failures, because the final result lists them.
 func (m *verbosity) shows(e runlog.Event) bool {
 	return !m.quiet || slices.Contains([]runlog.EventType{runlog.Warned, runlog.WaitingForLock, runlog.ApprovalRequested, runlog.Queued, runlog.RollbackStarted}, e.Type)
 }

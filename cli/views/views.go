@@ -79,7 +79,7 @@ type Streams struct {
 	// Deprecated: It has no effect, because every plan shows its IAM and security group changes.
 	WithoutApp bool
 
-	// log is the writer behind Err when Live is false, and nil otherwise.
+	// log is Err's underlying writer if Err is a log, such as a pipe or a file. It is nil if Live is true.
 	log *pipeWriter
 	// unfiltered is the writer that Err had before Filter was called.
 	unfiltered io.Writer

@@ -14,9 +14,9 @@ import (
 // wrapWord matches a word and its leading spaces. A command in backticks counts as one word, and so does a duration such as "3 s".
 var wrapWord = regexp.MustCompile(" *(?:`[^`]*`|[0-9] s\\b|[^ ])+")
 
-// wrap breaks a line between words into rows of the given width. A width of 0 means no limit. The hang argument is the indentation of
-// every row after the first. A word that is longer than a row is split. Commands and URLs are left for the terminal to wrap instead, so
-// that they can still be copied.
+// wrap breaks a line between words into rows of the given width. A width of 0 means no limit. Every row after the first is indented by hang
+// columns. A word that is longer than a row is split, unless it is a command or a URL. Those are left for the terminal to wrap, so that the
+// user can still copy them in one piece.
 func wrap(line string, width, hang int) string {
 	if width <= 0 || ansi.StringWidth(line) <= width {
 		return line
@@ -54,11 +54,11 @@ func wrap(line string, width, hang int) string {
 	})
 }
 
-// painted matches a colour code and its text, so that wrap can reset the colour at the end of each row.
+// painted matches an ANSI colour code and the text that follows it. wrap uses it to reset the colour at the end of each row.
 var painted = regexp.MustCompile(`\x1b\[[1-9]\d*m[^\x1b]*`)
 
-// printWrapped prints text from which the caller has already removed control characters. On a terminal it wraps each line. The hang argument is the
-// extra indentation of continuation rows, relative to their line.
+// printWrapped prints text, and wraps each line if the stream is a terminal. If a line wraps, its further rows are indented by hang columns
+// more than the line itself. The caller must already have removed control characters from the text.
 func (s Stream) printWrapped(text string, hang int) {
 	width := s.Width()
 	for line := range strings.SplitSeq(text, "\n") {
@@ -68,14 +68,15 @@ func (s Stream) printWrapped(text string, hang int) {
 
 const (
 	columnGap = 2
-	// minTailWidth is the minimum width needed to wrap a row's remaining cells on the same line. With less room, they move to the next line,
-	// indented by tailIndent.
+	// minTailWidth is the narrowest space at the end of a line into which the rest of a table row is wrapped.
 	minTailWidth = 24
-	tailIndent   = 4
+	// tailIndent is the indentation of that rest if there is less space and it moves to the next line.
+	tailIndent = 4
 )
 
-// columns aligns rows in columns without truncating anything. If the table is wider than width (0 means no limit), the cells after an
-// overlong cell move to the next line but keep their columns. Cells that still don't fit follow as wrapped text.
+// columns formats a table, and returns one string for each row. It never truncates a cell. If the table would be wider than width (0 means
+// no limit), very long cells don't widen their column. Instead, the cells that follow such a cell move to the next line, where they stay
+// aligned with their columns. Cells that still don't fit are appended as wrapped text.
 func columns(rows [][]string, width int) []string {
 	starts := columnStarts(rows, 0)
 	if width > 0 && starts[len(starts)-1]-columnGap > width {
@@ -88,8 +89,8 @@ func columns(rows [][]string, width int) []string {
 	return lines
 }
 
-// columnStarts returns the offset of each column, plus the offset after the last one. If limit is not 0, cells wider than limit don't widen
-// their column.
+// columnStarts returns the horizontal position at which each column of a table starts. An extra last element is the position at which a
+// further column would start. If limit is not 0, cells wider than limit don't widen their column.
 func columnStarts(rows [][]string, limit int) []int {
 	starts := []int{0}
 	for _, cells := range rows {
@@ -128,7 +129,8 @@ func columnRow(cells []string, starts []int, width int) string {
 	return above + line
 }
 
-// columnTail appends a table row's remaining text to the line. If the words of that text don't fit there, the text goes on the next line.
+// columnTail appends rest, the part of a table row that does not fit into columns, to line. It wraps rest in the space between position
+// start and the right edge. If that space is too narrow, or if crowded is true, rest goes on the next line.
 func columnTail(line, rest string, start, width int, crowded bool) string {
 	room := width - start
 	switch {

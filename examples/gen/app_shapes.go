@@ -7,17 +7,17 @@ func oneQueue(a *app) {
 	switch a.version {
 	case 1:
 		s.queue("Queue", object{"VisibilityTimeout": 30})
-	case 2: // updated in place
+	case 2: // This version updates the queue in place.
 		s.queue("Queue", object{"VisibilityTimeout": 60})
-	case 3: // replaced: a queue's name can't be changed
+	case 3: // This version replaces the queue, because a queue's name can't be changed.
 		s.queue("Queue", object{"VisibilityTimeout": 60, "QueueName": "gen-one-queue"})
-	case 4: // a new logical ID, so the engine sees a different resource
+	case 4: // This version changes the logical ID, so the engine sees a different resource.
 		s.queue("Inbox", object{"VisibilityTimeout": 60})
 	}
 }
 
-// chainOf builds a chain of n SSM parameters, each of which holds the value of the previous parameter. Version 2 gives the middle
-// parameter a custom name, which forces its replacement. Version 3 changes the first value, and therefore all the others.
+// chainOf builds an app with n SSM parameters, each of which refers to the previous one. Version 2 of the app gives the middle parameter a
+// custom name, which forces its replacement. Version 3 changes the first parameter's value, and that change propagates down the chain.
 func chainOf(n int) func(*app) {
 	return func(a *app) {
 		s := a.stack(fmt.Sprintf("Chain%d", n))
@@ -65,7 +65,8 @@ func lattice(a *app) {
 				s.parameterOf(id(row, column), fmt.Sprintf("seed %d", column))
 				continue
 			}
-			// Join the parameters' names rather than their values, because joined values would double in length with each row.
+			// Each parameter refers to two parameters of the previous row. Join their names rather than their values, because joined values
+			// would double in length with each row.
 			s.parameterOf(id(row, column), join(" ", ref(id(row-1, column)), ref(id(row-1, column+1))))
 		}
 	}

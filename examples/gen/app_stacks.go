@@ -38,7 +38,7 @@ func stackDiamond(a *app) {
 	base := a.stack("DiamondBase")
 	base.topic("Topic", nil)
 	topic := base.export("ExportsOutputRefTopic", ref("Topic"))
-	top := a.stack("AnyTop") // sorts first by name, but depends on the other stacks
+	top := a.stack("AnyTop") // This stack's name sorts first, but it must be deployed after the stacks that it depends on.
 	var urls list
 	for _, side := range []string{"Left", "Right"} {
 		s := a.stack("Diamond" + side)

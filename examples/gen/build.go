@@ -38,7 +38,7 @@ type stage struct {
 // since reports whether the version being built is v or later.
 func (a *app) since(v int) bool { return a.version >= v }
 
-// stack adds a stack. Its artifact id, path and physical name are the same unless the caller changes them.
+// stack adds a stack. The name serves as its artifact ID, its construct path and its stack name, unless the caller changes those fields.
 func (a *app) stack(name string) *stack {
 	s := &stack{app: a, id: name, path: name, name: name, template: object{}, inactive: map[string]bool{}}
 	a.stacks = append(a.stacks, s)
@@ -63,15 +63,17 @@ type stack struct {
 	needs          []*stack
 	assets         []fileAsset
 	metadata       object
-	inactive       map[string]bool // names of conditions that are false
-	leaves         []string
+	// inactive has the names of the template conditions that are false.
+	inactive map[string]bool
+	leaves   []string
 }
 
 type fileAsset struct {
-	hash  string
-	name  string
-	zip   bool
-	files map[string]string // path → content; a single-file asset has one entry with an empty path
+	hash string
+	name string
+	zip  bool
+	// files maps each path in the asset to its content. An asset that is a single file has one entry, whose path is empty.
+	files map[string]string
 }
 
 func (s *stack) section(name string) object {
@@ -136,7 +138,8 @@ func (s *stack) parameter(name string, p object) { s.section("Parameters")[name]
 
 func (s *stack) mapping(name string, m object) { s.section("Mappings")[name] = m }
 
-// condition adds a template condition. The last argument is the condition's value in eu-west-1 with default parameter values.
+// condition adds a condition to the template. The caller passes the condition's value as holds, assuming the region eu-west-1 and default
+// parameter values.
 func (s *stack) condition(name string, expression any, holds bool) {
 	s.section("Conditions")[name] = expression
 	if !holds {
@@ -146,8 +149,8 @@ func (s *stack) condition(name string, expression any, holds bool) {
 
 func (s *stack) output(name string, value any) { s.section("Outputs")[name] = object{"Value": value} }
 
-// export exports a value as "{stack}:{name}". The returned function imports it into another stack and adds the dependency, as the CDK does
-// for a cross-stack reference.
+// export adds an output that exports the value under the name "{stack}:{name}". The returned function takes another stack, and returns an
+// Fn::ImportValue for use in that stack. It also makes that stack depend on s, as the CDK does for a cross-stack reference.
 func (s *stack) export(name string, value any) func(by *stack) object {
 	exported := s.name + ":" + name
 	s.section("Outputs")[name] = object{"Value": value, "Export": object{"Name": exported}}
@@ -192,7 +195,7 @@ func (a fileAsset) source() string {
 	return "asset." + a.hash + filepath.Ext(a.name)
 }
 
-// write writes the assembly to dir. The asset sources go into a second directory, which an app shares with its stages.
+// write writes the assembly to dir, and the asset sources to the directory assets. An app and its CDK Stages share that directory.
 func (a *app) write(dir, assets string) error {
 	artifacts := object{}
 	for _, s := range a.stacks {

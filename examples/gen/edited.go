@@ -2,8 +2,8 @@ package gen
 
 import "fmt"
 
-// Edited writes a stack of 40 resources into dir: ten functions, each with an asset, a role, a policy and a queue. The last argument is a
-// number that appears only in the first function's code, so changing it simulates an edit of that function. Stacks with different names
+// Edited writes a stack of 40 resources into dir: ten functions, each with an asset, a role, a policy and a queue. The number edit is
+// written into the first function's code, so passing a different number simulates an edit of that function. Stacks with different names
 // share no assets.
 func Edited(dir, name string, edit int) (Spec, error) {
 	return entry{"edited", "ten functions with assets, of which one is edited", 1, func(a *app) {

@@ -19,10 +19,10 @@ type Spec struct {
 	Dir string
 	// Stacks is the number of stacks, including the stacks in CDK Stages.
 	Stacks int
-	// Resources is the number of resources in all templates. The Live field is the same count without the resources whose condition is false.
-	// The templates contain no AWS::CDK::Metadata.
+	// Resources is the number of resources in all templates. The templates contain no AWS::CDK::Metadata.
 	Resources int
-	Live      int
+	// Live is the number of resources that a deploy creates. It leaves out those whose condition is false.
+	Live int
 	// Intrinsics is the sorted list of the intrinsic functions that the templates use, such as "Fn::Join" and "Ref". "AWS::NoValue" counts
 	// too.
 	Intrinsics []string
