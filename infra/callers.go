@@ -31,8 +31,9 @@ func newCallers(s settings, storage stores, m machines) {
 		}
 	}
 	policy := awsiam.NewCfnManagedPolicy(s.stack, jsii.String("CallerPolicy"), &awsiam.CfnManagedPolicyProps{
-		// The policy's name is generated, so that the stack can be deployed without CAPABILITY_NAMED_IAM. Don't change the description. IAM can't
-		// update it, so a change would replace the policy and detach the policy from all callers.
+		// Don't set ManagedPolicyName. With a generated name, the stack can be deployed without CAPABILITY_NAMED_IAM.
+		//
+		// Don't change the description. IAM can't update it, so a change would replace the policy and detach it from all callers.
 		Description:    jsii.String("Slipway: lets whoever has it deploy through the control plane, within its own policy"),
 		Path:           s.rolePath,
 		PolicyDocument: map[string]any{"Version": iampolicy.Version, "Statement": statements},

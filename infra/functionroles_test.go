@@ -11,7 +11,8 @@ import (
 	"github.com/slipway-cdk/slipway/internal/testsupport/golden"
 )
 
-// mayConcernStores reports whether an IAM action may belong to one of the services that package functionroles checks.
+// mayConcernStores reports whether an IAM action may belong to S3, DynamoDB or KMS. Those are the services that package functionroles
+// checks.
 func mayConcernStores(action string) bool {
 	service, _, _ := strings.Cut(action, ":")
 	return slices.Contains([]string{"s3", "dynamodb", "kms", "*"}, service)

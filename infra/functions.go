@@ -66,8 +66,8 @@ type functionSpec struct {
 func newFunctions(s settings, storage stores, undelivered awssqs.CfnQueue, found archives) functions {
 	recovery := []statement{
 		runLogAccess(storage, manageRunLog), secretsKeyUse(storage, "kms:GenerateDataKey", "kms:Decrypt"), s.describeRuns(), resumeExecutions(), deleteRuns(storage),
-		// Recovery finishes the operations that an interrupted run had started. The planner recovers a run when it finds a lock that the run left
-		// behind. The janitor recovers a run when it is notified of the interruption.
+		// Recovering an interrupted run means finishing the operations that it had started, which needs these permissions. The planner does
+		// that when it finds a lock that the run left behind. The janitor does it when it is notified of the interruption.
 		cloudControl(), s.assumeExecutionRoles(), s.notify(),
 	}
 	withAll := func(more ...statement) []statement { return append(recovery[:len(recovery):len(recovery)], more...) }
@@ -80,11 +80,12 @@ func newFunctions(s settings, storage stores, undelivered awssqs.CfnQueue, found
 			withAll(slices.Concat(planFacts(), findAssetStorage(), listRuns(storage, dynamo.OpenIndex, dynamo.RunsIndex))...)...),
 		provisioner: newFunction(s, storage, found, functionSpec{
 			"Provisioner", "provisioner", "Performs one operation on one resource", 512,
-			// The timeout allows for a wave of operations, which lasts at most five minutes, and for a last call that ends up to 30 seconds
-			// later.
+			// The timeout allows for one wave (a batch of operations that start together), which lasts at most five minutes. The wave's
+			// last AWS call may end up to 30 seconds later.
 			360, 0,
 		}, []condition{s.stateKeyUse(), s.tableKeyUse()},
-			// A secret attribute, such as a secret access key, is stored in the run's encrypted vault. The run log gets only its digest.
+			// The provisioner encrypts secret attributes of resources, such as a secret access key, and stores them apart from the run log.
+			// The run log gets only their digests.
 			secretsKeyUse(storage, "kms:GenerateDataKey", "kms:Decrypt"),
 			runLogAccess(storage, writeRunLog), cloudControl(), s.assumeExecutionRoles()),
 		publisher: newFunction(s, storage, found, functionSpec{
@@ -98,7 +99,7 @@ func newFunctions(s settings, storage stores, undelivered awssqs.CfnQueue, found
 			}, append(assetBuckets(), imageRepositories()...)...)...),
 		janitor: newFunction(s, storage, found, functionSpec{
 			"Janitor", "janitor", "Recovers runs whose execution was interrupted", 1769,
-			// The janitor recovers twenty operations at a time, and each operation may take four minutes.
+			// The janitor needs the longest timeout. It recovers operations in batches of twenty, and each batch may take four minutes.
 			maxTimeout, 0,
 		}, []condition{s.stateKeyUse(), s.tableKeyUse(), s.uploadsKeyUse("kms:GenerateDataKey")},
 			withAll(append(listRuns(storage, dynamo.OpenIndex, dynamo.RunsIndex), s.startRuns(), sendDeadLetters(undelivered))...)...),
@@ -110,10 +111,11 @@ func newFunctions(s settings, storage stores, undelivered awssqs.CfnQueue, found
 			s.startRuns(), sendDeadLetters(undelivered)),
 		rollout: newRolloutFunction(s, storage, undelivered, found),
 	}
-	// An upgrade updates the functions one at a time while runs are in progress, so the order matters. A function that reads another
-	// function's data is updated first: the janitor must recognize the execution names that the planner generates, and the planner must
-	// recognize the names that the rollout function generates. The trigger also goes before the planner, because the planner requires the
-	// upload notices that the trigger writes.
+	// An upgrade updates the functions one at a time while runs are in progress, so the order matters:
+	//
+	// The janitor goes before the planner, because it must recognize the execution names that the new planner generates. For the same
+	// reason, the planner goes before the rollout function. The trigger goes before the planner, because the planner requires the record
+	// that the trigger writes for each upload.
 	for _, first := range []function{fns.janitor, fns.trigger, fns.provisioner, fns.publisher} {
 		fns.planner.AddResourceDependency(first.CfnFunction, nil)
 	}
@@ -126,8 +128,8 @@ const maxTimeout = 900
 
 // newFunction adds a function, its role and its log group. Package layout defines the role's access to the buckets.
 //
-// The function has no reserved concurrency. A reservation would use up part of the account's concurrency quota, which may be small. Each
-// wave of operations already limits its parallel invocations.
+// The function has no reserved concurrency. A reservation would use up part of the account's concurrency quota, which may be small. No
+// reservation is needed as a cap either, because a run already limits how many operations it starts in parallel.
 func newFunction(s settings, storage stores, found archives, of functionSpec, under []condition, may ...statement) function {
 	log := newLogGroup(s, of.id+"Log", "/aws/lambda/"+*s.name(of.name))
 	may = slices.Concat([]statement{

@@ -8,8 +8,8 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/iampolicy"
 )
 
-// Package bootstrap can't read the names of the control plane's resources from the template, so it keeps its own list. This test checks
-// that list against the template.
+// An execution role's policy denies changes to the control plane's own resources. Package bootstrap writes that policy from its own list of
+// resource names, because it can't read them from the template. This test checks that list against the template.
 func TestAnExecutionRoleIsDeniedChangesToEveryPart(t *testing.T) {
 	const here = ":eu-west-1:111122223333:"
 	guard := bootstrap.Installation{Plane: "acme", Account: "111122223333", Region: "eu-west-1", StateBucket: "state"}.Guard()

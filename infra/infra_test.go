@@ -58,7 +58,8 @@ func TestEveryParameterIsDescribedAndOnlyTheStateBucketIsRequired(t *testing.T) 
 func TestFunctionsAreWhatLambdaRuns(t *testing.T) {
 	f := readTemplate(t)
 	codes := map[string]bool{}
-	// A wave of operations lasts at most five minutes. The janitor spends up to four minutes on each batch of twenty operations.
+	// The provisioner's timeout must cover a batch of parallel operations, which lasts at most five minutes. The janitor spends up to four
+	// minutes on each batch of twenty operations that it recovers.
 	timeouts := map[string]string{"Planner": "600", "Provisioner": "360", "Publisher": "900", "Janitor": "900", "Trigger": "60", "Rollout": "900"}
 	for id, r := range f.of(t, "AWS::Lambda::Function", 6) {
 		p := r.Properties
@@ -312,8 +313,8 @@ func TestStateMachinesAreTheShippedOnesWithEveryPlaceholderFilled(t *testing.T) 
 				t.Errorf("%s is not the shipped definition", id)
 			}
 		} else {
-			// Slipway's local executor for state machines does not support Step Functions intrinsic functions. The state machine definition has only
-			// one such call, so replace that call and validate the rest.
+			// Validate the definition with Slipway's own Step Functions interpreter. That interpreter supports no intrinsic functions, so
+			// first replace the definition's only call of one.
 			const intrinsic = "States.StringToJson($.input)"
 			if strings.Count(definition, intrinsic) != 1 {
 				t.Errorf("%s reads the execution's input in another way", id)

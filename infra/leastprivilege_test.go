@@ -13,8 +13,8 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/iampolicy/calls"
 )
 
-// installed replaces the template's references with the values of the control plane whose AWS calls were recorded. See package
-// leastprivilege.
+// installed replaces template references, such as "[NamePrefix]", with concrete values. Package leastprivilege has recorded the AWS calls
+// of one test installation, and these are that installation's values.
 var installed = strings.NewReplacer(
 	"[AWS::Partition]", "aws", "[AWS::Region]", "us-east-1", "[AWS::AccountId]", "210987654321", "[NamePrefix]", "slipway",
 	"[StateBucketName]", "state-bucket", "[ExecutionRoleNames]", "slipway-execution-*", "[Uploads]", "uploads-bucket",
@@ -25,7 +25,8 @@ var installed = strings.NewReplacer(
 	"[StateBucketKeyArn]", "arn:aws:kms:us-east-1:210987654321:key/state", "[TableKeyArn]", "arn:aws:kms:us-east-1:210987654321:key/table",
 )
 
-// policiesOf returns the policies that the template gives a principal, with the values of the recorded control plane substituted.
+// policiesOf returns the IAM statements that the template grants to a principal, which is a function's name or "caller". References in the
+// statements are replaced with the values of the installation whose AWS calls were recorded.
 func policiesOf(t *testing.T, f templateFile, principal string) iampolicy.Document {
 	t.Helper()
 	var statements []any
@@ -84,7 +85,8 @@ func TestEveryRecordedCallIsAllowed(t *testing.T) {
 	}
 	for _, c := range recorded(t) {
 		made[c.Principal]++
-		// The S3 and KMS statements depend on the caller's identity. The recording lacks that identity, so the test supplies one.
+		// Conditions in the S3 and KMS statements refer to aws:userid. The recorded calls lack that context key, so the test supplies a
+		// value.
 		call := c.Call
 		call.Context = map[string][]string{"aws:userid": {"AROACALLER:ann"}, "aws:SecureTransport": {"true"}}
 		for k, v := range c.Context {
@@ -116,8 +118,8 @@ func TestEveryRecordedKeyIsInTheTableOfStoredFiles(t *testing.T) {
 	}
 }
 
-// trusted reports whether a call assumes a role whose trust policy lists the caller. Within one account, such a call needs no other
-// permission.
+// trusted reports whether c is an sts:AssumeRole call that the assumed role's trust policy allows for c's principal. Within one account,
+// such a call needs no permission in the principal's own policy.
 func trusted(t *testing.T, f templateFile, c calls.Recorded) bool {
 	t.Helper()
 	_, id, _ := strings.Cut(c.Resource, ":role/slipway-")
@@ -224,7 +226,8 @@ func TestEveryPermissionIsNeeded(t *testing.T) {
 	}
 }
 
-// used reports whether a statement, reduced to a single action and resource, allows any of the recorded calls.
+// used reports whether the statement "one" allows any call that the principal made in the recording. The statement must have a single
+// action and a single resource.
 func used(t *testing.T, one iampolicy.Statement, principal string, made []calls.Recorded) bool {
 	t.Helper()
 	for _, c := range made {
@@ -247,8 +250,8 @@ func used(t *testing.T, one iampolicy.Statement, principal string, made []calls.
 	return false
 }
 
-// everything maps the URL of an AWS documentation page to the actions and service prefixes that, according to the page, must be allowed on
-// the resource "*". infra/README.md has the same list.
+// everything lists the actions that must be allowed on Resource "*". Each key is the URL of the AWS documentation page that says so. A
+// value such as "xray:" stands for the actions of that service. infra/README.md has the same list.
 var everything = map[string][]string{
 	"https://docs.aws.amazon.com/service-authorization/latest/reference/": {
 		"xray:", "states:SendTaskSuccess", "ecr:GetAuthorizationToken", "ec2:DescribeAvailabilityZones", "cloudformation:CreateResource", "cloudformation:UpdateResource",

@@ -26,8 +26,7 @@ func (m machines) all() []awsstepfunctions.CfnStateMachine {
 	return []awsstepfunctions.CfnStateMachine{m.run, m.recovery, m.interrupted, m.rollout}
 }
 
-// newMachines adds the state machines. A machine that starts another machine needs that machine's ARN, so the machine that is started is
-// added first.
+// newMachines adds the state machines. If machine A starts machine B, then B is added first, because A's definition needs B's ARN.
 func newMachines(s settings, fns functions) machines {
 	var m machines
 	m.recovery = newMachine(s, "SettleMachine", "settle", statemachine.Settle,

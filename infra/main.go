@@ -61,21 +61,22 @@ func newApp(outDir *string) awscdk.App {
 	})
 }
 
-// newControlPlane adds the control plane's stack. It adds the stores, functions, state machines, rules and monitoring in this order, and
-// each group refers only to earlier groups. The one exception is that the functions refer to the run state machine, so they derive its ARN
-// from its name.
+// newControlPlane adds the control plane's stack. It adds the storage resources, functions, state machines, rules and monitoring in this
+// order, and each group refers only to earlier groups. The one exception is that the functions need the ARN of the state machine that
+// executes runs. They build that ARN from the machine's name.
 func newControlPlane(app awscdk.App, found archives) {
 	stack := awscdk.NewStack(app, jsii.String(stackName), &awscdk.StackProps{
 		Description: jsii.String("Slipway's control plane: deploys CDK apps without CloudFormation"),
 		// `slipway bootstrap --destroy` overrides the protection.
 		TerminationProtection: jsii.Bool(true),
 		Synthesizer: awscdk.NewDefaultStackSynthesizer(&awscdk.DefaultStackSynthesizerProps{
-			// The bootstrap version rule reads an SSM parameter of the CDK's bootstrap stack. That parameter may not exist if another tool deploys the
-			// template.
+			// Omit the CDK's rule that checks the bootstrap version. The rule reads an SSM parameter of the CDK's bootstrap stack, which
+			// may not exist if a tool other than the CDK CLI deploys the template.
 			GenerateBootstrapVersionRule: jsii.Bool(false),
 		}),
 	})
-	// These findings are false positives: the CDK validates a parameter's default even where Fn::If omits the property.
+	// Acknowledge these findings of the CDK's validator, which are false positives. It checks a parameter's empty default as a property
+	// value, although an Fn::If omits the property in that case.
 	for id, reason := range map[string]string{
 		"W1030": "without a boundary, a topic or a key there is no property",
 		"F3031": "without subnets there is no VPC", "E1150": "without security groups there is no VPC",

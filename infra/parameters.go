@@ -28,8 +28,8 @@ type parameters struct {
 
 	boundary    *string
 	hasBoundary awscdk.CfnCondition
-	// rolePath is the IAM path of the roles. It has no value for the default path, because adding the Path property would replace the roles
-	// that an earlier release created.
+	// rolePath is the Path property of the roles. For the default path it evaluates to AWS::NoValue. Roles from an earlier release have no
+	// Path property, and adding one would replace them.
 	rolePath                       *string
 	alarmTopic                     *string
 	hasAlarmTopic, tableProtection awscdk.CfnCondition

@@ -45,7 +45,7 @@ func policy(statements ...statement) map[string]any {
 	return map[string]any{"Version": "2012-10-17", "Statement": out}
 }
 
-// condition is an inline policy that a role has only if a template condition is true.
+// condition is not an IAM condition. It is an inline policy that a role has only if the CloudFormation condition "when" is true.
 type condition struct {
 	when       awscdk.CfnCondition
 	name       string
@@ -94,8 +94,9 @@ func bucketAccess(role layout.Role, bucket layout.Bucket, sid, arn string) []sta
 		}
 		statements = append(statements, s)
 	}
-	// A policy may require the server-side encryption header on uploads. A role that writes objects must then read the bucket's default
-	// encryption to fill in that header. The role for custom resource responses is exempt, because its presigned URLs have no such header.
+	// A bucket policy or service control policy may require the server-side encryption header on uploads. To fill in that header, a role
+	// that writes objects must be able to read the bucket's default encryption. The role that presigns the response URLs of custom
+	// resources does not need this, because those URLs have no such header.
 	if role != layout.Responses && slices.ContainsFunc(bucket.Grants(role), func(g layout.Grant) bool { return g.Actions&layout.Write != 0 }) {
 		statements = append(statements, statement{Sid: sid + "Encryption", Action: []string{readEncryption}, Resource: []any{arn}})
 	}
@@ -129,7 +130,8 @@ func uploadsAccess(storage stores, role layout.Role) []statement {
 }
 
 var (
-	// A DynamoDB transaction needs a permission for each kind of action that it contains.
+	// A DynamoDB transaction has no IAM action of its own. It needs the permission for each kind of item operation that it contains, such
+	// as ConditionCheckItem.
 	writeRunLog  = []string{"dynamodb:GetItem", "dynamodb:PutItem", "dynamodb:ConditionCheckItem"}
 	manageRunLog = append([]string{"dynamodb:Query", "dynamodb:UpdateItem"}, writeRunLog...)
 )
@@ -222,8 +224,9 @@ func (s settings) uploadsKeyUse(actions ...string) condition {
 	return keyUse(s.hasUploadsKey, "uploads-key", s.uploadsKey, "s3", actions...)
 }
 
-// planFacts lets the planner read values that templates refer to: availability zones (which have no resource-level permissions), AWS's
-// public SSM parameters and those of the CDK's bootstrap stack. Other parameters need the stack's own permissions.
+// planFacts lets the planner function read values that templates refer to: Availability Zones, AWS's public SSM parameters, and the SSM
+// parameters of the CDK's bootstrap stack. Listing the zones has no resource-level permissions. Other SSM parameters must be readable with
+// the permissions under which the stack itself is deployed.
 func planFacts() []statement {
 	public := "arn:" + *awscdk.Aws_PARTITION() + ":ssm:*::parameter/aws/service/*"
 	bootstrap := "arn:" + *awscdk.Aws_PARTITION() + ":ssm:*:" + *awscdk.Aws_ACCOUNT_ID() + ":parameter/cdk-bootstrap/*"

@@ -147,8 +147,8 @@ func services(s *stack, n int) {
 	}
 }
 
-// neighbour returns the previous service's queue, to which service i sends messages. Every fifth service has no neighbour, so the services
-// form chains of five.
+// neighbour returns a Ref to the queue of service i-1, to which service i sends messages. For services 1, 6, 11 and so on, it returns
+// "none" instead, so the services form dependency chains of five.
 func (s *stack) neighbour(i int) any {
 	if i%5 == 1 {
 		return "none"

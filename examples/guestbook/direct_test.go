@@ -73,7 +73,7 @@ func TestDirect(t *testing.T) {
 	}
 	_ = doomed.Wait() // the error is expected, because the child was killed
 
-	// The killed deploy may already have created the new queue.
+	// This deploy creates at most one resource: the new queue, unless the killed deploy has already created it.
 	if c := runDirect(t, p, second, runlog.CommandDeploy); c.Created > 1 || c.Updated < 1 || c.Failed+c.Replaced+c.Deleted != 0 {
 		t.Errorf("the deploy after the dead one has done %+v", c)
 	}

@@ -37,8 +37,8 @@ func TestGuestbook(t *testing.T) {
 		}
 		apptest.Template(t, s)
 	}
-	// Skip the CDK's own validation, which takes most of the synthesis time and has already passed above. Slipway validates the app's other
-	// configurations when it deploys them.
+	// Turn off the CDK's own validation for the remaining syntheses. It takes most of their time, and the default settings have passed it
+	// above. Slipway still validates the app with the other settings when it deploys it.
 	t.Setenv("CDK_VALIDATION", "false")
 	changed := mustSynthesize(t, settings(taken)...)
 	t.Run("settings change the web stack alone", func(t *testing.T) { testSettings(t, asm, changed) })

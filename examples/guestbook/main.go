@@ -18,8 +18,8 @@ import (
 func main() {
 	defer jsii.Close()
 	app := awscdk.NewApp(&awscdk.AppProps{Context: &map[string]any{
-		// Strong cross-stack references use exports, which can't be removed from the data stack while they are imported. The CDK warns unless this
-		// option is set explicitly.
+		// Use CloudFormation exports for references between the stacks. The data stack then can't remove a value while the web stack
+		// imports it. The CDK prints a warning unless this option is set explicitly.
 		"@aws-cdk/core:defaultCrossStackReferences": "strong",
 	}})
 	cfg, err := configure(app)

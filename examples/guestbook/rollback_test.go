@@ -263,7 +263,8 @@ func withStableNames(t *testing.T, rec *state.Record) map[string]any {
 		}
 		text = strings.ReplaceAll(text, strings.Trim(string(quoted), `"`), "<"+names[name]+">")
 	}
-	// Mask the suffix of generated names from other stacks, because the suffix depends on that stack's instance ID.
+	// Mask the suffix of names that Slipway generated in other stacks. The suffix depends on an ID that differs each time such a stack is
+	// created.
 	text = generated.ReplaceAllString(text, "-<end>")
 	var out map[string]any
 	if err := json.Unmarshal([]byte(text), &out); err != nil {

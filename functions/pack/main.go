@@ -53,8 +53,8 @@ func main() {
 }
 
 // tagsOf returns the build tags of a function. The tag lambda.norpc omits the RPC server, which only Lambda's old go1.x runtime needed. The
-// tag noproviders omits the AWS clients of the SDK providers. Without noproviders, the linker would remove the clients' unused calls but
-// keep their initialization code.
+// tag noproviders is for functions that provision no resources. It omits the AWS service clients that Slipway's resource providers use. The
+// linker alone would remove those clients' unused calls, but not their initialization code.
 func tagsOf(name string) string {
 	if name == "publisher" || name == "rollout" {
 		return "lambda.norpc,noproviders"
@@ -64,10 +64,11 @@ func tagsOf(name string) string {
 
 // command returns the command that builds a function into a file.
 func (p packer) command(name, file string) *exec.Cmd {
-	// The version control stamp would make an archive differ for every commit.
+	// Pass -buildvcs=false, because the embedded commit ID would change the archive with every commit.
 	build := exec.Command("go", "build", "-buildvcs=false", "-tags", tagsOf(name), "-ldflags", "-s -w -buildid=", "-o", file)
 	if !p.emulated {
-		// Don't disable inlining. Without inlining, the AWS SDK's schema tables compile to code that the linker can't remove.
+		// Don't add a flag that disables inlining to save space. Without inlining, the AWS SDK's schema tables compile to code that the
+		// linker can't remove.
 		build.Args = append(build.Args, "-trimpath")
 		build.Env = append(os.Environ(), "GOOS=linux", "GOARCH="+p.arch, "CGO_ENABLED=0")
 	}

@@ -42,8 +42,8 @@ type line struct {
 	amount float64
 }
 
-// bill converts the request counts to billed units. For DynamoDB, it assumes that a transaction costs two writes per item, that an item is
-// up to 2 KB, and that a run's header is also written to an index.
+// bill converts the request counts to billed units. For DynamoDB it makes three assumptions: each item in a transaction is billed as two
+// writes, an item has up to 2 KB, and the item that describes a run is also written to an index.
 func (c counted) bill() []line {
 	var gbSeconds, invocations float64
 	for name, n := range c.Invocations {
@@ -65,7 +65,7 @@ func (c counted) bill() []line {
 		{prices.Write, 2*of("dynamodb:PutItem", "dynamodb:UpdateItem") + 2*transactions + 2*transactions},
 		{prices.Read, of("dynamodb:GetItem", "dynamodb:BatchGetItem") + 4*of("dynamodb:Query")},
 		{prices.Put, of("s3:PutObject")},
-		// Most recorded uses of s3:ListBucket are GETs of missing objects, which need that permission.
+		// Price s3:ListBucket as a GET. Most of its recorded uses are GET requests for missing objects, which need that permission.
 		{prices.Get, of("s3:GetObject", "s3:GetObjectVersion", "s3:ListBucket")},
 		{prices.KeyUse, of("kms:GenerateDataKey", "kms:Decrypt", "kms:Encrypt")},
 		{prices.Logged, invocations * logGBPerInvocation},
