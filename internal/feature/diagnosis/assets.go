@@ -29,8 +29,8 @@ func assetStorage(message string) (finding, bool) {
 	return f, storageNotFound.MatchString(message)
 }
 
-// commandsIn extracts the quoted command from an advice message. It does not add the user's flags to the command. It returns nil if the
-// message says that the command needs other credentials.
+// commandsIn extracts the command that an advice message quotes, and returns it unchanged as a list of one item. It returns nil if the
+// message quotes no command, or says that the command needs other credentials.
 func commandsIn(advice string) []string {
 	m := quotedCommand.FindStringSubmatch(advice)
 	if m == nil || strings.Contains(advice, "with credentials of") {

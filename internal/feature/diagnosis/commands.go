@@ -16,14 +16,17 @@ var byRollout = regexp.MustCompile(` by rollout (\d+)`)
 // retryCommand returns the command that retries or continues a run.
 func (rd Reader) retryCommand(h runlog.Header, flags ...string) string {
 	if m := byRollout.FindStringSubmatch(h.Owner); m != nil {
-		return rd.slipway("runs", "show", m[1]) // Don't suggest a manual deploy, which would bypass the rollout's gates and target a different environment.
+		// A rollout started this run, so suggest looking at the rollout. A manual deploy would bypass the rollout's approvals and checks,
+		// and would target a different environment.
+		return rd.slipway("runs", "show", m[1])
 	}
 	stack := state.OutermostStack(h.Stack.Name)
 	switch {
 	case h.Command == runlog.CommandPlan, h.Command == runlog.CommandDeploy && stack == "":
 		return rd.onApp("diff", h)
 	case stack == "", h.Command != runlog.CommandDeploy && stack != h.Stack.Name:
-		// A deploy can also destroy a nested stack. Never suggest destroying the parent stack in that case.
+		// The run may be the destroy of a nested stack that a deploy removed. Repeating that command would destroy the parent stack, so
+		// suggest only looking at the run.
 		return rd.slipway("runs", "show", h.Root)
 	case h.Command == runlog.CommandDeploy, h.Command == runlog.CommandDestroy:
 		return rd.onApp(string(h.Command), h, flags...)

@@ -48,14 +48,16 @@ type Cause struct {
 	construct.Origin
 	// Property is the path of the template property that the planner rejected.
 	Property string `json:"property,omitempty"`
-	// ServiceError is the error that the service or a handler returned on the last attempt. Detail is Slipway's own explanation.
+	// ServiceError is the error that AWS or a custom resource's handler returned on the last attempt.
 	ServiceError *runlog.OpError `json:"said,omitempty"`
 	Attempts     int             `json:"attempts,omitempty"`
-	Detail       string          `json:"detail,omitempty"`
+	// Detail is Slipway's own explanation of the failure.
+	Detail string `json:"detail,omitempty"`
 	// Retrying is true if the run is still retrying the operation.
 	Retrying bool `json:"retrying,omitempty"`
-	// Advice tells the user what to do. Commands lists POSIX shell commands that carry out the advice.
-	Advice   string   `json:"advice"`
+	// Advice tells the user what to do.
+	Advice string `json:"advice"`
+	// Commands lists POSIX shell commands that carry out the advice.
 	Commands []string `json:"commands"`
 	// Evidence has the logs and other details that could be fetched with the user's credentials.
 	Evidence []Evidence `json:"evidence,omitempty"`
@@ -75,16 +77,17 @@ func (c Cause) rank() int {
 type Reader struct {
 	// Flags are the command-line flags that select the mode: --local, --direct or a control plane.
 	Flags []string
-	// Profile is the user's AWS profile. Simulated is true with simulated AWS, for which no AWS CLI commands are suggested.
-	Profile   string
+	// Profile is the user's AWS profile.
+	Profile string
+	// Simulated is true if AWS is simulated. No AWS CLI commands are suggested then.
 	Simulated bool
 	// Checkout holds the app's source files, if the user has them locally.
 	Checkout fs.FS
 	// Home is the default account and region of the user's commands.
 	Home Home
-	// WithRequest completes a command line with the app, the CDK context and the parameters that the deployment with the given run ID used.
-	// If the line selects no stacks, WithRequest also adds that deployment's stacks. The boolean result is false if these details are not
-	// known. WithRequest may be nil.
+	// WithRequest adds to a suggested command line the arguments that the given run was started with: the app, the CDK context and the
+	// parameters. If the line selects no stacks, it also adds that run's stacks. It returns false if these arguments are not known.
+	// WithRequest may be nil.
 	WithRequest func(runID, line string) (string, bool)
 	// Fetch fetches evidence with the user's own credentials. It may be nil.
 	Fetch Fetcher
@@ -98,7 +101,8 @@ func (rd Reader) Diagnose(c *timeline.Timeline) Report {
 	top := c.Runs[0]
 	rd.stacks = *c.Stacks()
 	report := Report{RunID: top.RunID, Command: top.Command, Status: top.DisplayStatus(), Causes: []Cause{}}
-	// Visit child runs first, so that a stack's failure is not reported as a cause if a child run already explains it.
+	// A stack fails when one of its nested stacks fails, and only the nested stack's failure is a cause. The loop therefore visits child
+	// runs first. explained has the IDs of the runs whose failure already has a cause.
 	explained := map[string]bool{}
 	for _, r := range slices.Backward(c.Runs) {
 		found := rd.diagnosed(r)
@@ -216,7 +220,8 @@ func (rd Reader) unexplainedFailure(r *timeline.Run) []Cause {
 	}
 	if r.Cancelled() {
 		c.Kind = "cancelled"
-	} else if r.Abandoned || r.Epoch > 1 { // the run was interrupted, and either awaits recovery or has been recovered by another process
+		// The run was interrupted. It either awaits recovery (Abandoned) or has been recovered by another process (Epoch > 1).
+	} else if r.Abandoned || r.Epoch > 1 {
 		c.Kind = "interrupted"
 	}
 	if r.Command == runlog.CommandDeploy && r.Kind == runlog.KindStack && c.Kind != "failed" && len(r.Ops) > 0 {
@@ -246,8 +251,8 @@ func aftermath(r *timeline.Run, stack string) string {
 	}
 	var skipped []string
 	var done, undos, undone int
-	// When a resource replacement or a stack's deploy does not succeed, its cleanup is skipped. Leave such cleanups out of the list of skipped
-	// operations.
+	// If a replacement or a stack's deploy does not succeed, the cleanup that would delete the old resources is skipped. partOfUnfinished
+	// has the IDs of these cleanup operations, so that they are not listed as skipped.
 	partOfUnfinished := map[string]bool{}
 	for _, op := range r.Ops {
 		if op.Status != timeline.Succeeded && (op.Action == string(plan.ActionReplace) || r.Kind == runlog.KindDeployment) {

@@ -23,7 +23,8 @@ type Evidence struct {
 	Problem string `json:"problem,omitempty"`
 }
 
-// Lead says where in AWS to look for details of a failure, such as logs. One of Function, Service and Encoded is set.
+// Lead says where in AWS to look for details of a failure, such as logs. One of three fields is set: Function for a Lambda function's log,
+// Service for an ECS service, or Encoded for an authorization failure.
 type Lead struct {
 	RunID string
 	Stack runlog.StackRef
@@ -81,7 +82,8 @@ func leadOf(r *timeline.Run, op *timeline.Op) *Lead {
 	return lead
 }
 
-// evidenceCommand returns the AWS CLI command that fetches the evidence, for a user who has to use other credentials.
+// evidenceCommand returns an AWS CLI command that fetches the details that lead points to, such as a function's log. It is suggested so
+// that the user can run it with other credentials.
 func (rd Reader) evidenceCommand(lead *Lead) []string {
 	switch {
 	case lead == nil:
@@ -95,13 +97,15 @@ func (rd Reader) evidenceCommand(lead *Lead) []string {
 }
 
 const (
-	// maxLeads limits the number of causes for which evidence is fetched, and fetchTimeout limits the time spent fetching. Both keep the
-	// report of a failed deploy from being delayed for long.
-	maxLeads     = 3
+	// maxLeads is the maximum number of failures for which logs or other details are fetched. It keeps the report from being delayed for
+	// long.
+	maxLeads = 3
+	// fetchTimeout limits the time spent fetching those details, for the same reason.
 	fetchTimeout = 15 * time.Second
 )
 
-// AddEvidence fetches evidence, such as logs, for the first maxLeads causes that have a Lead.
+// AddEvidence fetches details from AWS, such as logs, and adds them to the causes. It does so for at most maxLeads causes, and skips those
+// for which there is nowhere to look.
 func (rd Reader) AddEvidence(ctx context.Context, causes []Cause) {
 	if rd.Fetch == nil || rd.Simulated {
 		return

@@ -16,12 +16,12 @@ type Home struct {
 	PlaneRegion string
 }
 
-// AppFlags returns the flags that select a stack's account and region in a command that reads the CDK app, such as deploy. The second
-// argument holds all stacks of the same run.
+// AppFlags returns the flags that select a stack's account and region in a suggested command that reads the CDK app, such as deploy. among
+// holds all stacks of the same run.
 //
-// If all stacks of the run are in the same non-default region, the user may have passed --region, so the suggested command includes that
-// flag. However, --region could also redirect the stack's dependencies to that region. If the run had only this stack, the command
-// therefore includes --exclusively too.
+// The result has --region if all those stacks are in the same non-default region, because the user may have passed that flag. If the run
+// had only this one stack, the result also has --exclusively. Otherwise --region could redirect the stack's dependencies to that region
+// too.
 func (h Home) AppFlags(stack runlog.StackRef, among *addrs.Set) []string {
 	flags := h.accountFlags(stack, among)
 	all := addrs.All(among)
@@ -49,8 +49,9 @@ func (h Home) accountFlags(stack runlog.StackRef, among *addrs.Set) []string {
 	return []string{"--account=" + stack.Account}
 }
 
-// StateFlags returns the flags that select a stack's account and region in a command that needs no CDK app, such as rollback. Users of a
-// control plane can't search the state bucket for the stack, so they must specify any non-default region.
+// StateFlags returns the flags that select a stack's account and region in a suggested command that needs no CDK app, such as rollback.
+// With a control plane, the result has --region for every non-default region. That is because the user can't search the state bucket to
+// find the stack's region.
 func (h Home) StateFlags(stack runlog.StackRef, among *addrs.Set) []string {
 	flags := h.accountFlags(stack, among)
 	otherRegion := func(other runlog.StackRef) bool {

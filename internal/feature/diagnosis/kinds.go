@@ -12,8 +12,8 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/runlog"
 )
 
-// finding is this package's explanation of an error. Unlike the engine, this package is allowed to match the text of error messages,
-// because a finding is only advice and is shown next to the original message.
+// finding explains an error and gives advice. It may be based on matching the text of the error message, which the deploy engine must not
+// do. A wrong match is harmless here, because a finding is only advice and is shown next to the original message.
 type finding struct {
 	kind, why, advice string
 	commands          []string
@@ -73,7 +73,8 @@ func (rd Reader) explain(r *timeline.Run, op *timeline.Op) finding {
 	return f
 }
 
-// quotaOfThrottled reports whether a message is about a resource quota and not a request rate. Some services use one error code for both.
+// quotaOfThrottled reports whether the message of a throttling error is really about a resource quota and not a request rate. Some services
+// use one error code for both.
 func quotaOfThrottled(message string) bool {
 	lower := strings.ToLower(message)
 	return quota.MatchString(message) && !strings.Contains(lower, "request") && !strings.Contains(lower, "rate")

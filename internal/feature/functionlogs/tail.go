@@ -42,9 +42,9 @@ var ErrDenied = errors.New("logs:FilterLogEvents is denied")
 // must not be called concurrently.
 type Tail struct {
 	Clock clock.Clock
-	// Show is called once for each event, with the label of its group. Warn is called once for each kind of problem in
-	// each stack.
+	// Show is called once for each event, with the label of the event's log group.
 	Show func(label string, e Event)
+	// Warn reports a problem. It is called only once for each kind of problem in each stack.
 	Warn func(diag.Diagnostic)
 
 	groups []*group
@@ -56,10 +56,10 @@ type group struct {
 	stack       runlog.StackRef
 	name, label string
 	read        Reader
-	// since is the start time for the next request. The map "seen" is used to skip duplicates: it holds the IDs and timestamps of events that
-	// were already shown and that the next request will return again.
+	// since is the start time for the next request.
 	since time.Time
-	seen  map[string]time.Time
+	// seen maps the IDs of events that were already shown to their timestamps. The next request returns them again, and they are skipped.
+	seen map[string]time.Time
 	// denied is true if AWS denied access to the log group. The group is then not polled again until the next deploy.
 	denied bool
 }
@@ -128,8 +128,8 @@ func (t *Tail) poll(ctx context.Context, g *group) {
 		}
 	}
 	if more {
-		// More events remain. Start the next request at the time of the last event, and always later than this request started. Going back for
-		// late events would keep a busy log group from catching up.
+		// More events remain, so start the next request at the time of the last event. Advance by at least a millisecond, to guarantee
+		// progress. Normally a request goes back in time to catch late events, but that would keep a busy log group from catching up.
 		next = g.since
 		if len(events) > 0 {
 			next = slices.MaxFunc([]time.Time{events[len(events)-1].Time, g.since.Add(time.Millisecond)}, time.Time.Compare)

@@ -42,8 +42,8 @@ func Read(ctx context.Context, states *state.Store, name, region string) (Stack,
 	return s, err
 }
 
-// Tags returns the stack tags of a control plane. It reads them from the IAM role of the planner function, because the template adds no
-// other tags to that role.
+// Tags returns the tags that the user gave a control plane's stack. It reads them from one resource, PlannerRole, because that role has the
+// stack's tags and no others.
 func (s Stack) Tags() map[string]string {
 	tags := map[string]string{}
 	if role := s.Resources["PlannerRole"]; role != nil {

@@ -14,8 +14,8 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/diag"
 )
 
-// StandbyOutput is the name of an output in the stack that defines the execution role. The output's value is a JSON-encoded Standby. An
-// upgrade reads this output to avoid contacting the region of the standby control plane.
+// StandbyOutput is the name of an output of the stack that defines the execution role. Its value is a JSON-encoded Standby, which describes
+// a second control plane in another region. An upgrade reads the output so that it need not contact that region.
 const StandbyOutput = "Standby"
 
 // Standby is a second control plane that an execution role trusts. It is in the same account as the first, but in another region.

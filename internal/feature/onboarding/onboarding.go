@@ -32,8 +32,8 @@ const (
 	tagValue = "onboard"
 )
 
-// None is a special value in a Request that removes the role's permissions boundary or its trusted principals. An empty value leaves the
-// setting unchanged.
+// None can be given in a Request in place of a permissions boundary or a trusted principal, to remove that setting from the role. An empty
+// value would leave the setting unchanged.
 const None = "none"
 
 // Request describes the execution role and the asset storage that the account should have. If the role already exists, an empty field
@@ -45,32 +45,35 @@ type Request struct {
 	Regions []string
 	// Qualifier is the CDK bootstrap qualifier, which is part of the bucket and repository names. "" selects the CDK's default.
 	Qualifier string
-	// OwnStorage creates Slipway's own asset storage in addition to the storage for Qualifier.
+	// OwnStorage creates Slipway's own asset bucket and repository, in addition to those with the CDK's bootstrap names.
 	OwnStorage bool
 	// AssetsOnly restricts the request to the asset storage. The execution role is not touched.
 	AssetsOnly bool
 
 	// RoleName may begin with a path: "team/deploy".
 	RoleName string
-	// PlaneAccount and Plane are the account and the name of the control plane that the role trusts. The trust policy matches the control
-	// plane's Lambda roles by name pattern, and PlaneRoles overrides the default patterns.
+	// PlaneAccount and Plane are the account and the name of the control plane that the role trusts.
 	PlaneAccount, Plane string
-	PlaneRoles          []string
+	// PlaneRoles are name patterns for the IAM roles of the control plane's Lambda functions. They replace the default patterns in the
+	// trust policy.
+	PlaneRoles []string
 	// Standbys has the names of additional control planes in PlaneAccount that the role trusts. The value None removes all standbys.
 	Standbys []string
 	// RolePath is the IAM path of the control planes' roles.
 	RolePath string
 	// Tags are applied to the role and to newly created buckets and repositories.
 	Tags map[string]string
-	// Local is the control plane, if it is in the account being onboarded. The role's policy then denies changes to the control plane.
+	// Local describes the control plane if it is installed in the account being onboarded. The role's policy then denies changes to the
+	// control plane's own resources.
 	Local *bootstrap.Installation
 	// ExternalID is the external ID that the control plane must send to assume the role. If neither the request nor the role has an external
 	// ID, a random ID is generated.
 	ExternalID string
 	// Principals lists who may assume the role with --direct. Each item is a role ARN, a user ARN or an account ID.
 	Principals []string
-	// Policies are the ARNs of the role's managed policies, and Boundary is the ARN of its permissions boundary.
+	// Policies are the ARNs of the role's managed policies.
 	Policies []string
+	// Boundary is the ARN of the role's permissions boundary.
 	Boundary string
 
 	// Destroy removes what onboarding created. Storage that contains assets stays unless DeleteAssets is set.

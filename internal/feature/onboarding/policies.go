@@ -38,9 +38,9 @@ const (
 	sidPrincipals = "Direct"
 )
 
-// functionRoles returns name patterns for the roles of a control plane's functions. Patterns are needed because the names end in a suffix
-// that is unknown here. The roles for the trigger, the state machines and custom resource responses are omitted, because they never assume
-// an execution role.
+// functionRoles returns name patterns for the IAM roles of those Lambda functions of a control plane that assume execution roles. Patterns
+// are needed because each name ends in a generated suffix that is unknown here. The control plane's other roles (for the trigger function,
+// the state machines and custom resource responses) never assume an execution role.
 func functionRoles(plane string) []string {
 	var patterns []string
 	for _, id := range []string{"PlannerRole", "ProvisionerRole", "PublisherRole", "JanitorRole", "RolloutRole"} {
@@ -49,9 +49,9 @@ func functionRoles(plane string) []string {
 	return sorted(patterns)
 }
 
-// trustedRoles returns name patterns for the Lambda roles of every control plane that the execution role should trust. The argument lists
-// the patterns in the current trust policy. The result keeps the current IAM path and standby control planes, unless the request overrides
-// them.
+// trustedRoles returns name patterns for the IAM roles that may assume the execution role: the Lambda roles of the control plane and of any
+// standby control planes. have lists the patterns in the current trust policy. The result keeps their IAM path and their standby control
+// planes, unless the request sets new ones.
 func (r Request) trustedRoles(have []string) []string {
 	names := functionRoles(r.Plane)
 	dir := ""
@@ -81,13 +81,13 @@ func (r Request) trustedRoles(have []string) []string {
 // (https://docs.aws.amazon.com/IAM/latest/UserGuide/reference_iam-quotas.html).
 const trustPolicyQuota = 2048
 
-// document returns the trust policy. It matches the control plane's Lambda roles by name, because their ARNs can't be read from this
-// account. Anyone who can create a role in the control plane's account could choose a matching name, so the policy also requires an
+// document returns the trust policy. It matches the control plane's Lambda roles by name pattern, because their ARNs can't be read from
+// this account. Anyone who can create a role in the control plane's account could choose a matching name, so the policy also requires an
 // external ID.
 //
-// With two control planes, listing the patterns in all three statements would exceed the quota for the policy's size. In that case, the
-// statements that allow session tags and a source identity match only the patterns' common prefix. This is safe, because those two
-// permissions are useless without sts:AssumeRole.
+// Three statements list the patterns: one each to allow sts:AssumeRole, session tags and a source identity. With two control planes, that
+// would exceed the quota for the policy's size. In that case, the last two statements match only the patterns' common prefix. This is safe,
+// because those two permissions are useless without sts:AssumeRole.
 func (t Trust) document(partition string) iampolicy.Document {
 	full := t.documentWith(partition, t.PlaneRoles)
 	if text, _ := json.Marshal(full); len(text) <= trustPolicyQuota || len(t.PlaneRoles) == 0 {
@@ -197,9 +197,9 @@ func normalized(s iampolicy.Statement) iampolicy.Statement {
 // inlinePolicyName is the name of the role's inline policy, whose document BasePolicy returns.
 const inlinePolicyName = "slipway"
 
-// BasePolicy returns the permissions that Slipway itself needs in the role. They let Slipway call Cloud Control and CloudFormation, check
-// whether CloudFormation already has a stack, and publish assets to this account's storage in any region. Cloud Control and CloudFormation
-// then use the role's other permissions.
+// BasePolicy returns the permissions that Slipway itself needs in the execution role. They let Slipway call Cloud Control and
+// CloudFormation, check whether CloudFormation already has a stack, and publish assets to this account's storage in any region. The
+// permissions to change the resources themselves must come from the role's other policies.
 func BasePolicy(partition, account string) iampolicy.Document {
 	var buckets, objects, repositories []string
 	for _, s := range []assetstore.Storage{assetstore.CDKNames("*", account, "*"), assetstore.OwnNames(account, "*")} {

@@ -29,8 +29,9 @@ import (
 type Role struct {
 	ARN string
 	Trust
-	// Policies holds the ARNs of the role's managed policies. Boundary is the ARN of the role's permissions boundary, if there is one.
+	// Policies holds the ARNs of the role's managed policies.
 	Policies []string
+	// Boundary is the ARN of the role's permissions boundary, or "" if there is none.
 	Boundary string
 	// Base is the role's inline policy.
 	Base iampolicy.Document
@@ -39,8 +40,8 @@ type Role struct {
 
 const roleDescription = "Slipway deploys the stacks of this account under this role"
 
-// Rule returns the admission rule that lets the callers of the trusted control plane deploy to the account, or nil if the role
-// trusts no control plane.
+// Rule returns a rule for the control plane's admission policy, which says who may deploy which stacks. The rule lets all callers deploy to
+// the account with this role. Rule returns nil if the role trusts no control plane.
 func (r *Role) Rule(account string) *admission.Rule {
 	if r.PlaneAccount == "" {
 		return nil
@@ -139,8 +140,8 @@ func (c roleClient) wanted(ctx context.Context, r Request, have *existingRole) (
 	want.Tags = collections.Merge(want.Tags, r.Tags)
 	if want.PlaneAccount != "" {
 		want.ExternalID = cmp.Or(r.ExternalID, want.ExternalID, rand.Text())
-		// Allow sts:SetSourceIdentity if the role is new or its trust policy is as onboarding wrote it. A trust policy that somebody has edited
-		// directly in IAM is never replaced, so it does not get that permission.
+		// Allow sts:SetSourceIdentity if the role is new, or if nobody has edited its trust policy since onboarding wrote it. An edited
+		// trust policy is never replaced, so the permission can't be added to it.
 		want.SourceIdentity = want.SourceIdentity || have == nil || samePolicy(have.trustPolicy, have.document(c.partition))
 	}
 	if len(r.Principals) > 0 {

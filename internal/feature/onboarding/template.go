@@ -11,8 +11,8 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/assetstore"
 )
 
-// These placeholders are later replaced with Fn::Sub variables. Their delimiter can't occur in valid input, so user-supplied text is never
-// mistaken for a placeholder.
+// These placeholders are later replaced with Fn::Sub variables. Each starts with a NUL byte, which can't occur in valid input, so
+// user-supplied text is never mistaken for a placeholder.
 const (
 	anyPartition  = "\x00{AWS::Partition}"
 	anyAccount    = "\x00{AWS::AccountId}"
