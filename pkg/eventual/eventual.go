@@ -160,11 +160,11 @@ func matches(pattern, name string) bool {
 	return false
 }
 
-// Grant describes a resource type, such as an IAM policy, that changes what other resources may do or who may access them. Type is the
-// type's name, At is the property that refers to the affected resources, and Of is the type of those resources.
+// Grant describes a resource type, such as an IAM policy, that changes the permissions of other resources. Type is the name of that type.
+// At is its property that refers to the other resources, such as a policy's "Roles". Of is the type of those other resources.
 type Grant struct{ Type, At, Of string }
 
-// GrantsOf returns the Grant entries of a resource type, which describe how it changes other resources' permissions.
+// GrantsOf returns the ways in which a resource of the given type changes the permissions of other resources.
 func GrantsOf(typeName string) []Grant {
 	var out []Grant
 	for _, g := range grants {
@@ -175,14 +175,14 @@ func GrantsOf(typeName string) []Grant {
 	return out
 }
 
-// Report maps a call of a service's own API to the write that the call makes. Member is the field of the request or response that contains
-// the resource's name, and Of is the resource's type.
+// Report says which resource a call to a service's own API changes, and how. Of is the resource's type. Member is the field of the request
+// or response that contains the resource's name. For example, the call "iam CreateRole" creates the role that its field "RoleName" names.
 type Report struct {
 	Call, Member, Of string
 	Event            Event
 }
 
-// ReportsOf returns the writes that a call makes. It takes the same arguments as ForCall.
+// ReportsOf returns the changes that an API call makes to resources. The names identify the call, as in "iam CreateRole" (see ForCall).
 func ReportsOf(names ...string) []Report {
 	var out []Report
 	for _, r := range reports {
@@ -193,7 +193,7 @@ func ReportsOf(names ...string) []Report {
 	return out
 }
 
-// Matters reports whether any rule or read delay applies to an event on a resource type.
+// Matters reports whether a change to a resource of the given type can cause eventual consistency errors or outdated reads.
 func Matters(typeName string, event Event) bool {
 	return event == Made && SeenAfter(typeName).Share > 0 ||
 		slices.ContainsFunc(rules, func(r Rule) bool { return r.Of == typeName && slices.Contains(r.After, event) })
@@ -209,8 +209,8 @@ func SeenAfter(typeName string) Lag {
 	return Lag{}
 }
 
-// ListedBy returns a predicate that matches the resource types whose new resources a list call may omit for a while. It returns nil if
-// there are no such types. It takes the same arguments as ForCall.
+// ListedBy takes the names of a list call, such as "iam ListRoles" (see ForCall). If that call may omit new resources for a while, ListedBy
+// returns a predicate that matches the affected resource types. Otherwise it returns nil.
 func ListedBy(names ...string) func(typeName string) bool {
 	for _, s := range readDelays {
 		if matchesAny(s.lists, names) {

@@ -12,8 +12,8 @@ const (
 const Horizon = 5 * time.Minute
 
 var (
-	// access is the delay for roles, users and policies, which is usually seconds. The checks of aws-emulator-evaluation-suite wait up to
-	// 90 seconds.
+	// access is the propagation delay of IAM roles, users and policies, which is usually seconds. The upper limit of 90 seconds is how long
+	// the checks of aws-emulator-evaluation-suite wait.
 	access = Lag{Share: 0.9, Most: 30 * time.Second, Longest: 90 * time.Second}
 	// rare is the delay for writes that are usually visible immediately.
 	rare = Lag{Share: 0.25, Most: 5 * time.Second, Longest: 20 * time.Second}
@@ -130,7 +130,7 @@ var rules = []Rule{
 		Source: "s3__sqs, the validation of destinations",
 	},
 
-	// Keys.
+	// KMS keys that are new, or whose new key policy has not propagated.
 	{
 		Types: []string{"AWS::Logs::LogGroup"}, Calls: []string{"logs CreateLogGroup", "logs AssociateKmsKey"}, At: []string{"KmsKeyId"}, Of: key, After: onGrant, Lag: keys,
 		Code: "AccessDeniedException", Status: 400, Message: "The specified KMS key does not exist or is not allowed to be used with Arn '{LogGroupName}'",
@@ -143,7 +143,7 @@ var rules = []Rule{
 		Source:  "kms/default_key_policy_grants_root_account_access",
 	},
 
-	// IAM itself.
+	// New roles and users that IAM's own API does not find yet.
 	{
 		Types: []string{"AWS::IAM::Policy", "AWS::IAM::ManagedPolicy", "AWS::IAM::RolePolicy", profile}, Calls: []string{"iam PutRolePolicy", "iam AttachRolePolicy", "iam AddRoleToInstanceProfile", "iam GetRole*", "iam List*RolePolicies"},
 		At: []string{"Roles", "RoleName"}, Of: role, After: onCreate, Lag: rare,
@@ -155,7 +155,7 @@ var rules = []Rule{
 		Code: "NoSuchEntity", Status: 404, Message: "The user with name {} cannot be found.", Source: iamPage,
 	},
 
-	// Networks.
+	// New network resources that EC2's API does not find yet.
 	network("AWS::EC2::VPC", "InvalidVpcID.NotFound", "The vpc ID '{}' does not exist"),
 	network("AWS::EC2::Subnet", "InvalidSubnetID.NotFound", "The subnet ID '{}' does not exist"),
 	network("AWS::EC2::SecurityGroup", "InvalidGroup.NotFound", "The security group '{}' does not exist"),
@@ -224,8 +224,8 @@ var reports = []Report{
 	{"ec2 CreateRouteTable", "routeTableId", "AWS::EC2::RouteTable", Made},
 }
 
-// readDelays has the services whose read and list calls may omit newly created resources. The field "lists" matches a service's list
-// calls.
+// readDelays lists the services whose read and list calls may omit newly created resources. In each entry, "types" is a pattern for the
+// service's resource types, and "lists" is a pattern for its list calls.
 var readDelays = []struct {
 	types, lists string
 	lag          Lag

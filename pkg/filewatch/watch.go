@@ -105,8 +105,8 @@ func (w *Watcher) add(dir string) error {
 	return nil
 }
 
-// Next waits for a change followed by a short quiet period. It returns the path of one changed file, relative to Root. If too many files
-// changed, it returns the name of Root.
+// Next waits until a file has changed and a short quiet period has passed. It returns the path of one changed file, relative to Root. If
+// too many files changed to be reported one by one, it returns the base name of Root instead.
 func (w *Watcher) Next(ctx context.Context) (string, error) {
 	changed, err := w.collect(ctx, nil)
 	if err != nil {

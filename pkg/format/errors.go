@@ -67,7 +67,7 @@ func IsRefused(err error) bool {
 	return errors.As(err, &newer) || errors.As(err, &broken)
 }
 
-// damaged converts a decoding error to a DamagedError, which gives the position of the problem but none of the content.
+// damaged converts a JSON decoding error to a DamagedError. The result says where the problem is, without quoting any value from the file.
 func damaged(file string, version int, body []byte, err error) error {
 	d := &DamagedError{File: file, Version: version}
 	var syntax *json.SyntaxError

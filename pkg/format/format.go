@@ -12,12 +12,12 @@ import (
 	"strconv"
 )
 
-// Document describes one kind of document. Fields may be added within a version. The version increases when a field changes its meaning
-// or becomes essential.
+// Document describes one kind of stored JSON document and its format version. Adding a field does not require a new version, as long as
+// readers can ignore the field. The version increases when a field changes its meaning, or when readers must understand it.
 type Document struct {
-	// Member is the JSON key that has the version. If the key is missing, the version is 1.
+	// Member is the JSON key that holds the format version. A document without this key has version 1.
 	Member string
-	// Newest is the version that is written, and the highest that is read.
+	// Newest is the format version that this program writes. It is also the highest version that this program can read.
 	Newest int
 }
 
@@ -82,7 +82,7 @@ func (d Document) version(file string, body []byte) (int, error) {
 	case n > d.Newest:
 		return n, &NewerError{File: file, Version: n, Reads: d.Newest}
 	}
-	// Version 0 means that the writer left the field unset.
+	// Treat version 0 as version 1. It means that the writer left the field unset.
 	return max(n, 1), nil
 }
 

@@ -19,12 +19,12 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/schema/permissions"
 )
 
-// Lack is an action that is needed and not allowed.
+// Lack is an IAM action that a deploy needs and that the execution role's policies don't allow.
 type Lack struct {
 	Action string `json:"action"`
 	// For says why the action is needed. It is a resource type, or a task that Slipway performs for every stack.
 	For string `json:"for"`
-	// Resource is the ARN on which the action is not allowed. It is set only if the action is allowed on other resources.
+	// Resource is the ARN on which the action is not allowed. It is empty if the action is not allowed on any resource.
 	Resource string `json:"resource,omitempty"`
 	// Conditions are the condition keys that decide whether the action is allowed. Their values are not known in advance.
 	Conditions []string `json:"conditions,omitempty"`
@@ -34,10 +34,10 @@ type Lack struct {
 type Findings struct {
 	// Lacks are the actions that are not allowed.
 	Lacks []Lack
-	// Depends are the actions whose permission depends on conditions.
+	// Depends lists the actions that may or may not be allowed, depending on policy conditions that can't be evaluated in advance.
 	Depends []Lack
-	// Listed are the missing actions from AWS's permission lists for Cloud Control resource types. Some of these actions are needed only for
-	// certain properties, but AWS does not say which.
+	// Listed are actions that are not allowed, but that may not be needed. They come from the permissions that AWS publishes for each Cloud
+	// Control resource type. Some of those are needed only for certain properties, and AWS does not say which.
 	Listed []Lack
 }
 
@@ -110,8 +110,8 @@ func Of(g iampolicy.Grants, s Session, resources []Resource) (Findings, error) {
 	return x.result()
 }
 
-// Foreseen returns the permissions that policies lack, before anything is deployed under those policies. It checks the actions that every
-// stack needs. If the policies allow creating a resource type, it also checks that type's related actions, such as tagging.
+// Foreseen returns the permissions that a role's policies lack, for use before any resources are deployed. It checks the actions that every
+// stack needs. For each resource type that the policies allow creating, it also checks the type's other actions, such as tagging.
 func Foreseen(g iampolicy.Grants, s Session) (Findings, error) {
 	x := policyCheck{grants: g, session: s, seen: map[string]bool{}}
 	for _, n := range always {
@@ -147,8 +147,8 @@ func (x *policyCheck) allows(action, purpose string) bool {
 	return reach == iampolicy.Allowed
 }
 
-// checkAction evaluates an action, and records it if it is not allowed. The "purpose" argument says why the action is needed, as in
-// Lack.For. Each action is recorded once per purpose.
+// checkAction evaluates an IAM action, and records it if it is not allowed. "purpose" says why the action is needed, such as
+// "AWS::SQS::Queue" or "custom resources". Each action is recorded once per purpose.
 func (x *policyCheck) checkAction(of Resource, action, purpose, arn string, lacks *[]Lack) {
 	if x.seen[purpose+" "+action] || x.err != nil {
 		return
@@ -157,7 +157,7 @@ func (x *policyCheck) checkAction(of Resource, action, purpose, arn string, lack
 	call.Resource = arn
 	reach, keys, err := x.grants.Reaches(call)
 	if reach == iampolicy.Denied && err == nil && arn != "" {
-		// Name the ARN only if the action is allowed on other resources.
+		// Check again without the ARN. If the action is denied on every resource, leave the ARN out of the finding.
 		call.Resource = ""
 		if anywhere, _, _ := x.grants.Reaches(call); anywhere == iampolicy.Denied {
 			arn = ""
@@ -187,7 +187,8 @@ func (x *policyCheck) result() (Findings, error) {
 	return x.found, nil
 }
 
-// call builds the IAM call that the role would make for a resource. It leaves the resource's ARN unset.
+// call returns an IAM action together with the condition keys that the role's request would have for a resource. The result's Resource
+// field is left empty.
 func (s Session) call(of Resource, action, purpose string, byHandler bool) iampolicy.Call {
 	call := iampolicy.Call{Action: action, Context: s.context(action, purpose)}
 	if of.Stack != "" {
@@ -196,7 +197,8 @@ func (s Session) call(of Resource, action, purpose string, byHandler bool) iampo
 	if _, regional := call.Context["aws:RequestedRegion"]; regional && of.Region != "" {
 		call.Context["aws:RequestedRegion"] = []string{of.Region}
 	}
-	if byHandler { // a Cloud Control handler makes the call on behalf of the role
+	// If a Cloud Control handler makes the call on behalf of the role, the values of these two keys are not known.
+	if byHandler {
 		delete(call.Context, "aws:ViaAWSService")
 		delete(call.Context, "aws:CalledVia")
 	}

@@ -10,8 +10,8 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/plan"
 )
 
-// Missing checks the permissions that a stack's plan needs against a role's policies. It returns a warning for each permission that is not
-// granted, or that depends on conditions that can't be evaluated in advance.
+// Missing checks whether a role's policies allow the actions that a stack's planned changes need. It returns a warning for each permission
+// that is not granted, or that depends on conditions that can't be evaluated in advance.
 func Missing(g iampolicy.Grants, s Session, role, stack string, needs []plan.Need) (diag.Diagnostics, error) {
 	var warnings diag.Diagnostics
 	for _, n := range needs {

@@ -7,8 +7,9 @@ import (
 
 // relatedResources determines the permissions that a resource needs because of other resources.
 type relatedResources struct {
-	// codeDeployStacks is the set of stacks that contain a CodeDeploy deployment group, keyed by region and name. Such a group is assumed to shift the
-	// traffic of a Lambda alias. The assumption can't be verified, because the state does not store the alias's UpdatePolicy.
+	// codeDeployStacks is the set of stacks that contain a CodeDeploy deployment group, keyed by region and stack name. The Lambda aliases in
+	// such a stack are assumed to shift their traffic through CodeDeploy. Only an alias's UpdatePolicy would confirm that, and the stack's
+	// state does not store it.
 	codeDeployStacks map[[2]string]bool
 	// vpcLambdaRegions is the set of regions that have a Lambda function in a VPC. The key is the region and not the stack, because the VPC is often
 	// in another stack.

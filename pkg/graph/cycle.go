@@ -68,11 +68,11 @@ func (g *Graph) Cycles() []Cycle {
 	return cycles
 }
 
-// shortestCycle finds a shortest cycle within a component, by breadth-first search. It returns nil if the component is a single node
-// without an edge to itself.
+// shortestCycle finds a shortest cycle within a strongly connected component, by breadth-first search. It returns nil if the component is a
+// single node without an edge to itself.
 //
-// Unless the component is a single cycle, every cycle in it has a node with more than one outgoing edge, so only those nodes are
-// starting points. Later searches exclude the earlier starting points.
+// It searches only from nodes with several outgoing edges inside the component, because every cycle passes through such a node. If there is
+// no such node, the component is one simple cycle and any start will do. Each search skips the earlier starting nodes.
 func (g *Graph) shortestCycle(component []int, s *search) []int {
 	if len(component) == 1 && !g.HasEdge(g.nodes[component[0]], g.nodes[component[0]]) {
 		return nil
@@ -112,8 +112,8 @@ func (g *Graph) shortestCycle(component []int, s *search) []int {
 	return append(slices.Clone(best[first:]), best[:first]...)
 }
 
-// search is the working memory of cycleFrom. For each node it stores whether the node may be visited, the round in which it was last
-// visited, and its predecessor.
+// search is the working memory of cycleFrom. Its slices are indexed by node. "inside" says whether the node may be visited. "visited" holds
+// the number of the last search (round) that reached the node. "previous" holds the node from which it was reached.
 type search struct {
 	inside   []bool
 	visited  []int

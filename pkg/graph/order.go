@@ -62,8 +62,8 @@ func (g *Graph) Levels() ([][]string, error) {
 
 // TransitiveDependents counts the distinct direct and indirect dependents of every node.
 //
-// An acyclic graph takes O(V·E/64) time and at most V²/8 bytes: one set of bits per node, built from the
-// last node to the first. A cyclic graph is walked from every node, O(V·(V+E)).
+// For an acyclic graph, it builds a bit set of dependents for each node, in reverse topological order. That takes O(V·E/64) time and at
+// most V²/8 bytes. For a cyclic graph, it searches from every node, which takes O(V·(V+E)).
 func (g *Graph) TransitiveDependents() map[string]int {
 	counts := make(map[string]int, len(g.nodes))
 	order, ok := g.order()
@@ -73,7 +73,8 @@ func (g *Graph) TransitiveDependents() map[string]int {
 		}
 		return counts
 	}
-	// Number the nodes in reverse topological order, so that a node's bit set only needs room for the nodes that come after it.
+	// Number the nodes in reverse topological order. A node's dependents then all have lower numbers than the node, which keeps its bit set
+	// short.
 	position := make([]int, len(g.nodes))
 	for i, n := range order {
 		position[n] = len(order) - 1 - i
@@ -173,13 +174,14 @@ func (g *Graph) Contract(keep func(name string) bool) *Graph {
 	return c
 }
 
-// contractInOrder adds the indirect edges of an acyclic graph, nearest dependency first, and skips edges that are already implied.
+// contractInOrder implements Contract for an acyclic graph. It adds an edge to c wherever one kept node depends on another through dropped
+// nodes. It handles the nearest dependencies first, so that it can skip the edges that others already imply.
 func (g *Graph) contractInOrder(c *Graph, kept []bool, order []int) {
 	position := make([]int, len(g.nodes))
 	for i, n := range order {
 		position[n] = i
 	}
-	// before[i] is the set of positions of the kept nodes that must precede node i.
+	// before[i] is the set of kept nodes that must precede node i. The set identifies each node by its position in "order".
 	before := make([]bitset, len(g.nodes))
 	queued := make([]int, len(g.nodes)) // the round in which a node was last queued
 	for round, n := range order {
@@ -228,7 +230,8 @@ func (g *Graph) contractInOrder(c *Graph, kept []bool, order []int) {
 	}
 }
 
-// contractWalking adds the indirect edges of a cyclic graph.
+// contractWalking implements Contract for a cyclic graph. It adds an edge to c wherever one kept node depends on another through dropped
+// nodes.
 func (g *Graph) contractWalking(c *Graph, kept []bool) {
 	for i, n := range g.nodes {
 		if !kept[i] {

@@ -13,7 +13,8 @@ import (
 type comparison struct {
 	// same compares one value of the policy with one value of the request.
 	same func(pattern, value string) bool
-	// negated makes the condition hold if no value of the policy matches, or if the request lacks the key.
+	// negated is true for operators such as StringNotEquals. Such a condition holds if none of the policy's values matches the request's
+	// value, or if the request lacks the key.
 	negated bool
 }
 

@@ -45,7 +45,8 @@ func SignatureOf(r *http.Request) (s Signed, ok bool) {
 	return Signed{AccessKey: parts[0], Region: parts[2], Service: parts[3]}, true
 }
 
-// Of returns the IAM calls that a request must be authorized for, usually one. body is the request's body.
+// Of returns the IAM actions and resources for which the sender of a request needs permission. There is usually one pair. body is the
+// request's body.
 func Of(r *http.Request, body []byte, in Place) ([]iampolicy.Call, error) {
 	s, ok := SignatureOf(r)
 	if !ok {
@@ -140,7 +141,8 @@ func (q request) target() ([]iampolicy.Call, error) {
 			return call("events:PutEvents", named("events", "event-bus/", fmt.Sprint(entry["EventBusName"]))), nil
 		}
 	case "GraniteServiceVersion20100801":
-		// Slipway always requests composite alarms too. CloudWatch returns composite alarms only if the policy allows the action on all resources.
+		// These two actions need permission on "*". Slipway's requests always include composite alarms, and CloudWatch returns those only if
+		// the policy allows the action on all resources.
 		if operation == "DescribeAlarms" || operation == "DescribeAlarmHistory" {
 			return call("cloudwatch:"+operation, "*"), nil
 		}
@@ -171,8 +173,8 @@ func (q request) form(service string) ([]iampolicy.Call, error) {
 		return c, nil
 	case "cloudformation:CreateChangeSet", "cloudformation:DescribeChangeSet", "cloudformation:GetTemplate", "cloudformation:DeleteStack",
 		"cloudformation:DescribeStacks":
-		// The resource is the stack, whose ID is not known in advance. CreateChangeSet also needs permission on the template's macros, but the
-		// request does not list them.
+		// The stack's ARN ends in an ID that is not known in advance, so "*" stands in for the ID. CreateChangeSet also needs permission on the
+		// template's macros. Those are left out, because the request does not list them.
 		return call(service+":"+action, q.arn(service, "stack/"+form.Get("StackName")+"/*")), nil
 	case "ec2:DescribeAvailabilityZones":
 		return call("ec2:DescribeAvailabilityZones", "*"), nil

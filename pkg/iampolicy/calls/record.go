@@ -126,8 +126,8 @@ var (
 	later     = regexp.MustCompile(`(event|op)\.[^/]*\{hash\}`)
 )
 
-// General substitutes placeholders for the values that vary between runs. These are run and request IDs, hashes, wave numbers, and the
-// hour in the queries of the janitor's sweep.
+// General replaces the values in a call that vary between runs with placeholders, such as "{run}" and "{hash}". It replaces run IDs,
+// request IDs, hashes, the sequence numbers of waves (batches of operations), and the hour that the periodic cleanup queries for.
 func General(c iampolicy.Call) iampolicy.Call {
 	general := func(s string) string {
 		s = hour.ReplaceAllString(runID.ReplaceAllString(s, "{run}"), "{hour}")

@@ -23,7 +23,8 @@ type Role struct {
 	Boundary string            // the ARN of a managed policy
 }
 
-// IAM has the roles by name, and the statements of managed policies by ARN. Reading a policy that has no statements is denied.
+// IAM is a fake of the IAM service. Roles is keyed by role name. Policies maps the ARN of each managed policy to its statements. A request
+// to read a policy that has no statements is denied.
 type IAM struct {
 	Roles    map[string]Role
 	Policies map[string]string
