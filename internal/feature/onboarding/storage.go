@@ -121,8 +121,9 @@ func (b bucket) read(ctx context.Context) (found, error) {
 		return found{}, err
 	}
 	empty := len(objects.Contents) == 0
-	// Onboarding sets its own tag last, and a bucket that CloudFormation created has CloudFormation's tags. An empty bucket with only the
-	// requested tags was therefore left unfinished by onboarding.
+	// Onboarding adds its own tag as the last step, so a bucket that an interrupted command left behind lacks that tag. Such a bucket is
+	// recognized by being empty and having no tags but the requested ones. A bucket that CloudFormation created does not match, because it
+	// has CloudFormation's tags.
 	otherTags := slices.ContainsFunc(tags, func(t s3types.Tag) bool {
 		value, requested := b.tags[aws.ToString(t.Key)]
 		return !requested || value != aws.ToString(t.Value)

@@ -59,8 +59,8 @@ func Template(r Request) (any, error) {
 			},
 			"RoleRegion": object{"Type": "String", "Default": r.Regions[0], "Description": "The one region whose stack instance creates the role."},
 		}
-		// Don't create the role in the control plane's own account. In that account the role needs extra Deny statements, which `slipway
-		// bootstrap` and `slipway onboard` add.
+		// Don't create the role in the control plane's own account. There the role needs extra Deny statements that protect the control
+		// plane. Only `slipway bootstrap` and `slipway onboard` add those.
 		template["Conditions"] = object{"HasRole": object{"Fn::And": []any{
 			object{"Fn::Equals": []any{object{"Ref": "AWS::Region"}, object{"Ref": "RoleRegion"}}},
 			object{"Fn::Not": []any{object{"Fn::Equals": []any{object{"Ref": "AWS::AccountId"}, r.PlaneAccount}}}},

@@ -13,14 +13,14 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/plan"
 )
 
-// These limits keep a type error short, because the error is stored in a run's header, which has a size limit.
+// These limits keep the message of a type error short. The message is stored in the run's summary (runlog.Header), which has a size limit.
 const (
 	maxMistakes        = 10
 	maxExpressionBytes = 4096 // in bytes
 )
 
-// mistake is one finding of typeCheck. correction is the replacement for the wrong text, or "" if there is no obvious
-// fix.
+// mistake is one error that typeCheck found in a policy. The correction field is the replacement for the wrong text, or "" if there is no
+// obvious fix.
 type mistake struct {
 	at                  literal
 	message, correction string
@@ -60,7 +60,7 @@ func correct(source string, positions *ast.SourceInfo, mistakes []mistake) strin
 		from := min(max(start(m), 0), len(runes))
 		head := string(runes[:from])
 		tail := string(runes[from:])
-		// CEL reports a field at the position of its dot or of the enclosing has(), so search for the name from there.
+		// For a field such as c.action, CEL gives the position of the dot or of the enclosing has() call. Search for the name from there.
 		found := regexp.MustCompile(`["']?\b` + regexp.QuoteMeta(m.at.text) + `\b["']?`).FindStringIndex(tail)
 		if found == nil || m.correction == "" {
 			continue

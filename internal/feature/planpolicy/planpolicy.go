@@ -1,5 +1,5 @@
-// Package planpolicy checks policies written in CEL and evaluates them on the plan of a stack. The engine receives Judge as a dependency,
-// so that only programs that create plans link the CEL library.
+// Package planpolicy checks policies written in CEL, and evaluates them on the plan of a stack. The deploy engine does not import this
+// package. It is given the Judge function instead, so that only programs that create plans link the CEL library.
 package planpolicy
 
 import (
@@ -61,8 +61,8 @@ func unusable(p plan.Policy, err error) diag.Diagnostic {
 	return d
 }
 
-// compile parses and checks a policy. List items in the input are declared to CEL as dynamically typed, so their use is checked by
-// typeCheck instead.
+// compile parses and checks a policy. CEL is told only that the input's lists, such as "changes", have items of any type. It therefore
+// can't check how a policy uses those items, and typeCheck does that instead.
 func compile(p plan.Policy, changes int) (cel.Program, error) {
 	list := cel.ListType(cel.DynType)
 	env, err := cel.NewEnv(
@@ -105,8 +105,8 @@ func evaluate(ctx context.Context, p plan.Policy, input map[string]any, changes 
 	return diags, nil
 }
 
-// violation converts an item of a policy's result to a diagnostic. The item is a reason, a change, or an object with logicalId and
-// reason.
+// violation converts one item of the list that a policy returned to a diagnostic. The item is a string that gives a reason, one of the
+// plan's changes, or an object with the keys "logicalId" and "reason".
 func violation(p plan.Policy, item ref.Val) diag.Diagnostic {
 	d := diag.Diagnostic{Severity: diag.Error, Summary: "the policy " + p.Name + " does not allow this", Next: "Change the app, or ask the owner of the policy."}
 	d.Detail, _ = item.Value().(string)

@@ -44,7 +44,7 @@ func (c *checker) report(at literal, correction, format string, args ...any) {
 	}
 }
 
-// infer checks an expression and returns its type. An optional value has the type of its content.
+// infer checks an expression and returns its type. A CEL optional is treated as the value that it wraps.
 func (c *checker) infer(e ast.Expr, vars scope) *valueType {
 	switch e.Kind() {
 	case ast.IdentKind:
@@ -169,8 +169,8 @@ func (c *checker) index(e ast.Expr, of, key *valueType) *valueType {
 	return c.key(of, key, true)
 }
 
-// key checks an index expression such as c["action"]. Every possible value of the index must be a field of the object. If there is only
-// one possible value, key returns the type of that field.
+// key checks an index expression such as c["action"]. Every string that the index can evaluate to must be the name of one of the object's
+// fields. If there is only one such string, key returns the type of that field. Otherwise it returns nil.
 func (c *checker) key(of, key *valueType, quoted bool) (t *valueType) {
 	if key == nil || of == nil || of.kind != kindObject {
 		return nil
@@ -229,7 +229,8 @@ func (c *checker) compare(e ast.Expr, a, b *valueType) {
 		case a.allowed != nil && !slices.Contains(a.allowed, l.text):
 			c.report(l, quote(intended(l.text, a.allowed)), "%q is not a valid %s; the values are %s", l.text, a.field, listed(a.allowed))
 		case a.field == "type":
-			// AWS adds resource types all the time. An unknown type is therefore an error only if it matches a known type case-insensitively.
+			// A resource type that Slipway does not know may be a new AWS type. Report it only if it differs from a known type in case
+			// alone.
 			names := schema.Names()
 			if i := slices.IndexFunc(names, func(name string) bool { return strings.EqualFold(name, l.text) }); i >= 0 && !slices.Contains(names, l.text) {
 				c.report(l, quote(names[i]), "%q is not a valid resource type, because types are case-sensitive", l.text)

@@ -48,8 +48,8 @@ func allowedValues(field string) []string {
 	case "action":
 		return []string{string(diff.ActionCreate), string(diff.ActionUpdate), string(diff.ActionReplace), string(diff.ActionDelete), string(diff.ActionNone)}
 	case "command":
-		// Policies are evaluated only for "deploy" and "destroy". "plan" and "rollback" are allowed too, because they are real commands and a
-		// policy that mentions them contains no typo.
+		// A policy only ever sees the commands "deploy" and "destroy". Comparing with "plan" or "rollback" is not reported as a typo,
+		// because those are real commands too.
 		return []string{"deploy", "destroy", "plan", "rollback"}
 	case "deletionPolicy", "updateReplacePolicy":
 		return []string{"Delete", "Retain", "RetainExceptOnCreate", "Snapshot", ""}

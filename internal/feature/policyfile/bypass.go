@@ -9,9 +9,10 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/runlog"
 )
 
-// bypassWarnings warns about other rules through which a request could bypass the approval that rule i requires. A request is governed by
-// the first rule that allows it. An earlier rule without approval is therefore a bypass for every request that both rules allow. A later
-// rule without approval is a bypass if it allows an option or a role that rule i does not.
+// bypassWarnings warns if a caller could avoid the approval that rule i requires, by using another rule that requires none. The first rule
+// that allows a request decides, so there are two ways:
+//   - An earlier rule allows some of the same requests.
+//   - A later rule allows an option or a role that rule i does not, so a request that uses it skips rule i.
 func bypassWarnings(p admission.Policy, i int, own string) (found diag.Diagnostics) {
 	strict := p.Rules[i]
 	if strict.Approval == nil {
@@ -80,8 +81,8 @@ func Changes(command string) bool {
 	return admission.Changes(runlog.Command(command))
 }
 
-// accountsOf returns patterns for the accounts that a rule allows. If the rule lists no accounts and the control plane's account is not
-// known, the accounts of the rule's roles are used.
+// accountsOf returns patterns for the accounts that a rule lets callers deploy to. own is the control plane's account, or "" if it is not
+// known. A rule that lists no accounts allows own. If own is "" too, the accounts in the ARNs of the rule's roles are used.
 func accountsOf(r admission.Rule, own string) []string {
 	accounts := r.Accounts
 	if len(accounts) == 0 && own != "" {
@@ -112,7 +113,8 @@ func overlap(a, b []string) bool {
 	})
 }
 
-// symbols returns the characters of a pattern, with "?" in place of each character class and each escaped character.
+// symbols simplifies a glob pattern for patternsOverlap. Each character class and each escaped character becomes "?", so "a[bc]*" becomes
+// "a?*".
 func symbols(pattern string) []rune {
 	var out []rune
 	for rest := []rune(pattern); len(rest) > 0; rest = rest[1:] {

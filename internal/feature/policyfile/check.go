@@ -1,5 +1,6 @@
-// Package policyfile helps an administrator with the admission policy's file. It finds errors and likely mistakes, replaces the ARNs
-// of principals with their IDs, and compares two versions. The control plane does not use it: package admission reads and applies the policy.
+// Package policyfile helps an administrator edit the admission policy, the file that says who may deploy which stacks through a control
+// plane. It finds errors and likely mistakes, replaces the ARNs of principals with their IDs, and compares two versions of the file. The
+// control plane does not use this package: package admission reads and applies the policy.
 package policyfile
 
 import (

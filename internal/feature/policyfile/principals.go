@@ -20,8 +20,8 @@ import (
 
 func isARN(principal string) bool { return strings.HasPrefix(principal, "arn:") }
 
-// principalID matches the beginning of the aws:userid of a user, a role or an account. It also matches patterns for
-// such IDs.
+// principalID matches the beginning of an aws:userid value, such as "AIDA…" for a user, "AROA…:session" for a role or the digits of an
+// account ID. It also matches wildcard patterns for such values, such as "AROA…:*".
 var principalID = regexp.MustCompile(`^(A[A-Z0-9]*|[0-9]*)($|[:*?[])`)
 
 // isName reports whether a principal is neither an ID nor a pattern for IDs. A user name is an example.

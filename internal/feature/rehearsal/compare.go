@@ -22,11 +22,12 @@ func Key(list []plan.StackView) string {
 	return fmt.Sprintf("%x", sum.Sum(nil)[:16])
 }
 
-// Comparison compares a deploy with its rehearsal. Times are in seconds.
+// Comparison compares how long a deploy took with the prediction from its rehearsal (a simulation of the deploy). Times are in seconds.
 type Comparison struct {
 	Predicted, Took float64
-	// Furthest is the step whose duration differed most from the prediction. FurthestTook is its actual duration.
-	Furthest     Step
+	// Furthest is the step whose duration differed most from the prediction.
+	Furthest Step
+	// FurthestTook is the actual duration of the Furthest step.
 	FurthestTook float64
 }
 

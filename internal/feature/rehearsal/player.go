@@ -97,8 +97,8 @@ func (p *simulator) deploy(s *simulatedStack) (took time.Duration, failed bool) 
 	return length(s.done), false
 }
 
-// rollBack simulates the rollback of a stack. A nested stack defers its cleanup until its parent has finished, so cleanup operations
-// count as not started.
+// rollBack simulates the rollback of a stack. It ignores the stack's cleanup operations, which delete old resources. In a real deploy they
+// would not have started, because a nested stack defers them until its parent has finished.
 func (p *simulator) rollBack(s *simulatedStack) time.Duration {
 	s.done = slices.DeleteFunc(s.done, func(t *timed) bool { return t.Phase == plan.PhaseCleanup })
 	stateful := map[string]bool{}
@@ -107,7 +107,8 @@ func (p *simulator) rollBack(s *simulatedStack) time.Duration {
 		stateful[c.LogicalID] = c.Stateful
 	}
 	for _, t := range s.done {
-		own := t.failed && p.nestedStack(s, t.Operation) == nil // a nested stack that fails has already rolled itself back
+		// own is true if the operation failed and is not a nested stack. A nested stack that fails has already rolled itself back.
+		own := t.failed && p.nestedStack(s, t.Operation) == nil
 		outcomes[t.ID] = plan.Outcome{Succeeded: !t.failed, Touched: own, Gone: own && t.DeleteFirst, Stateful: stateful[t.LogicalID]}
 	}
 	back := plan.BuildRollback(plan.Plan{Operations: s.Outline.Operations}, outcomes)

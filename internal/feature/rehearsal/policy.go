@@ -92,8 +92,8 @@ func merge(plans []plan.StackView, pattern func(stack, resource string) string) 
 	return iampolicy.New(statements...)
 }
 
-// storageProbe returns the permission that a stack with assets needs to check whether its account has Slipway's own
-// asset storage.
+// storageProbe returns the s3:ListBucket permission with which a deploy checks whether the account has Slipway's own asset bucket. It
+// returns nil if the stack publishes no assets.
 func storageProbe(v plan.StackView) []plan.Need {
 	publishes := func(n plan.Need) bool {
 		return n.LogicalID == "" && (slices.Contains(n.Actions, "s3:PutObject") || slices.Contains(n.Actions, "ecr:PutImage"))

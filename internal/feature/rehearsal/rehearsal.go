@@ -23,9 +23,9 @@ const Version = 1
 type Rehearsal struct {
 	// Version is the version of this format.
 	Version int `json:"version"`
-	// Seconds is the duration if every resource takes its median time. SlowSeconds is the duration if every resource takes its 90th
-	// percentile.
-	Seconds     float64 `json:"seconds"`
+	// Seconds is the deploy's duration if every resource takes its median time.
+	Seconds float64 `json:"seconds"`
+	// SlowSeconds is the deploy's duration if every resource takes its 90th percentile time.
 	SlowSeconds float64 `json:"slowSeconds"`
 	// Stacks are in the order of the plan. A nested stack follows its parent.
 	Stacks []Stack `json:"stacks"`
@@ -43,8 +43,9 @@ type Stack struct {
 	Region  string `json:"region"`
 	// Outcome is "deployed", "not begun", "not compared", "left behind", "failed" or "rolled back".
 	Outcome string `json:"outcome"`
-	// Steps lists the operations that would start, ordered by Step.Wave. Rollback lists the operations that would revert them.
-	Steps    []Step `json:"steps,omitempty"`
+	// Steps lists the operations that would start, ordered by Step.Wave.
+	Steps []Step `json:"steps,omitempty"`
+	// Rollback lists the operations that would revert Steps after a failure.
 	Rollback []Step `json:"rollback,omitempty"`
 	// NotBegun are the logical IDs of the resources that are skipped.
 	NotBegun []string `json:"notBegun,omitempty"`
@@ -69,7 +70,8 @@ type Step struct {
 	LogicalID string      `json:"logicalId"`
 	Type      string      `json:"type"`
 	Action    plan.Action `json:"action"`
-	// Wave is the step's depth in the schedule. If the last step that it waited for is in wave N, this step is in wave N+1.
+	// Wave is the length of the chain of steps that led to this one. It is one more than the Wave of the last step that this step waited
+	// for.
 	Wave int `json:"wave"`
 	// Start is when the step starts, and Seconds is how long it takes.
 	Start   float64 `json:"start"`
@@ -83,7 +85,8 @@ type Latency func(typeName, operation, route string, wait provider.WaitMode) (ty
 
 // Input is the deploy to simulate.
 type Input struct {
-	// Plan must have an Outline for each stack. Setting Options.Rehearse makes the planner add the outlines.
+	// Plan must have an Outline, the list of planned operations, for each stack. Setting Options.Rehearse makes the planner add the
+	// outlines.
 	Plan    []plan.StackView
 	Options request.Options
 	Latency Latency

@@ -12,9 +12,9 @@ import (
 type timed struct {
 	plan.Operation
 	start, end time.Duration
-	// wave is the operation's depth in the schedule, and equals cause.wave + 1. The cause field is the operation whose completion allowed this
-	// operation to start.
-	wave   int
+	// wave is the length of the chain of operations that led to this one. It equals cause.wave + 1.
+	wave int
+	// cause is the operation whose completion allowed this operation to start.
 	cause  *timed
 	failed bool
 }
@@ -36,8 +36,9 @@ type scheduler struct {
 	width    int
 	simulate effect
 	ended    []*timed
-	// last is the operation that ended last. Once stopped is true, no more operations start.
-	last    *timed
+	// last is the operation that ended last.
+	last *timed
+	// stopped is true once no more operations may start.
 	stopped bool
 	// inEffect maps an operation's ID to the time by which the IAM policies of that operation and of its dependencies have propagated.
 	inEffect map[string]time.Duration

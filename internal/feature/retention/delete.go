@@ -56,9 +56,9 @@ func (c *Collection) deleteRun(ctx context.Context, h runlog.Header, keys []stri
 	return each(overflow, drop)
 }
 
-// deleteTemplates deletes templates, and checks for new runs both before and after the deletion. A client that submits a run skips the
-// upload of a template that already exists, so a new run may start to depend on a template between the two checks. deleteTemplates
-// restores such a template.
+// deleteTemplates deletes uploaded templates that no run uses. A new run can start to use one at any moment, because a client does not
+// upload a template that already exists. deleteTemplates therefore checks for new runs both before and after the deletion. If the second
+// check finds that a deleted template is in use, deleteTemplates uploads it again.
 func (c *Collection) deleteTemplates(ctx context.Context, keys []string) error {
 	rescan := func() error {
 		infos, err := c.listNewRuns(ctx)

@@ -18,12 +18,13 @@ const (
 	// runsPerBatch and filesPerBatch limit how many runs and files the garbage collection handles in one batch.
 	runsPerBatch  = 1000
 	filesPerBatch = 5000
-	// templatesEvery is the minimum time between two garbage collection passes that delete templates. Such a pass has to read the documents of
-	// all runs.
+	// templatesEvery is the minimum time between two searches for unused templates. Such a search is expensive, because it has to read the
+	// stored files of all runs.
 	templatesEvery = 7 * 24 * time.Hour
-	// clockSkew is a safety margin for clock differences between processes. The constant "outliving" is how long after a deployment's end its
-	// runs are still searched for. A stack's run can start nested stacks even after the deployment was closed as interrupted.
+	// clockSkew is a safety margin for clock differences between processes.
 	clockSkew = time.Hour
+	// outliving is how long after a deployment has ended one of its runs may still be created. That happens if the deployment was closed as
+	// interrupted while a stack's run was still starting nested stacks.
 	outliving = 24 * time.Hour
 )
 
@@ -44,10 +45,10 @@ type Pass struct {
 	Before time.Time `json:"before,omitzero"`
 	// TemplatesAt is when the latest search for templates began.
 	TemplatesAt time.Time `json:"templatesAt,omitzero"`
-	// Templates holds the keys of old templates to which no reference has been found so far. After is the key of the last run document that
-	// was scanned for references.
+	// Templates holds the S3 keys of old templates to which no reference has been found so far.
 	Templates []string `json:"templates,omitempty"`
-	After     string   `json:"after,omitempty"`
+	// After is the S3 key of the last run file that was scanned for references to templates.
+	After string `json:"after,omitempty"`
 }
 
 // Done reports whether the pass has nothing left to do.
@@ -84,9 +85,9 @@ func (p *Pass) Continue(ctx context.Context, objects objectstore.Store, log runl
 	return len(c.Runs), err
 }
 
-// scanStacks reads the documents of stacks and rollouts, because a run that they refer to must not be deleted. It skips state that is
-// stored under other key prefixes. The janitor (the control plane's cleanup function) has no permission to read that state, which never
-// refers to a control plane's runs anyway.
+// scanStacks reads the stored files of stacks and rollouts, to find the runs that they refer to. Those runs must not be deleted. It skips
+// stacks that are stored under a non-default key prefix. They never refer to a control plane's runs, and the control plane's cleanup
+// function (the janitor) has no permission to read them.
 func (c *Collection) scanStacks(ctx context.Context) error {
 	bounds := listing.Bounds{Delimiter: layout.HistoryDelimiter, Folders: []string{
 		layout.RunFolder.Prefix(), layout.LogPrefix, layout.Template.Prefix(), layout.Audit.Prefix(), layout.AuditOfRead.Prefix(),
@@ -136,8 +137,8 @@ func (p *Pass) deleteRuns(ctx context.Context, c *Collection, now time.Time) err
 	return err
 }
 
-// deployments finds the deployments that were created in a period and may have expired, and returns all their runs, newest first. It also
-// returns runs from that period whose deployment was already deleted by an interrupted garbage collection.
+// deployments returns all runs, newest first, of the deployments that were created between since and before, and ended before cutoff. It
+// also returns leftover runs from that period, whose deployment was already deleted by an interrupted garbage collection.
 func (c *Collection) deployments(ctx context.Context, since, before, cutoff time.Time) ([]runlog.Header, error) {
 	period, err := c.log.ListRuns(ctx, runlog.Filter{Since: since, Before: before})
 	if err != nil {
@@ -221,8 +222,9 @@ func (p *Pass) deleteTemplates(ctx context.Context, c *Collection) error {
 	return nil
 }
 
-// listRunsSince lists the files that runs may have written since the given time. A control plane admits a run within a day of the timestamp
-// in the run's ID, so one listing of the recent run IDs covers all new runs. Each older run that is still unfinished is listed separately.
+// listRunsSince lists the files that runs may have written since the given time. The files are stored by run ID, and a run ID begins with a
+// timestamp that is within a day of when the control plane accepted the run. One listing of the recent IDs therefore covers all new runs.
+// Each older run that is still unfinished is listed separately.
 func (c *Collection) listRunsSince(ctx context.Context, since time.Time) ([]objectstore.Info, error) {
 	open, err := c.log.ListRuns(ctx, runlog.Filter{Open: true})
 	if err != nil {

@@ -25,8 +25,8 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/runlog"
 )
 
-// MinAge is the minimum age of anything that is deleted. The notification for an uploaded run request can be redelivered for more than a
-// day. The run's header must exist for that long, because it prevents the same request from being accepted twice.
+// MinAge is the minimum age of anything that is deleted. The event for an uploaded run request can be redelivered for more than a day. The
+// run must stay in the run log for that long, because its entry there keeps the same request from being accepted twice.
 const MinAge = 48 * time.Hour
 
 // concurrency is how many objects are read or deleted at once.
@@ -36,7 +36,7 @@ const runIDForm = `[0-9]{8}T[0-9]{9}Z-[0-9a-f]{8}`
 
 var (
 	runID = lazy.Regexp(runIDForm)
-	// named matches run IDs and template digests. A run or template is not deleted while a document refers to it.
+	// named finds run IDs and template digests in the text of a stored file. A run or template is not deleted while a file refers to it.
 	named = lazy.Regexp(runIDForm + `|[0-9a-f]{64}`)
 )
 
@@ -55,13 +55,15 @@ type Collection struct {
 	Found
 	objects objectstore.Store
 	log     runlog.Store
-	// expired maps the ID of each run to be deleted to its header. The field "keys" maps the same IDs to the runs' object keys.
+	// expired maps the ID of each run to be deleted to its header.
 	expired map[string]runlog.Header
-	keys    map[string][]string
+	// keys maps the ID of each run to be deleted to the S3 keys of its files.
+	keys map[string][]string
 
-	// needed is the set of runs and templates that documents refer to. The map "read" has the ETags of the documents that have been scanned.
+	// needed is the set of run IDs and template digests that the scanned files refer to. Those runs and templates must not be deleted.
 	needed map[string]bool
-	read   map[string]string
+	// read has the ETag of each file that has been scanned.
+	read map[string]string
 	// listNewRuns lists the files of recent runs. Such a run may have started to use a template after the template was selected for deletion.
 	listNewRuns func(context.Context) ([]objectstore.Info, error)
 }
