@@ -47,8 +47,8 @@ func (e *RunEntry) AddStack(stack runlog.StackRef) {
 	}
 }
 
-// labels returns the display names of the run's stacks, separated by commas. A name includes as much of the account and region as is needed
-// to tell the stacks in among apart.
+// labels returns the display names of the run's stacks, separated by commas. If the stacks in among span several accounts, each name
+// includes its account.
 func (e RunEntry) labels(among *addrs.Set) string {
 	labels := slices.Clone(e.Stacks)
 	for i, stack := range e.stacks {
