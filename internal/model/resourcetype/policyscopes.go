@@ -7,8 +7,8 @@ import (
 // PolicyScope says how an IAM policy specifies the resources that a type's actions apply to
 // (https://docs.aws.amazon.com/service-authorization/latest/reference/). If a type has no PolicyScope, its actions are allowed on "*".
 type PolicyScope struct {
-	// ARNs have the form "SERVICE:RESOURCE". The placeholders {name} and {path} stand for the resource's name and path. An ARN without {name}
-	// refers to another resource that the same calls are authorized against.
+	// ARNs lists abbreviated ARNs of the form "SERVICE:RESOURCE", such as "dynamodb:table/{name}". The placeholders {name} and {path} stand
+	// for the resource's name and path. An ARN without {name} refers to another resource that the same calls are authorized against.
 	ARNs []string
 	// Name is the property that holds the resource's name. It is needed only if the type has no NameRule.
 	Name string
@@ -18,14 +18,15 @@ type PolicyScope struct {
 	AnyRegion bool
 	// Targets lists the actions that are authorized against another resource, such as the S3 bucket that holds a function's code.
 	Targets []PolicyTarget
-	// Unscoped is a space-separated list of substrings. An action whose name contains one of them has to be allowed on "*".
+	// Unscoped identifies the IAM actions that have to be allowed on "*". It is a space-separated list of substrings of their names, such
+	// as "Describe".
 	Unscoped string
 }
 
 // PolicyTarget is a resource that a property refers to, together with the actions that apply to that resource.
 type PolicyTarget struct {
-	// Actions is a filter: an IAM action applies to the target if its name contains this string, such as "s3:". Property is the dotted path of
-	// the property that refers to the target, such as "Code.S3Bucket".
+	// Actions selects the IAM actions that apply to the target: those whose name contains this string, such as "s3:". Property is the
+	// dotted path of the property that refers to the target, such as "Code.S3Bucket". Type is the target's resource type.
 	Actions, Property, Type string
 }
 
@@ -39,7 +40,7 @@ var policyScopes = sync.OnceValue(func() map[string]PolicyScope {
 		return PolicyScope{Targets: []PolicyTarget{{actions, property, typeName}}}
 	}
 	entity := func(kind string, targets ...PolicyTarget) PolicyScope {
-		// If the entity does not exist, IAM authorizes the call against an ARN that has no path.
+		// If the IAM entity does not exist, IAM authorizes the call against an ARN without the path. Both forms are therefore listed.
 		return PolicyScope{ARNs: []string{"iam:" + kind + "{path}{name}", "iam:" + kind + "/{name}"}, NoRegion: true, Targets: targets}
 	}
 	described := func(arns ...string) PolicyScope { return PolicyScope{ARNs: arns, Unscoped: "Describe"} }

@@ -5,7 +5,8 @@ import (
 	"strings"
 )
 
-// Unverified lists settings that may still have their previous value after a correct update. Reading them back therefore proves nothing.
+// Unverified lists settings that are not read back after an update. They may still show their previous value after a correct update, so
+// reading them would prove nothing.
 type Unverified struct {
 	// Names is a space-separated list of properties or nested fields. The constant Whole stands for all properties of the type.
 	Names  string
@@ -28,8 +29,9 @@ const (
 	ignored    = "AWS may ignore it, depending on other settings"
 )
 
-// NeverReturned reports whether the SDK provider's read omits a property even when the property is set. The schema does not necessarily
-// mark such a property as write-only. The data comes from the "unread" lists in the conformance test cases.
+// NeverReturned reports whether a property is missing when the SDK provider (Slipway's own code for the type) reads a resource, even if the
+// property is set. The schema does not necessarily mark such a property as write-only. The data comes from the "unread" lists in the test
+// cases of the providers' conformance tests.
 func NeverReturned(typeName, property string) bool {
 	const templates = "CodeS3Location RequestMappingTemplateS3Location ResponseMappingTemplateS3Location"
 	names := map[string]string{

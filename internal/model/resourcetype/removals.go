@@ -6,8 +6,11 @@ import (
 	"strings"
 )
 
-// Removal says what happens to some settings of a type when they are removed from the template. A property that is not listed in any
-// Removal is simply removed from the resource. Such a property is a grant, a rule, a tag, a variable, a list, a text or a reference.
+// Removal says what an update does with certain settings of a type when the template no longer has them. Each setting either keeps its
+// value or is reset.
+//
+// A property that no Removal lists is simply removed from the resource. Such a property is a grant, a rule, a tag, a variable, a list, a
+// text or a reference.
 type Removal struct {
 	Source Source
 	// Kept is a space-separated list of the settings that keep their values. A nested setting is written as a dotted path, in which * matches
@@ -17,7 +20,7 @@ type Removal struct {
 	Resets map[string]any
 }
 
-// Described is a prose description of a reset value. It is used when the actual value depends on the resource.
+// Described is a value in Removal.Resets that describes the reset value in words. It is used when the actual value depends on the resource.
 type Described string
 
 type values = map[string]any
@@ -46,8 +49,8 @@ func (f *Facts) Reset(path string) any {
 	return nil
 }
 
-// under returns the path "object.field" for every combination of the given objects and fields. The arguments and the result are
-// space-separated lists.
+// under returns the dotted path of every given field in every given object. The arguments and the result are space-separated lists. For
+// example, under("A B", "X") has the paths A.X and B.X.
 func under(objects, members string) string {
 	var paths []string
 	for object := range strings.FieldsSeq(objects) {

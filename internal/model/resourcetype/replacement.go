@@ -16,7 +16,8 @@ type ValueRule struct {
 type Replaced int
 
 const (
-	// IfRetyped means that an existing attribute definition gets another type: "Replacement if you edit an existing AttributeDefinition"
+	// IfRetyped replaces a DynamoDB table if one of its existing attribute definitions gets another type. AWS documents "Replacement if you
+	// edit an existing AttributeDefinition"
 	// (https://docs.aws.amazon.com/AWSCloudFormation/latest/TemplateReference/aws-resource-dynamodb-table.html).
 	IfRetyped Replaced = iota + 1
 	// IfChanged replaces the resource on any change. "A local secondary index can only be created when its parent table is created"
@@ -28,8 +29,9 @@ const (
 	// UnlessEnabled replaces the resource unless the value changes to true. Object Lock can be enabled on an existing bucket, but never
 	// disabled (https://docs.aws.amazon.com/AmazonS3/latest/userguide/object-lock-configure.html).
 	UnlessEnabled
-	// IfSet means a change to any non-empty value. Restoring from a different source produces a different database, so CloudFormation's
-	// handler replaces the instance (ImmutabilityHelper in https://github.com/aws-cloudformation/aws-cloudformation-resource-providers-rds).
+	// IfSet replaces the resource if the property changes to a non-empty value. It is for the source that a database is restored from. A
+	// different source produces a different database, so CloudFormation's handler replaces the instance (ImmutabilityHelper in
+	// https://github.com/aws-cloudformation/aws-cloudformation-resource-providers-rds).
 	IfSet
 	// IfAddedOrRemoved replaces the resource if the property is added or removed, but not if its contents change. "You can only enable durable
 	// execution when creating a function" (https://docs.aws.amazon.com/lambda/latest/dg/durable-configuration.html).

@@ -32,7 +32,8 @@ func (k SourceKind) String() string {
 // Source is a document that somebody can open to check a fact. docs/resource-types.md is generated from the sources.
 type Source struct {
 	Kind SourceKind
-	// Name describes the behavior that was checked against the source. In a Removal, Name describes the source itself.
+	// Name describes the behavior that was checked against the source. If the Source is part of a Removal, Name instead describes the
+	// source itself, such as "a recording".
 	Name string
 	URL  string
 	// OfCloudFormation is true if the source shows what CloudFormation does, and not only what the service's API allows.
@@ -57,14 +58,14 @@ func (s Source) about(what string) Source {
 	return s
 }
 
-// ofAPIOnly returns a copy of the source that counts as evidence only for the service's API. Use it if CloudFormation's handler does not
-// call the operation.
+// ofAPIOnly returns a copy of the source that counts as evidence for what the service's API does, but not for what CloudFormation does. Use
+// it if CloudFormation's handler does not call the API operation that the source is about.
 func (s Source) ofAPIOnly() Source {
 	s.OfCloudFormation = false
 	return s
 }
 
-// These constants describe the behaviors that recordings most often confirm.
+// These constants are common arguments for Source.about. Each describes a behavior that tests verified on real AWS accounts have confirmed.
 const (
 	notFoundError  = "the error for a resource that does not exist"
 	inUseError     = "the error for a delete while it is in use"
@@ -85,8 +86,8 @@ func handler(service, folder string) Source {
 	return Source{Handler, "AWS's handler", github + "aws-cloudformation/aws-cloudformation-resource-providers-" + service + "/tree/HEAD/" + folder, true}
 }
 
-// recorded returns the source for a check in AWS's emulator evaluation suite, given as folder/name. The tests of pkg/provider/services
-// replay the behavior that the check recorded.
+// recorded returns a Source for a test in AWS's emulator evaluation suite. The argument check names the test: "folder/name" stands for the
+// file behavioral/folder/check_name.py. The tests of pkg/provider/services replay the behavior that the test recorded.
 func recorded(commit, check string) Source {
 	file := strings.Replace(check, "/", "/check_", 1) + ".py"
 	return Source{Recording, "a recording", github + "aws/aws-emulator-evaluation-suite/blob/" + commit + "/behavioral/" + file, false}
@@ -97,8 +98,8 @@ func recordedStack(test string) Source {
 	return Source{Recording, "a recording of CloudFormation", github + "localstack/localstack/blob/8b9a79f0/tests/aws/services/" + test, true}
 }
 
-// compared returns the source for a comment in one of cdkd's providers. The comment must describe a comparison with CloudFormation,
-// because cdkd's behavior alone does not count as a source.
+// compared returns a Source for a comment in a resource provider of cdkd (another tool that deploys CDK apps). The comment must describe a
+// comparison with CloudFormation, because cdkd's own behavior is not evidence of CloudFormation's.
 func compared(file string, line int) Source {
 	url := github + "go-to-k/cdkd/blob/8ee42359/src/provisioning/providers/" + file + "-provider.ts#L" + strconv.Itoa(line)
 	return Source{Peer, "cdkd's comparison with CloudFormation", url, true}
@@ -130,10 +131,11 @@ func replaces(operation, reference string) Source {
 var (
 	schemaDefault = Source{Documentation, "the default in the handler's schema", registry, true}
 
-	// removal is the source for a reset value that is not a default. The API uses such a value to remove a grant, a rule, a list entry or a
-	// reference to another resource.
+	// removal is the Source to cite if a setting is reset to a value that is not its default, but that tells the API to remove something.
+	// That can be a grant, a rule, a list entry or a reference to another resource.
 	removal = Source{Documentation, "it removes a grant, rule, list entry or reference", "", false}
-	// unknown is the source for a setting that keeps its value because CloudFormation's behavior is not known. The behavior is never known for
-	// types that Cloud Control does not support, because their CloudFormation handlers are not public.
+	// unknown is the Source to cite if it is not known what CloudFormation does when a setting is removed from the template. Slipway then
+	// keeps the setting's value. The behavior is never known for types that Cloud Control does not support, because their CloudFormation
+	// handlers are not public.
 	unknown = Source{Name: NoSource.String()}
 )

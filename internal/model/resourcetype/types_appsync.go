@@ -62,6 +62,6 @@ var appsyncTypes = []Facts{
 	},
 }
 
-// appsyncReplaces is the source for AppSync updates resetting the settings that they omit. This was measured for a resolver's
-// MetricsConfig. It is applied to other AppSync resources too, because their update calls also take the whole definition.
+// appsyncReplaces is the evidence that an AppSync update resets every setting that the request omits. This was measured for a resolver's
+// MetricsConfig. It is assumed for other AppSync resources too, because their update calls also take the whole definition.
 var appsyncReplaces = Source{Peer, "AppSync's update clears what it is not sent (measured for a resolver)", compared("appsync", 1948).URL, false}

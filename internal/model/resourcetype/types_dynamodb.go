@@ -11,7 +11,8 @@ var dynamodbTypes = []Facts{
 			"KeySchema", "LocalSecondaryIndexes", "LocalSecondaryIndexes/*/IndexName", "LocalSecondaryIndexes/*/KeySchema",
 			"LocalSecondaryIndexes/*/Projection",
 		},
-		// These fields configure either provisioned capacity or replicas in other accounts. Provisioned capacity is scaled by another service.
+		// The SDK provider doesn't send these fields. Some configure provisioned capacity, which another service scales. The others
+		// configure replicas in other accounts.
 		Unsent: []string{
 			"GlobalSecondaryIndexes.ReadProvisionedThroughputSettings", "GlobalSecondaryIndexes.WriteProvisionedThroughputSettings",
 			"Replicas.DisassociationProtectionEnabled", "Replicas.GlobalSecondaryIndexes.ReadProvisionedThroughputSettings",

@@ -73,7 +73,7 @@ var otherTypesDToF = []Facts{
 		ARN:          ARN{"Arn", "elasticfilesystem", "file-system/{id}"},
 		Safeguards:   []Safeguard{protection("BackupPolicy.Status", "DISABLED", "ENABLED")},
 		Removals: []Removal{
-			// ThroughputMode is reset if it was "provisioned", and kept otherwise.
+			// When ThroughputMode is removed from the template, it is reset if it was "provisioned". Otherwise it keeps its value.
 			{Source: compared("efs", 224), Kept: "ThroughputMode", Resets: values{"ThroughputMode": "bursting"}},
 			{Source: unknown, Kept: "BackupPolicy"},
 		},

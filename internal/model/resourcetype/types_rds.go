@@ -8,7 +8,8 @@ var rdsTypes = []Facts{
 		ARN:             ARN{"DBClusterArn", "rds", "cluster:{id}"},
 		SnapshotNameLen: 63,
 		Safeguards:      databaseSafeguards(retention("BacktrackWindow", "0")),
-		// In CloudFormation's handler, Translator.modifyDbClusterRequest and modifyDbInstanceRequest send no value for the settings in Kept.
+		// CloudFormation's handler sends no value for the settings in Kept when they are removed from the template. See
+		// modifyDbClusterRequest and modifyDbInstanceRequest in its class Translator.
 		Removals: []Removal{{
 			Source: handler("rds", "aws-rds-dbcluster"),
 			Kept: `AutoMinorVersionUpgrade BacktrackWindow CopyTagsToSnapshot DatabaseInsightsMode DeletionProtection EnableIAMDatabaseAuthentication

@@ -1,7 +1,8 @@
 // Package restore records a stack's resources and values after a deploy, so that a later deploy can restore them.
 //
-// A rollout takes a [Snapshot] after each deploy. A revert is an ordinary deploy of the earlier template, with a [Spec] in the request.
-// The planner then uses the earlier resources and values, and warns about any that it can't restore. The package does no I/O.
+// A rollout (a sequence of deploys to several environments) takes a [Snapshot] after each deploy. To revert a stack, it deploys the earlier
+// template again, and passes the snapshot in a [Spec]. The planner then uses the earlier resources and values, and warns about any that it
+// can't restore. The package does no I/O.
 package restore
 
 import (
@@ -13,12 +14,12 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/state"
 )
 
-// SummaryDiffers is the summary of a warning: the result of a revert will differ from the version being restored. The warning's detail
-// describes the difference.
+// SummaryDiffers is the summary line of the warning that a revert won't restore the earlier version exactly. The warning's detail describes
+// the difference.
 const SummaryDiffers = "the revert does not restore everything"
 
-// HasChanged is the suffix of an error's detail. A run returns that error if a value from outside the stack differs from the value in the
-// approved plan.
+// HasChanged is the text with which the detail of one error ends. A run returns that error if a value from outside the stack, such as an
+// export, has changed since the plan was approved.
 const HasChanged = " has another value than in the plan"
 
 // Snapshot describes one stack or nested stack after a successful deploy. It contains no secrets.
@@ -54,8 +55,9 @@ func ID(r *state.Resource) string {
 	return r.ResourceType + " " + r.PhysicalID
 }
 
-// Outside holds the values that a template has read from outside its stack. Each key is a phrase for use in messages, such as "the export
-// Name". For a key from [SSMKey], the value is the parameter's text. All other values are digests, and secrets use a keyed digest.
+// Outside holds the values that a template has read from outside its stack, such as exports and SSM parameters. Each key is a phrase that
+// can be shown in a message, such as "the export VpcId". A non-secret SSM parameter (see [SSMKey]) is stored as text. Every other value is
+// stored as a digest, which is a keyed digest if the value is secret.
 type Outside map[string]string
 
 // SSMKey returns the key under which Outside stores a non-secret SSM parameter.
@@ -66,7 +68,7 @@ const ssmPrefix = "the SSM parameter "
 // IsSSMKey reports whether a key is a result of SSMKey.
 func IsSSMKey(key string) bool { return strings.HasPrefix(key, ssmPrefix) }
 
-// OutsideKey is the key of an Outside in state.Generation.Extra.
+// OutsideKey is the key in state.Generation.Extra that stores the values that a deploy read from outside its stack (see Outside).
 const OutsideKey = "outside"
 
 // OutsideOf returns the values that a deploy read from outside its stack, as recorded in the state's sidecar file. It returns nil if gen
@@ -91,13 +93,13 @@ type Spec struct {
 type Stack struct {
 	// Version is the snapshot that a revert restores. It is nil if the version was recorded by release 0.3.0.
 	Version *Snapshot `json:"version,omitempty"`
-	// Retained holds the last state entries of resources that were removed from the stack and may still exist, by logical ID. A revert reuses
-	// all of these resources. Other deploys reuse a retained resource only if they would otherwise create or replace a resource.
+	// Retained holds, by logical ID, the last state entries of resources that were removed from the stack but may still exist in AWS. A
+	// revert reuses all of these resources. Any other deploy reuses one only where it would otherwise create or replace a resource.
 	Retained map[string]*state.Resource `json:"retained,omitempty"`
-	// Arrivals and Departures are the resources that a refactor will move into and out of the stack before the deploy. They are set only for a
-	// plan.
-	Arrivals   []Arrival `json:"arrivals,omitempty"`
-	Departures []string  `json:"departures,omitempty"`
+	// Arrivals are the resources that a refactor will move into the stack before the deploy. The field is set only for a plan.
+	Arrivals []Arrival `json:"arrivals,omitempty"`
+	// Departures are the logical IDs of the resources that the refactor will move out of the stack. The field is also set only for a plan.
+	Departures []string `json:"departures,omitempty"`
 }
 
 // Arrival is a resource that a refactor will move to a logical ID in this stack.

@@ -22,14 +22,16 @@ const InitKey = "AWS::CloudFormation::Init"
 
 // Use says how the user data in a template calls cfn-init and cfn-signal for one resource.
 type Use struct {
-	// Init is true if the user data calls cfn-init, and Signal is true if it calls cfn-signal.
-	Init   bool `json:"init,omitempty"`
+	// Init is true if the user data calls cfn-init.
+	Init bool `json:"init,omitempty"`
+	// Signal is true if the user data calls cfn-signal.
 	Signal bool `json:"signal,omitempty"`
 	// Unsigned is true if one of those calls passes no credentials.
 	Unsigned bool `json:"unsigned,omitempty"`
 }
 
-// Served reports whether the user data has cfn-init or cfn-signal calls that the signal receiver stack can handle.
+// Served reports whether the user data calls cfn-init or cfn-signal, and passes credentials in all of those calls. Only then can the calls
+// be handled by the CloudFormation stack that Slipway creates to receive them.
 func (u Use) Served() bool { return (u.Init || u.Signal) && !u.Unsigned }
 
 var (
@@ -99,8 +101,9 @@ func script(v any) string {
 // until it is created.
 const receiverARN = "arn:${AWS::Partition}:cloudformation:${AWS::Region}:${AWS::AccountId}:stack/${AWS::StackName}/*"
 
-// GrantReceiver returns a template in which the grants for cfn-init and cfn-signal apply to the receiver stack. The CDK grants those calls
-// on AWS::StackId, which does not refer to a real CloudFormation stack here. If there is no such grant, GrantReceiver returns t itself.
+// GrantReceiver returns a template whose IAM policies allow cfn-init and cfn-signal on the CloudFormation stack that Slipway creates to
+// receive those calls. The CDK allows the calls on AWS::StackId, but under Slipway that is not the ID of a real CloudFormation stack. If
+// the template has no such policy, GrantReceiver returns t itself.
 func GrantReceiver(t *template.Template) (*template.Template, error) {
 	body, err := t.Encode()
 	if err != nil {

@@ -1,6 +1,8 @@
-// Package slot identifies resources that occupy a slot of another resource, the target: the policy of a queue, an inline policy of a
-// role, a rule of a security group. AWS knows such a resource only by its slot, so two resources with the same slot are the same thing
-// whatever their logical IDs, stacks or types are. The package does no I/O.
+// Package slot identifies resources that are really a setting of another resource, such as the policy of a queue, an inline policy of a
+// role, or a rule of a security group. The setting is called a slot, and the resource that has the setting is the target.
+//
+// AWS gives such a resource no identity apart from its slot. Two resources with the same slot are therefore the same thing, whatever their
+// logical IDs, stacks or types are. The package does no I/O.
 package slot
 
 import (
@@ -24,12 +26,14 @@ type Slot struct {
 	Parts []string
 	// Shared is true if several resources may occupy the slot.
 	Shared bool
-	// Pending is true if one of the Parts is a Placeholder. The Key then matches only slots that have the same placeholders.
+	// Pending is true if one of the Parts is a Placeholder for a value that is not known until the deploy. The Key then matches only slots
+	// that have the same placeholders.
 	Pending bool
 	// Secret is true if a part is redacted. The Key then does not identify the slot.
 	Secret bool
 
-	// list is the name of the list property that contains the target, or "" if the target does not come from a list.
+	// list is the name of the list property that contains Parts[0], such as the Queues of a queue policy. It is "" if Parts[0] does not
+	// come from a list.
 	list string
 }
 
@@ -71,7 +75,7 @@ func Of(region, typeName string, properties map[string]any) []Slot {
 // Same reports whether two slots have the same key.
 func (s Slot) Same(other Slot) bool { return s.Key == other.Key }
 
-// MayBe reports whether the pending slot s could equal the given slot once its placeholders are resolved.
+// MayBe reports whether s, which has placeholders for values that are not known yet, could turn out to be the same slot as known.
 func (s Slot) MayBe(known Slot) bool {
 	return s.Kind == known.Kind && !slices.ContainsFunc(s.Parts, func(part string) bool { return !slices.Contains(known.Parts, part) })
 }
@@ -169,8 +173,8 @@ func Inline(region, typeName, physicalID string, properties map[string]any) []Sl
 	return slots
 }
 
-// Without returns a copy of a resource's properties with the targets of the given slots removed. The result ok is false if one of these
-// targets is not in a list property.
+// Without returns a copy of a resource's properties in which the resource no longer fills the given slots. For example, it removes a queue
+// from the Queues of a queue policy. The result ok is false if one of the slots does not come from such a list property.
 func Without(properties map[string]any, slots []Slot) (rest map[string]any, ok bool) {
 	rest = maps.Clone(properties)
 	for _, s := range slots {

@@ -36,8 +36,8 @@ func TestEveryRuleNamesPropertiesOfItsSchema(t *testing.T) {
 	}
 }
 
-// This test catches policy types that a schema update has added. A policy type without tags is usually a setting of another resource, and
-// then needs a slot.
+// This test catches policy types that a schema update has added. A policy type that can't be tagged is usually a setting of another
+// resource. It must then be declared in resourcetype.Facts.Slots.
 func TestEveryPolicyTypeIsASlotOrHasAnIdentityOfItsOwn(t *testing.T) {
 	independent := []string{
 		"AWS::AutoScaling::ScalingPolicy", "AWS::BedrockAgentCore::Policy", "AWS::CloudFront::CachePolicy",

@@ -1,10 +1,11 @@
-// Package stackstate finds the state of a stack by its account, region and name. Package state knows the files and their formats,
-// but its keys have no account. The engine and the command line therefore reach state only through this package.
+// Package stackstate finds the state of a stack by its account, region and name. Package state knows the files and their formats, but its
+// object keys don't include an account. The engine and the command line therefore reach state only through this package.
 //
-// Stacks in the bucket's own account use cdkd's object keys, which this package calls the shared keys. Stacks in another account use the
-// same keys below a prefix for that account. Releases up to 0.2.0 stored every stack under the shared keys. Another account's stack stays
-// there until the bucket's own account deploys a stack with the same name and region. The older stack is then moved to its account's
-// prefix.
+// Stacks in the bucket's own account use the same object keys as cdkd, another deploy tool. This package calls them the shared keys. For a
+// stack in another account, the keys also have a prefix for that account.
+//
+// Releases up to 0.2.0 stored the stacks of all accounts under the shared keys. Such a stack of another account stays there until the
+// bucket's own account deploys a stack with the same name and region. The older stack is then moved to its account's prefix.
 //
 // A run calls Locate once for each stack, and keeps the address. After acquiring the stack's lock, the run confirms that the address is
 // still correct.
@@ -29,8 +30,8 @@ import (
 // concurrentReads limits the number of concurrent requests during a search of the bucket.
 const concurrentReads = 16
 
-// Runs reads the headers of runs. If a state does not record its account, the account is taken from the header of the run that saved the
-// state.
+// Runs reads the header of a run, the record that says which stack and account the run works on. It is used if a state does not record its
+// account. The account is then taken from the run that saved the state.
 type Runs interface {
 	Header(ctx context.Context, runID string) (runlog.Header, error)
 }
@@ -81,8 +82,8 @@ func (b Bucket) List(ctx context.Context) ([]runlog.StateAddress, error) {
 	return b.Search(ctx, "", "")
 }
 
-// Search is like List, but returns only stacks with the given name. It searches the shared keys, which can hold a stack of any account,
-// and the prefix of the given account. An empty name or account matches all.
+// Search is like List, but returns only stacks with the given name. It searches the keys that have the given account's prefix. It also
+// searches the keys that have no account prefix, because they can hold a stack of any account. An empty name or account matches all.
 func (b Bucket) Search(ctx context.Context, account, name string) ([]runlog.StateAddress, error) {
 	return b.list(ctx, account, name, layout.State.Name(), b.shared.List)
 }

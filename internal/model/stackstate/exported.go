@@ -21,7 +21,8 @@ type exportedFile struct {
 	StackID string `json:"stackId"`
 }
 
-// exportedKey returns a key that always includes the account, because the file must stay in place when a state is moved.
+// exportedKey returns the object key of the exportedFile. Unlike the state's key, it always includes the account, so it stays the same when
+// the state is moved to the account's prefix.
 func (f Files) exportedKey() string {
 	return layout.Exported.Key(f.Account, state.Region(f.Region), f.Name)
 }

@@ -10,8 +10,9 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/state"
 )
 
-// UpdateExports records the stack's exports in the exports index of the stack's region. A nil map removes them. The index of commandRegion
-// is updated too, because cdkd reads the index of the region that its command runs in.
+// UpdateExports records the stack's exports in the exports index (a lookup file) of the stack's region. A nil map removes them. The index
+// of commandRegion, the region that the command runs in, is updated too. That is the index that cdkd, another tool that shares these files,
+// reads.
 func (f Files) UpdateExports(ctx context.Context, commandRegion string, exports map[string]any) error {
 	err := f.store.UpdateExports(ctx, f.Region, f.Name, f.Region, exports)
 	if commandRegion == "" || state.Region(commandRegion) == state.Region(f.Region) {
@@ -37,7 +38,8 @@ func (f Files) accountStores(sameRegion bool) []scopedStore {
 		return !other, err
 	}
 	if f.bucket.isOwn(f.Account) {
-		// Nearly all stacks under the shared keys belong to this account, so check a stack's account only if the stack matches the search.
+		// Nearly all stacks without an account prefix belong to this account. Check a stack's account only after the stack has matched the
+		// search.
 		return []scopedStore{{Store: f.bucket.shared, scope: state.Scope{Read: inRegion, Match: inAccount}}}
 	}
 	inBoth := func(ctx context.Context, ref state.Ref) (bool, error) {
@@ -57,7 +59,8 @@ func (f Files) accountStores(sameRegion bool) []scopedStore {
 func (f Files) LookupExport(ctx context.Context, name string) (found state.Export, at runlog.StateAddress, err error) {
 	stores := f.accountStores(true)
 	if len(stores) > 1 {
-		stores = append(stores, stores[0]) // search the account's prefix again, in case the exporting stack has just moved there
+		// Search under the account's prefix again at the end, in case the exporting stack has just been moved there.
+		stores = append(stores, stores[0])
 	}
 	for _, s := range stores {
 		if found, err = s.LookupExportIn(ctx, s.scope, f.Region, name, f.ref()); !state.IsNotFound(err) {
