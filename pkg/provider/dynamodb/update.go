@@ -17,10 +17,12 @@ import (
 )
 
 // putTable compares the changes with the live table and sends the first update that is still needed. UpdateTable accepts only one kind of
-// change at a time, and creates or deletes only one index. Indexes are deleted first, to make room for new ones. The billing mode comes
-// next, because it determines the throughput that a new index needs. Encryption is last, because that change can still look pending after
-// it was made: if the template gives a key alias, the live table does not show whether it already uses that key.
+// change at a time, and creates or deletes only one index.
 // https://docs.aws.amazon.com/amazondynamodb/latest/APIReference/API_UpdateTable.html
+//
+// The order matters. Indexes are deleted first, to make room for new ones. The billing mode comes next, because it determines the
+// throughput that a new index needs. Encryption comes last, because that change may still look necessary after it was made. If the template
+// gives a key alias, the live table does not show whether it already uses that key.
 func putTable(ctx context.Context, c *call) error {
 	live, err := describe(ctx, c)
 	if err != nil {

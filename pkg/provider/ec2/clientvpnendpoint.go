@@ -46,8 +46,8 @@ func clientVPNEndpoint() direct.Kind[*ec2.Client] {
 		},
 		Facets: []direct.Facet[*ec2.Client]{{
 			Properties: clientVPNSettings, Created: true, Put: putClientVPNEndpoint,
-			// These properties keep their values when they are removed from the template (provider.KeptWhenRemoved). The defaults are sent only in a
-			// rollback, if the endpoint did not have the properties before.
+			// These properties keep their values when they are removed from the template (provider.KeptWhenRemoved). The defaults are sent only
+			// when a rollback removes a property that the endpoint did not have before the failed deploy.
 			Defaults: map[string]any{
 				"ClientConnectOptions": off, "ClientLoginBannerOptions": off, "DevicePostureOptions": off,
 				"ClientRouteEnforcementOptions": map[string]any{"Enforced": false}, "Description": "",
@@ -64,7 +64,7 @@ func clientVPNEndpoint() direct.Kind[*ec2.Client] {
 	}
 }
 
-// clientVPNTags returns the template's tag specifications, with the ownership mark added to the endpoint's tags.
+// clientVPNTags returns the template's tag specifications. It adds a tag to the endpoint that identifies this operation (Call.Mark).
 func clientVPNTags(c *call) []any {
 	tags := map[string]string{}
 	var others []any

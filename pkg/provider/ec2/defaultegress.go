@@ -39,7 +39,7 @@ func closeDefaultEgress(ctx context.Context, c *call) error {
 	return revokeEgress(ctx, c, slices.DeleteFunc(live, func(r rule) bool { return !r.isDefault() || r.id == c.PhysicalID }))
 }
 
-// revokeDuplicateDefault revokes a default rule if the template's allow-all rule would be a duplicate of it.
+// revokeDuplicateDefault revokes the group's default egress rule if the template's own allow-all rule would duplicate it.
 func revokeDuplicateDefault(ctx context.Context, c *call, want rule) error {
 	if !want.allowsAll() {
 		return nil
@@ -63,12 +63,12 @@ func revokeEgress(ctx context.Context, c *call, rules []rule) error {
 	return nil
 }
 
-// egressWithoutInlineRules returns the rules that a group keeps when SecurityGroupEgress is removed from its template. The before argument
-// lists the group's previous inline rules.
+// egressWithoutInlineRules returns the egress rules that a group keeps when the property SecurityGroupEgress is removed from its template.
+// "before" lists the rules that the property had.
 //
-// The CDK removes the property when it adds the first standalone egress rule. The removal must therefore not give an allow-all rule to a
-// group whose egress was restricted. If the group allowed all egress, its allow-all rule stays and counts as the default rule. Creating the
-// standalone rule then revokes that default rule. Only a rollback brings the default rule back.
+// The CDK removes the property when it adds the group's first standalone egress rule. Removing it must therefore not open up a group whose
+// egress was restricted. If the group already allowed all egress, its allow-all rule stays and counts as EC2's default rule, which is
+// revoked when the standalone rule is created. Only a rollback restores a default rule that is missing.
 func egressWithoutInlineRules(c *call, before, live []rule) []rule {
 	var open []rule
 	for _, r := range live {

@@ -12,7 +12,7 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/provider/direct/directtest"
 )
 
-// outbound is the egress side of a security group. Each rule allows every protocol to one range of addresses.
+// outbound fakes the egress rules of a security group. Each rule allows every protocol to one range of addresses.
 type outbound struct {
 	rules []outboundRule
 	// unlisted is how many more list calls return an empty result.

@@ -48,7 +48,7 @@ func canonical(text string) string {
 	return text
 }
 
-// mark returns a filter for resources that have this operation's ownership mark.
+// mark returns a filter for the resources that this operation has created, by the tag that identifies the operation.
 func mark(c *call) []types.Filter {
 	return []types.Filter{filter("tag:"+direct.MarkKey, c.Mark())}
 }
@@ -77,7 +77,7 @@ func listed[In, Out, T any](name string, describe direct.Operation[*ec2.Client, 
 	}}
 }
 
-// find implements Kind.Find. It filters by the ownership mark, and then verifies the mark on each result.
+// find implements Kind.Find. It filters by the tag that identifies this operation, and then verifies the tag on each result.
 func (l listing[T]) find(ctx context.Context, c *call) (direct.Found, error) {
 	list, err := l.list(ctx, c, nil, mark(c))
 	if err != nil {
@@ -145,7 +145,7 @@ func pair(t types.Tag) (k, v *string) { return t.Key, t.Value }
 // model converts EC2 tags to a Tags property.
 func model(tags []types.Tag) any { return direct.TagModel(direct.TagMap(tags, pair)) }
 
-// tags returns the facet that manages tags. All EC2 types share it.
+// tags returns the step that updates a resource's tags. All EC2 types share it.
 func tags() direct.Facet[*ec2.Client] {
 	return tagsOf(func(c *call) string { return c.PhysicalID })
 }

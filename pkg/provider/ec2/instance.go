@@ -115,7 +115,8 @@ func instanceLevel(ctx context.Context, c *call) (direct.Level, error) {
 	case !c.Creating() || !running:
 		return direct.Settled, nil
 	case c.Has("IamInstanceProfile") && i.IamInstanceProfile == nil:
-		// Attach the instance profile now. If a profile is only seconds old, EC2 may launch the instance without it.
+		// The instance is running without its instance profile, which can happen if the profile was only seconds old at launch. Attach the
+		// profile now, unless this poll must not change anything (c.Peek).
 		if c.Peek {
 			return direct.NotYet, direct.ErrWait
 		}

@@ -22,7 +22,7 @@ const started = "started"
 // whileStopped lists the properties that can be changed only while the instance is stopped.
 var whileStopped = []string{"EbsOptimized", "InstanceType", "UserData"}
 
-// instanceFacets returns the facets of an instance. The defaults come from
+// instanceFacets returns the steps that update an instance, one for each group of properties. The defaults come from
 // https://docs.aws.amazon.com/AWSCloudFormation/latest/TemplateReference/aws-resource-ec2-instance.html.
 func instanceFacets() []direct.Facet[*ec2.Client] {
 	attribute := func(name string, defaultValue any, created bool) direct.Facet[*ec2.Client] {
@@ -66,8 +66,9 @@ func putInstanceAttribute(ctx context.Context, c *call, name string) error {
 	return direct.Err(direct.Submit(ctx, c.Client.ModifyInstanceAttribute, &in, map[string]any{name: map[string]any{"Value": data}}, nil))
 }
 
-// putWhileStopped updates the properties in whileStopped. If any of them differs, it stops the instance, makes the changes and restarts
-// the instance. It acts on the live state, so a rollback restarts an instance that a failed update left stopped.
+// putWhileStopped updates the properties that can change only while the instance is stopped. If any of them differs, it stops the instance,
+// makes the changes and restarts the instance. It decides from the instance's live state, so a rollback restarts an instance that a failed
+// update left stopped.
 func putWhileStopped(ctx context.Context, c *call) error {
 	i, err := getInstance(ctx, c)
 	if err != nil {

@@ -17,11 +17,12 @@ import (
 // lambdaInterface is the prefix of the description of Lambda's network interfaces.
 const lambdaInterface = "AWS Lambda VPC ENI"
 
-// clearingInterfaces wraps the delete of a subnet or security group, which network interfaces can block. The first argument is the name of
-// the filter that finds those interfaces. Lambda uses a function's role to delete the function's interfaces, up to twenty minutes after
-// the function is deleted. If the role is gone by then, the detached interfaces remain, and this wrapper deletes them. Any other
-// interfaces are listed in the error, and the engine retries the delete.
-// https://docs.aws.amazon.com/lambda/latest/dg/configuration-vpc.html#configuration-vpc-enis
+// clearingInterfaces wraps the delete of a subnet or security group, which network interfaces can block. "by" is the name of the EC2 filter
+// that finds those interfaces.
+//
+// Lambda deletes a function's interfaces up to twenty minutes after the function is deleted, and uses the function's role to do so. If the
+// role is gone by then, the detached interfaces remain, and this wrapper deletes them. Any other interfaces are listed in the error, and
+// the engine retries the delete. https://docs.aws.amazon.com/lambda/latest/dg/configuration-vpc.html#configuration-vpc-enis
 func clearingInterfaces(by string, remove func(context.Context, *call) error) func(context.Context, *call) error {
 	return func(ctx context.Context, c *call) error {
 		deleteErr := remove(ctx, c)

@@ -48,9 +48,10 @@ func launchTemplate() direct.Kind[*ec2.Client] {
 				if err != nil {
 					return err
 				}
-				// Save the version number that the read will report as LatestVersionNumber, because EC2 may not show the new version yet. A
-				// rollback also creates a version, but reports the number from before the failed update, because both versions have the
-				// same data. The version that the rollback creates matters only to resources that use $Latest.
+				// Save the number that the read will report as LatestVersionNumber, because EC2 may not show the new version yet.
+				//
+				// A rollback also creates a version, which has the same data as the version from before the failed update. The rollback therefore
+				// reports that earlier number. Its new version matters only to resources that use $Latest.
 				c.Note("version", cmp.Or(direct.Text(c.Former["LatestVersionNumber"]), fmt.Sprint(aws.ToInt64(out.LaunchTemplateVersion.VersionNumber))))
 				return nil
 			}},

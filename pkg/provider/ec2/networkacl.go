@@ -59,7 +59,8 @@ func networkACLEntry() direct.Kind[*ec2.Client] {
 			found, err := direct.LikeAt(ctx, c, id(c), readEntry)
 			for _, name := range []string{"CidrBlock", "Ipv6CidrBlock", "RuleAction"} {
 				if strings.EqualFold(direct.Text(found.Properties[name]), canonical(c.Text(name))) {
-					delete(found.Properties, name) // Don't compare this property, because the live value is just EC2's normalized form of the template's value.
+					// The live value is EC2's normalized form of the template's value. Remove it, so that the caller's comparison sees no difference.
+					delete(found.Properties, name)
 				}
 			}
 			return found, err

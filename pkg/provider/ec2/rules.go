@@ -193,8 +193,8 @@ func liveRule(live types.SecurityGroupRule) rule {
 	return r
 }
 
-// written converts a live rule to CloudFormation properties. The `recorded` argument has the rules from the template or the state. If one
-// of them is equivalent to the live rule, the result uses that rule's spelling of the values.
+// written converts a live rule to CloudFormation properties. "recorded" has the rules from the template or the state. If one of them is
+// equivalent to the live rule, the result spells the values as that rule does, such as the protocol "6" instead of "tcp".
 func (r rule) written(recorded []rule, egress bool) map[string]any {
 	model := map[string]any{"IpProtocol": r.protocol}
 	if i := slices.IndexFunc(recorded, func(e rule) bool { return e.key() == r.key() }); i >= 0 {
@@ -219,7 +219,7 @@ func (r rule) written(recorded []rule, egress bool) map[string]any {
 	return model
 }
 
-// marked reports whether Slipway created the rule as a separate resource.
+// marked reports whether the rule has Slipway's operation tag. Only rules that Slipway created as separate resources have it.
 func (r rule) marked() bool { return r.tags[direct.MarkKey] != "" }
 
 // among finds an equal rule in a list.

@@ -41,8 +41,8 @@ func securityGroup() direct.Kind[*ec2.Client] {
 	}
 }
 
-// findSecurityGroup looks a group up by its name, which is unique in a VPC. Without VpcId, the group is in the default VPC, and the
-// ownership mark distinguishes it from groups of that name in other VPCs.
+// findSecurityGroup looks a group up by its name, which is unique in a VPC. Without VpcId, the group is in the default VPC, but the lookup
+// may also return groups of that name in other VPCs. The tag that identifies this operation then tells which one is ours.
 func findSecurityGroup(ctx context.Context, c *call) (direct.Found, error) {
 	in := ec2.DescribeSecurityGroupsInput{Filters: []types.Filter{filter("group-name", c.Text("GroupName"))}}
 	if c.Has("VpcId") {
@@ -83,8 +83,8 @@ func putRules(ctx context.Context, c *call) error {
 	return revokeDefaults(ctx, c, egress)
 }
 
-// revokeDefaults revokes a new group's default egress rules if they are missing from the listed rules because of eventual consistency. It
-// identifies the default rules by content instead of by ID, and ignores a rule that does not exist.
+// revokeDefaults handles eventual consistency: a new group's default egress rules may exist but be missing from "listed". Their IDs are
+// then unknown, so it revokes them by content, and ignores a rule that does not exist.
 // https://docs.aws.amazon.com/ec2/latest/devguide/eventual-consistency.html
 func revokeDefaults(ctx context.Context, c *call, listed []rule) error {
 	want, err := parseRules(ctx, c, c.Properties["SecurityGroupEgress"], true)
@@ -140,7 +140,8 @@ func putDirection(ctx context.Context, c *call, property string, live []rule, eg
 		if _, stays := r.among(want); stays {
 			continue
 		}
-		// Don't mistake a standalone allow-all rule for the default rule.
+		// If the previous template had no such property, r is EC2's default allow-all rule. Don't revoke an identical rule that Slipway created
+		// as a separate resource.
 		if there, ok := r.among(live); ok && (c.Previous[property] != nil || !there.marked()) {
 			gone = append(gone, there.id)
 		}
@@ -166,8 +167,8 @@ func sendRules(ctx context.Context, c *call, egress bool, add []types.IpPermissi
 	return stale(err)
 }
 
-// stale converts an error caused by an outdated list of rules to KindConflict, so that the facet reads the rules again and retries. The
-// list becomes outdated when an earlier call with an unknown outcome takes effect after the read.
+// stale converts an error caused by an outdated list of rules to KindConflict, so that the update reads the rules again and retries. The
+// list becomes outdated if an earlier call, whose response was lost, takes effect after the read.
 func stale(err error) error {
 	if isStale(err) {
 		return &provider.Error{Kind: provider.KindConflict, Code: awscall.Code(err), Message: "the rules of the group have changed since they were read", Err: err}
@@ -180,9 +181,9 @@ func isStale(err error) bool {
 	return slices.Contains([]string{"InvalidPermission.Duplicate", "InvalidPermission.NotFound", "InvalidSecurityGroupRuleId.NotFound"}, awscall.Code(err))
 }
 
-// readSecurityGroup omits standalone rules (AWS::EC2::SecurityGroupIngress and …Egress), which it recognizes by their ownership mark. It
-// also omits the default egress rule if the group has no other egress rules. If the group has a standalone egress rule, a remaining
-// default rule is reported as drift.
+// readSecurityGroup reads a group and its inline rules. It omits standalone rules (AWS::EC2::SecurityGroupIngress and …Egress), which it
+// recognizes by the tag that Slipway puts on them. It also omits the default egress rule if the group has no other egress rules. If the
+// group has a standalone egress rule, a remaining default rule is reported as drift.
 func readSecurityGroup(ctx context.Context, c *call) (direct.Live, error) {
 	out, err := c.Client.DescribeSecurityGroups(ctx, &ec2.DescribeSecurityGroupsInput{GroupIds: []string{c.PhysicalID}})
 	if err != nil {

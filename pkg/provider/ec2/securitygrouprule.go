@@ -13,8 +13,8 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/provider/direct"
 )
 
-// ruleKind builds the Kind for a standalone security group rule. Within a group, a rule is identified by its content. The ownership mark
-// distinguishes this operation's rule from somebody else's.
+// ruleKind builds the provider for a standalone security group rule. Within a group, a rule is identified by its content. A tag that
+// identifies the operation distinguishes this operation's rule from somebody else's identical rule.
 func ruleKind(typeName string, egress bool, createOnly []string, unhandled map[string]string) direct.Kind[*ec2.Client] {
 	return direct.Kind[*ec2.Client]{
 		Type: typeName, Identity: direct.ByName, LookFirst: true, NeedsMark: true, CreateOnly: createOnly, Unhandled: unhandled,
@@ -202,8 +202,8 @@ func getRule(ctx context.Context, c *call, egress bool) (rule, string, error) {
 	return r, parts[0], nil
 }
 
-// peerProperty returns the name of the property, such as CidrIp, for a rule's source or destination. The text is the last part of the
-// rule's physical ID.
+// peerProperty returns the name of the property that holds a rule's source or destination. For example, "10.0.0.0/8" gives CidrIp, and
+// "sg-123" gives SourceSecurityGroupId for an ingress rule. The text is the last part of the rule's physical ID.
 func peerProperty(text string, egress bool) string {
 	switch {
 	case strings.HasPrefix(text, "sg-"):

@@ -31,7 +31,7 @@ func subnet() direct.Kind[*ec2.Client] {
 		},
 		Find:   subnets().find,
 		Stable: subnets().stableWhen(func(s *types.Subnet) bool { return s.State == types.SubnetStateAvailable }),
-		// Each attribute has its own facet, because ModifySubnetAttribute changes only one attribute per call.
+		// Each attribute has its own update step, because ModifySubnetAttribute changes only one attribute per call.
 		// https://docs.aws.amazon.com/AWSEC2/latest/APIReference/API_ModifySubnetAttribute.html
 		Facets: []direct.Facet[*ec2.Client]{
 			{Properties: []string{ipv6Block}, Created: true, Put: associateIPv6Block},
@@ -57,7 +57,7 @@ func subnet() direct.Kind[*ec2.Client] {
 	}
 }
 
-// subnetAttribute builds the update step (a facet) that sets one attribute of a subnet.
+// subnetAttribute builds the update step that sets one attribute of a subnet.
 func subnetAttribute(property string, defaultValue any, set func(*call, *ec2.ModifySubnetAttributeInput)) direct.Facet[*ec2.Client] {
 	return direct.Facet[*ec2.Client]{
 		Properties: []string{property}, Defaults: map[string]any{property: defaultValue},

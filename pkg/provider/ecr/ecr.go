@@ -17,7 +17,8 @@ func Service() direct.Set {
 		{Code: "RepositoryNotFoundException", Is: provider.KindNotFound},
 		{Code: "RepositoryPolicyNotFoundException", Is: provider.KindNotFound},
 		{Code: "LifecyclePolicyNotFoundException", Is: provider.KindNotFound},
-		{Code: "InvalidParameterException", Saying: "Invalid repository policy provided", Is: provider.KindPropagation}, // a new principal has not propagated yet
+		// This error can mean that the policy names a new IAM principal that has not propagated yet.
+		{Code: "InvalidParameterException", Saying: "Invalid repository policy provided", Is: provider.KindPropagation},
 	}, repository())
 }
 

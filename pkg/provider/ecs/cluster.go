@@ -20,7 +20,9 @@ func cluster() mapped.Kind {
 	}
 	providers := []string{"CapacityProviders", "DefaultCapacityProviderStrategy"}
 	r.Reading = func(ctx context.Context, c *mapped.Call, described mapped.Doc) error {
-		if !mapped.Wanted(c, strings.Join(providers, " ")) { // Report capacity providers only if requested, because a ClusterCapacityProviderAssociations resource may manage them.
+		// Report capacity providers only if the read asks for them, because a separate ClusterCapacityProviderAssociations resource may manage
+		// them.
+		if !mapped.Wanted(c, strings.Join(providers, " ")) {
 			described["capacityProviders"] = nil
 			described["defaultCapacityProviderStrategy"] = nil
 		}

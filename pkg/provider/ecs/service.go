@@ -30,8 +30,8 @@ var serviceDefaults = mapped.Doc{
 type serviceCalls struct{ *mapped.Resource }
 
 // service returns the provider for ECS services. By default an operation finishes as soon as ECS accepts the request, because waiting on a
-// crashing container would block the stack for hours. Only provider.WaitFull makes it wait for the ECS deployment. The planner selects
-// that mode when the rest of the deploy depends on the result.
+// crashing container would block the stack for hours. It waits for the ECS deployment only in the mode provider.WaitFull (--full-wait).
+// Slipway also selects that mode itself when the rest of the deploy depends on the result.
 func service() mapped.Kind {
 	r := serviceCalls{&mapped.Resource{
 		Type: "AWS::ECS::Service", Fixed: "Cluster Role SchedulingStrategy ServiceName", Create: "CreateService", Get: "DescribeServices", At: "services/0",
@@ -115,9 +115,9 @@ func (r serviceCalls) put(ctx context.Context, c *mapped.Call) error {
 	return err
 }
 
-// deploymentConfiguration returns the configuration to send. ECS keeps the current value of any omitted field, and so does CloudFormation
-// (see resourcetype.Facts). The only field that this function clears on removal is LifecycleHooks. In a rollback, it also resets the fields
-// that the failed update added.
+// deploymentConfiguration returns the configuration to send. A field that is removed from the template keeps its current value, in ECS and
+// in CloudFormation (see resourcetype.Facts). This function makes two exceptions. It clears LifecycleHooks if that field is removed. In a
+// rollback, it resets every field that the failed update added.
 func deploymentConfiguration(c *mapped.Call) mapped.Doc {
 	off := mapped.Doc{
 		"Alarms": mapped.Doc{"AlarmNames": []any{}, "Enable": false, "Rollback": false}, "DeploymentCircuitBreaker": mapped.Doc{"Enable": false, "Rollback": false},
@@ -144,8 +144,8 @@ func deploymentWith(service any, field, value string) mapped.Doc {
 
 func primary(service any) mapped.Doc { return deploymentWith(service, "status", "PRIMARY") }
 
-// level reports the progress of the ECS deployment that this operation started. Checking the service is not enough, because the service
-// also reaches a steady state after the circuit breaker rolls a deployment back.
+// level reports how far the ECS deployment that this operation started has stabilized. Checking the service is not enough, because the
+// service also reaches a steady state after the circuit breaker rolls a deployment back.
 func (r serviceCalls) level(ctx context.Context, c *mapped.Call) (direct.Level, error) {
 	if c.Wait != provider.WaitFull {
 		return direct.Ready, nil

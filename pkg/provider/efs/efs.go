@@ -21,14 +21,15 @@ func Service() direct.Set {
 		{Code: "FileSystemInUse", Is: provider.KindDependencyViolation},
 		{Code: "IncorrectFileSystemLifeCycleState", Is: provider.KindConflict},
 		{Code: "IncorrectMountTargetState", Is: provider.KindConflict},
-		// EFS rejects a reused token, so the provider looks up the resource that the token created.
+		// EFS returns this error for a creation token that was used before. KindUnavailable makes the provider look up the resource that the
+		// token created, as it does after a lost response.
 		{Code: "FileSystemAlreadyExists", Is: provider.KindUnavailable},
 		{Code: "AccessPointAlreadyExists", Is: provider.KindUnavailable},
 	}, fileSystem(), mountTarget(), accessPoint())
 }
 
-// withLifecycle builds a Kind that polls LifeCycleState, a field of all three EFS types. Until the resource is available, the Kind reports
-// the stability level in the `before` argument.
+// withLifecycle builds a provider that waits until the resource's LifeCycleState is "available". All three EFS types have that field.
+// "before" is how stable the resource counts as until then, such as direct.NotYet.
 func withLifecycle(r *mapped.Resource, before direct.Level, facets ...mapped.Facet) mapped.Kind {
 	k := r.Kind(facets...)
 	k.Stable = func(ctx context.Context, c *mapped.Call) (direct.Level, error) {
