@@ -40,8 +40,9 @@ type Error struct {
 	PhysicalID string
 	// RetryAfter is the retry delay that the service suggested, or zero if it suggested none.
 	RetryAfter time.Duration
-	// Undecided is true if the response was lost, or if the service was too busy to accept the request. The step must then be retried with the
-	// same token, because with a new token it could take effect twice. Undecided is false if the service has recorded a failure for the token.
+	// Undecided is true if the response was lost, or if the service was too busy to accept the request. The step must then be retried with
+	// the same idempotency token, because with a new token it could take effect twice. Undecided is false if the service has recorded a
+	// failure for that token.
 	Undecided bool
 	// NoEffect is true if it is known that no attempt of the operation has changed anything. The next attempt then starts afresh, and a
 	// rollback has nothing to revert. False means that the operation may have had an effect.

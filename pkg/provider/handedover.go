@@ -5,9 +5,9 @@ import (
 	"errors"
 )
 
-// cloudControlFallback uses Cloud Control to change a resource that an SDK provider created, when the two use different IDs for the resource. The
-// state still records the SDK provider, with its physical ID and attributes. The drift baseline and all references to the resource
-// therefore stay valid.
+// cloudControlFallback updates or deletes a resource through Cloud Control, although an SDK provider created it. It is for types for which
+// the two use different physical IDs. The state keeps the SDK provider's physical ID and attributes, so references to the resource and
+// later drift checks still work.
 type cloudControlFallback struct {
 	// Provider is the SDK provider, which still handles Create and Read.
 	Provider
@@ -15,7 +15,7 @@ type cloudControlFallback struct {
 	identifier   func(Request) string
 }
 
-// CloudControlHandle is the Handle.Provider of Cloud Control's requests.
+// CloudControlHandle is the value of Handle.Provider for an operation in progress that Cloud Control is performing.
 const CloudControlHandle = "cloudcontrol"
 
 // translate converts the request for Cloud Control. It reads the resource first, to verify the identifier. Otherwise a delete with a wrong
@@ -79,8 +79,8 @@ func (h cloudControlFallback) result(ctx context.Context, req Request, progress 
 	return Progress{Done: true, PhysicalID: req.PhysicalID, Attributes: found.Attributes, Observed: found.Properties, Unread: found.Unread}, nil
 }
 
-// beforeRequest classifies an error from the read that precedes a Cloud Control request. It sets NoEffect unless the step is a retry, in
-// which case an earlier request may already be in progress.
+// beforeRequest classifies an error from the read that precedes a Cloud Control request. Normally nothing has been changed at that point,
+// so it sets NoEffect. It doesn't do so in a retry, because an earlier request may already be in progress.
 func beforeRequest(req Request, err error) error {
 	failure, ok := errors.AsType[*Error](err)
 	if !ok {

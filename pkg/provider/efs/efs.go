@@ -57,8 +57,8 @@ func item(list []any, field, value string) any {
 	return nil
 }
 
-// unlessDeleting returns the result of Find for a resource that matches the idempotency token. If the resource is being deleted, the step
-// waits instead, because the token can be reused after the delete.
+// unlessDeleting returns "found", a resource that matches the create's idempotency token, unless that resource is being deleted. In that
+// case it makes the create wait, because the token can be reused once the delete has finished.
 func unlessDeleting(described any, found direct.Found) (direct.Found, error) {
 	switch mapped.Text(described, "LifeCycleState") {
 	case "deleting":
@@ -118,7 +118,8 @@ func accessPoint() mapped.Kind {
 	k.Find = func(ctx context.Context, c *mapped.Call) (direct.Found, error) {
 		all, err := listing.Listed(ctx, c)
 		for _, point := range all {
-			// A ClientToken in the template acts like a custom name: it can conflict with an existing access point.
+			// Look for an access point that has this operation's tag. If the template sets a ClientToken, also look for that token. Like a custom
+			// name, it can conflict with an existing access point.
 			if tags := direct.TagsOf(point["Tags"]); tags[direct.MarkKey] == c.Mark() || c.Has("ClientToken") && point["ClientToken"] == c.Text("ClientToken") {
 				return unlessDeleting(point, direct.Found{ID: mapped.Text(point, "AccessPointId"), Tags: tags})
 			}

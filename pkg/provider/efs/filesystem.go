@@ -10,8 +10,8 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/provider/internal/mapped"
 )
 
-// fileSystem returns the provider for file systems. The creation token is the ownership mark, which identifies the operation. The token
-// can be reused once the file system is deleted.
+// fileSystem returns the provider for file systems. The CreationToken is a hash that identifies the operation (Call.Mark). The token can be
+// reused once the file system is deleted.
 func fileSystem() mapped.Kind {
 	r := &mapped.Resource{
 		Type: "AWS::EFS::FileSystem", Identity: direct.ByToken, Fixed: "AvailabilityZoneName Encrypted KmsKeyId PerformanceMode",

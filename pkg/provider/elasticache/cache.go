@@ -11,11 +11,11 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/provider/direct"
 )
 
-// cache configures the provider that cache clusters and replication groups share. Until a resource of either type is available, it has no
-// endpoint and rejects all calls, even tagging.
+// cache describes either cache clusters or replication groups, which share one provider implementation. Until a resource of either type is
+// available, it has no endpoint and rejects all calls, even tagging.
 type cache struct {
 	typeName, resource string
-	// name and groups identify the properties that hold the cache's name and its security groups.
+	// name is the property that has the cache's name. The field "groups" is the property that lists its security groups.
 	name, groups string
 	createOnly   []string
 	// changes lists sets of properties. Each set is sent in its own modification call, because ElastiCache accepts only one set at a time.
@@ -25,7 +25,8 @@ type cache struct {
 	create, modify func(ctx context.Context, c *call, values map[string]any) error
 	describe       func(ctx context.Context, c *call) (status string, live direct.Live, err error)
 	remove         func(ctx context.Context, c *call, snapshot *string) error
-	// read is like the describe field, but also returns the properties that need extra API calls. It is nil if there are no such properties.
+	// read does the same as the function in the field "describe", but also returns the properties that need extra API calls. It is nil if
+	// there are no such properties.
 	read func(ctx context.Context, c *call) (status string, live direct.Live, err error)
 }
 
@@ -99,7 +100,8 @@ func (k cache) kind() kind {
 					return live, err
 				}
 			}
-			live.Properties["Tags"] = c.Known("Tags") // The tags can't be read now. Report the known tags, because omitting them would look like drift.
+			// The tags can't be read now. Report those in the template or the state, because omitting them would look like drift.
+			live.Properties["Tags"] = c.Known("Tags")
 			return live, nil
 		},
 		Snapshots: true,
@@ -138,8 +140,9 @@ func (k cache) declineRemoved(_ context.Context, c *call) error {
 	return nil
 }
 
-// whenIdle wraps a step so that it waits until the cache is idle. The wrapper also checks whether the step failed because the cache was
-// busy. The status alone is not enough, because a replication group is reported as available during a snapshot of one of its clusters.
+// whenIdle makes a step wait until the cache's status shows that it is idle. The status alone is not enough, because a replication group is
+// reported as available during a snapshot of one of its clusters. So the step also waits and retries if ElastiCache says that the cache is
+// not in a valid state to be deleted.
 func (k cache) whenIdle(step func(context.Context, *call) error) func(context.Context, *call) error {
 	return func(ctx context.Context, c *call) error {
 		status, _, err := k.describe(ctx, c)

@@ -93,7 +93,8 @@ func readGroup(ctx context.Context, c *call) (string, direct.Live, error) {
 	status := aws.ToString(g.Status)
 	live := groupModel(c, g)
 	names := slices.Collect(maps.Keys(memberClusterProperties))
-	c.Skips(names...) // Mark these properties as unread. Any of them that gets a value below still counts as read.
+	// Record these properties as not read, in case the function returns early. Any of them that gets a value below counts as read.
+	c.Skips(names...)
 	if len(g.MemberClusters) == 0 || !c.AsksAny(names...) {
 		return status, live, nil
 	}

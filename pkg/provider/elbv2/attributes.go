@@ -8,8 +8,8 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/provider/direct"
 )
 
-// attributes builds the update step (a facet) for a list of load balancing attributes. The callback receives the list in
-// values["Attributes"]. An attribute that is removed from the template keeps its value, as in CloudFormation.
+// attributes builds the update step for a list of load balancing attributes. The function "put" receives the list in values["Attributes"].
+// An attribute that is removed from the template keeps its value, as in CloudFormation.
 func attributes(property string, put func(ctx context.Context, c *call, values map[string]any) error) facet {
 	return facet{Properties: []string{property}, Put: func(ctx context.Context, c *call) error {
 		want := direct.TagsOf(c.Properties[property])
@@ -32,7 +32,8 @@ func revertAttributes(c *call, property string, want map[string]string) {
 			want[key] = defaultValue
 		}
 	}
-	delete(want, "secondary_ips.auto_assigned.per_subnet") // This attribute can't be decreased.
+	// Don't revert this attribute, because its value can't be decreased.
+	delete(want, "secondary_ips.auto_assigned.per_subnet")
 }
 
 // readAttributes copies attributes from a response into the live properties. It includes an attribute only if the template sets it or its

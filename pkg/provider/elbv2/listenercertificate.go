@@ -13,10 +13,11 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/provider/internal/attachments"
 )
 
-// listenerCertificate adds certificates to the certificate list of a listener. The default certificate belongs to the listener itself.
+// listenerCertificate adds certificates to the certificate list of a listener. It does not manage the default certificate, which is a
+// property of the listener itself.
 //
-// The two errors that are handled here are those that Terraform handles (internal/service/elbv2/listener_certificate.go in
-// https://github.com/hashicorp/terraform-provider-aws).
+// The errors for an unknown certificate and for removing the default certificate are the two that Terraform also handles
+// (internal/service/elbv2/listener_certificate.go in https://github.com/hashicorp/terraform-provider-aws).
 func listenerCertificate() kind {
 	return attachments.Set[*elb.Client]{
 		Type: "AWS::ElasticLoadBalancingV2::ListenerCertificate", Parent: "ListenerArn", Items: "Certificates", Field: "CertificateArn",

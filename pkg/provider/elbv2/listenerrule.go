@@ -44,7 +44,8 @@ func listenerRule() kind {
 			}},
 			{Properties: []string{"Actions", "Conditions", "Transforms"}, Created: true, Put: func(ctx context.Context, c *call) error {
 				values := c.Changes("Actions", "Conditions", "Transforms")
-				if !c.Changed("Actions") { // Send Conditions too, because ModifyRule is not known to accept Transforms alone.
+				// Without Actions, the request might contain only Transforms, which ModifyRule is not known to accept. So send Conditions too.
+				if !c.Changed("Actions") {
 					values["Conditions"] = c.Properties["Conditions"]
 				}
 				if c.Changed("Transforms") && direct.Dig(values, "Transforms/0") == nil {

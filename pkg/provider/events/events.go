@@ -37,7 +37,7 @@ func tagsOf(ctx context.Context, c *call, arn string) (map[string]string, error)
 	return direct.TagMap(out.Tags, pair), nil
 }
 
-// tags returns the facet that manages tags.
+// tags returns the step that updates a resource's tags.
 func tags(arn func(*call) *string) direct.Facet[*eventbridge.Client] {
 	return direct.TagsBy((*eventbridge.Client).TagResource, (*eventbridge.Client).UntagResource, "ResourceARN", arn)
 }

@@ -21,7 +21,8 @@ func Service() direct.Set {
 	return mapped.Service("firehose", []mapped.Refusal{
 		{Code: "ResourceInUseException", Of: "Create", Is: provider.KindAlreadyExists},
 		{Code: "ResourceInUseException", Is: provider.KindConflict},
-		{Code: "InvalidArgumentException", Saying: "is not authorized to", Is: provider.KindPropagation}, // the stream's role was denied, not the caller
+		// This error means that the stream's IAM role was denied access, not the caller.
+		{Code: "InvalidArgumentException", Saying: "is not authorized to", Is: provider.KindPropagation},
 		{Code: "InvalidArgumentException", Is: provider.KindInvalid},
 	}, deliveryStream())
 }
@@ -109,9 +110,10 @@ func (r stream) putDestination(ctx context.Context, c *call) error {
 	return r.Do(ctx, c, "UpdateDestination", in)
 }
 
-// update converts a destination for UpdateDestination. The service merges the request into the current configuration, so a removed setting
-// keeps its value, as in CloudFormation. In a rollback, the first argument is the configuration of the failed update, and any setting that
-// this update added is reset to its default. https://docs.aws.amazon.com/firehose/latest/APIReference/API_UpdateDestination.html
+// update converts the destination settings "now" to the form that UpdateDestination takes. The service merges the request into the current
+// configuration, so a removed setting keeps its value, as in CloudFormation. In a rollback, "before" has the settings of the failed update,
+// and any setting that this update added is reset to its default.
+// https://docs.aws.amazon.com/firehose/latest/APIReference/API_UpdateDestination.html
 func update(before, now doc) doc {
 	off := doc{"Enabled": false}
 	defaults := doc{

@@ -75,8 +75,8 @@ func tableName(id string) string {
 	return name
 }
 
-// nameInside moves the name into the nested input object, such as TableInput, where the API expects it. It rejects an update that changes
-// the name, because the request would overwrite any existing resource that has the new name.
+// nameInside moves the resource's name into the nested input object, such as TableInput, where the API expects it. It rejects an update
+// that changes the name, because the request would overwrite any existing resource that has the new name.
 func nameInside(in doc, definition, property, current string) error {
 	inner := mapped.Object(in, definition)
 	mapped.Default(inner, "Name", cmp.Or(current, mapped.Text(in, property)))

@@ -17,7 +17,7 @@ import (
 )
 
 // accessKey returns the provider for access keys. It keeps the secret access key in memory until the create ends. IAM returns the secret
-// only in the create's response, and secrets must not be stored in a handle.
+// only in the create's response, and the progress that is saved between polls (the Handle) must not contain secrets.
 func accessKey() direct.Kind[*iam.Client] {
 	var secrets sync.Map
 	return direct.Kind[*iam.Client]{
@@ -66,9 +66,9 @@ func secretLost(message string) error {
 	return &provider.Error{Kind: provider.KindFailed, Code: "SecretLost", Message: message}
 }
 
-// suspectKeys allows a create to be retried only if the user has no access keys. An existing key may come from the lost request, but IAM
-// does not show who created it. Creating another key would leave the existing key unnoticed, and deleting the existing key might lock
-// somebody out.
+// suspectKeys runs after the response to a create was lost. It lets the create be retried only if the user has no access keys, and
+// otherwise returns an error. An existing key may come from the lost request, but IAM does not show who created it. Creating another key
+// would leave the existing key unnoticed, and deleting the existing key might lock somebody out.
 func suspectKeys(ctx context.Context, c *call) (direct.Found, error) {
 	out, err := c.Client.ListAccessKeys(ctx, &iam.ListAccessKeysInput{UserName: keyOwner(c)})
 	if err != nil || len(out.AccessKeyMetadata) == 0 {

@@ -9,12 +9,12 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/provider/direct"
 )
 
-// exchange replaces policies or principals. It grants first and revokes afterwards, so access that both the old and the new template allow
-// is never interrupted. The callbacks receive one name at a time and must be idempotent.
+// exchange switches from one set of policies or principals to another. It grants first and revokes afterwards, so access that both the old
+// and the new template allow is never interrupted. The callbacks receive one name at a time and must be idempotent.
 //
-// There are two cases in which exchange revokes first. In the first, a principal has reached a quota, and has no room for the old and the
-// new item together. In the second, the old and new names differ only in case. IAM treats them as the same name, so revoking last would
-// undo the grant. https://docs.aws.amazon.com/IAM/latest/UserGuide/reference_iam-quotas.html
+// It revokes first in two cases. One is that a principal has reached a quota, and has no room for the old and the new item together. The
+// other is that an old and a new name differ only in case. IAM treats them as the same name, so revoking last would undo the grant.
+// https://docs.aws.amazon.com/IAM/latest/UserGuide/reference_iam-quotas.html
 func exchange(granted, revoked []string, grant, revoke func(name string) error) error {
 	revokeAll := func() error { return each(revoked, func(name string) error { return gone(revoke(name)) }) }
 	respelled := slices.ContainsFunc(granted, func(name string) bool {

@@ -42,7 +42,7 @@ func (a apiCall) texts(ctx context.Context, c *call, path string) (all []string,
 	return all, err
 }
 
-// membership builds the update step (a facet) for a list property whose items are added and removed with one API call each.
+// membership builds the update step for a list property whose items are added and removed with one API call each.
 func membership(property, field string, add, drop apiCall) direct.Facet[*iam.Client] {
 	with := func(a apiCall) func(context.Context, *call, string) error {
 		return func(ctx context.Context, c *call, item string) error {
@@ -66,8 +66,9 @@ func (h policyCalls) putInline(ctx context.Context, c *call) error {
 		func(name string) error { return direct.Err(h.remove(ctx, c, map[string]any{"PolicyName": name})) })
 }
 
-// read adds the policies to a model. It lists all inline policies only when drift detection requests them through AlsoRead. Otherwise it
-// reads only the policies in the template or the state, so that a deploy or an import needs no permission to list policies.
+// read reads the policies of a user or a group, and adds them to the properties in "model". It lists all inline policies only when drift
+// detection asks for them (Request.AlsoRead). Otherwise it reads only the inline policies that the template or the state names, so that a
+// deploy or an import needs no permission to list them.
 func (h policyCalls) read(ctx context.Context, c *call, model map[string]any) (err error) {
 	names := direct.Texts(direct.Dig(c.Known("Policies"), "*/PolicyName"))
 	if slices.Contains(c.AlsoRead, "Policies") {
@@ -91,8 +92,8 @@ func (h policyCalls) read(ctx context.Context, c *call, model map[string]any) (e
 	return h.attached.into(ctx, c, model, "ManagedPolicyArns", "AttachedPolicies/*/PolicyArn")
 }
 
-// into calls a list operation and stores the result in a property of the model. It does nothing if the read does not need that property
-// (see direct.Call.Asks).
+// into calls a list operation and stores the result in model[property]. It does nothing if the read does not need that property (see
+// direct.Call.Asks).
 func (a apiCall) into(ctx context.Context, c *call, model map[string]any, property, path string) error {
 	if !c.Asks(property) {
 		return nil
@@ -104,8 +105,8 @@ func (a apiCall) into(ctx context.Context, c *call, model map[string]any, proper
 	return err
 }
 
-// stripped builds a Kind.Prepare that removes the items that the given facets added. Items that were added outside the template remain,
-// and block the delete.
+// stripped builds the step that runs before a delete (Kind.Prepare). The step removes everything that the given update steps added, such as
+// policies. Items that were added outside the template remain, and block the delete.
 func stripped(facets []direct.Facet[*iam.Client]) func(context.Context, *call) error {
 	return func(ctx context.Context, c *call) error {
 		c.Properties = nil

@@ -32,14 +32,15 @@ func tag(k, v *string) types.Tag                { return types.Tag{Key: k, Value
 func pair(t types.Tag) (k, v *string)           { return t.Key, t.Value }
 func tagMap(tags []types.Tag) map[string]string { return direct.TagMap(tags, pair) }
 
-// principals describes one kind of principal: roles, users or groups. It holds the property that lists the principals, and the API calls
-// that add and remove the policy.
+// principals describes how to add a policy to one kind of principal (roles, users or groups) and how to remove it. It also names the
+// template property that lists those principals.
 type principals struct {
 	property    string
 	put, remove func(ctx context.Context, c *call, principal string) error
 }
 
-// on builds an API call that sends a principal's name in the given field. The policy callback supplies the other input fields.
+// on builds a function that calls an IAM operation for one principal. The principal's name goes into the input field "field". The function
+// "policy" supplies the other input fields.
 func on[In, Out any](operation direct.Operation[*iam.Client, In, Out, iam.Options], field string, policy func(*call) map[string]any) func(context.Context, *call, string) error {
 	return func(ctx context.Context, c *call, principal string) error {
 		in := new(In)

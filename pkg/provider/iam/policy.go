@@ -68,7 +68,7 @@ func inlinePolicy(c *call) map[string]any {
 
 func formerPolicy(c *call) map[string]any { return map[string]any{"PolicyName": *formerName(c)} }
 
-// policyName returns the desired name of the policy. formerName returns its current name.
+// policyName returns the name that the policy should have. After a rename in the template, it differs from the result of formerName.
 func policyName(c *call) *string {
 	if name := direct.Text(c.Known("PolicyName")); name != "" {
 		return &name

@@ -53,7 +53,8 @@ func putBoundary(ctx context.Context, c *call) error {
 	if !c.Has("PermissionsBoundary") {
 		_, err := c.Client.DeleteRolePermissionsBoundary(ctx, &iam.DeleteRolePermissionsBoundaryInput{RoleName: &c.PhysicalID})
 		if _, getErr := c.Client.GetRole(ctx, &iam.GetRoleInput{RoleName: &c.PhysicalID}); getErr != nil {
-			return getErr // A missing role is an error, whereas a missing permissions boundary is not.
+			// The delete returns NotFound both for a missing role and for a missing boundary. Only a missing role is an error.
+			return getErr
 		}
 		return gone(err)
 	}

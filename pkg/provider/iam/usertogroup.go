@@ -10,7 +10,7 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/provider/internal/attachments"
 )
 
-// userToGroupAddition adds users to a group. Its physical ID is its logical ID, as in cdkd.
+// userToGroupAddition adds users to a group. Its physical ID is its logical ID, as in cdkd, a tool whose state format Slipway shares.
 func userToGroupAddition() direct.Kind[*iam.Client] {
 	return attachments.Set[*iam.Client]{
 		Type: "AWS::IAM::UserToGroupAddition", Parent: "GroupName", Items: "Users", IgnoreCase: true,

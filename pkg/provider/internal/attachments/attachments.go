@@ -80,8 +80,8 @@ func (s Set[C]) Kind() direct.Kind[C] {
 	return k
 }
 
-// create attaches only the first item. A facet attaches the rest, so that if one of them fails, the resource already exists and a delete
-// can clean it up.
+// create attaches only the first item, and a later step attaches the rest. If one of those fails, the resource already has a physical ID,
+// so a delete can clean it up.
 func (s Set[C]) create(ctx context.Context, c *direct.Call[C]) (string, error) {
 	if links := s.links(c.Properties); len(links) > 0 {
 		return s.ID(c), s.Attach(ctx, c, links[0].parent, links[0].item)
@@ -115,8 +115,8 @@ func (s Set[C]) put(ctx context.Context, c *direct.Call[C]) error {
 		if err != nil {
 			return err
 		}
-		// An update removes the old attachments as its last step. So if all old attachments are gone and all new attachments exist, an earlier
-		// attempt has completed this update.
+		// "taken" lists the new attachments that exist already. That is an error, unless an earlier attempt has completed this update. An
+		// update removes the old attachments last, so it is complete if all old attachments are gone and all new ones exist.
 		taken := s.without(live, drop)
 		if made := len(drop) > 0 && len(taken) == len(live) && len(taken) == len(add); len(taken) > 0 && !made {
 			return exists(taken[0])

@@ -62,7 +62,8 @@ func cluster() direct.Kind[*dax.Client] {
 		},
 		Facets: []facet{
 			{Properties: nodes, Created: true, Settle: true, Put: scale},
-			// The default applies only in a rollback, if the cluster had no Description before. See provider.KeptWhenRemoved.
+			// Description normally keeps its value when it is removed from the template (provider.KeptWhenRemoved). The default is sent only in a
+			// rollback, if the cluster had no Description before.
 			{Properties: settings, Created: true, Settle: true, Put: put, Defaults: map[string]any{"Description": ""}},
 			direct.TagsBy((*dax.Client).TagResource, (*dax.Client).UntagResource, "ResourceName", func(c *call) *string {
 				return new(strings.Join([]string{"arn", direct.Partition(c.Region), "dax", c.Region, c.Account, "cache/" + c.PhysicalID}, ":"))
@@ -122,8 +123,8 @@ func put(ctx context.Context, c *call) error {
 	return direct.Err(direct.Submit(ctx, c.Client.UpdateCluster, &dax.UpdateClusterInput{ClusterName: &c.PhysicalID}, values, nil))
 }
 
-// scale adds or removes nodes. If AvailabilityZones gains or loses as many entries as the cluster gains or loses nodes, those entries
-// determine the zones of the affected nodes. This facet runs first, so nothing has changed yet if it rejects the update.
+// scale adds or removes nodes. If the update also adds or removes the same number of AvailabilityZones entries, those entries determine the
+// zones of the affected nodes. This is the first step of an update, so nothing has changed yet if it rejects the update.
 func scale(ctx context.Context, c *call) error {
 	want, err := strconv.ParseInt(c.Text("ReplicationFactor"), 10, 32)
 	if err != nil {
@@ -159,8 +160,8 @@ func scale(ctx context.Context, c *call) error {
 	return err
 }
 
-// extraZones subtracts the second list from the first, and returns the remaining entries only if there are exactly n. A zone appears once
-// for each node in it.
+// extraZones returns the entries of "list" that remain after those of "other" are removed, or nil unless exactly n remain. Duplicates
+// count, because a zone appears once for each node in it. For example, [a, a, b] minus [a, b] is [a].
 func extraZones(list, other []string, n int32) []string {
 	extra := slices.Clone(list)
 	for _, zone := range other {
