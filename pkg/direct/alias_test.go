@@ -10,8 +10,8 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/runlog"
 )
 
-// Releases up to 0.2.0 look up a run's execution by a computed name. Unless a live process owns an execution with that name, they treat
-// the run as interrupted and recover it.
+// Releases up to 0.2.0 expect each stack's run to have a state machine execution of its own, with a name that they compute. If no live
+// process owns such an execution, they treat the run as interrupted and recover it. So one must be stored under that name.
 func TestEarlierReleasesFindAnExecutionForAnInlineRun(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		p := planeWithLatency(t)

@@ -56,10 +56,12 @@ type Options struct {
 	ControlPlane string
 	// ControlPlaneRegion is the region of the control plane given in ControlPlane. If it is empty, Config.Region is used.
 	ControlPlaneRegion string
-	// Roles maps account IDs to role ARNs. Profiles maps account IDs to the names of AWS profiles, which are loaded with LoadProfile. An entry
-	// in either map overrides Role for that account. A profile for the caller's own account is unnecessary and is ignored.
-	Roles       map[string]string
-	Profiles    map[string]string
+	// Roles maps account IDs to the ARNs of the roles to deploy with. An entry overrides Role for that account.
+	Roles map[string]string
+	// Profiles maps account IDs to the names of the AWS profiles to deploy with. An entry overrides Role for that account. An entry for the
+	// caller's own account is ignored.
+	Profiles map[string]string
+	// LoadProfile loads a profile that Profiles names.
 	LoadProfile func(ctx context.Context, name string) (aws.Config, error)
 	// Role is the ARN of the role that deploys the stacks' resources. "" means the caller's own credentials. Requests to the state bucket
 	// always use the caller's credentials.
@@ -70,10 +72,11 @@ type Options struct {
 	CDKStorage bool
 	// ImageBuilder is the command that builds container images, such as docker.
 	ImageBuilder string
-	// Carrier starts the background process of a detached run. If it is nil, runs can't be detached.
+	// Carrier starts the background process that continues a run after the command has exited (a detached run). If it is nil, runs can't be
+	// detached.
 	Carrier inprocess.Carrier
-	// VerifyLater lets Open return before STS has confirmed the account, provided that the account is already known. The Ready method and
-	// every access to the state bucket then wait for the STS call, and return an error if that call fails.
+	// VerifyLater lets Open return before STS has confirmed the account, if the account ID is known from the credentials or a cache. The
+	// Ready method and every access to the state bucket then wait for the STS call, and return an error if that call fails.
 	VerifyLater bool
 	// WrapProvider, when set, decorates every provider. Tests inject faults with it.
 	WrapProvider func(provider.Provider) provider.Provider
@@ -90,12 +93,12 @@ type Plane struct {
 	planeRegion string
 	bucket      *statebucket.Store
 	heartbeat   *heartbeater
-	// writeBehind is the state bucket, wrapped in a write-behind cache for the objects of this process's runs.
+	// writeBehind wraps the state bucket. It writes the objects of this process's runs in the background, so that a run need not wait for S3.
 	writeBehind *behind.Store
-	// transient holds the run ID of the last plan that was kept only in memory. The "commit" field holds the function that stores a deploy's
-	// buffered writes. That field is set only during a deploy that is expected to change nothing.
+	// transient holds the run ID of the last plan that was kept only in memory, and not written to the state bucket.
 	transient atomic.Value
-	commit    atomic.Pointer[func(context.Context)]
+	// commit holds the function that stores a deploy's buffered writes. It is set only during a deploy that is expected to change nothing.
+	commit atomic.Pointer[func(context.Context)]
 }
 
 var _ plane.Plane = (*Plane)(nil)
@@ -140,7 +143,8 @@ func Open(ctx context.Context, opts Options) (*Plane, error) {
 		Commands: true,
 		Create: new(func(ctx context.Context, at asset.Location, body io.ReadSeeker, size int64) (bool, error) {
 			if p.commit.Load() != nil {
-				return false, errors.ErrUnsupported // the plan has no changes, so the asset probably exists; make the publisher check before uploading
+				// The plan has no changes, so the asset probably exists. This error makes the publisher check for it instead of uploading it.
+				return false, errors.ErrUnsupported
 			}
 			return storage.Create(ctx, at, body, size)
 		}),
@@ -186,8 +190,8 @@ func (p *Plane) inProcess(engine *run.Engine) *inprocess.Plane {
 	}
 }
 
-// withFlushBeforeDetach wraps the Carrier that starts the background process for a detached run. The wrapper first flushes the run's pending writes
-// to the state bucket.
+// withFlushBeforeDetach wraps the function that hands a run over to a background process. The wrapper first stores the run's buffered
+// writes in the state bucket, where that process will read them.
 func (p *Plane) withFlushBeforeDetach(carrier inprocess.Carrier) inprocess.Carrier {
 	if carrier == nil {
 		return nil
@@ -272,7 +276,8 @@ func (p *Plane) Close() error {
 	return errors.Join(stopped, p.writeBehind.FlushAll(ctx), p.heartbeat.Close(ctx), p.writeBehind.Wait(ctx))
 }
 
-// heartbeatExecutions wraps an execution store. Before it creates an execution, it ensures that this process has sent its first heartbeat.
+// heartbeatExecutions is an execution store that sends this process's first heartbeat before it creates an execution. Without a heartbeat,
+// other processes would consider the execution's process dead.
 type heartbeatExecutions struct {
 	*executions
 	heartbeat *heartbeater

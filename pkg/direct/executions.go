@@ -17,9 +17,9 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/objectstore"
 )
 
-// executions is an asl.Store in the state bucket. It lets any process find out which process is executing a run. Each execution is stored
-// as one object, with a conditional write when the execution starts and another when it ends. A separate marker object exists while the
-// execution is running. Histories are not stored.
+// executions stores state machine executions in the state bucket, so that any process can find out which process is executing a run. It
+// implements asl.Store, without histories. Each execution is one object, written conditionally when the execution starts and when it ends.
+// A second, empty object marks the execution as running.
 type executions struct {
 	objects objectstore.Store
 	mu      sync.Mutex
@@ -56,7 +56,8 @@ func (s *executions) create(ctx context.Context, e asl.Execution) (asl.Execution
 	var etag string
 	var both sync.WaitGroup
 	both.Go(func() {
-		// If this write fails, recovery still finds the execution through the list of open runs.
+		// Write the marker that lists the execution as running. An error is ignored, because recovery also looks at the list of unfinished
+		// runs.
 		_, _ = s.objects.Put(ctx, runningKey(e.ARN), nil, objectstore.Condition{})
 	})
 	both.Go(func() {
@@ -68,7 +69,7 @@ func (s *executions) create(ctx context.Context, e asl.Execution) (asl.Execution
 		if err != nil || by != mark {
 			return old, false, err
 		}
-		// An earlier attempt of this same call wrote the object, but its response was lost.
+		// The existing object has this call's token, so an earlier attempt of the same Put wrote it, and only the response was lost.
 	} else if err != nil {
 		return asl.Execution{}, false, err
 	}
@@ -76,8 +77,8 @@ func (s *executions) create(ctx context.Context, e asl.Execution) (asl.Execution
 	return e, true, nil
 }
 
-// alias stores a placeholder execution, so that releases up to 0.2.0 can find a run's execution under the name that they expect. The
-// placeholder is not listed as running, so it never needs to be finished.
+// alias stores a placeholder execution under the name that releases up to 0.2.0 look for. Without it, they would treat the run as
+// interrupted. The placeholder has no "running" marker object, so it is not listed as running and never needs to be finished.
 func (s *executions) alias(ctx context.Context, e asl.Execution) error {
 	body, err := inprocess.EncodeExecution(e, "")
 	if err == nil {
@@ -106,7 +107,7 @@ func (s *executions) lastWritten(arn string) (writtenExecution, bool) {
 	return l, ok
 }
 
-// read returns an execution, a token that identifies the call that wrote it, and the object's ETag.
+// read returns an execution and the ETag of its object. mark is a random token that identifies the call that wrote the object.
 func (s *executions) read(ctx context.Context, arn string) (e asl.Execution, mark, etag string, err error) {
 	obj, err := s.objects.Get(ctx, executionKey(arn))
 	if errors.Is(err, objectstore.ErrNotFound) {
@@ -183,8 +184,8 @@ func (s *executions) finish(ctx context.Context, arn string, o asl.Outcome) (asl
 	if ours {
 		s.cacheWritten(e, etag)
 	}
-	// The outcome is already stored, so an error can be ignored. If the marker remains, the next List call sees that the execution has ended,
-	// and deletes the marker.
+	// Delete the marker that lists the execution as running. An error is ignored, because the next List call sees that the execution has
+	// ended, and deletes the marker then.
 	_ = s.objects.Delete(context.WithoutCancel(ctx), runningKey(arn), objectstore.Condition{})
 	return e, nil
 }
@@ -224,7 +225,8 @@ func (s *executions) list(ctx context.Context, q asl.Query) ([]asl.Execution, er
 		}
 		e, _, _, err := s.read(ctx, arn)
 		if errors.Is(err, asl.ErrNotFound) {
-			continue // only the "running" marker exists; its process is about to write the execution, or died before doing so
+			// Only the "running" marker exists. The process that wrote it is about to write the execution, or died before doing so.
+			continue
 		}
 		if err != nil {
 			return nil, fmt.Errorf("execution %s: %w", arn, err)

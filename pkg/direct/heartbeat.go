@@ -25,8 +25,8 @@ const (
 	// heartbeatValidity is how long a process may keep sending requests after its last heartbeat. If a process is suspended or offline for longer, it
 	// gives up its runs so that other processes can recover them.
 	heartbeatValidity = time.Minute
-	// heartbeatTimeout is the time without a heartbeat after which a process is considered dead. It exceeds the "heartbeatValidity" period, so that requests in
-	// flight can finish.
+	// heartbeatTimeout is how long after its last heartbeat other processes consider a process dead. The process stops sending requests
+	// earlier, after heartbeatValidity. The gap lets its requests in flight finish before another process takes over.
 	heartbeatTimeout = 2 * time.Minute
 )
 
@@ -46,16 +46,18 @@ type heartbeater struct {
 	clock   clock.Clock
 	logger  *slog.Logger
 
-	// startMu is held while the first heartbeat is sent. The mu mutex can't be used for this, because every request to AWS locks mu.
+	// startMu is held while the first heartbeat is sent. Holding mu instead would block all requests to AWS, because each of them locks mu.
 	startMu sync.Mutex
 
 	mu sync.Mutex
-	// began is set after the first heartbeat. The "last" field is the local time of the latest successful heartbeat.
+	// began is set after the first heartbeat.
 	began bool
-	last  time.Time
-	lost  bool
-	// clockOffset is the offset of S3's clock from this machine's clock. The "offsetKnown" field is true once the offset has been measured.
+	// last is the local time of the latest successful heartbeat.
+	last time.Time
+	lost bool
+	// clockOffset is how far S3's clock is ahead of this machine's clock.
 	clockOffset time.Duration
+	// offsetKnown is true once clockOffset has been measured.
 	offsetKnown bool
 
 	// dead has the processes on this machine that are known to have ended.
@@ -126,7 +128,8 @@ func (p *heartbeater) heartbeatLoop(ctx context.Context) {
 	for p.clock.Sleep(ctx, heartbeatInterval) == nil {
 		now := p.wall()
 		if !p.Fresh() {
-			return // This process has missed its heartbeats for too long, and must not appear alive again.
+			// Other processes may already have taken over this process's runs. Another heartbeat would make it appear alive again.
+			return
 		}
 		if err := p.beat(ctx); err != nil {
 			if ctx.Err() == nil {
@@ -156,8 +159,8 @@ func (p *heartbeater) Alive(ctx context.Context, name string) bool {
 	case inprocess.Alive:
 		return true
 	case inprocess.Dead:
-		// Cache the result. The call to p.process.Look has removed the dead process's lock file, so a later check would rely on a heartbeat
-		// that may still look recent.
+		// Remember that the process is dead. Look has just removed its lock file, so it can't tell a second time. A later check would fall back
+		// to the heartbeat in S3, which may still look recent.
 		p.mu.Lock()
 		if p.dead == nil {
 			p.dead = map[string]bool{}
@@ -177,12 +180,12 @@ func (p *heartbeater) Alive(ctx context.Context, name string) bool {
 	}
 	info, err := p.objects.Head(ctx, processKey(name))
 	if errors.Is(err, objectstore.ErrNotFound) {
-		return false // The process has exited cleanly.
+		return false // The heartbeat object is gone, so the process has ended.
 	}
 	if err != nil {
 		return true // If the status can't be determined, assume that the process is alive.
 	}
-	// This process has to write to the bucket in order to learn S3's time.
+	// The age of the heartbeat is measured by S3's clock. To learn S3's time, this process must write a heartbeat of its own.
 	if err := p.Begin(ctx); err != nil {
 		return true
 	}
@@ -208,15 +211,17 @@ func (p *heartbeater) Close(ctx context.Context) error {
 		stop()
 		<-done
 		if err := p.objects.Delete(ctx, processKey(p.Name()), objectstore.Condition{}); err != nil {
-			// Leave the local lock file in place, so that the next command on this machine can tell immediately that this process has ended.
+			// The heartbeat object remains in S3. Return without removing the local lock file, from which the next command on this machine can
+			// tell at once that this process has ended.
 			return fmt.Errorf("taking this process out of the state bucket: %w", err)
 		}
 	}
 	return p.process.Close()
 }
 
-// fencedClient is the HTTP client for all resource requests. It stops sending requests as soon as other processes may consider this process
-// dead. This also covers a process that was suspended between recording an operation and sending its request.
+// fencedClient is the HTTP client for all requests about resources. It refuses to send a request if this process's last heartbeat is too
+// old, because another process may have taken over the run. The check is made for each request, so it also stops a process that was
+// suspended just before sending one.
 type fencedClient struct {
 	next      aws.HTTPClient
 	heartbeat *heartbeater
@@ -230,7 +235,7 @@ func (g fencedClient) Do(r *http.Request) (*http.Response, error) {
 	return g.next.Do(r)
 }
 
-// guard returns a copy of cfg that uses the guarded client.
+// guard returns a copy of cfg whose HTTP client refuses to send requests once this process's last heartbeat is too old.
 func (p *heartbeater) guard(cfg aws.Config) aws.Config {
 	cfg = cfg.Copy()
 	next := cfg.HTTPClient

@@ -156,7 +156,7 @@ func TestASuspendedProcessSendsNoMoreRequests(t *testing.T) {
 		}
 		return err
 	}
-	// The process has not started a run yet, so there is nothing for other processes to take over.
+	// An hour without a heartbeat must not block requests yet. The process has started no run, so other processes have nothing to take over.
 	own.Advance(time.Hour)
 	server.Advance(time.Hour)
 	if err := ask(); err != nil {

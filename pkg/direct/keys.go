@@ -15,8 +15,8 @@ import (
 // bucket's region.
 func KeysParameter(bucket string) string { return "/slipway/direct/" + bucket }
 
-// sealer chooses the key that encrypts secrets. If a control plane uses the same state bucket, the control plane's KMS key is chosen. That
-// way, --direct and the control plane agree on which NoEcho values have changed. Otherwise the keys come from an SSM parameter.
+// sealer chooses the key that encrypts secrets. If a control plane uses the same state bucket, it chooses the control plane's KMS key.
+// Both must use one key, or they would disagree on whether a NoEcho value has changed. Otherwise the keys come from an SSM parameter.
 func (p *Plane) sealer(ctx context.Context) (secret.Sealer, error) {
 	found, err := p.bucket.Found(ctx)
 	if err != nil {

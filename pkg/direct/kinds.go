@@ -9,8 +9,8 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/runlog/objects"
 )
 
-// Kind classifies an object key for the write-behind store, which orders writes by kind. It also returns the run or stack that the object
-// belongs to. The key may also be the prefix of a listing.
+// Kind classifies a key of the state bucket, or the prefix of a listing. The store that writes objects in the background uses the kind to
+// decide which writes must come first. Kind also returns the run or stack that the object belongs to.
 func Kind(key string) (k behind.Kind, of string) {
 	entry := layout.Lookup(key)
 	k = behind.Kind(entry.Order)

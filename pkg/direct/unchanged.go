@@ -25,8 +25,8 @@ func (p *Plane) Submit(ctx context.Context, asm *assembly.Assembly, stacks []*as
 	return id, err
 }
 
-// expectsNoChanges reports whether a deploy is based on an in-memory (transient) plan that found no changes. It always returns false for a
-// detached deploy.
+// expectsNoChanges reports whether a deploy applies the plan that this process has just computed in memory, and that plan has no changes.
+// It always returns false for a deploy that continues in a background process (sub.Detach).
 func (p *Plane) expectsNoChanges(ctx context.Context, sub run.Submission) bool {
 	if sub.Command != runlog.CommandDeploy || sub.Detach || p.transient.Load() != sub.PlanRun {
 		return false

@@ -15,9 +15,9 @@ import (
 const (
 	// warmConnections is about how many requests a small deploy sends to the state bucket at once. Each needs a connection of its own.
 	warmConnections = 20
-	// S3 closes idle connections, so the warm-up requests are repeated. warmEvery is the interval, and warmRounds is the maximum number of
-	// rounds.
-	warmEvery  = 5 * time.Second
+	// warmEvery is the interval between the requests that keep the connections to S3 open. S3 closes idle connections.
+	warmEvery = 5 * time.Second
+	// warmRounds is the maximum number of times that those requests are sent.
 	warmRounds = 12
 )
 

@@ -116,8 +116,8 @@ func (x *checkRun) assume(ctx context.Context, role admission.Role) (aws.Config,
 	return cfg, err
 }
 
-// planeMayAssume reports a problem if the control plane's own IAM permissions don't allow it to assume a role. The last parameter holds
-// the policies of the planner's role. If those policies are unknown, nothing is reported.
+// planeMayAssume reports whether the control plane's own IAM permissions allow it to assume a role. If they don't, it adds a failed check.
+// The planner parameter has the IAM policies of the planner Lambda function. If it is empty, the result is true.
 func (x *checkRun) planeMayAssume(name, role string, planner []iampolicy.Document) bool {
 	if len(planner) == 0 {
 		return true
@@ -135,7 +135,7 @@ func (x *checkRun) planeMayAssume(name, role string, planner []iampolicy.Documen
 func (x *checkRun) plannerPolicies(ctx context.Context, states *state.Store) []iampolicy.Document {
 	rec, _, err := states.Load(ctx, bootstrap.StackName(x.Plane), x.Config.Region)
 	if err != nil || rec.Resources["PlannerRole"] == nil {
-		return nil // x.drift reads the same state and reports any error
+		return nil // the error is not reported here, because the drift check reads the same state and reports it
 	}
 	var documents []iampolicy.Document
 	policies, _ := rec.Resources["PlannerRole"].Properties["Policies"].([]any)
@@ -151,8 +151,8 @@ func (x *checkRun) plannerPolicies(ctx context.Context, states *state.Store) []i
 	return documents
 }
 
-// otherStorage checks the asset storage of another account in one region. The "inside" parameter holds credentials for that account, or is
-// nil.
+// otherStorage checks the asset storage of another account in one region. The "inside" parameter holds credentials for that account. If it
+// is nil, the only possible check is whether the bucket exists.
 func (x *checkRun) otherStorage(ctx context.Context, name string, inside *aws.Config, account, region string) {
 	targets := assetstore.CDKNames(x.Qualifier, account, region).Targets(account, region)
 	if inside != nil {

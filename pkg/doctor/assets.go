@@ -30,8 +30,8 @@ func (x *checkRun) ownStorage(ctx context.Context, objects objectstore.Store) {
 	var own assetstore.Storage
 	if objects != nil {
 		var err error
-		// Ignore a read error if the control plane uses only the CDK's storage. Users of a control plane have no permission to read the state
-		// bucket.
+		// Users of a control plane have no permission to read the state bucket. If the control plane uses only the CDK's asset storage, the
+		// result is not needed, so a read error is ignored.
 		if own, err = assetstore.Read(ctx, objects, region); err != nil && !x.cdkStorageOnly {
 			x.addCheck(assetStorage, Unknown, "the storage that the state bucket names is not known: "+err.Error(), "")
 			return
@@ -47,9 +47,9 @@ func (x *checkRun) ownStorage(ctx context.Context, objects objectstore.Store) {
 	x.sharedStorage(ctx, assetStorage, x.Config, x.account, region)
 }
 
-// sharedStorage warns if the asset storage with the CDK's names belongs to a CDK bootstrap stack. `cdk gc` finds the bucket and the
-// repository through that stack, and deletes every asset that no CloudFormation stack uses. The bootstrap stack is detected by its SSM
-// version parameter, which `slipway onboard` does not create. cfg must have credentials for the account.
+// sharedStorage warns if Slipway publishes to the asset storage of a CDK bootstrap stack. `cdk gc` would delete Slipway's assets there,
+// because no CloudFormation stack uses them. `slipway onboard` creates storage with the same names that is safe, so the bootstrap stack is
+// detected by its SSM version parameter. cfg must have credentials for the account.
 func (x *checkRun) sharedStorage(ctx context.Context, name string, cfg aws.Config, account, region string) {
 	parameter := "/cdk-bootstrap/" + cmp.Or(x.Qualifier, assetstore.DefaultQualifier) + "/version"
 	_, err := ssm.NewFromConfig(cfg, func(o *ssm.Options) { o.Region = region }).GetParameter(ctx, &ssm.GetParameterInput{Name: &parameter})

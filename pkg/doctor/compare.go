@@ -30,7 +30,8 @@ func compare(typeName string, whole bool, recorded, live map[string]any) (differ
 		switch {
 		case hasSecret(want), empty(want), direct.Covers(typeName, name, got, want):
 		case got == nil:
-			// SDK providers return every property that is not write-only.
+			// The live resource lacks the property. That is suspicious only if it was read by an SDK provider ("whole"), which returns every
+			// property that is not write-only.
 			if whole && t != nil && !t.IsWriteOnly([]string{name}) && !partlyWriteOnly(t, name) {
 				unsure = append(unsure, name)
 			}

@@ -18,9 +18,10 @@ func values(t *testing.T, text string) map[string]any {
 
 func TestALivePropertyMustContainTheTemplatesValue(t *testing.T) {
 	for _, c := range []struct {
-		what, typeName     string
-		recorded, live     string
-		differs, direct    bool // whether a difference is expected with Cloud Control ("differs") and with an SDK provider ("direct")
+		what, typeName string
+		recorded, live string
+		// differs is true if a difference is expected when Cloud Control reads the resource. direct is the same for the service's own API.
+		differs, direct    bool
 		unsure, unsureThen bool
 	}{
 		{"the same", "", `{"P":"a"}`, `{"P":"a","Q":"b"}`, false, false, false, false},

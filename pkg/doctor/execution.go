@@ -61,8 +61,8 @@ func resourcesUnder(policy admission.Policy, stacks []deployedStack, role string
 	return all
 }
 
-// executionRole checks that a role in the caller's account has the permissions for the resources of its stacks. If none of those stacks is
-// deployed yet, it checks the resource types that the role is allowed to create.
+// executionRole checks that a role in the caller's account has the permissions to deploy its stacks' resources. If none of those stacks is
+// deployed yet, it checks the permissions for each resource type that the role is allowed to create.
 func (x *checkRun) executionRole(ctx context.Context, role string, deployed []grants.Resource) {
 	found, err := attached.ReadRole(ctx, iam.NewFromConfig(x.Config), path.Base(role))
 	switch {
@@ -95,8 +95,9 @@ func (x *checkRun) checkRoleInItsAccount(ctx context.Context, name string, cfg a
 type Proposal struct {
 	ARN    string
 	Inline iampolicy.Document
-	// Policies are the ARNs of the role's managed policies. Boundary is the ARN of the role's permissions boundary, if any.
+	// Policies are the ARNs of the role's managed policies.
 	Policies []string
+	// Boundary is the ARN of the role's permissions boundary, if any.
 	Boundary string
 	// Region and Qualifier identify the asset storage that the role must be able to publish to.
 	Region, Qualifier string

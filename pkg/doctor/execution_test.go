@@ -14,7 +14,8 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/state"
 )
 
-// TestMissingPermissionsOfExecutionRolesAreReported uses one role per stack. It includes the control plane's own stacks, which have no execution role.
+// TestMissingPermissionsOfExecutionRolesAreReported gives each stack an execution role of its own. The state also has the control plane's
+// own stacks, which are deployed without such a role.
 func TestMissingPermissionsOfExecutionRolesAreReported(t *testing.T) {
 	const account, hidden = "111122223333", "arn:aws:iam::111122223333:policy/hidden"
 	role := func(name string) string { return "arn:aws:iam::" + account + ":role/team/" + name }
