@@ -46,9 +46,9 @@ func Broadened(changes []Change, rec *state.Record, desired map[string]map[strin
 			before = reader.read(rec.Resources[c.LogicalID].ResourceType, rec.Resources[c.LogicalID].Properties)
 		}
 		if c.Action == ActionDelete {
-			// Deleting a resource broadens access if the resource has a restriction, such as a Deny. Two cases are skipped:
-			// A retained resource stays in AWS, so its restrictions still apply, unless another resource overwrites it (HeldBy).
-			// The old resource of an earlier replacement (Leftover) was checked during that replacement, and the state no longer describes it.
+			// Deleting a resource broadens access if the resource has a restriction, such as a Deny. Two cases are skipped.
+			// First, a retained resource stays in AWS, so its restrictions still apply, unless another resource overwrites it (HeldBy).
+			// Second, the old resource of an earlier replacement (Leftover) was checked back then, and the state no longer describes it.
 			if c.Retain && c.HeldBy == "" || c.Leftover != "" {
 				continue
 			}
