@@ -77,6 +77,7 @@ const (
 )
 
 // Shortfalls lists the coverage targets that the simulations have missed, such as a scenario that occurred too rarely.
+// It returns nil if too few simulations have run for the targets to apply (see thorough).
 func (r *Report) Shortfalls(sites []Site) []string {
 	if r.Seeds < thorough {
 		return nil
