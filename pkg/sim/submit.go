@@ -20,10 +20,10 @@ type order struct {
 	command, of runlog.Command
 	stacks      []*stack
 	options     run.Options
-	// planRun identifies the plan that this command must follow, by the ID of the run that created the plan. The field "shown" holds the plan
-	// itself.
+	// planRun is the ID of the run that created the plan which this command must follow.
 	planRun string
-	shown   *shownPlan
+	// shown is that plan, as it was shown to the user.
+	shown *shownPlan
 }
 
 // newRunID returns the ID of the next run, and the timestamp in that ID. Timestamps are unique, so deploymentOf can use them to identify a
@@ -34,9 +34,9 @@ func (w *world) newRunID() (string, time.Time) {
 	return state.DeploymentRunID(at, uint32(w.runs)), at
 }
 
-// submit requests a run as the CLI or a pipeline does, and returns the run ID. The CLI process may die while it submits the run. If the
-// run is submitted through an inbox, the trigger function chooses the real ID. The returned ID is then useful only as an argument to
-// deploymentOf.
+// submit requests a run as the CLI or a pipeline does, and returns the run ID. The CLI process may die while it submits the run. A
+// pipeline's upload to S3 gets its real run ID only later, from the Lambda function that handles the upload. Only the timestamp of the
+// returned ID, deploymentOf(id), then matches the real one.
 func (w *world) submit(o order) string {
 	id, at := w.newRunID()
 	w.shown[deploymentOf(id)] = o.shown
@@ -121,7 +121,7 @@ func (w *world) cancel(runID string) {
 	p.run(func() error { return other.engine(p).Cancel(context.Background(), runID, "somebody") })
 }
 
-// runsOf returns the top-level runs whose IDs satisfy deploymentOf(id) == deployment. There should be at most one such run.
+// runsOf returns the top-level runs of a deployment, which is identified by the timestamp in its run IDs. There should be at most one.
 func (w *world) runsOf(deployment string) (roots []runlog.Header) {
 	for _, h := range must(w.log.ListRuns(context.Background(), runlog.Filter{})) {
 		if h.RunID == h.Root && deploymentOf(h.RunID) == deployment {

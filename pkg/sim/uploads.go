@@ -13,8 +13,8 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/run/execution"
 )
 
-// This file simulates how callers use a control plane. A caller uploads a submission, and the production admission code turns the
-// submission into a run.
+// This file simulates how users deploy through a control plane (Slipway's deploy service). A user uploads a request, called a submission,
+// to S3. The production code then checks the submission and turns it into a run.
 
 const (
 	uploadsBucket = "uploads"

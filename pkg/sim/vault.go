@@ -67,8 +67,9 @@ func (secretsManager) Parameter(context.Context, secret.Where, string, string) (
 	return secret.Parameter{}, secret.ErrNotFound
 }
 
-// stableVaultKeys replaces the random IDs of vault entries with sequence numbers. The scheduler orders calls by key, so random keys would
-// make a seed irreproducible. Deletes need no translation, because the vault deletes only keys that a listing has returned.
+// stableVaultKeys wraps the store of a run's encrypted secrets, and replaces the random IDs in its object keys with sequence numbers. The
+// scheduler orders calls by key, so with random keys a seed would not be reproducible. Deletes need no translation, because they only use
+// keys that a listing has returned.
 type stableVaultKeys struct {
 	objectstore.Store
 	secrets *secrets

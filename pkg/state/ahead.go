@@ -21,8 +21,8 @@ func (s *Store) AheadOfWork(ctx context.Context, stack, region string) context.C
 	return ahead.Read(ctx, s.Objects, append(s.stateKeys(stack, region), s.LockKey(stack, region))...)
 }
 
-// AheadOfMore prefetches the lock and the state's ETag. It is for a step that has cached the state and only needs to check that the cached
-// copy is current.
+// AheadOfMore prefetches the lock and the state's ETag. It is for a step of a run that has already cached the state, and only needs to
+// check that the cached copy is current.
 func (s *Store) AheadOfMore(ctx context.Context, stack, region string) context.Context {
 	return ahead.Look(ahead.Read(ctx, s.Objects, s.LockKey(stack, region)), s.Objects, s.StateKey(stack, region))
 }
@@ -33,7 +33,8 @@ func (s *Store) AheadOfEnd(ctx context.Context, commandRegion, stack, region str
 	return ahead.Read(ctx, s.Objects, s.JournalKey(stack, region), s.ExportsKey(commandRegion), s.stackKey(stack, region, layout.DeploymentIndex))
 }
 
-// AheadOfIdle prefetches the state's ETag and the files of AheadOfEnd, for a deploy that expects no changes.
+// AheadOfIdle prefetches for a deploy that expects no changes. It fetches the state's ETag, and the files that a run reads when it ends
+// (see AheadOfEnd).
 func (s *Store) AheadOfIdle(ctx context.Context, commandRegion, stack, region string) context.Context {
 	return ahead.Look(s.AheadOfEnd(ctx, commandRegion, stack, region), s.Objects, s.StateKey(stack, region))
 }

@@ -11,17 +11,17 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/objectstore"
 )
 
-// AssetUse is the part of the sidecar that lists a stack's assets, by object key or image tag. `slipway gc` keeps these assets. An
-// AssetUse must not be modified once it is part of a sidecar.
+// AssetUse lists the assets that a stack uses, by object key or image tag, so that `slipway gc` keeps them. It is stored in the sidecar,
+// the metadata file next to the stack's state. An AssetUse must not be modified once it is part of a Sidecar.
 type AssetUse struct {
-	// StateDigests identifies the versions of the state that these asset lists describe. If the stored state has a different digest, cdkd or
-	// an earlier release has written it since. SaveWithSidecar sets this field.
+	// StateDigests has the digests of the state files that these asset lists are valid for. If the stored state has a different digest, cdkd
+	// or an earlier release of Slipway has rewritten it without updating the lists. SaveWithSidecar sets this field.
 	StateDigests []string `json:"stateDigests,omitempty"`
 	// Resources lists the assets of the last successful deploy and of all later failed deploys, by logical ID. The key "" holds the assets
 	// that a parameter, a mapping or an output refers to.
 	Resources map[string][]string `json:"resources,omitempty"`
-	// Previous lists the assets that were most recently removed from Resources by a successful deploy. They are needed as long as that deploy
-	// can be rolled back.
+	// Previous lists the assets that the stack used before a successful deploy removed them from Resources. It covers only the latest deploy
+	// that removed any. These assets are needed as long as that deploy can be rolled back.
 	Previous map[string][]string `json:"previous,omitempty"`
 	// Incomplete is true if the state has resources whose assets are not listed. The next successful deploy clears the flag.
 	Incomplete bool `json:"incomplete,omitempty"`
@@ -55,8 +55,9 @@ type retainedAssetsFile struct {
 	RetainedAssets
 }
 
-// SaveRetainedAssets stores the retained assets of a stack whose sidecar is about to be deleted. The key contains a digest of the
-// file, so the call is idempotent and never overwrites the file of an earlier stack of the same name.
+// SaveRetainedAssets stores the list of assets that a stack's retained resources use. It is called before the sidecar (the stack's metadata
+// file), which holds that list, is deleted. The object key contains a digest of the content, so the call is idempotent and never overwrites
+// the list of an earlier stack of the same name.
 func (s *Store) SaveRetainedAssets(ctx context.Context, stack, region string, assets RetainedAssets) error {
 	body, err := pretty(retainedAssetsFile{retainedAssetsVersion, stack, Region(region), assets})
 	if err == nil {

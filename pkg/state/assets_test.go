@@ -9,8 +9,8 @@ import (
 func TestAssetListsDescribeOnlyTheStateThatTheyWereSavedWith(t *testing.T) {
 	for _, c := range []struct {
 		name string
-		// foreign is true if another tool writes the state before the second save. The field "crash" is true if the second save stops after
-		// writing the sidecar.
+		// foreign is true if another tool writes the state before the second save. crash is true if the second save writes only the sidecar
+		// file, and stops before it writes the state.
 		foreign, crash, want bool
 	}{
 		{name: "after a complete save", want: true},

@@ -8,8 +8,8 @@ import (
 	"strings"
 )
 
-// baselineField is the field that marks ObservedProperties as complete. A property that is missing from a complete baseline had no value,
-// unless it is listed as unread.
+// baselineField is the JSON field that marks a resource's ObservedProperties, the baseline for drift detection, as complete. If they are
+// complete, a property that is missing from them had no value in AWS, unless this field lists it as unread.
 const baselineField = "slipwayBaseline"
 
 type baselineJSON struct {
@@ -19,8 +19,8 @@ type baselineJSON struct {
 	Unread []string `json:"unread,omitempty"`
 }
 
-// Baseline reports whether ObservedProperties is complete, and lists the properties that could not be read. If the baseline is complete,
-// any other missing property had no value on the resource. If it is incomplete, nothing is known about a missing property.
+// Baseline reports whether ObservedProperties, which drift detection compares with AWS, is complete. If it is, unread lists the properties
+// that could not be read, and any other missing property had no value in AWS. If it is not, nothing is known about a missing property.
 func (r *Resource) Baseline() (complete bool, unread []string) {
 	var b baselineJSON
 	if raw := r.Extra[baselineField]; raw == nil || unmarshal(raw, &b) != nil || b.Keys != keysChecksum(r.ObservedProperties) {
@@ -29,7 +29,7 @@ func (r *Resource) Baseline() (complete bool, unread []string) {
 	return true, b.Unread
 }
 
-// SetBaseline replaces ObservedProperties, and sets the values that Baseline returns.
+// SetBaseline replaces ObservedProperties, which drift detection compares with AWS. See Baseline for the meaning of complete and unread.
 func (r *Resource) SetBaseline(observed map[string]any, complete bool, unread []string) {
 	r.ObservedProperties = observed
 	b := baselineJSON{Keys: keysChecksum(observed), Unread: slices.Compact(slices.Sorted(slices.Values(unread)))}

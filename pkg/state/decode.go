@@ -213,7 +213,7 @@ func (d *decoder) object(m map[string]any, name string, required bool, logicalID
 	return o
 }
 
-// extra encodes the entries of m that have no corresponding field in the given struct.
+// extra returns the entries of m that have no corresponding field in the struct known. Each value is encoded as JSON.
 func (d *decoder) extra(m map[string]any, known any, logicalID, path string) map[string]json.RawMessage {
 	var extra map[string]json.RawMessage
 	names := fieldNames(known)

@@ -19,9 +19,10 @@ import (
 // KeptDeployments is the number of runs per stack whose events are kept (docs/state-format.md#events).
 const KeptDeployments = 20
 
-// DeploymentEvent is one line of deployments/{runId}.jsonl (docs/state-format.md#events). It never contains resource properties.
+// DeploymentEvent is one event of a run, stored as one line of deployments/{runId}.jsonl (docs/state-format.md#events). It never contains
+// resource properties.
 type DeploymentEvent struct {
-	Timestamp     string                     `json:"timestamp"` // see DeploymentTime
+	Timestamp     string                     `json:"timestamp"` // ISO 8601 in UTC; see DeploymentTime
 	EventType     string                     `json:"eventType"`
 	StackName     string                     `json:"stackName"`
 	Command       string                     `json:"command,omitempty"`
@@ -163,8 +164,8 @@ func (s *Store) WriteDeployment(ctx context.Context, stack, region string, event
 	if err != nil {
 		return fail(err)
 	}
-	// Read the index before writing the events. A missing index is rebuilt by reading every event file, and this order avoids reading the file
-	// that is about to be written.
+	// Read the index before writing the events. If the index is missing, LoadDeployments rebuilds it from all event files. In this order, it
+	// does not have to read back this run's file.
 	x, etag, loadErr := s.LoadDeployments(ctx, stack, region)
 	if _, err := s.Objects.Put(ctx, s.eventsKey(stack, region, run.RunID), body, objectstore.Condition{}); err != nil {
 		return fail(err)
@@ -220,8 +221,8 @@ func (s *Store) indexDeployment(ctx context.Context, stack, region string, run D
 	return nil, putErr
 }
 
-// LoadDeployments returns the index of a stack's runs and its ETag. A missing or damaged index is derived
-// from the event files (docs/state-format.md#events); the ETag is then that of the damaged file, or "".
+// LoadDeployments returns the index of a stack's runs and its ETag. If the index is missing or damaged, it is rebuilt from the event files
+// (docs/state-format.md#events). The ETag is then "" for a missing index, and the stored file's ETag for a damaged one.
 func (s *Store) LoadDeployments(ctx context.Context, stack, region string) (*DeploymentIndex, string, error) {
 	obj, err := s.Objects.Get(ctx, s.stackKey(stack, region, layout.DeploymentIndex))
 	if err != nil && !errors.Is(err, objectstore.ErrNotFound) {
@@ -289,8 +290,9 @@ func (s *Store) LoadDeploymentEvents(ctx context.Context, stack, region, runID s
 	return events, nil
 }
 
-// pruneDeployments deletes the events of every run whose ID sorts before the argument "oldest". It finds these runs by listing the event
-// files. The oldest indexed run is already known, so if it qualifies, its events are deleted without waiting for the listing.
+// pruneDeployments deletes the events of every run whose ID sorts before oldest. It finds these runs by listing the event files. indexed
+// holds the runs that were in the index, newest first. If the last of them must go, its events are deleted while the listing is still in
+// progress.
 func (s *Store) pruneDeployments(ctx context.Context, stack, region, oldest string, indexed []DeploymentRun) error {
 	base := s.eventsPrefix(stack, region)
 	ctx = ahead.List(ctx, s.Objects, base)

@@ -17,8 +17,9 @@ import (
 // "version" and "lastModified". Two states therefore have the same digest if and only if they have the same content, no matter which tool
 // wrote them. The digest of nil is "".
 //
-// The digest binds a sidecar to a state. An ETag can't do that: it is known only after the write, and with SSE-KMS it does not depend on
-// the content (https://docs.aws.amazon.com/AmazonS3/latest/API/API_Object.html).
+// The sidecar (the metadata file next to the state) uses the digest to say which version of the state it describes. An ETag can't do that:
+// it is known only after the write, and with SSE-KMS it does not depend on the content
+// (https://docs.aws.amazon.com/AmazonS3/latest/API/API_Object.html).
 func Digest(r *Record) (string, error) {
 	if r == nil {
 		return "", nil
@@ -50,8 +51,8 @@ func (r *Record) hasExtra() bool {
 	return slices.ContainsFunc(r.Orphans, func(o Orphan) bool { return len(o.Extra) > 0 || o.Resource != nil && len(o.Resource.Extra) > 0 })
 }
 
-// inOrder encodes the state with the keys of every object sorted, so that the key order in Extra does not matter. Resource values make up
-// most of the state. They need no separate sorting pass, because the JSON encoder sorts map keys.
+// inOrder encodes the state with the keys of every object sorted, even inside the raw JSON in Extra. The resources' properties and
+// attributes make up most of the state. They are Go maps, whose keys the JSON encoder sorts anyway, so they need no extra pass.
 func (r *Record) inOrder() ([]byte, error) {
 	resources := make(map[string]any, len(r.Resources))
 	for id, res := range r.Resources {
@@ -74,7 +75,8 @@ func (r *Record) inOrder() ([]byte, error) {
 	if err != nil || !bytes.Contains(body, []byte(`\ufffd`)) {
 		return body, err
 	}
-	// Decode and encode again to get a stable result, because a round trip changes the encoding of invalid UTF-8.
+	// The state may contain invalid UTF-8, which is encoded as the escape \ufffd. Once the state has been saved and read back, the character
+	// is encoded differently. Decode and encode again, so that both give the same digest.
 	var read any
 	if err := unmarshal(body, &read); err != nil {
 		return nil, err

@@ -9,8 +9,8 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/format"
 )
 
-// The digest must not change, because existing sidecars contain digests from earlier releases. Those releases encoded the state, decoded
-// it, and hashed a second encoding.
+// The digest must not change between releases, because stacks have stored digests that earlier releases computed. Those releases encoded
+// the state, decoded it, and hashed a second encoding.
 func TestTheDigestOfStateWithUnknownFieldsIsStable(t *testing.T) {
 	for name, change := range map[string]func(*Record, *Resource){
 		"a path":   func(*Record, *Resource) {},

@@ -47,7 +47,8 @@ type resourceJSON struct {
 	NoEchoAttributeNames []string `json:"noEchoAttributeNames,omitempty"`
 }
 
-// typicalResourceJSON is the JSON form of a typical resource. It has struct fields for the Extra entries that nearly all resources have.
+// typicalResourceJSON is the JSON form of a resource whose Extra map has only the two usual entries. With these entries as struct fields,
+// the resource can be encoded without the slower MarshalJSON.
 type typicalResourceJSON struct {
 	resourceJSON
 	ConstructPath json.RawMessage `json:"constructPath,omitempty"`
@@ -81,8 +82,8 @@ func (r *Record) MarshalJSON() ([]byte, error) {
 	return withExtra(r.plain(), r.Extra)
 }
 
-// plain returns the state as a struct of plain values. It avoids MarshalJSON, because encoding/json validates and copies that method's
-// result at every nesting level. A resource is encoded with MarshalJSON only if its Extra fields make that necessary.
+// plain returns the state as a struct that encoding/json can encode without calling MarshalJSON. That is faster, because encoding/json
+// validates and copies the result of MarshalJSON at every nesting level. Only resources with unusual Extra entries still use MarshalJSON.
 func (r *Record) plain() stateJSON {
 	resources := make(map[string]any, len(r.Resources))
 	for id, res := range r.Resources {

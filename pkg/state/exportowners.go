@@ -40,9 +40,9 @@ func (s *Store) ExportOwners(ctx context.Context, indexRegion string, names []st
 	return owners, nil
 }
 
-// ExportOwnersIn returns the other stacks in the scope that export these names. It uses the exports index of self.Region. A name that is
-// not in the index counts as unused. The index holds only one stack per name. If that stack is outside the scope, ExportOwnersIn searches
-// the state files instead.
+// ExportOwnersIn returns the stacks, other than self, that export these names. It considers only stacks that the scope includes. It looks
+// the names up in the exports index of self.Region, and a name that is not in the index counts as unused. The index holds only one stack
+// per name. If the scope excludes that stack, ExportOwnersIn searches the state files instead.
 func (s *Store) ExportOwnersIn(ctx context.Context, scope Scope, names []string, self Ref) (map[string]Ref, error) {
 	self.Region = Region(self.Region)
 	x, err := s.storedExports(ctx, self.Region)
@@ -88,8 +88,8 @@ func (s *Store) ExportOwnersIn(ctx context.Context, scope Scope, names []string,
 	return owners, nil
 }
 
-// surelyExports reports whether a stack definitely exports a name. Some state files mix outputs and exports without recording which entries
-// are exports. In such a file, an entry is certainly an export only if its name is not a valid output name.
+// surelyExports reports whether a stack definitely exports a name. Some state files list outputs and exports together, without saying which
+// is which. Output names have only letters and digits, so in such a file "Net:VpcId" is certainly an export, but "VpcId" may be either.
 func (r *Record) surelyExports(name string) bool {
 	_, exported := r.Exports()[name]
 	return exported && (r.ExportNames != nil || !plainName().MatchString(name))

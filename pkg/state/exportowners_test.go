@@ -41,7 +41,7 @@ func TestExportOwnersInAScope(t *testing.T) {
 		name   string
 		change func(*testing.T, *Store)
 		scope  Scope
-		// search is true if the index is not sufficient. The test then allows the code to list the bucket.
+		// search is true if the exports index alone can't answer the query. The test then allows the code to list the bucket.
 		search bool
 		want   map[string]Ref
 		err    error

@@ -20,9 +20,9 @@ import (
 // IndexVersion is the format version of the exports index and of the deployments index. Files with a higher version are rejected.
 const IndexVersion = 1
 
-// ExportsIndex is exports.json (docs/state-format.md#outputs-and-exports). Each region has an index, which covers the stacks that were
-// deployed by commands running in that region. It holds their outputs by name. The index is only a cache of the state files, and no
-// decision depends on it alone.
+// ExportsIndex is exports.json, which maps output names to their values and stacks (docs/state-format.md#outputs-and-exports). Each region
+// has an index. A stack is listed in the index of the region in which the deploy command ran, which may differ from the stack's region. The
+// index is only a cache of the state files, and no decision depends on it alone.
 type ExportsIndex struct {
 	IndexVersion int               `json:"indexVersion"`
 	Region       string            `json:"region"`
@@ -45,7 +45,8 @@ type Export struct {
 	Value          any    `json:"value,omitzero"`
 	ProducerStack  string `json:"producerStack"`
 	ProducerRegion string `json:"producerRegion"`
-	// Preview is the name of the preview that the producing stack belongs to (see Record.Preview). It is set only in the result of a lookup.
+	// Preview is set if the producing stack is part of a preview, a group of stacks that expires. It is the preview's name (see
+	// Record.Preview). Only the result of a lookup has it.
 	Preview string                     `json:"-"`
 	Extra   map[string]json.RawMessage `json:"-"`
 }
@@ -136,7 +137,8 @@ func (s *Store) UpdateExports(ctx context.Context, indexRegion, stack, region st
 		}
 		for name, value := range exports {
 			if e, taken := x.Exports[name]; taken && Region(e.ProducerRegion) == x.Region && Region(region) != x.Region {
-				continue // on a name conflict, keep the export from the region that the index belongs to
+				// Stacks in two regions export this name. Keep the entry of the stack that is in the index's own region.
+				continue
 			}
 			x.Exports[name] = Export{Value: value, ProducerStack: stack, ProducerRegion: Region(region)}
 		}

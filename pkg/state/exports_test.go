@@ -249,7 +249,7 @@ func TestImporters(t *testing.T) {
 			t.Errorf("%v (-want +got):\n%s", c.names, d)
 		}
 	}
-	// Damaged state matters only if the damage could conceal that the stack imports a value.
+	// Importers fails for a damaged state file only if the damage could hide an import.
 	put(t, s, s.StateKey("Broken", "eu-west-1"), stateWith("resources", `[]`))
 	got()
 	for _, data := range []string{stateWith("imports", `{}`), stateWith("imports", `[null]`), "{", stateWith("version", "99")} {

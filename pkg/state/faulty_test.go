@@ -17,8 +17,9 @@ import (
 
 var errCrash = errors.New("the connection broke")
 
-// faulty is a store that makes one write fail. The write is selected by its number, starting at 1; 0 selects no write. It fails either
-// before it reaches the store, or afterwards, as if the response was lost. While the field "down" is set, every call fails.
+// faulty is a store that makes one write fail. Writes are numbered from 1. The write whose number is in the field before fails without
+// reaching the store. The write whose number is in after takes effect and then fails, as if the response was lost. 0 selects no write.
+// While down is set, every call fails.
 type faulty struct {
 	Store  *memory.Objects
 	mu     sync.Mutex

@@ -18,7 +18,8 @@ const (
 	NewestVersion = 18
 	// DefaultVersion is the version of a new stack's state.
 	DefaultVersion = 16
-	// OldestNewVersion is the lowest version that a new stack can get. It is for teams with an older cdkd.
+	// OldestNewVersion is the lowest format version that can be chosen for a new stack's state. It is for teams that also use an older
+	// release of cdkd, the tool whose state format Slipway shares.
 	OldestNewVersion = SchemaVersion
 
 	versionExportNames   = 9
@@ -67,15 +68,18 @@ func NamesExports(version int) bool { return version >= versionExportNames }
 // MarksNoEcho reports whether state of this version records the positions at which "***" replaces NoEcho values.
 func MarksNoEcho(version int) bool { return version >= versionNoEchoLeaves }
 
-// HasInstance reports whether a stack that is created with this version gets an instance ID.
+// HasInstance reports whether a stack that is created with this format version gets an instance ID. That is a random UUID from which the
+// stack's generated resource names are derived.
 func HasInstance(version int) bool { return version >= versionInstance }
 
 // HasInstanceStackID reports whether a stack that is created with this version derives AWS::StackId from its instance ID.
 func HasInstanceStackID(version int) bool { return version >= versionStackID }
 
-// versionToWrite returns the format version in which the state is saved. Normally the state keeps the version that it was read with, so that older
-// tools still can't open it and damage its newer fields. There are two exceptions. The two newest versions are kept only while the state
-// has the fields that they introduced. A version below SchemaVersion is raised to SchemaVersion.
+// versionToWrite returns the format version in which the state is saved. Normally that is the version that the state was read with. A lower
+// version would let older tools open the state and damage its newer fields.
+//
+// There are two exceptions. Versions 17 and 18 are kept only while the state has the fields that they introduced. A version below
+// SchemaVersion is raised to SchemaVersion.
 func (r *Record) versionToWrite() int {
 	if r.Version < versionNoEchoMacs {
 		return max(r.Version, SchemaVersion)
@@ -105,8 +109,8 @@ func (r *Record) eachResource(visit func(*Resource)) {
 	}
 }
 
-// These are the fields in which cdkd describes the property and output values that it last sent or read. The fields become outdated when
-// Slipway sends different values, and cdkd would then miss a change or report a false one.
+// In these fields, cdkd (the tool whose state format Slipway shares) describes the property and output values that it last sent or read.
+// Slipway removes them when it sends different values. If they stayed, cdkd would miss a change or report a false one.
 var (
 	describeSent = []string{
 		"referenceProvenance", "maskedPropertyFingerprints", "maskedPropertyInputFingerprints",
@@ -117,16 +121,16 @@ var (
 	describeOutputs = []string{"outputReferenceProvenance", "skippedOutputs", "conditionVerdicts", "nestedSsmNamesChecked"}
 )
 
-// baselineRefusedField is the name of the field that marks a resource whose live properties must not be stored. baselineRefusalReasonField is the name of the field
-// that holds the reason.
+// These are the names of two fields of a resource's entry. The first marks a resource whose live properties must not be stored, because
+// they may hold secrets. The second holds the reason for the mark.
 const (
 	baselineRefusedField       = "observedBaselineRefused"
 	baselineRefusalReasonField = "observedBaselineRefusalReason"
 	refusedByCdkd              = "incomplete-resolution"
 )
 
-// AfterUpdate copies the fields that survive an in-place update from r to the resource's new entry. These are the metadata, the counters
-// for generated names, and unknown fields. It omits the fields that described the previous values.
+// AfterUpdate fills in next, the resource's entry after an in-place update, from r, its entry before. It copies the metadata, the counters
+// for generated names, and unknown fields. It omits the fields in which cdkd described the previous property values.
 func (r *Resource) AfterUpdate(next *Resource) {
 	next.Metadata = r.Metadata
 	next.NameGeneration = r.NameGeneration

@@ -6,8 +6,8 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/diag"
 )
 
-// Handover marks the state of a stack that is being migrated from or to CloudFormation. Both tools may refer to its resources meanwhile,
-// so only the command that started the migration may act on the state.
+// Handover marks the state of a stack that is being migrated from or to CloudFormation. During the migration, both Slipway and
+// CloudFormation may refer to the stack's resources. Only the command that started the migration may therefore act on the state.
 type Handover struct {
 	Version int `json:"version"`
 	// Command is "import" or "export". RunID is the run that started the migration.
@@ -18,8 +18,9 @@ type Handover struct {
 	Stacks []string `json:"stacks,omitempty"`
 	// Resources is a digest of the resources in the CloudFormation stack that will be deleted. It is computed when the Handover is written.
 	Resources string `json:"resources,omitempty"`
-	// Decided is true once the migration can no longer be rolled back and must be finished. Undoing is true once it can only be rolled back.
+	// Decided is true once the migration can no longer be rolled back and must be finished.
 	Decided bool `json:"decided,omitempty"`
+	// Undoing is true once the migration can no longer be finished and must be rolled back.
 	Undoing bool `json:"undoing,omitempty"`
 }
 

@@ -47,5 +47,6 @@ func (s *Store) ForgetDeployments(ctx context.Context, stack, region, newest str
 			return fmt.Errorf("pruning the deployments index of stack %s: %w", stack, err)
 		}
 	}
-	return s.pruneDeployments(ctx, stack, region, newest+"\x00", nil) // appending \x00 makes the exclusive bound include the run itself
+	// pruneDeployments deletes only IDs that sort before its bound. Append \x00, so that it also deletes the run newest.
+	return s.pruneDeployments(ctx, stack, region, newest+"\x00", nil)
 }
