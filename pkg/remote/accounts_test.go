@@ -23,8 +23,8 @@ var devTeam, prodTeam = team{"AROADEV:dan", "111111111111"}, team{"AROAPROD:ci",
 // prodValue is a value that the dev team must never see.
 const prodValue = "known-in-prod"
 
-// withTwoTeams runs a test twice. The first time, prod's state is stored under its account's prefix. The second time, it is stored under
-// the S3 keys that cdkd uses, as in release 0.2.0.
+// withTwoTeams runs a test twice, with two layouts of the state bucket. The first time, the prod team's state is stored under a prefix for
+// its account. The second time, it is stored without that prefix, as cdkd and release 0.2.0 store it.
 func withTwoTeams(t *testing.T, test func(*world)) {
 	for name, own := range map[string]string{"account prefix": sandbox.DefaultAccount, "stored by 0.2.0": ""} {
 		t.Run(name, func(t *testing.T) {
@@ -122,8 +122,8 @@ func TestAMigrationNeedsARuleForTheCloudFormationStack(t *testing.T) {
 			`{}`: false, `{"name": "db"}`: false, `{"name": "payments"}`: true,
 			`{"name": "arn:aws:cloudformation:us-east-1:111111111111:stack/payments/1"}`: true,
 		} {
-			// Even a migration that the admission policy allows fails, because the sandbox has no CloudFormation. Only the error message shows whether
-			// the policy rejected it.
+			// Every migration fails here, because the sandbox (the simulated AWS) has no CloudFormation. Only the error message shows
+			// whether the admission policy rejected the migration first.
 			seen := w.submitAs(devTeam, taskOf(tasks.Migrate, input), "web", valueTemplate(`"dev"`, false), runlog.ResultFailed)
 			if strings.Contains(seen, "is also for the CloudFormation stack payments") != refused {
 				w.Errorf("the migration with %s ended with %s", input, seen)

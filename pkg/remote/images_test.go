@@ -230,7 +230,8 @@ func (w *world) sentNothing(since int) {
 			puts++
 		}
 	}
-	if puts > 2 { // Two uploads are expected: the submission, and the report of the stack's run.
+	// Two uploads are expected: the caller's request, and the result file that the control plane writes for the stack's run.
+	if puts > 2 {
 		w.Errorf("%d objects were uploaded", puts)
 	}
 }

@@ -37,7 +37,7 @@ func TestAnInboxFollowsTheValidationReport(t *testing.T) {
 			if (h.Result == runlog.ResultSucceeded) != deploys || (h.Counts.Created > 0) != deploys {
 				t.Errorf("got %s with %+v, want a deploy: %t", h.Result, h.Counts, deploys)
 			}
-			// A warning about a stack is recorded in that stack's run, not in the deployment's run.
+			// A deployment has one overall run and one run for each stack. A warning about a stack is recorded in that stack's run.
 			runs, err := w.plane.Log().ListRuns(w.ctx, runlog.Filter{Stack: runlog.StackRef{Name: "web-app"}})
 			if err != nil {
 				t.Fatal(err)

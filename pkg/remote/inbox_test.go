@@ -17,14 +17,16 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/trigger"
 )
 
-// inboxExecution puts an archive into an inbox and returns the execution that the upload should start.
+// inboxExecution puts an archive into an inbox, an S3 prefix where each upload starts a deploy. It returns the input of the execution that
+// the upload should start.
 func inboxExecution(w *world, name, file string, body []byte) run.UploadExecution {
 	w.Helper()
 	key := "inbox/" + name + "/" + file
 	return storeInboxNotice(w, run.UploadRef{Key: key, Version: w.bucket.Store(key, body)})
 }
 
-// storeInboxNotice stores the notice that the inbox trigger writes for an upload, and returns the upload's execution.
+// storeInboxNotice simulates the trigger that reacts to an upload to an inbox (an S3 prefix where each upload starts a deploy). It stores
+// the trigger's record of the upload, and returns the input of the execution to start.
 func storeInboxNotice(w *world, ref run.UploadRef) run.UploadExecution {
 	w.Helper()
 	x := run.UploadExecution{RunID: run.NewRunID(time.Now()), Command: runlog.CommandDeploy, Upload: ref}

@@ -35,9 +35,11 @@ func logsLink(d descriptor.Descriptor, h runlog.Header) string {
 	}
 	id := h.RunID
 	if h.Kind == runlog.KindDeployment {
-		id, _, _ = strings.Cut(id, "-") // search by the timestamp prefix, which all run IDs of a deployment share
+		// Search by the ID's timestamp prefix, which the runs of all the deployment's stacks share.
+		id, _, _ = strings.Cut(id, "-")
 	}
 	query := "fields @timestamp, level, msg, runId, op, @message\n| filter runId like " + strconv.Quote(id) + "\n| sort @timestamp asc"
-	end := cmp.Or(h.FinishedAt, h.CreatedAt.AddDate(0, 0, 8)) // a run can wait seven days for its approval
+	// If the run has not finished, search eight days of logs, because a run can wait seven days for its approval.
+	end := cmp.Or(h.FinishedAt, h.CreatedAt.AddDate(0, 0, 8))
 	return consolelink.Logs(d.Region, groups, query, h.CreatedAt.Add(-logMargin), end.Add(logMargin))
 }

@@ -12,8 +12,9 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/runlog"
 )
 
-// callerLog is a caller's read-only view of the run log. Callers may read headers and events, but not operations, which contain resource
-// state. callerLog therefore reconstructs operations from events.
+// callerLog is a read-only view of the run log for a user of the control plane. Such a user may read each run's header (its status) and
+// events. The records of operations contain resource state, so the user may not read them. callerLog therefore reconstructs the operations
+// from the events.
 type callerLog struct {
 	runlog.Store
 	plane *Plane
@@ -115,7 +116,8 @@ func statusOf(t runlog.EventType) (s runlog.OpStatus, ok bool) {
 	return "", false
 }
 
-// operationOf extracts the operation ID from an event ID (see runlog.EventID). The operation ID is the only part that can contain dots.
+// operationOf extracts the operation ID from an event's ID, which has the form "wave.operation.type.attempt" (see runlog.EventID). The
+// operation ID is the only part that can contain dots.
 func operationOf(e runlog.Event) string {
 	_, rest, _ := strings.Cut(e.ID, ".")
 	if i := strings.LastIndexByte(rest, '.'); i >= 0 {

@@ -97,7 +97,8 @@ func (m *machine) StartExecution(ctx context.Context, name string, input []byte)
 	return err
 }
 
-// Running implements Prober. Callers have no permission to describe executions, so it calls StartExecution again and checks the result.
+// Running implements Prober. Users of the control plane have no permission to call DescribeExecution. Running therefore calls
+// StartExecution again, which succeeds if the execution is still running.
 func (m *machine) Running(ctx context.Context, name string, input []byte) (bool, error) {
 	_, err := m.client.StartExecution(ctx, &sfn.StartExecutionInput{
 		StateMachineArn: &m.arn, Name: &name, Input: aws.String(string(input)),

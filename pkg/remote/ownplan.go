@@ -8,8 +8,9 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/runlog"
 )
 
-// ownPlan implements plane.Capabilities.OwnPlan. It waits for the plan that a deploy run has computed. The run reports that plan before it
-// becomes OPEN. If the run has to wait, for example for an approval, the plan appears at about the time that the wait begins.
+// ownPlan implements plane.Capabilities.OwnPlan. It waits until a deploy run has computed its plan, and returns that plan. The control
+// plane publishes the plan before the run starts its work (status OPEN). If the run has to wait first, for example for an approval, the
+// plan is published at about the time that the wait begins.
 func (p *Plane) ownPlan(ctx context.Context, runID string) (runlog.Header, []plan.StackView, error) {
 	for began := p.Clock.Now(); ; {
 		polled := p.Clock.Now()

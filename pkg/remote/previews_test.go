@@ -103,7 +103,7 @@ func TestAnExpiredPreviewIsAnnouncedAndItsDestroyIsRetried(t *testing.T) {
 		return nil
 	}}
 	index := stackgroup.Index{Objects: e.Objects, States: stackstate.New(e.States, e.Log)}
-	// sweep simulates the passage of time by backdating the timestamps in the index.
+	// sweep runs the cleanup of expired preview environments as if `after` had passed. It simulates that by backdating their timestamps.
 	sweep := func(after time.Duration, want string) []string {
 		t.Helper()
 		err := index.Update(w.ctx, func(all stackgroup.Groups) error {

@@ -18,8 +18,8 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/runlog"
 )
 
-// queries submits queries to the control plane. Each query is a run. The control plane computes the response in the step that admits the
-// request.
+// queries submits queries to the control plane. Each query is recorded as a run. The control plane computes the response in the same step
+// in which it checks and accepts the request.
 type queries struct{ plane *Plane }
 
 var _ plane.Queries = queries{}

@@ -1,6 +1,7 @@
-// Package remote is the command line's client for a control plane. It uploads a request, starts the execution that admits it, and follows
-// the run in the run log. It has only a caller's permissions, so it can't read the state of stacks. It reads the control plane's reports
-// instead.
+// Package remote is the command line's client for a control plane, the service in an AWS account that runs deploys for a team. It uploads a
+// request, starts the Step Functions execution that checks and accepts the request, and follows the run in the run log. It has only a
+// user's permissions, so it can't read the state of stacks. It reads reports instead: S3 objects in which the control plane returns results
+// such as plans and outputs.
 package remote
 
 import (
@@ -43,7 +44,7 @@ type Starter interface {
 	StartExecution(ctx context.Context, name string, input []byte) error
 }
 
-// ReportAPI is the part of the S3 client that reports are read with.
+// ReportAPI is the part of the S3 client that reads reports, the objects in which the control plane returns a run's results.
 type ReportAPI interface {
 	GetObject(context.Context, *sdk.GetObjectInput, ...func(*sdk.Options)) (*sdk.GetObjectOutput, error)
 }
@@ -55,10 +56,11 @@ type Plane struct {
 	Account, Region string
 	// Who is the caller's aws:userid.
 	Who string
-	// Uploads writes to the uploads bucket, and Reports reads from it.
+	// Uploads writes requests and archives to the control plane's uploads bucket.
 	Uploads *upload.Client
+	// Reports reads the results that the control plane writes to the same bucket.
 	Reports ReportAPI
-	// Runs is the run log. Plane reads only the parts that callers have access to.
+	// Runs is the run log, which stores each run's status and events. Plane reads only the parts that callers have access to.
 	Runs  runlog.Store
 	Start Starter
 	// Protocol is the protocol version that the control plane supports (see descriptor.Protocol).
@@ -172,8 +174,8 @@ func (p *Plane) Submit(ctx context.Context, asm *assembly.Assembly, stacks []*as
 				DependsOn: stack.DependsOnAmong(stacks), TerminationProtection: stack.TerminationProtection,
 			}
 		}
-		// Set Account even for a destroy, which does not need it. The field makes a control plane of release 0.2.0 reject the request. That
-		// control plane would otherwise use the state of a stack in its own account by mistake.
+		// Set Account even for a destroy, which does not need it. A control plane of release 0.2.0 rejects a request that has this field.
+		// Without the field, it would mistakenly use the state of a stack in its own account.
 		if stack.AccountAssigned && stack.Account != p.Account {
 			s.Account = stack.Account
 		}
@@ -395,13 +397,14 @@ func (p *Plane) Outputs(ctx context.Context, runID string) (map[string]any, erro
 	return r.Outputs, nil
 }
 
-// taskReport returns a task's report for this caller.
+// taskReport returns the result that the control plane has written for this caller after a task, such as a query.
 func (p *Plane) taskReport(ctx context.Context, runID string) (request.TaskReport, error) {
 	r, err := p.report(ctx, runID)
 	return cmp.Or(r, &admission.Report{}).Task, err
 }
 
-// report reads the control plane's report on a run. It returns nil if there is none.
+// report reads the S3 object in which the control plane returns a run's results, such as its plans and outputs, to this caller. It returns
+// nil if there is none.
 func (p *Plane) report(ctx context.Context, runID string) (*admission.Report, error) {
 	key := admission.ReportKey(p.Who, runID)
 	body, err := p.read(ctx, key)

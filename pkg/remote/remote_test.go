@@ -68,7 +68,8 @@ func TestADeployThroughTheControlPlane(t *testing.T) {
 	if !slices.Equal(names, []string{"index.js", "lib/a.js"}) || string(w.published("page.html")) != "<html>" {
 		t.Errorf("the asset holds %v", names)
 	}
-	// Outputs come from the report of the stack's run, and operations from the events.
+	// A caller can't read the state. The outputs come from the result file of the stack's run, and the operations are rebuilt from the
+	// events.
 	children, err := p.Log().ListRuns(w.ctx, runlog.Filter{Root: deployed})
 	if err != nil {
 		t.Fatal(err)
@@ -269,7 +270,7 @@ func TestARunIsAdmittedOnce(t *testing.T) {
 		t.Fatal(err)
 	}
 	first := w.header(id)
-	// The planner is invoked again after the submission has changed.
+	// Overwrite the uploaded request, and then repeat the step that admits it. The step must report that it is already done.
 	key := admission.SubmissionKey(ann, id)
 	w.bucket.Store(key, []byte(`{}`))
 	step, err := w.plane.Engine.Admit(w.ctx, run.PlannerInput{Action: run.ActionAdmit, RunID: id, Command: runlog.CommandDeploy, Upload: &run.UploadRef{Key: key}, Execution: first.Execution})

@@ -106,8 +106,8 @@ func (r rollouts) send(ctx context.Context, m spec.Message, secrets spec.Secrets
 	return r.sendAs(ctx, run.NewRunID(r.plane.Clock.Now()), m, secrets)
 }
 
-// sendAs uploads a message under an ID, starts the execution that admits it, and waits until the control plane has recorded a receipt for
-// the message in the run log.
+// sendAs uploads a message under the given ID, and starts the execution that checks and accepts it. It then waits until the run log shows
+// that the control plane has received the message.
 func (r rollouts) sendAs(ctx context.Context, id string, m spec.Message, secrets spec.Secrets) (err error) {
 	p := r.plane
 	key := admission.RolloutKey(p.Who, id)

@@ -238,8 +238,8 @@ func TestARunIsRepeatedOnlyAfterACrashAndNotForever(t *testing.T) {
 func TestTheSweepLeavesTheRolloutsOfOtherModesAlone(t *testing.T) {
 	s := newStaging(t, approval)
 	s.must(s.begin(ann))
-	// Neither rollout has a running execution. Engine.Sweep must start an execution only for the second rollout. It must ignore the first,
-	// whose events are in another run log, as they are with --direct.
+	// Neither rollout has a running execution, but Engine.Sweep must start one only for the second. The first rollout's events are not in
+	// this control plane's run log, as if it had been started with --direct.
 	for _, id := range []string{"261227095953269693", s.order.ID} {
 		s.executionName = ""
 		_, err := s.plane.Engine.Objects.Put(s.ctx, durable.Prefix+"open/"+id, []byte(`{"version":1}`), objectstore.Condition{})
@@ -268,7 +268,8 @@ func TestFalseClaimsInAnOrderGrantNoAccess(t *testing.T) {
 	s.refused(s.begin(ann), "dated in the future")
 	s.order.CreatedAt = time.Now()
 
-	// This driver does no validation, and the stack name in the rollout request differs from the name in the assembly.
+	// The rollout request claims a different stack name than the assembly has. The driver below does not check the name, so the control
+	// plane must detect the mismatch.
 	s.order.Stacks[0].Name = "hers"
 	s.order.Callback = ""
 	s.order.Drivers = []rollout.Driver{{Name: "own", Source: "def deploy():\n  register('own', run = lambda *_: " +

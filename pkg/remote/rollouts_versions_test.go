@@ -19,8 +19,8 @@ func withRule(rule string) string {
 	return strings.Replace(rules, `"rules":[`, `"rules":[{"principals":["`+bob+`"],`+rule+`},`, 1)
 }
 
-// nextRollout switches the test to a new rollout, whose request is a copy of the previous request with a new ID. The new rollout therefore has
-// the same flow, unless the previous rollout was a retry or a revert.
+// nextRollout switches the test to a new rollout. Its request is a copy of the previous request, with a new ID and without Retry and
+// Revert. The `change` callback can modify the copy.
 func (s *staging) nextRollout(change func(*spec.Order)) {
 	next := *s.order
 	next.ID = spec.NewID(time.Now())
@@ -84,8 +84,8 @@ func TestPlansAreForThoseWhoMayPlanOrApprove(t *testing.T) {
 	s.refused(err, "no rule of this control plane's policy is for")
 }
 
-// Release 0.2.0 did not compute a plan when it requested an approval. Approvals must therefore still work under an admission policy that
-// does not allow the plan command.
+// An approval step must work even if the admission policy does not allow the plan command. Policies written for release 0.2.0 may lack that
+// command, because that release computed no plan for an approval.
 func TestAnApprovalNeedsNoRuleForPlans(t *testing.T) {
 	s := newStaging(t, approval, toProduction, strings.Replace(approval, "}", `,"reason":"Remove it?"}`, 1), strings.Replace(toProduction, "deploy", "destroy", 1))
 	s.policy(`{"version":1,"rules":[{"principals":["` + ann + `"],"stacks":["web-*"],"accounts":["*"],"commands":["deploy","destroy","approve"]}]}`)

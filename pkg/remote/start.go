@@ -16,9 +16,10 @@ const (
 	maxThrottledWait = 3 * time.Hour
 	// maxPause is the longest pause between two requests to a throttled service.
 	maxPause = 30 * time.Second
-	// minPoll is the shortest interval between polls of a run's header. The interval grows over time, so the end of a short run is noticed
-	// quickly and a long run costs few requests. When a command waits for a run to end, the interval is capped at maxWaitPause.
-	minPoll      = 100 * time.Millisecond
+	// minPoll is the shortest interval between polls of a run's status. The interval grows over time, so the end of a short run is noticed
+	// quickly and a long run costs few requests.
+	minPoll = 100 * time.Millisecond
+	// maxWaitPause is the longest interval between polls while a command waits for a run to end.
 	maxWaitPause = 2 * time.Second
 )
 

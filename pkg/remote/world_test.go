@@ -34,7 +34,8 @@ const (
 	password = "correct-horse-battery"
 )
 
-// world is a control plane without AWS: the state machines, handlers and stores of --local, with a bucket for uploads.
+// world is a test control plane that needs no AWS. It uses the same state machines, handlers and stores as --local, plus a bucket for
+// uploads.
 type world struct {
 	*testing.T
 	ctx    context.Context

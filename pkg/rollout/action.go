@@ -36,8 +36,8 @@ func (a *action) Freeze() { a.captured.Freeze() }
 // captured holds the Starlark values that a Go closure uses. They are frozen when the value that contains the closure is frozen.
 type captured struct{ values starlark.Tuple }
 
-// Freeze freezes the captured values. It clears the list first, because the values may refer back to their owner and form a cycle. It does
-// not write to a list that is already empty. That write would be a data race, because concurrent programs share the actions of the
+// Freeze freezes the captured values. The values may refer back to their owner, so it clears the list first to avoid endless recursion. If
+// the list is already empty, Freeze writes nothing. A write would be a data race, because concurrent programs share the actions of the
 // built-in modules.
 func (c *captured) Freeze() {
 	if values := c.values; values != nil {
@@ -46,8 +46,8 @@ func (c *captured) Freeze() {
 	}
 }
 
-// hostAction returns a Starlark callable that defers one request to the Host. The variadic arguments are the callable's parameter names.
-// If tuple is true and the Host returns a list, the list is converted to a tuple.
+// hostAction returns a Starlark function that returns a future. Running the future sends one call of the given kind to the Host.
+// `arguments` are the names of the function's parameters. If tuple is true and the Host returns a list, the list is converted to a tuple.
 func hostAction(name string, kind Kind, tuple bool, arguments ...string) *action {
 	return &action{Builtin: starlark.NewBuiltin(name, func(_ *starlark.Thread, b *starlark.Builtin, args starlark.Tuple, kwargs []starlark.Tuple) (starlark.Value, error) {
 		values := make([]starlark.Value, len(arguments))

@@ -22,10 +22,10 @@ func (e *ClashError) Error() string {
 	return fmt.Sprintf("driver %s binds names of the engine or of another driver: %s. Give them other names, or use the engine's", e.Driver, strings.Join(e.Names, ", "))
 }
 
-// Assemble combines the engine and the drivers into one program, for hosts that accept only a single program. That program has one
-// namespace. Assemble therefore fails if two source files define the same name (*ClashError), or if a driver uses a name that no file
-// defines. Each driver's deploy() function gets a new name, based on the driver's name without ".star". The program calls the renamed
-// functions when it loads.
+// Assemble combines the engine and the drivers (Starlark modules that add step types) into one source file, for hosts that accept only a
+// single program. That program has one namespace. Assemble therefore fails if two source files define the same name (*ClashError), or if a
+// driver uses a name that no file defines. Each driver's deploy() function is renamed: in "web.star", it becomes web_deploy(). The program
+// calls the renamed functions when it loads.
 func Assemble(drivers []Driver) (string, error) {
 	taken, err := reserved(drivers)
 	if err != nil {
@@ -74,8 +74,8 @@ func reserved(drivers []Driver) (map[string]bool, error) {
 	for _, name := range slices.Concat(slices.Collect(maps.Keys(engine)), universe.Keys(), syntaxUniverse) {
 		names[name] = true
 	}
-	// Drivers written for release 0.2.0 may define their own poll or derived_action. Each name is therefore reserved only if the engine or a
-	// driver uses the built-in function of that name.
+	// Drivers written for release 0.2.0 may define their own functions named poll or derived_action. So reserve each of these names only if
+	// the engine or a driver uses the built-in function with that name.
 	names["poll"], names["derived_action"] = false, false
 	for _, d := range append([]Driver{{engineFile, engineSource}}, drivers...) {
 		_, err := resolved(d, func(name string) bool {

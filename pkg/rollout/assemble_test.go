@@ -59,7 +59,7 @@ func TestClashesAreListed(t *testing.T) {
 	}
 }
 
-// TestOneProgramDoesTheSame runs the assembled program on a host that has no support for drivers.
+// TestOneProgramDoesTheSame runs the output of Assemble as a single Starlark file, as a host would that can't load drivers separately.
 func TestOneProgramDoesTheSame(t *testing.T) {
 	w := newWorld(t, handler(odd))
 	source, err := Assemble(w.drivers)

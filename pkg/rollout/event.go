@@ -41,13 +41,15 @@ type Data struct {
 	StepType    string `json:"step_type,omitempty"`
 	Environment string `json:"environment,omitempty"`
 	Service     string `json:"service,omitempty"`
-	// Reason is the code of a failure, and Error is its message. In an approval request, Reason says what is to be approved.
+	// Reason is the code of a failure. In an approval request, it says what is to be approved instead.
 	Reason string `json:"reason,omitempty"`
-	Error  string `json:"error,omitempty"`
-	// Resource is the canonical name of the resource that needs approval. Reply is the channel that receives the approver's decision.
+	// Error is the message of a failure.
+	Error string `json:"error,omitempty"`
+	// Resource is the canonical name of the resource that needs approval.
+	Resource string `json:"resource,omitempty"`
+	// Reply is the name of the channel that receives the approver's decision.
+	Reply string `json:"reply,omitempty"`
 	// DecisionID identifies the policy decision that required the approval.
-	Resource   string `json:"resource,omitempty"`
-	Reply      string `json:"reply,omitempty"`
 	DecisionID string `json:"decision_id,omitempty"`
 }
 

@@ -37,7 +37,7 @@ type Call struct {
 	// At is the source position of the call: file, line and column.
 	At string
 	// Idempotent is true for a read-only call, which is either get_object() or a function call made by poll(). If the outcome of such a
-	// call is unknown, the host may retry it. The field is not part of the call's Record.
+	// call is unknown, the host may retry it. This field is not saved in the Record from which the call is replayed.
 	Idempotent bool
 }
 
@@ -70,8 +70,8 @@ type threadState struct {
 	thread   *starlark.Thread
 	calls    int
 	channels int
-	// polls is the number of poll() calls in progress. It can exceed 1, because an action created by derived_action() may call poll() while it
-	// is itself being polled.
+	// polls is the number of poll() calls in progress. Polls can be nested: poll() may repeat a derived_action() whose function calls
+	// poll() itself.
 	polls int
 }
 
