@@ -149,8 +149,9 @@ var modules = map[string]starlark.StringDict{
 	"module:kubernetes":      driverModules["module:kubernetes"],
 }
 
-// driverModules are the Starlark modules that drivers, as well as the engine, may load. These modules have no functions to send reports,
-// request approvals or evaluate policies. Only the engine performs those operations, which keeps them consistent within a rollout.
+// driverModules are the Starlark modules that both the engine and drivers (the modules that add step types) may load. They have no
+// functions to send events, request approvals or evaluate policies. Only the engine does those things, which keeps them consistent within a
+// rollout.
 var driverModules = map[string]starlark.StringDict{
 	"module:gitlab-function": {"run": hostAction("run", KindFunction, false, "function", "inputs")},
 	"module:kubernetes": {

@@ -13,9 +13,9 @@ import (
 )
 
 const (
-	// steadyAttempts is the number of attempts after which a poll slows down. Each wait lasts at least the elapsed time divided by
-	// steadyAttempts. Slowing down keeps the replay log small, because every attempt is recorded. A poll of one day at an interval of one
-	// second makes fewer than 800 attempts.
+	// steadyAttempts is the number of attempts after which a poll slows down. Each wait lasts at least 1/steadyAttempts of the time that
+	// has elapsed. Every attempt is recorded so that the rollout can resume, and slowing down keeps that log small. For example, a poll of
+	// one day at an interval of one second makes fewer than 800 attempts.
 	steadyAttempts = 100
 	// maxCheckCost limits one evaluation of a check to about a tenth of a second. Policies have the same limit.
 	maxCheckCost = 1_000_000
@@ -23,8 +23,9 @@ const (
 
 // poller repeats an action until its result passes a check.
 //
-// A poll has no state of its own in the replay log. It consists of ordinary calls: a zero-length sleep that returns the start time, and
-// then attempts that alternate with sleeps. A replay therefore resumes a poll after its last recorded call.
+// A rollout resumes by replaying its recorded calls. A poll needs no extra state for that, because it consists of ordinary calls: a
+// zero-length sleep that returns the start time, and then attempts that alternate with sleeps. A replay therefore continues a poll after
+// its last recorded call.
 type poller struct {
 	attempt           *future
 	check             cel.Program
@@ -93,8 +94,8 @@ func (p *poller) run(r *threadState) (starlark.Value, error) {
 		if err != nil {
 			return nil, err
 		}
-		// Add the full requested wait, even if a sandbox shortened the sleep. If the host's clock shows more elapsed time, use that instead. The
-		// clock also counts the time spent in attempts and any time when no process was running.
+		// Count the full requested wait as elapsed, even if the simulated AWS shortened the sleep. If the host's clock shows that more time
+		// has passed, use the clock instead. The clock includes the time spent in attempts, and any time when no process was running.
 		elapsed += wait
 		if !start.IsZero() {
 			elapsed = max(elapsed, now.Sub(start))

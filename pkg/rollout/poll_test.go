@@ -14,8 +14,9 @@ import (
 type cluster struct {
 	*world
 	now time.Time
-	// readTime is how long a read takes. sleepTime returns how long a sleep takes. If it is nil, the host reports no time.
-	readTime  time.Duration
+	// readTime is how long a read takes.
+	readTime time.Duration
+	// sleepTime returns how long a sleep really takes. If it is nil, a sleep does not return the current time.
 	sleepTime func(time.Duration) time.Duration
 	reads     int
 }

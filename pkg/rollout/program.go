@@ -44,7 +44,7 @@ const StacksSteps = "com.slipway.steps."
 // Stacks returns the built-in driver. The driver needs a Host that provides the functions named builtin://slipway.*.
 func Stacks() Driver { return Driver{Name: stacksFile, Source: stacksSource} }
 
-// Program is the engine with the drivers of a rollout. It may run any number of rollouts.
+// Program is the Starlark rollout engine together with a set of drivers, which implement the step types. It may run any number of rollouts.
 type Program struct {
 	engine  string
 	drivers []Driver
@@ -113,8 +113,9 @@ func (p *Program) execute(thread *starlark.Thread, d Driver, predeclared starlar
 	return globals, withPosition(err)
 }
 
-// compiledEmbedded caches the compiled engines and the built-in driver, keyed by Driver. A rollout reloads its program each time that it
-// resumes, and compiling takes much longer than loading. User drivers are not cached, because their number is unbounded.
+// compiledEmbedded caches the compiled form of the Starlark files that are embedded in Slipway: each release's engine and built-in driver.
+// The key is a Driver. A rollout reloads its program each time that it resumes, and compiling takes much longer than loading. Users'
+// drivers are not cached, because their number is unbounded.
 var compiledEmbedded sync.Map
 
 func compile(d Driver, predeclared starlark.StringDict, embedded bool) (*starlark.Program, error) {
@@ -159,7 +160,8 @@ func withPosition(err error) error {
 	return out
 }
 
-// position returns the source position of the innermost frame in a driver, or else in the engine.
+// position returns the source position of the innermost stack frame that is in a driver. If no frame is in a driver, it returns the
+// innermost position in the engine.
 func position(stack starlark.CallStack) string {
 	engine := ""
 	for i := range stack {

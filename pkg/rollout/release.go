@@ -10,11 +10,11 @@ import (
 	"go.starlark.net/starlark"
 )
 
-// Release is a version of the engine together with its built-in driver.
+// Release is a version of the Starlark rollout engine together with its built-in driver.
 //
-// A replay log can be used only by the program that wrote it. The folder "released" therefore keeps exact copies of the programs of
-// earlier releases, so that a rollout in progress can finish after an upgrade. Never edit these copies. Do not change the format of the
-// host calls that they make, or of those calls' results, either.
+// A rollout resumes by replaying its recorded calls, which works only with the program that made them. The folder "released" therefore
+// keeps exact copies of the programs of earlier releases, so that a rollout in progress can finish after an upgrade. Never edit these
+// copies. Do not change the format of the host calls that they make, or of those calls' results, either.
 type Release struct {
 	// Name is the version of Slipway that released the program, such as "0.2.0". It is "" for the current program.
 	Name           string
@@ -35,8 +35,8 @@ var (
 // current is the program that new rollouts start with.
 var current = Release{engine: engineSource, stacks: stacksSource}
 
-// releases lists the releases, oldest first. Select returns the first match, so a given hash still selects the same release after a newer
-// release is added.
+// releases lists the releases, oldest first. Two releases can have the same program, and thus the same hash. Select returns the first
+// match, so adding a release does not change which release an existing hash selects.
 var releases = []Release{{"0.2.0", engine020, stacks020}, {"0.3.0", engine030, stacks030}, current}
 
 // Select returns the release whose program has the given hash when it is combined with the user's drivers. userDrivers does not

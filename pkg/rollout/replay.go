@@ -21,7 +21,7 @@ type Record struct {
 // ErrChanged means that a replayed program made a different call than the recorded one.
 var ErrChanged = errors.New("the program does not do what it did before")
 
-// Waiting is the error that ends a replay at the first call that has no recorded result.
+// Waiting is the error that stops a replay when the program makes a call that has no recorded result yet. Call is that call.
 type Waiting struct{ Call Call }
 
 // Error implements error.

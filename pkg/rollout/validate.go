@@ -7,7 +7,8 @@ import (
 	"maps"
 )
 
-// ErrCalls means that, during validation, a driver made a host call that is available only in a real rollout.
+// ErrCalls means that a driver tried to call the Host while a flow was only being validated. Such a call is available only in a real
+// rollout.
 var ErrCalls = errors.New("a check of a driver calls something, which is done in a rollout only")
 
 // errValidated stops the program once all checks have passed.
@@ -21,8 +22,8 @@ type Validation struct {
 	Functions Host
 }
 
-// Problems returns the problems that would block a rollout, as the rollout's events would report them. The `run` callback executes the
-// program, like Program.Run.
+// Problems returns the problems that would block a rollout. Each one is the data of the failure event that the rollout would emit. The
+// `run` callback executes the program, like Program.Run.
 func (v Validation) Problems(arguments map[string]any, run func(Host, map[string]any) error) ([]Data, error) {
 	given := map[string]any{"callback_token": "none", "rollout_id": "0", "organization_id": "0", "all_problems": v.All}
 	maps.Copy(given, arguments)

@@ -30,8 +30,9 @@ type world struct {
 	// responses maps an event's short name to the response that the host returns when that event is reported. The host accepts all other
 	// events.
 	responses map[string][]any
-	// replies holds the responses to successive approval requests. The verdicts field holds the results of successive policy evaluations.
-	replies  []any
+	// replies holds the responses to successive approval requests.
+	replies []any
+	// verdicts holds the results of successive policy evaluations.
 	verdicts []any
 	function func(name string, inputs object) (any, error)
 	// crash is an optional hook that runs before each call. If it returns an error, the call fails without being performed.

@@ -6,8 +6,8 @@ func (r StackRef) String() string { return r.Account + "/" + r.Region + "/" + r.
 // StateAddress says where the state of a stack is stored.
 type StateAddress struct {
 	StackRef
-	// AccountPrefix is true if the state is stored under a prefix for the stack's account. Otherwise the state is stored under the same S3
-	// keys that cdkd uses. Those keys are used for stacks in the bucket's own account, and for state written by release 0.2.0 or earlier.
+	// AccountPrefix is true if the state's S3 key has a prefix for the stack's account. It is false for stacks in the bucket's own account,
+	// and for state written by release 0.2.0 or earlier. Their keys are the same as in cdkd, whose state format Slipway uses.
 	AccountPrefix bool `json:"accountPrefix,omitempty"`
 }
 

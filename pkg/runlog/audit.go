@@ -42,11 +42,12 @@ type Uploader struct {
 // Review is one principal's decision on a run that needs approval.
 type Review struct {
 	Approved bool `json:"approved"`
-	// Principal is the reviewer's verified identity. Name is the reviewer's self-reported name, which is not verified.
-	Principal string    `json:"principal"`
-	Name      string    `json:"name,omitempty"`
-	At        time.Time `json:"at"`
-	Comment   string    `json:"comment,omitempty"`
+	// Principal is the reviewer's verified identity.
+	Principal string `json:"principal"`
+	// Name is the reviewer's self-reported name, which is not verified.
+	Name    string    `json:"name,omitempty"`
+	At      time.Time `json:"at"`
+	Comment string    `json:"comment,omitempty"`
 	// Stacks are the stacks that the decision is for.
 	Stacks []StackRef `json:"stacks"`
 }

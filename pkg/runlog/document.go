@@ -12,8 +12,8 @@ var documents = format.Document{Member: "v", Newest: EventVersion}
 func Encode(entry any) ([]byte, error) { return documents.Encode(entry) }
 
 // Decode decodes a stored entry into a *Header, an *Op or an *Event. The `file` argument is the name that the entry is stored under. If
-// this release can't read the entry, Decode returns an error from package format. Decode also rejects an operation whose provider handle
-// was written by a newer release, because only that release can determine the operation's outcome.
+// this release can't read the entry, Decode returns an error from package format. Decode also rejects an operation whose provider.Handle
+// (the token for polling it) was written by a newer release. Only that release can determine the operation's outcome.
 func Decode(file string, body []byte, entry any) error {
 	if err := documents.Decode(file, body, entry); err != nil {
 		return err

@@ -1,6 +1,8 @@
 // Package carried caches the run log for a process that executes ("carries") runs itself. Runs that this process created are read from
-// memory. Another process writes to such a run only if it considers this process dead. It first fences the run, which makes the store
-// reject this process's next write. From then on, this process reads the run from the store.
+// memory.
+//
+// Another process writes to such a run only if it considers this process dead. The other process first fences the run: it updates the run's
+// header so that the store rejects this process's next write. After that rejection, this process reads the run from the store.
 //
 // A cached header can therefore be stale. That is safe, because the next write fails, just as it would if the process had been delayed
 // after an uncached read. To be sure that the run has not been fenced, call [Log.Standing], which reads the store.
@@ -69,8 +71,8 @@ func (l *Log) UpdateHeader(ctx context.Context, h runlog.Header) (runlog.Header,
 	return stored, nil
 }
 
-// ListRuns implements runlog.Store. It lists a root run's descendants from the cache if this process created the root run, because the
-// process then created all the descendants too.
+// ListRuns implements runlog.Store. A filter with only Root set asks for the runs of one deployment. If this process created the root run,
+// it also created all the others, so they are listed from the cache.
 func (l *Log) ListRuns(ctx context.Context, f runlog.Filter) ([]runlog.Header, error) {
 	if f.Root != "" && f == (runlog.Filter{Root: f.Root}) {
 		if list, ok := l.Memory.runsUnder(f.Root, l.Clock.Now()); ok {
@@ -119,8 +121,8 @@ func (l *Log) Ops(ctx context.Context, runID string) ([]runlog.Op, error) {
 	return ops, err
 }
 
-// News returns a run's events in arrival order. The `known` argument is the number of leading events to skip. ok is false if another
-// process may have appended events. The caller must then read the events by ID.
+// News returns a run's events in the order in which they were appended, without the first `known` events. ok is false if another process
+// may have appended events. The caller must then read the events in ID order with Events.
 func (l *Log) News(runID string, known int) (list []runlog.Event, ok bool) {
 	return l.Memory.eventsSince(runID, known)
 }

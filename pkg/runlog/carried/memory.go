@@ -31,13 +31,15 @@ type runCache struct {
 	arrived []*runlog.Event
 	// foreign is true once another process has written to the run.
 	foreign bool
-	// writes counts the writes that have started. The `pendingWrites` map counts the writes in progress by operation ID, with "" for the header. A
-	// write in progress may already have taken effect, so reads of that entry bypass the cache until the write returns.
-	writes        int
+	// writes counts the writes that have started.
+	writes int
+	// pendingWrites counts the writes in progress by operation ID, with "" for the header. Such a write may already have taken effect, so
+	// reads of that operation or header bypass the cache until the write returns.
 	pendingWrites map[string]int
 }
 
-// readToken records how many writes to a run had started when a read from the store began. It is used to detect a write that overlaps the read.
+// readToken is taken when a read from the store begins. It holds the number of writes to the run that had started by then. If that number
+// has changed when the read ends, a write has overlapped the read.
 type readToken struct {
 	run    *runCache
 	writes int
@@ -136,8 +138,8 @@ func (v readToken) isCurrent() bool {
 	return v.run != nil && len(v.run.pendingWrites) == 0 && v.run.writes == v.writes
 }
 
-// checkHeader compares a header that was just read from the store with the cached header. If the versions differ, it marks the run's cache as
-// stale.
+// checkHeader compares a header that was just read from the store with the cached header. If the versions match, the cached header counts
+// as fresh again. If they differ, it marks the run's cache as stale.
 func (m *Memory) checkHeader(v readToken, h runlog.Header, now time.Time) {
 	m.mu.Lock()
 	defer m.mu.Unlock()

@@ -226,7 +226,8 @@ func TestRunsOfAnEarlierReleaseAreListedWithTheirStack(t *testing.T) {
 	h.clock.Advance(30 * time.Minute)
 	asEarlierRelease("during")
 	h.deploy("exactly", "A")
-	h.store = &dynamo.Store{Client: h.table, Table: "t", Clock: h.clock} // simulate a new process, which must not overwrite the marker item (see pointers.go)
+	// Simulate a new process. It must not overwrite the item that records when the table began to index runs by stack (see pointers.go).
+	h.store = &dynamo.Store{Client: h.table, Table: "t", Clock: h.clock}
 	h.deploy("after", "A")
 	want(0, "after-A exactly-A during first before")
 	want(3, "after-A exactly-A during")

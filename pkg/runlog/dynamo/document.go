@@ -25,8 +25,9 @@ func newWriteID() string {
 	return hex.EncodeToString(b[:])
 }
 
-// document builds the item for a document. An oversized document is first stored as an S3 object under a unique key, and the item refers
-// to that key. The key is also returned, so that the caller can delete the object if DynamoDB rejects the item.
+// document encodes v and builds its DynamoDB item. If the encoding is too large for an item, it is first stored in S3 under the key
+// `object`, and the item refers to that key. The key is then returned as `overflow`, so that the caller can delete the S3 object if
+// DynamoDB rejects the item.
 func (s *Store) document(ctx context.Context, v any, pk, sk, object string) (item map[string]types.AttributeValue, overflow string, err error) {
 	body, err := runlog.Encode(v)
 	if err != nil {
@@ -76,8 +77,8 @@ func (s *Store) discard(ctx context.Context, object string) {
 	_ = s.Objects.Delete(ctx, object, objectstore.Condition{})
 }
 
-// hideNotFound keeps err from matching ErrNotFound. If the S3 object of an oversized document is missing, callers must not conclude that
-// the document was never written.
+// hideNotFound replaces an ErrNotFound from the object store with a plain error. A document that is too large for an item is kept in S3. If
+// that S3 object is missing, callers must not conclude that the document was never written.
 func hideNotFound(err error) error {
 	if errors.Is(err, objectstore.ErrNotFound) {
 		return errors.New("the object is gone")

@@ -65,10 +65,10 @@ var _ API = (*dynamodb.Client)(nil)
 
 var _ runlog.Store = (*Store)(nil)
 
-// fenceGrace is how long UpdateHeader waits after it fences a run, which blocks further writes of operations. The caller reads the run's
-// operations next, and must see every accepted write. A write is accepted if its transaction checked the header before the fence, but the
-// item may become visible a moment later. The reason is that DynamoDB applies a transaction item by item, and does not isolate queries
-// from it (https://docs.aws.amazon.com/amazondynamodb/latest/developerguide/transaction-apis.html, "Isolation levels").
+// fenceGrace is how long UpdateHeader waits after it fences a run, which means that the store rejects further writes of the run's
+// operations. The caller reads the operations next, and must see every write that was accepted before the fence. Such a write may become
+// visible a moment late, because DynamoDB applies a transaction item by item and does not isolate queries from it
+// (https://docs.aws.amazon.com/amazondynamodb/latest/developerguide/transaction-apis.html, "Isolation levels").
 const fenceGrace = time.Second
 
 // CreateRun implements runlog.Store.
@@ -102,8 +102,9 @@ func (s *Store) Header(ctx context.Context, runID string) (runlog.Header, error)
 	return h, nil
 }
 
-// UpdateHeader implements runlog.Store. An update that raises the epoch is a fence. In that case, UpdateHeader returns only once all
-// previously accepted operations can be read. Opening a run also raises the epoch, but needs no wait, because a NEW run has no operations.
+// UpdateHeader implements runlog.Store. Raising the header's Epoch fences the run: the store then rejects writes from the processes that
+// were executing it. After such an update, UpdateHeader waits until all operations that were accepted earlier can be read. Opening a NEW
+// run also raises Epoch, but needs no wait, because the run has no operations yet.
 func (s *Store) UpdateHeader(ctx context.Context, h runlog.Header) (runlog.Header, error) {
 	read := h.Version
 	h.Version++
@@ -123,8 +124,8 @@ func (s *Store) UpdateHeader(ctx context.Context, h runlog.Header) (runlog.Heade
 	return h, nil
 }
 
-// putHeader writes a header conditionally and returns the previous item. If a response is lost, the retry fails its condition. putHeader
-// then recognizes its own write by the random mark in the stored item.
+// putHeader writes a run's header conditionally and returns the previous item. If a response is lost, the retry fails its condition.
+// putHeader then recognizes its own write by the random ID in the stored item's "mark" attribute.
 func (s *Store) putHeader(ctx context.Context, h runlog.Header, condition string, values map[string]types.AttributeValue) (map[string]types.AttributeValue, error) {
 	item, overflow, err := s.headerItem(ctx, h)
 	if err != nil {
@@ -153,8 +154,8 @@ func (s *Store) putHeader(ctx context.Context, h runlog.Header, condition string
 	return out.Attributes, nil
 }
 
-// headerItem builds the item for a header, with a new random mark. If the header is too large for an item, overflow is the key of the S3
-// object that holds it.
+// headerItem builds the item for a header. Its "mark" attribute is a new random ID that identifies this write. If the header is too large
+// for an item, overflow is the key of the S3 object that holds it.
 func (s *Store) headerItem(ctx context.Context, h runlog.Header) (item map[string]types.AttributeValue, overflow string, err error) {
 	if h.RunID == "" {
 		return nil, "", errors.New("it has no run id")

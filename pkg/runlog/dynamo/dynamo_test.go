@@ -179,7 +179,8 @@ func TestAPersistentConflictIsAFailure(t *testing.T) {
 	}
 }
 
-// existingItem returns a response that rejects a header write because an item with the given mark exists.
+// existingItem returns a response that rejects a header write because the item already exists. The `mark` callback receives the request,
+// and returns the ID of the write that created the existing item.
 func existingItem(mark func(asked map[string]any) string) response {
 	return response{code: "ConditionalCheckFailedException", build: func(asked map[string]any) string {
 		return `"Item":{"pk":{"S":"run#r"},"version":{"N":"4"},"mark":{"S":"` + mark(asked) + `"}}`

@@ -39,8 +39,8 @@ func table(t *testing.T, client *dynamodb.Client) *dynamo.Store {
 	return &dynamo.Store{Client: client, Table: name, Objects: &memory.Objects{}, Clock: fastClock{}}
 }
 
-// fastClock is a clock that shortens the waits between retries. It does not shorten the grace period after a fence, because the tests cover
-// that period.
+// fastClock is a clock that shortens the waits between retries. It does not shorten waits of a second or more. The store waits that long
+// after it locks a run's writers out (fenceGrace), and the tests cover that wait.
 type fastClock struct{ clock.Real }
 
 func (fastClock) Sleep(ctx context.Context, d time.Duration) error {

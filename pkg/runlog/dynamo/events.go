@@ -128,7 +128,8 @@ func (s *Store) Events(ctx context.Context, runID, after string) ([]runlog.Event
 		if err := s.decode(ctx, item, &e); err != nil {
 			return false, err
 		}
-		if e.ID != after { // BETWEEN includes both bounds
+		// Skip the event with the ID `after` itself, because BETWEEN includes both bounds.
+		if e.ID != after {
 			out = append(out, e)
 		}
 		return true, nil

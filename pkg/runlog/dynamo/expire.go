@@ -16,8 +16,8 @@ import (
 // expireConcurrency is the number of items whose TTL is set concurrently.
 const expireConcurrency = 16
 
-// runDurationAllowance is an allowance for the run's duration. It is added to the TTL that an event gets when it is written. If the run ends within
-// this time, the TTL need not be extended.
+// runDurationAllowance is added to the retention period when an event gets its TTL. Retention counts from the end of the run, which is
+// unknown when the event is written. If the run ends within this time, the TTL need not be extended later.
 const runDurationAllowance = 24 * time.Hour
 
 // Expire sets a TTL on the events and operations of a CLOSED run. DynamoDB deletes them at the given time or some days later

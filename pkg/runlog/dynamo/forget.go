@@ -28,7 +28,7 @@ func (s *Store) ForgetEvents(ctx context.Context, runID string) error {
 // Forget implements runlog.Forgetter. It does not delete the S3 objects that hold oversized documents. Those are deleted together with the
 // run's other S3 objects.
 func (s *Store) Forget(ctx context.Context, h runlog.Header) error {
-	// Delete the run's entry in its stack's list (the pointer) before the header. After a crash, the deletion is retried only for a run that
+	// Delete the run from its stack's list of runs before deleting the header. After a crash, the deletion is retried only for a run that
 	// still has its header.
 	if err := s.deletePointer(ctx, h); err != nil {
 		return fmt.Errorf("deleting run %s: %w", h.RunID, err)

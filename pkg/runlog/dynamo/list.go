@@ -45,8 +45,8 @@ func (s *Store) ListRuns(ctx context.Context, f runlog.Filter) ([]runlog.Header,
 	return out, nil
 }
 
-// To find the child runs of a root run, ListRuns searches the runs that were created during the root's lifetime. These margins extend that
-// period.
+// To find the runs that belong to a deployment, ListRuns searches the runs that were created between the start and the end of the
+// deployment's own run (the root run). These margins extend that period.
 const (
 	// clockSkew allows for processes whose clocks differ.
 	clockSkew = time.Hour
