@@ -28,10 +28,10 @@ type Alarm struct {
 	State string `json:"state"`
 	// Reason explains the state.
 	Reason string `json:"reason,omitempty"`
-	// Fired is true if the alarm is in the ALARM state now, or was in that state at any point after the Reader's "since" argument.
+	// Fired is true if the alarm is in the ALARM state now, or was in it at any point since the time that was passed to the Reader.
 	Fired bool `json:"-"`
-	// Raised is true if the alarm entered the ALARM state after the Reader's "since" argument. If Fired is true and Raised is false, the alarm
-	// was already firing at that time.
+	// Raised is true if the alarm entered the ALARM state after the time that was passed to the Reader. If Fired is true and Raised is
+	// false, the alarm was already firing at that time.
 	Raised bool `json:"-"`
 	// Assumed is true for a simulated alarm whose state was never set and is assumed to be OK.
 	Assumed bool `json:"-"`

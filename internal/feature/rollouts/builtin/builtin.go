@@ -1,5 +1,6 @@
-// Package builtin defines the built-in functions of rollouts and validates calls to them against the rollout's spec, without any request
-// to AWS. The Starlark script stacks.star in pkg/rollout makes the calls, and package durable executes them.
+// Package builtin defines the built-in functions that a rollout's Starlark program can call, such as "deploy" and "bake". It validates a
+// call against the rollout's definition (spec.Order), without any request to AWS. The script stacks.star in pkg/rollout makes the calls,
+// and package durable executes them.
 package builtin
 
 import (
@@ -17,14 +18,15 @@ import (
 
 // These are the names of the built-in functions. A function that fails returns an object with the key "failure".
 const (
-	Prefix   = "builtin://slipway."
-	Check    = Prefix + "check"    // Input: calls. Output: failures, each with the index of a call that would be rejected.
-	Services = Prefix + "services" // Inputs: environment, services. Output: the services that are stacks, dependencies first.
-	Deploy   = Prefix + "deploy"   // Inputs: environment, service, options. Output: run. The driver of release 0.2.0 uses it to deploy one stack at a time.
-	Destroy  = Prefix + "destroy"  // The inputs and the output are the same as for Deploy.
-	Verify   = Prefix + "verify"   // Inputs: environment, service. Output: run.
-	Smoke    = Prefix + "smoke"    // Inputs: payload, repeatable, and either function or a stack output (environment, service, output).
-	Probe    = Prefix + "probe"    // Inputs: path, status, contains, and either url or a stack output (environment, service, output).
+	Prefix = "builtin://slipway."
+	Check  = Prefix + "check" // Input: calls. Output: failures, each with the index of a call that would be rejected.
+	// Inputs: environment, services. Output: the names of those services that are stacks, with dependencies first.
+	Services = Prefix + "services"
+	Deploy   = Prefix + "deploy"  // Inputs: environment, service, options. Output: run. The driver of release 0.2.0 uses it to deploy one stack at a time.
+	Destroy  = Prefix + "destroy" // The inputs and the output are the same as for Deploy.
+	Verify   = Prefix + "verify"  // Inputs: environment, service. Output: run.
+	Smoke    = Prefix + "smoke"   // Inputs: payload, repeatable, and either function or a stack output (environment, service, output).
+	Probe    = Prefix + "probe"   // Inputs: path, status, contains, and either url or a stack output (environment, service, output).
 	// DeployAll runs one deployment in each environment, all at once.
 	DeployAll = Prefix + "deploy_all" // Inputs: environments, services, options. Output: failures, by environment and service.
 	Bake      = Prefix + "bake"       // Inputs: environments, services, alarms, seconds, interval, allowNoData.
@@ -60,8 +62,9 @@ type Alarm struct{ Name, Service, Output string }
 
 // Need is the access that a call requires. Exactly one field is set.
 type Need struct {
-	// Work lists the runs that the call starts, one for each environment. A call that only runs a test or monitors alarms starts no run, but
-	// lists a plan run here. The reason is that permission to plan a stack includes permission to read its outputs and alarms.
+	// Work lists the runs that the caller must be allowed to start, one for each environment. A call that only runs a test or monitors
+	// alarms starts no run, but it needs to read a stack's outputs or alarms. Permission to plan the stack includes that, so a plan is
+	// listed here.
 	Work     []Work
 	Function *spec.Function
 	// Origin is the scheme, host and port of the URL to probe.

@@ -17,8 +17,8 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/runlog"
 )
 
-// options lists the options that a step may set. All are JSON keys of run.Options, except "group", "moves", "onDrift", "prune" and
-// "stackConcurrency".
+// options lists the options that a rollout step may set. Each is the JSON key of a field in run.Options, except for "group", "moves",
+// "onDrift", "prune" and "stackConcurrency".
 var options = []string{
 	"allowHandlerChange", "buildImages", "cloudControl", "cloudFormation", "concurrency", "disableValidation", "forceStatefulRecreation",
 	"group", "moves", "noCfnFallback", "noRollback", "onDrift", "policies", "prune", "recreateVia", "relaxVpcRoutes", "removeProtection",
@@ -92,8 +92,8 @@ func checkRunOptions(o *run.Options) error {
 // only if a step sets the "group" option.
 const ContextSetting = "contextDigest"
 
-// readGroup reads the options "group" and "prune". Each environment has its own group, so that a step can't prune the stacks of another
-// environment.
+// readGroup reads the options "group" and "prune". A group is a named set of stacks, and pruning destroys those that are no longer in the
+// app. The environment's name is appended to the group's name, so that a step can't prune the stacks of another environment.
 func (w *Work) readGroup() error {
 	name, _ := w.StepOptions["group"].(string)
 	prune, isBool := w.StepOptions["prune"].(bool)
@@ -151,8 +151,9 @@ func (w *Work) address(text string) (versions.Address, bool) {
 // commandOrFlag matches a command in backquotes, or a command-line flag that is optionally preceded by the word "pass".
 var commandOrFlag = lazy.Regexp("`[^`]*`|(?:[Pp]ass )?--[a-z-]+")
 
-// Advice rewrites the advice in a deploy or destroy error for use in a rollout, where the user sets step options instead of command-line
-// flags. It also reports whether the user must edit the rollout's flow definition to follow the advice.
+// Advice rewrites the advice in a deploy or destroy error for a rollout, where the user sets step options instead of command-line flags.
+// For example, "Pass --replace" becomes "Set the step's option replace". changesFlow is true if the user must edit the file that defines
+// the rollout's steps to follow the advice.
 func Advice(next string) (advice string, changesFlow bool) {
 	advice = commandOrFlag().ReplaceAllStringFunc(next, func(match string) string {
 		verb, flag, _ := strings.Cut(match, "--")

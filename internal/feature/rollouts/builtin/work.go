@@ -21,18 +21,18 @@ import (
 type Work struct {
 	// Targets are the stacks, dependencies first. There is at least one.
 	Targets []spec.Target
-	// Version is the ID of the rollout whose assembly and parameters are used. Returning is true if the stacks are being reverted to a version
-	// that they had before.
-	Version   string
+	// Version is the ID of the rollout whose cloud assembly and parameters are deployed.
+	Version string
+	// Returning is true if the stacks are being reverted to a version that they had before.
 	Returning bool
-	// Inherits holds the parameter values that each stack had in the version being restored. Its keys are the results of
-	// runlog.StackRef.String.
+	// Inherits holds the parameter values that each stack had in the version being restored. It is keyed by runlog.StackRef.String().
 	Inherits map[string]*request.Inherited
 	// StepOptions holds the step's options, merged with the settings from cdk.json.
 	StepOptions map[string]any
-	// Moves and OnDrift are step options that require a separate command before the deploy. Moves requires a refactor, and OnDrift requires a
-	// drift check. The Resource field of each move is unset.
-	Moves   []versions.Move
+	// Moves is the step option that lists renamed or moved resources. A refactor command applies them before the deploy. The Resource field
+	// of each move is unset.
+	Moves []versions.Move
+	// OnDrift is the step option that says what to do about drift. A separate command checks for drift before the deploy.
 	OnDrift string
 	run.Submission
 }
@@ -53,7 +53,8 @@ func NewWork(o *spec.Order, command runlog.Command, targets []spec.Target, optio
 	w.Commit = o.Origin.Commit
 	switch command {
 	case runlog.CommandDeploy:
-		// The next step relies on the new version, so a deploy waits until its services and distributions are serving that version.
+		// The rollout's next step relies on the new version. WaitFull therefore makes the deploy wait until resources such as ECS services
+		// and CloudFront distributions are serving that version.
 		w.Options = run.Options{WaitForLock: run.MaxWaitForLock, StateFormat: o.StateFormat, Wait: provider.WaitFull}
 	case runlog.CommandDestroy:
 		w.Options = run.Options{WaitForLock: run.MaxWaitForLock}
@@ -114,9 +115,9 @@ func (w Work) Task(command runlog.Command, input any) Work {
 // Changes reports whether the work may write the state of its stacks.
 func (w Work) Changes() bool { return w.Command != runlog.CommandPlan && w.Command != tasks.Drift }
 
-// Locate determines where to read an alarm. It returns a target and the alarm's name. The target supplies the IAM role and the region for
-// reading the alarm. If the alarm's name comes from a service's stack output, the target is that service. Any error is of type
-// *spec.Failure.
+// Locate returns an alarm's name, and the target (a stack of w) whose IAM role and region are used to read the alarm. If the alarm's name
+// comes from a stack output, the target is that stack. Otherwise it is a stack in the alarm's account, with the region changed to the
+// alarm's. Any error is of type *spec.Failure.
 func (w Work) Locate(a Alarm) (spec.Target, string, error) {
 	account, region := w.Home()
 	name := a.Name

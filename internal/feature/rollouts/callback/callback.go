@@ -83,8 +83,8 @@ func (r Receiver) Send(ctx context.Context, key string, e rollout.Event) error {
 
 type object = map[string]any
 
-// encode returns the request body for an event. An approval request has a different format: it is encoded by the function "typed", and
-// includes a token for replying. That token is not a secret: it is the value that `slipway runs approve --reply` takes.
+// encode returns the request body for an event. For an approval request, the receiver expects each value to be labeled with its type (see
+// typed), and expects a token for replying. That token is not a secret: it is the value that `slipway runs approve --reply` takes.
 func encode(e rollout.Event) ([]byte, error) {
 	flat, err := format.Marshal(object{"topic": rollout.Topic, "type": e.Type, "data": e.Data})
 	if err != nil || e.Type != rollout.ApprovalRequested {

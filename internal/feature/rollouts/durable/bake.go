@@ -31,9 +31,9 @@ type watched struct {
 	names []string
 }
 
-// bake monitors alarms for a set time, measured from the start of call c. Until that time has elapsed, it returns a *step that tells the
-// state machine to wait. It returns a *spec.Failure as soon as an alarm has fired. The alarms' history reveals any alarm that fired while
-// no process was running.
+// bake executes a bake step, which monitors alarms for a set time after a deploy. The time is measured from the start of call c. Until it
+// has elapsed, the error is a *step that tells the state machine to wait. The error is a *spec.Failure as soon as an alarm has fired. bake
+// also reads the alarms' history, so it detects an alarm that fired while no process was running.
 func (t *turn) bake(ctx context.Context, c builtin.Call) error {
 	need, err := t.allowed(ctx, c)
 	if err != nil {
@@ -133,8 +133,8 @@ func (t *turn) firedBeforeDeploy(ctx context.Context, at spec.Target, a alarms.A
 	return len(list) == 1 && !list[0].Raised, err
 }
 
-// checkSimulated checks the name of an alarm that the sandbox assumes to be OK. The alarm may exist outside the app, where the sandbox
-// can't see it. A name is therefore rejected only if it looks like a misspelling of one of the app's alarms.
+// checkSimulated checks an alarm name that the sandbox (the simulated AWS) does not know. In real AWS, the alarm may exist outside the app,
+// so an unknown name normally causes only a warning. It is an error if it looks like a misspelling of one of the app's alarms.
 func (t *turn) checkSimulated(ctx context.Context, w builtin.Work, name, where string) error {
 	var known []string
 	for _, target := range t.order.Targets() {

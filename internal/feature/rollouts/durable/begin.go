@@ -83,9 +83,9 @@ func (e *Engine) create(ctx context.Context, o *spec.Order, secrets spec.Secrets
 	return write(ctx, e, orderKey(o.ID), o, "")
 }
 
-// prepareRetry builds the spec for a retry by copying from the failed rollout. Only the event receiver, the approval timeout and the
-// credentials come from the caller. This prevents a caller from using a retry to send another rollout's secret parameters to the caller's
-// own stack.
+// prepareRetry fills in o, the definition of a retry, by copying from the failed rollout. The caller chooses only the URL that receives
+// events, the approval timeout and the credentials. A retry reuses the failed rollout's secret parameters, so a caller who could choose the
+// stacks could send those secrets to a stack of their own.
 func (e *Engine) prepareRetry(ctx context.Context, o *spec.Order) error {
 	if !spec.ValidID(o.Retry.Of) {
 		return commandError("the retry names no rollout", "", "")
@@ -128,8 +128,8 @@ func (e *Engine) prepareRetry(ctx context.Context, o *spec.Order) error {
 	o.Origin.FirstUpload = cmp.Or(failed.Origin.FirstUpload, failed.Origin.Upload)
 	o.Start.Version = failed.Version()
 	o.Start.FirstStep = failed.Start.FirstStep
-	// Skip earlier stages only if the failed rollout got past its initial checks. A failed check also reports a position in the flow, although
-	// no stage before that position has run.
+	// The retry starts at the stage that failed, but only if the failed rollout got past its initial checks. A failed check also names a
+	// stage, although no stage has run at that point.
 	if at := summary.Failure.Position; len(at) > 0 && hasBegun(j.Events) {
 		o.Start.FirstStep = max(at[0], o.Start.FirstStep)
 	}

@@ -19,8 +19,8 @@ import (
 
 var contested = runlog.StackRef{Account: "111111111111", Region: "eu-west-1", Name: "Web"}
 
-// claimAs claims the test's stack for a new run, on behalf of a rollout with the given rank (newer rollouts have higher ranks). It returns
-// the new run's ID, and the IDs of the runs that the new run must wait for.
+// claimAs reserves the test's stack for a new run of a rollout. rank gives the rollout's age: newer rollouts have higher ranks. claimAs
+// returns the new run's ID, and the IDs of the runs that the new run must wait for.
 func (w *world) claimAs(rank string) (runID string, earlier []string) {
 	w.t.Helper()
 	t := &turn{Engine: w.engine, order: &spec.Order{ID: rank, Start: &spec.Start{Rank: rank}}, j: &replaylog.Log{}}
@@ -42,7 +42,8 @@ func TestAClaimFindsARunThatIsSubmittedJustBeforeItIsWritten(t *testing.T) {
 	runInVirtualTime(t, func(w *world) {
 		older, _ := w.claimAs("1")
 		w.engine.Runs.Objects = interpose(w.engine.Runs.Objects, func(c intercept.Call) {
-			if c.Writes { // simulate a race: the older rollout starts its run just before its claim on the stack is overwritten
+			// Simulate a race: the older rollout starts its run just before the newer rollout overwrites its reservation of the stack.
+			if c.Writes {
 				_, err := w.engine.Runs.Log.CreateRun(w.t.Context(), runlog.Header{
 					RunID: older, Root: older, Kind: runlog.KindDeployment, Command: runlog.CommandDeploy, Status: runlog.StatusNew, CreatedAt: time.Now(),
 				})
@@ -116,7 +117,7 @@ func TestARevertThatWritesOnlyTheSidecarDoesNotHideAChangeOfAnotherTool(t *testi
 		hotfix, err := w.engine.observe(ctx, contested)
 		w.must(err)
 
-		// The revert of rollout 1 claims the stack, and its run fails after it has written the sidecar.
+		// A revert of rollout 1 reserves the stack. Its run fails after it has written the sidecar (the metadata file next to the state).
 		reverting := rolloutOf("1", "")
 		var work builtin.Work
 		work.Command = runlog.CommandDeploy

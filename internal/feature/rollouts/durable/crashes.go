@@ -8,12 +8,13 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/runlog"
 )
 
-// maxCrashes is how many times a job is retried with a new run after a crash. The limit stops a job that crashes its Lambda function every
-// time.
+// maxCrashes is how many times a rollout retries a deploy, destroy or plan whose Lambda function crashed. Without the limit, work that
+// always crashes the function would be retried forever.
 const maxCrashes = 10
 
-// crashErrors are the errors with which Lambda reports that a function's process has died or timed out. The run's state machine does not
-// retry the planner after these errors. If a user stops a run's execution, that is not a crash, and the rollout's step fails.
+// crashErrors are the errors with which Lambda reports that a function's process has died or timed out. The state machine that executes a
+// run does not retry the planner function after these errors, so the rollout retries with a new run. An execution that a user has stopped
+// does not count as a crash, and makes the rollout's step fail.
 var crashErrors = []string{"Runtime.ExitError", "Sandbox.Timedout", "Lambda.Unknown"}
 
 // crashed reports whether a Lambda function crash is the only reason that a run failed. The crash may have happened in the run itself or

@@ -49,7 +49,8 @@ import (
 )
 
 // Engine executes rollouts. It keeps their state in the object store and uses conditional writes instead of locks, so several processes can
-// work on the same rollout. Each turn reads the spec and the whole replay log. Engine is safe for concurrent use.
+// work on the same rollout. Each invocation reads the rollout's definition and its whole replay log (the recorded results of its calls so
+// far). Engine is safe for concurrent use.
 type Engine struct {
 	// Runs is the engine that executes the runs that rollouts submit. It also provides the stores, the secrets vault and the clock.
 	Runs       *run.Engine
@@ -69,8 +70,9 @@ type Engine struct {
 // assembly is stored. The engine checks permissions before the first step and again at every use. A denial is a diag.Diagnostics; any
 // other error is treated as transient.
 type Site interface {
-	// MayWork returns an error unless the rollout may submit the run. Request builds the request for the run.
+	// MayWork returns an error unless the rollout may start the deploy, destroy or plan that w describes.
 	MayWork(ctx context.Context, o *spec.Order, w builtin.Work) error
+	// Request builds the request for the run that performs w.
 	Request(ctx context.Context, o *spec.Order, w builtin.Work, runID string) (run.Request, error)
 	// Alarms returns the reader of the alarms in the account and region of a target.
 	Alarms(ctx context.Context, o *spec.Order, at spec.Target) (alarms.Reader, error)

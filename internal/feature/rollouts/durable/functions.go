@@ -18,14 +18,17 @@ import (
 )
 
 const (
-	// callTime is the timeout of a function call. leaseTime is callTime plus the time that the caller needs to record the result.
-	callTime  = 5 * time.Minute
+	// callTime is the timeout of a function call.
+	callTime = 5 * time.Minute
+	// leaseTime is how long other processes assume that a call is still in progress. It leaves the caller a minute to record the result.
 	leaseTime = callTime + time.Minute
 )
 
-// function executes a call to gl_run or get_object, the two Starlark functions through which the rollout's program calls external code.
-// gl_run takes the name of the function to invoke, and get_object invokes the function named "get_object". If a built-in function fails,
-// the program receives the failure as the call's result. If any other function fails, the rollout ends, as the driver contract requires.
+// function executes a call from the rollout's Starlark program to external code. The program has two ways to make one: gl_run invokes a
+// function by name, and get_object invokes the function named "get_object".
+//
+// If one of Slipway's built-in functions fails, the program receives the failure as the call's result. If any other function fails, the
+// rollout ends, as the contract for drivers (the Starlark modules that implement steps) requires.
 func (t *turn) function(ctx context.Context, c rollout.Call) (any, error) {
 	name := fmt.Sprint(c.Input["function"])
 	inputs := c.Input["inputs"]
@@ -58,8 +61,9 @@ func (t *turn) callInProgress(ctx context.Context) bool {
 	return p != nil && p.Lease != nil && t.now().Before(p.Lease.Until) && t.Runs.Executions.HolderAlive(ctx, p.Lease.Holder)
 }
 
-// call invokes a function under a lease. It invokes the function at most once, unless the function is repeatable (idempotent). The
-// callback converts the function's output to the result of the call.
+// call invokes a function. It first stores a lease, which records that the call has begun. If it finds the lease of an interrupted call, it
+// fails instead of invoking the function twice, unless the function is marked Repeatable (idempotent). The read callback converts the
+// function's output to the result of the call.
 func (t *turn) call(ctx context.Context, f spec.Function, inputs any, read func([]byte, error) (any, error)) (any, error) {
 	if t.j.Pending.Lease != nil && !f.Repeatable {
 		return nil, spec.Failf("outcome_unknown", "the rollout was interrupted while it called %s, which is not repeatable: check what that call did", f)

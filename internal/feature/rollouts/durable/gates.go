@@ -13,7 +13,7 @@ import (
 )
 
 const (
-	// shortWait is the threshold for interruptible waits. Cancelling a rollout interrupts only waits that are longer than this.
+	// shortWait is the longest wait that can't be interrupted. Cancelling a rollout ends any longer wait early.
 	shortWait = 10 * time.Second
 	// expired is the result of an approval request that has timed out.
 	expired = "expired"
@@ -38,9 +38,9 @@ func (t *turn) sleep(c rollout.Call) error {
 	return nil
 }
 
-// wait returns a step that tells the state machine to wait, or nil if the wait is over. The argument "length" is the total wait, measured
-// from the start of the program's current call. The argument atMost limits the wait of the returned step. Both durations are shortened if
-// AWS is simulated.
+// wait returns a *step that tells the state machine to wait, or nil if the wait is over. length is the total time to wait, measured from
+// the start of the Starlark program's current call. One step waits no longer than atMost, so a long wait can take several steps. Both
+// durations are shortened if AWS is simulated.
 func (t *turn) wait(length, atMost time.Duration) *step {
 	wall := clock.Wall(t.Runs.Clock)
 	switch left := min(t.remaining(wall(length)), wall(atMost)); {

@@ -15,15 +15,20 @@ import (
 
 // Input is the payload of the Lambda function that executes rollouts.
 type Input struct {
-	// Action is "advance", "park", "admit" or "sweep". The first two apply to one rollout. The last two are used only by a control plane.
+	// Action is one of:
+	//   - "advance": run one rollout until it has to wait
+	//   - "park": store the task token of a rollout's execution that waits for an approval or a stop request
+	//   - "admit": check and execute a message that a caller has uploaded (control plane only)
+	//   - "sweep": check the executions of all unfinished rollouts (control plane only)
 	Action  string `json:"action"`
 	Rollout string `json:"rollout,omitempty"`
-	// Execution is the name of the calling state machine execution. Turn counts the turns ("advance" requests) so far. The count carries over
-	// when a new execution continues an earlier one.
+	// Execution is the name of the calling state machine execution.
 	Execution string `json:"execution,omitempty"`
-	Turn      int    `json:"turn,omitempty"`
-	// Token is the Step Functions task token for the "park" action. Upload is the object key of the uploaded message for the "admit" action.
-	Token  string `json:"token,omitempty"`
+	// Turn counts the "advance" requests so far. The count carries over when a new execution continues an earlier one.
+	Turn int `json:"turn,omitempty"`
+	// Token is the Step Functions task token. It is set for the "park" action.
+	Token string `json:"token,omitempty"`
+	// Upload is the S3 key of the message that a caller has uploaded. It is set for the "admit" action.
 	Upload string `json:"upload,omitempty"`
 }
 
@@ -58,8 +63,9 @@ type launch struct {
 func (s *step) Error() string { return "the rollout waits: " + s.Kind }
 
 const (
-	// turnsPerExecution is the number of turns after which a new execution continues the rollout. A turn adds at most 15 history events,
-	// not counting retries, and 10 more for each parallel run. So the history of an execution stays far below the limit of 25,000 events.
+	// turnsPerExecution is how many "advance" requests (turns) one Step Functions execution makes before a new execution continues the
+	// rollout. This keeps the execution's history far below the limit of 25,000 events. One turn adds at most 15 events, not counting
+	// retries, plus 10 for each run that it starts in parallel.
 	turnsPerExecution = 250
 	// maxWait is the longest single wait for a timer or a signal. It limits the delay if a wake-up is lost.
 	maxWait = 15 * time.Minute

@@ -20,13 +20,14 @@ type Receiver struct {
 	// ENVIRONMENT/SERVICE. An empty value means pending.
 	States map[string]string
 
-	// Events lists the types of the accepted events, without their prefix and without redeliveries. Data holds their data.
+	// Events lists the types of the accepted events, without their prefix. An event that is delivered twice is listed once.
 	Events []string
-	Data   []map[string]any
-	// Changes lists the changes to States. Gates lists the positions in the flow at which the rollout waited for approval. Channels maps the
-	// reply channel of each approval request to its token.
+	// Data holds the data of each event in Events.
+	Data []map[string]any
+	// Changes lists the changes to States. Gates lists the positions of the steps at which the rollout waited for approval.
 	Changes, Gates []string
-	Channels       map[string]string
+	// Channels maps the reply channel of each approval request to its token.
+	Channels map[string]string
 
 	mu   sync.Mutex
 	keys []string
