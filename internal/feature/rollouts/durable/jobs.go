@@ -22,8 +22,8 @@ import (
 // maxAttempts limits how many times a job is submitted. A job is resubmitted if another run changed one of its stacks first.
 const maxAttempts = 5
 
-// job is a deployment, destroy or plan that is needed to complete the current call of the rollout's program. Its progress is stored in the
-// replaylog.Job with the same key.
+// job is a deployment, destroy or plan that the rollout's Starlark program is waiting for. Its progress is stored between invocations, in
+// the replaylog.Job with the same key.
 type job struct {
 	key  string
 	work builtin.Work
@@ -111,9 +111,9 @@ func (t *turn) advanceJob(ctx context.Context, j job, p *replaylog.Job) error {
 	if err != nil {
 		return err
 	}
-	// Check for a stop request only after creating the run. Cancel works in the opposite order: it writes the stop request and then looks for
-	// the run. Either this code or Cancel therefore sees both the request and the run, and cancels the run. The same ordering handles a race
-	// with a newer rollout that claims the stack.
+	// Check for a stop request only after creating the run. Cancel works in the opposite order: it writes the stop request and then looks
+	// for the run. If the two race, at least one of them sees what the other wrote, and cancels the run. The check for a newer rollout that
+	// has taken over the stack comes after creating the run for the same reason.
 	stop, err := t.Stopped(ctx, t.order.ID)
 	if err == nil && stop == nil && j.work.Changes() && (h.Status == runlog.StatusNew || h.Result == runlog.ResultFailed) {
 		stop, err = t.supersededIn(ctx, j.work)
@@ -188,7 +188,9 @@ func (t *turn) runOf(ctx context.Context, j job, p *replaylog.Job) (runlog.Heade
 			return h, err
 		}
 		if p.Execution != t.runner.Execution {
-			return h, errNeedsNewRun // use a new run, because an earlier execution may have stored a request that refers to a dead process
+			// An earlier execution chose this run ID but never created the run. It may have stored a request that refers to its own dead
+			// process, so use a new ID.
+			return h, errNeedsNewRun
 		}
 	}
 	if stop, err := t.Stopped(ctx, t.order.ID); err != nil || stop != nil {

@@ -14,14 +14,14 @@ import (
 )
 
 const (
-	// maxOutage is how long event delivery is retried while the receiver is unavailable. maxRetryDelay is the longest delay between two
-	// attempts.
-	maxOutage     = 24 * time.Hour
+	// maxOutage is how long event delivery is retried while the rollout's callback URL is unavailable.
+	maxOutage = 24 * time.Hour
+	// maxRetryDelay is the longest delay between two attempts to deliver an event.
 	maxRetryDelay = 5 * time.Minute
 )
 
-// flush saves the replay log and then delivers its new events to the run log and the receiver. The progress of the delivery is saved only
-// with the next write. That is safe because both destinations ignore duplicates.
+// flush saves the rollout's progress (the replay log), and then sends the new events to the run log and to the callback URL. Which events
+// were sent is recorded only by the next save, so a crash can cause them to be sent again. Both destinations ignore duplicates.
 func (t *turn) flush(ctx context.Context) error {
 	for {
 		if err := t.j.Save(ctx); err != nil {

@@ -37,8 +37,8 @@ func (t *turn) planOf(key string) *replaylog.Plan {
 	return nil
 }
 
-// preview is a plan to compute for approvers. The field "own" lists the stacks under review. The job may also plan other stacks, whose
-// exports the stacks under review import.
+// preview is a plan to compute for approvers. Its "own" field lists the stacks under review. The job may plan more stacks than these,
+// because the stacks under review may import their exports.
 type preview struct {
 	job
 	step rollout.Data
@@ -84,7 +84,9 @@ func (t *turn) planCoveredSteps(ctx context.Context, request rollout.Data) error
 		for _, environment := range s.Environments {
 			own, err := t.order.Services(environment, s.Services)
 			if !changes || err != nil {
-				continue // The flow's validation reports this error later. A policy can request an approval before that validation runs.
+				// Skip a step that changes no stack, or is invalid. A policy can request an approval before the steps are validated, and
+				// that validation reports the error later.
+				continue
 			}
 			// A stack may import a value from a stack that an earlier step has not deployed yet. The plan therefore includes the stacks of earlier
 			// steps.
@@ -133,8 +135,9 @@ func (t *turn) checkNotBlocked(ctx context.Context, released []spec.Step, p prev
 	return spec.Failf("plan_refused", "no approval was requested, because the %s in %s would fail: %s", p.work.Of, p.step.Environment, made.Blocked.Message)
 }
 
-// strictJobs returns one job for each finished plan for approvers that has warnings. Such a plan is computed with Options.Lenient, which
-// turns blocking errors into warnings. The job repeats the plan without that option, so the job fails if the real run would be rejected.
+// strictJobs returns jobs that find out whether the warnings in the plans for approvers are really errors. Those plans are computed with
+// Options.Lenient, which turns blocking errors into warnings. For each plan that has warnings, a job repeats the plan without that option.
+// The job fails if the real run would be rejected.
 func (t *turn) strictJobs(ctx context.Context, previews []preview) ([]job, error) {
 	var jobs []job
 	for _, p := range previews {
@@ -174,7 +177,8 @@ func (t *turn) makePlans(ctx context.Context, previews []preview, reply string) 
 	}
 	limit := planConcurrency
 	if t.order.Start == nil {
-		limit = 1 // this rollout may be running on the state machine of release 0.2.0, which runs one deployment at a time
+		// Release 0.2.0 started this rollout. Its state machine may still be executing the rollout, and can run only one job at a time.
+		limit = 1
 	}
 	if err := t.runJobs(ctx, jobs, limit); err != nil {
 		return err

@@ -12,8 +12,9 @@ type counter struct {
 	Rank string `json:"rank"`
 }
 
-// takeRank assigns a rank, which orders rollouts from oldest to newest. The rank is greater than every earlier rank, regardless of the
-// callers' clocks. Earlier releases don't update the rank counter, so takeRank also checks the ranks in the stacks' version records.
+// takeRank returns a rank for a new rollout. Ranks order rollouts from oldest to newest, regardless of the callers' clocks. The result is
+// greater than the last rank in the stored counter. It is also greater than the rank that each of the rollout's stacks has recorded,
+// because earlier releases don't update the counter.
 func (e *Engine) takeRank(ctx context.Context, o *spec.Order) (string, error) {
 	claimed, err := readAll(o.Targets(), func(target spec.Target) (string, error) {
 		r, _, err := e.recordOf(ctx, target.Place)

@@ -36,9 +36,9 @@ func (t *turn) check(ctx context.Context, calls []builtin.Call) (any, error) {
 	})
 }
 
-// checkEnvironments finds the environments whose role can't be assumed, or whose asset storage is missing. It returns a *step while the
-// checks are running. A flow with one deploy in one environment needs no check, because that deploy performs the same check before it
-// changes anything.
+// checkEnvironments finds the environments whose role can't be assumed, or whose asset storage is missing. While the checks are running,
+// the error is a *step that tells the state machine what to do next. A rollout with one deploy in one environment is not checked, because
+// that deploy performs the same check before it changes anything.
 func (t *turn) checkEnvironments(ctx context.Context) (map[string]*spec.Failure, error) {
 	var jobs []job
 	var positions [][]int
@@ -71,8 +71,8 @@ func (t *turn) checkEnvironments(ctx context.Context) (map[string]*spec.Failure,
 		if p.Failure == nil {
 			continue
 		}
-		// Ignore a check that was interrupted or never submitted, because it proves nothing about the environment. The check is a plan run, so it
-		// can't be submitted if the admission policy allows deploys but not plans.
+		// If the check was interrupted or never started, its failure proves nothing about the environment, so it causes only a warning. For
+		// example, the check is a plan, so it can't start if the admission policy lets the caller deploy but not plan.
 		checked := false
 		if p.Run != "" {
 			h, err := t.header(ctx, p.Run)

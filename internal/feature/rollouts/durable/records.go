@@ -193,8 +193,9 @@ func (t *turn) recordsIn(ctx context.Context, environment string) ([]*versions.R
 	})
 }
 
-// appOf returns the value to store in versions.Record.App for the stacks of an environment. The value is the lowest, and thus the oldest,
-// of these rollout IDs: the ID of the version being deployed, and the App values that are already in those stacks' records.
+// appOf returns the ID that identifies the CDK app of an environment's stacks (versions.Record.App). An app is identified by the oldest
+// known rollout that deployed it. The result is therefore the lowest of the IDs that those stacks already store, and the ID of the version
+// being deployed.
 func (t *turn) appOf(ctx context.Context, environment string) (string, error) {
 	records, err := t.recordsIn(ctx, environment)
 	if err != nil {
@@ -207,9 +208,9 @@ func (t *turn) appOf(ctx context.Context, environment string) (string, error) {
 	return app, nil
 }
 
-// forgetRepeated runs after a successful rollout. It drops an environment's previous version from the records if the previous and the new
-// version are identical in every stack. A failed rollout must keep the previous version, because its revert would otherwise restore an
-// even older version.
+// forgetRepeated removes duplicate versions after a successful rollout. If the rollout deployed the same thing as the previous version to
+// every stack of an environment, the previous version is dropped from those stacks' histories. This is not done after a failed rollout,
+// because its revert would then restore an even older version.
 func (t *turn) forgetRepeated(ctx context.Context) error {
 	for _, environment := range collections.SortUnique(collections.Map(t.order.Targets(), func(target spec.Target) string { return target.Environment })) {
 		records, err := t.recordsIn(ctx, environment)

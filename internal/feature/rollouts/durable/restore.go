@@ -149,8 +149,8 @@ func (t *turn) pendingMoves(ctx context.Context, w builtin.Work) ([]versions.Mov
 	return pending, nil
 }
 
-// specsOf returns a restore.Spec for each stack in a job. For a preview, the specs include the pending resource moves, so that the plan
-// shows the stacks as they will be after the moves.
+// specsOf returns a restore.Spec for each stack in a job. If the job is a plan for approvers, the specs include the resource moves that are
+// still to be done. The plan then shows the stacks as they will be after the moves.
 func (t *turn) specsOf(ctx context.Context, j job) (map[runlog.StackRef]*restore.Spec, error) {
 	if j.work.Command != runlog.CommandDeploy && (!j.preview || j.work.Of != runlog.CommandDeploy) {
 		return nil, nil

@@ -201,7 +201,7 @@ func (t *turn) planRevert(ctx context.Context) error {
 		if unlessFailure(err) != nil {
 			return err
 		}
-		if err == nil { // if there is a failure, deployReturn reports it later
+		if err == nil { // An environment that can't be reverted gets no plan. deployReturn reports its failure later.
 			w.Options.Outline = true
 			previews = append(previews, preview{job{key: returnKey(i), work: w.Preview(), preview: true}, rollout.Data{Environment: r.Environment}, w.Targets})
 		}
@@ -253,8 +253,9 @@ func (t *turn) approvalReasons(ctx context.Context, r spec.Return, made replaylo
 	return slices.Concat(loss, r.Cautions, restoration.Obstacles, review.Differences(shown), lostSecrets), err
 }
 
-// lostSecrets describes the NoEcho parameters that a revert can't restore. For such a parameter, the earlier version reused the stack's
-// previous value instead of supplying one, and the value has changed since then.
+// lostSecrets describes the NoEcho parameters that a revert can't restore. That happens if the earlier version did not supply a value but
+// kept the one that the stack already had, so the value was never stored with the version. It matters only if the value has changed since
+// then.
 func (t *turn) lostSecrets(ctx context.Context, r spec.Return) (lost []string, _ error) {
 	given, err := kept.Of(t.Runs).Parameters(ctx, r.To)
 	if err != nil {

@@ -28,13 +28,14 @@ var ErrNotStarted = errors.New("the execution was not started")
 // runner records which state machine execution is assigned to a rollout. It is stored only while the rollout is open, so the secrets in it
 // are deleted when the rollout ends.
 type runner struct {
-	// Execution is the name of the execution, or "" until one is assigned. The name must be unguessable, because anyone who is allowed to send
-	// messages to the control plane can also start executions. Holder identifies the process that started the execution.
+	// Execution is the name of the execution, or "" until one is assigned. The name must be unguessable, because anyone who is allowed to
+	// send messages to the control plane can also start executions.
 	Execution string `json:"execution,omitempty"`
-	Holder    string `json:"holder,omitempty"`
-	// Token is the task token with which the execution most recently began to wait. Awaits lists object keys; the execution is woken when any
-	// of those objects is created.
-	Token  string   `json:"token,omitempty"`
+	// Holder identifies the process that started the execution.
+	Holder string `json:"holder,omitempty"`
+	// Token is the Step Functions task token of the execution's latest wait.
+	Token string `json:"token,omitempty"`
+	// Awaits lists S3 keys. The waiting execution is woken when an object is created under any of them.
 	Awaits []string `json:"awaits,omitempty"`
 	Sealed []byte   `json:"sealed,omitempty"`
 }
@@ -72,9 +73,9 @@ func (e *Engine) ensureRunning(ctx context.Context, id string, c *runner) (strin
 	return "", e.wakeIfSignaled(ctx, c)
 }
 
-// Reconcile keeps a rollout running in a control plane, where executions outlive processes. If the execution has ended while the rollout
-// is still open, the execution was either stopped or unable to continue. Reconcile then aborts the rollout, and starts another execution
-// to close the rollout.
+// Reconcile makes sure that an unfinished rollout on a control plane has a running Step Functions execution. If the execution has ended
+// before the rollout, it was stopped or could not continue. Reconcile then marks the rollout as aborted, and starts another execution to
+// close the rollout.
 func (e *Engine) Reconcile(ctx context.Context, id string) error {
 	c, etag, err := read[runner](ctx, e, openKey(id))
 	if err != nil || c == nil {
@@ -107,9 +108,9 @@ func (e *Engine) Sweep(ctx context.Context) error {
 	return err
 }
 
-// Resume keeps a rollout running with --local and --direct, where an execution ends when its process exits. If no live process is running
-// the rollout, Resume runs the callback and, if the callback succeeds, takes over the rollout. It reports whether this process is busy
-// with the rollout. A process that is merely waiting for an approval decision is not busy.
+// Resume continues a rollout whose process has exited. It is for --local and --direct, where the state machine runs inside the CLI's
+// process. If no live process is running the rollout, Resume calls ready and, if that succeeds, takes over the rollout. It reports whether
+// this process is now busy with the rollout. Merely waiting for an approval decision does not count as busy.
 func (e *Engine) Resume(ctx context.Context, id string, ready func() error) (bool, error) {
 	c, etag, err := read[runner](ctx, e, openKey(id))
 	switch {

@@ -115,7 +115,8 @@ func (t *turn) submit(ctx context.Context, j job, p *replaylog.Job, states []obs
 	for i := range req.Stacks {
 		s := &req.Stacks[i]
 		s.Restore = specs[s.StackRef]
-		// Use the ETag that was checked in the first attempt to submit this run, because that attempt may already have stored the request.
+		// Make the run expect the state's ETag from the first attempt to submit this run, and not the current ETag. That attempt may
+		// already have stored the request with its ETag.
 		if was, known := p.States[s.String()]; known {
 			s.ExpectedState = &was.ETag
 			seen[s.String()] = was.ETag
@@ -207,8 +208,8 @@ func unavailable(version string, err error) error {
 	return err
 }
 
-// claimAll claims the stacks of a new run. If the new run must wait for a run of an older rollout, claimAll returns the ID of that older
-// run. Otherwise it returns "".
+// claimAll reserves the stacks of a new run for this rollout, so that older rollouts can no longer change them. If an older rollout has an
+// unfinished run that the new run must wait for, claimAll returns that run's ID. Otherwise it returns "".
 func (t *turn) claimAll(ctx context.Context, w builtin.Work, req run.Request, states []observed) (after string, err error) {
 	pushes := (w.Command == runlog.CommandDeploy || w.Command == tasks.Refactor) && !w.Returning && t.order.Start != nil
 	app := ""
@@ -301,7 +302,8 @@ func (t *turn) succeededStacks(ctx context.Context, w builtin.Work, h runlog.Hea
 		return nil, err
 	}
 	for _, child := range children {
-		earlier, seen := succeeded[child.Stack] // a stack has a second run if its cleanup was deferred
+		// A stack has a second run if the deletion of its old resources was deferred. The stack has succeeded only if neither run failed.
+		earlier, seen := succeeded[child.Stack]
 		succeeded[child.Stack] = (earlier || !seen) && child.Result != "" && child.Result != runlog.ResultFailed
 	}
 	return succeeded, nil
@@ -377,8 +379,8 @@ func (t *turn) reportWarnings(ctx context.Context, p *replaylog.Job, runID strin
 	return err
 }
 
-// checkDependency checks one dependency of a stack. It fails if the flow deploys the dependency only to other environments, and the
-// dependency does not exist in this environment. The last argument lists the dependency's targets in all environments.
+// checkDependency checks a stack that the target stack depends on. It fails if the rollout deploys that stack only to other environments,
+// and the stack does not already exist in the target's environment. dependency lists every place to which the rollout deploys that stack.
 func (t *turn) checkDependency(ctx context.Context, w builtin.Work, target spec.Target, dependency []spec.Target) error {
 	for _, other := range dependency {
 		here := runlog.StackRef{Name: other.Place.Name, Account: cmp.Or(other.Stack.Account, target.Place.Account), Region: target.Place.Region}

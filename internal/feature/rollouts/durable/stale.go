@@ -71,9 +71,12 @@ func (e *Engine) observe(ctx context.Context, stack runlog.StackRef) (observed, 
 	} else if current, err := files.ETag(ctx); err != nil {
 		return observed{}, err
 	} else if current != etag {
-		return e.observe(ctx, stack) // read again: a run saved the state between the two reads, so the sidecar file is newer than the state that was read
+		// A run saved the state between the reads of the state and of its metadata file (the sidecar). The two don't match, so read both
+		// again.
+		return e.observe(ctx, stack)
 	}
-	// The state stores each secret as "***", so only the fingerprint shows that a secret has changed.
+	// The hash includes the fingerprint, which covers the NoEcho parameters. The state's digest alone would miss a changed secret, because
+	// the state stores each secret as "***".
 	now.State = replaylog.State{ETag: etag, Content: hash(digest, now.fingerprint)}
 	return now, err
 }
@@ -154,7 +157,8 @@ func (f freshness) check(ctx context.Context, stack runlog.StackRef, approved *r
 	return now, nil
 }
 
-// noteDiscarded sets versions.Record.Discarding if a revert is about to deploy over a change that no rollout has made.
+// noteDiscarded is called when a revert is about to overwrite a stack. If the stack's last change was not made by any rollout, it records
+// in r.Discarding which state is being overwritten.
 func (f freshness) noteDiscarded(ctx context.Context, r *versions.Record, now observed) error {
 	if now.record == nil {
 		return nil
@@ -190,8 +194,8 @@ func (f freshness) stale(newer bool, format string, args ...any) error {
 	return spec.Failf("stale", "the rollout is stale: %s. %s", fmt.Sprintf(format, args...), next)
 }
 
-// changedSinceStart reports whether a stack has changed since the rollout began. Rollouts started by release 0.2.0 have no stored
-// baseline, so for them it compares timestamps instead.
+// changedSinceStart reports whether a stack has changed since the rollout began. It normally compares the state with a digest that was
+// stored at that time. Rollouts started by release 0.2.0 have no such digest, so for them it compares timestamps.
 func (f freshness) changedSinceStart(ctx context.Context, stack runlog.StackRef, now observed) (bool, error) {
 	// During a revert, compare with the state that the stack had when the revert was computed. Earlier changes don't count, because the
 	// revert's approval request covers them.
@@ -237,9 +241,9 @@ func (f freshness) started(runID string) bool {
 
 // writer describes who has last changed a stack.
 type writer struct {
-	// own is true if this rollout made the change. If another rollout made the change, rank is that rollout's spec.Order.Rank, which orders
-	// rollouts by age. If no rollout made the change, rank is "".
-	own  bool
+	// own is true if this rollout made the change.
+	own bool
+	// rank is set if another rollout made the change. It is that rollout's spec.Order.Rank, which orders rollouts by age.
 	rank string
 	// change is the text that completes the message "the stack was …".
 	change string
@@ -253,7 +257,9 @@ func (e *Engine) changed(ctx context.Context, r *versions.Record, now observed) 
 	if r.Versions[0].Complete() && !r.Reverting || now.writer == "" {
 		return true, nil
 	}
-	h, err := e.deploymentOf(ctx, now.writer) // an interrupted rollout has not recorded the result of its deploy, so check who wrote the state
+	// A rollout was interrupted before it recorded the result of its deploy, so the change may be its own. Check whether a rollout wrote
+	// the state.
+	h, err := e.deploymentOf(ctx, now.writer)
 	return h.Audit == nil || h.Audit.Rollout == "", err
 }
 
@@ -327,12 +333,13 @@ func (f freshness) writerOf(ctx context.Context, now observed, record *versions.
 	return by, err
 }
 
-// submitTime is how long a stack's version record keeps the ID of a run that was never submitted. After this time, the invocation that was
-// going to submit the run has certainly ended.
+// submitTime is how long to allow between reserving a stack for a run and submitting that run. If the run still does not exist after this
+// time, the invocation that was going to submit it has certainly ended, and the run's ID is dropped from the stack's versions.Record.
 const submitTime = 24 * time.Hour
 
-// claim records that a run is about to change a stack, unless a newer rollout has claimed the stack. The optional push callback adds the
-// run's intended change to the version record. claim returns the runs of other rollouts that may still change the stack.
+// claim reserves a stack for a run that is about to change it, by writing this rollout and the run into the stack's versions.Record. It
+// fails if a newer rollout has reserved the stack. The optional push callback adds the run's intended change to the same record. claim
+// returns the IDs of other rollouts' runs that may still change the stack.
 func (t *turn) claim(ctx context.Context, stack runlog.StackRef, runID string, command runlog.Command, push func(*versions.Record) error) ([]string, error) {
 	var earlier []string
 	abandoned := state.DeploymentRunID(t.now().Add(-submitTime), 0) // run IDs sort by time

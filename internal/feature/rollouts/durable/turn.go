@@ -24,9 +24,9 @@ const (
 	// turnTime is how long a turn (one invocation of a rollout) keeps starting new work. Even the longest call, started at the end of this
 	// time, finishes within Lambda's timeout.
 	turnTime = 3 * time.Minute
-	// maxCalls limits how many calls a rollout's Starlark program may make, to stop endless loops. maxPrinted limits how many lines of the
-	// program's output are kept between two calls.
-	maxCalls   = 20_000
+	// maxCalls limits how many calls a rollout's Starlark program may make, to stop endless loops.
+	maxCalls = 20_000
+	// maxPrinted limits how many lines of the Starlark program's output are kept between two calls.
 	maxPrinted = 20
 	// pollInterval is the delay before the next check of work that another process is doing.
 	pollInterval = 5 * time.Second
@@ -53,8 +53,8 @@ func (e *Engine) advance(ctx context.Context, id string, c *runner) (next *step,
 		return nil, err
 	}
 	if t.callInProgress(ctx) {
-		// A concurrent invocation is calling a function. Wait, because that invocation could not record the function's result if this
-		// invocation changed the replay log.
+		// A concurrent invocation is calling a function. It will save the result with a conditional write to the rollout's replay log,
+		// which would fail if this invocation changed the log first. So wait.
 		return pause(kindPark, pollInterval), nil
 	}
 	if len(t.j.Events) == 0 {
@@ -160,8 +160,8 @@ func (t *turn) report(c rollout.Call) error {
 	if err != nil {
 		return spec.Failf("program_failed", "%s: %v", c.At, err)
 	}
-	// Check the flow only after the program has run its own checks, so that the program's errors take precedence. The CLI also checks the
-	// flow, but a control plane can't rely on the CLI.
+	// Validate the rollout's steps when the first stage or step starts. By then the Starlark program has run its own checks, so its errors
+	// take precedence. The CLI validates the steps too, but a control plane can't rely on the CLI.
 	if starts := e.Type == rollout.StageStarted || e.Type == rollout.StepStarted; starts && t.order.Start != nil && !hasBegun(t.j.Events) {
 		if problems := flowcheck.Problems(t.order); len(problems) > 0 {
 			t.emit(eventlog.Event{Type: rollout.StepFailed, Data: problems[0]})
@@ -246,8 +246,8 @@ func (t *turn) warnOnce(text string, args ...any) {
 	}
 }
 
-// print emits a line of output from a driver (Starlark code that implements steps). If the replay log has an unfinished call, the lines
-// that the program prints before it reaches that call are dropped. The invocation that began the call has already emitted them.
+// print emits a line that the rollout's Starlark program has printed. Every invocation reruns the program from the start, so lines can
+// repeat. If an earlier invocation stopped at an unfinished call, it has already emitted the lines before that call, and they are dropped.
 func (t *turn) print(line string) {
 	if t.printed++; t.j.Pending == nil && t.printed <= maxPrinted {
 		t.emit(eventlog.Event{Type: eventlog.Printed, Message: line})

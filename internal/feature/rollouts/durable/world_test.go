@@ -61,10 +61,10 @@ type world struct {
 	order    *spec.Order
 	receiver *callbacktest.Receiver
 
-	// function handles the calls to the function "f" and to every policy function. status is optional. If it returns a nonzero HTTP status,
-	// that status replaces the event receiver's response.
+	// function handles the calls to the function "f" and to every policy function.
 	function func(input string) (string, error)
-	status   func(*http.Request) int
+	// status is optional. If it returns a nonzero HTTP status, that status replaces the event receiver's response.
+	status func(*http.Request) int
 	// twice, if true, makes every invocation of the rollout run twice concurrently.
 	twice bool
 
