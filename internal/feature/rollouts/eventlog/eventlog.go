@@ -1,5 +1,6 @@
-// Package eventlog stores the events of rollouts in the run log and derives a rollout's status from them. A rollout is not a run and has no
-// header in the run log, so the recovery of interrupted runs never touches it.
+// Package eventlog stores the events of rollouts and derives a rollout's status from them. The events go to the run log, the store that
+// also has the events of runs such as deploys. A rollout has no run entry (header) there, so the recovery of interrupted runs never touches
+// it.
 package eventlog
 
 import (
@@ -38,9 +39,10 @@ type Event struct {
 	Trigger string       `json:"trigger,omitempty"`
 	Result  string       `json:"result,omitempty"`
 	By      string       `json:"by,omitempty"`
-	// Version is the ID of the rollout whose assembly is deployed. Until is when an approval request expires.
-	Version string    `json:"versionId,omitempty"`
-	Until   time.Time `json:"until,omitzero"`
+	// Version is the ID of the rollout whose cloud assembly is deployed.
+	Version string `json:"versionId,omitempty"`
+	// Until is when an approval request expires.
+	Until time.Time `json:"until,omitzero"`
 	// Steps lists the steps of the flow. Only the first event has it.
 	Steps []rollout.Data `json:"steps,omitempty"`
 	// Sequence is the sort key for listing rollouts. It is set only in a rollout's first event.
@@ -74,19 +76,22 @@ type Summary struct {
 	Status     string    `json:"status"`
 	StartedAt  time.Time `json:"startedAt"`
 	FinishedAt time.Time `json:"finishedAt,omitzero"`
-	// Stage, Step and Service identify the work in progress. If several services are in progress, Service is the first. Approval is the open
-	// approval request.
-	Stage    *rollout.Data `json:"stage,omitempty"`
-	Step     *rollout.Data `json:"step,omitempty"`
-	Service  *rollout.Data `json:"service,omitempty"`
+	// Stage, Step and Service identify the work in progress. A service is a stack in one environment. If several services are in progress,
+	// Service is the first.
+	Stage   *rollout.Data `json:"stage,omitempty"`
+	Step    *rollout.Data `json:"step,omitempty"`
+	Service *rollout.Data `json:"service,omitempty"`
+	// Approval is the approval request that is waiting for a decision.
 	Approval *rollout.Data `json:"approval,omitempty"`
 	Failure  *rollout.Data `json:"failure,omitempty"`
 	// ApprovalUntil is when the open approval request expires.
 	ApprovalUntil time.Time `json:"approvalUntil,omitzero"`
-	// Version is the ID of the rollout whose assembly this rollout deploys. For a retry it differs from ID, and for a revert it is empty.
+	// Version is the ID of the rollout that supplied the cloud assembly. That is normally this rollout, but a retry reuses the assembly of
+	// an earlier one. Version is empty for a revert.
 	Version string `json:"version,omitempty"`
-	// Commit is the git commit that the rollout deploys, and Subject is the first line of the commit message.
-	Commit  string `json:"commit,omitempty"`
+	// Commit is the git commit that the rollout deploys.
+	Commit string `json:"commit,omitempty"`
+	// Subject is the first line of the commit message.
 	Subject string `json:"subject,omitempty"`
 	// Paused is true if the status is RUNNING and the process that ran the rollout has ended. Only --local and --direct set it.
 	Paused bool `json:"paused,omitempty"`
@@ -198,8 +203,8 @@ func (s *Summary) setServices(services []rollout.Data) {
 	}
 }
 
-// CloseOut returns the events that mark the services, step and stage in progress as failed. It is used when a program has stopped without
-// emitting those events.
+// CloseOut returns the events that mark the stage, step and stacks in progress as failed. The rollout's Starlark program normally emits
+// these events itself. CloseOut is used if the program stopped before it could.
 func (s *Summary) CloseOut(reason, message string) []Event {
 	var out []Event
 	failed := func(event string, about *rollout.Data) {

@@ -16,7 +16,7 @@ import (
 // runlog.Event. All writes are idempotent.
 type Log struct{ Store runlog.Store }
 
-// index is a pseudo run ID. The list of rollouts is stored in the run log under this ID.
+// index is the ID under which the list of all rollouts is stored in the run log. No real run has this ID.
 const index = "rollouts"
 
 func eventsOf(id string) string      { return "rollout-" + id }
@@ -58,8 +58,8 @@ func entryOf(run, id string, v any) (runlog.Event, error) {
 	return runlog.Event{Version: runlog.EventVersion, RunID: run, ID: id, Message: string(body)}, err
 }
 
-// Events returns the events of a rollout, after skipping the given number of events. It stops at a gap in the event numbers, because the
-// events of one write may become visible in any order.
+// Events returns the events of a rollout that follow the first "known" events. Events that were written together may become visible in any
+// order, so it stops at the first gap in the event numbers.
 func (l Log) Events(ctx context.Context, id string, known int) ([]Event, error) {
 	entries, err := l.Store.Events(ctx, eventsOf(id), eventID(known))
 	var out []Event
@@ -86,7 +86,7 @@ func (l Log) IDs(ctx context.Context) ([]string, error) {
 	return ids, err
 }
 
-// Receipt is a control plane's response to a spec.Message that a caller has uploaded.
+// Receipt is a control plane's response to a request about a rollout (a spec.Message) that a caller has uploaded to S3.
 type Receipt struct {
 	Refusal diag.Diagnostics `json:"refusal,omitempty"`
 }

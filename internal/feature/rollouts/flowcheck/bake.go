@@ -10,14 +10,15 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/rollout"
 )
 
-// mayHaveAlarms reports whether a stack's template mentions an alarm, a nested stack or a macro.
+// mayHaveAlarms reports whether deploying a stack may create alarms. That is the case if its template mentions an alarm, or a nested stack
+// or macro that could add one.
 func mayHaveAlarms(stack *assembly.Stack) bool {
 	return resourcetype.Mentions(stack.Template, func(f *resourcetype.Facts) bool { return f.IsAlarm }) ||
 		resourcetype.MentionsStack(stack.Template) || bytes.Contains(stack.Template, []byte(`Transform"`))
 }
 
-// Bakes finds the bake steps that have no alarms to watch, either listed in the step or defined in the templates of its stacks. asm is nil
-// if the flow needs no CDK app.
+// Bakes finds the bake steps (steps that watch alarms after a deploy) that have nothing to watch. Such a step lists no alarms, and the
+// templates of its stacks define none. asm is nil if the rollout needs no CDK app.
 func Bakes(o *spec.Order, asm *assembly.Assembly) []rollout.Data {
 	var out []rollout.Data
 	for _, s := range stepsOf(o.Flow) {

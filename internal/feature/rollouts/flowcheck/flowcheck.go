@@ -1,5 +1,6 @@
-// Package flowcheck finds the mistakes in a rollout's spec that the Starlark engine would ignore, or would detect only after the first
-// step has run. It does no I/O, and no message contains the value of a parameter.
+// Package flowcheck finds mistakes in the definition of a rollout: its flow (the file that lists the steps) and its environments. It looks
+// for mistakes that the Starlark engine, which executes the flow, would ignore or would detect only after the first step has run. It does
+// no I/O, and no message contains the value of a parameter.
 //
 // schema.go applies the flow's JSON Schema. keys.go checks the keys of environments and services, and nearmiss.go decides which keys are
 // misspellings. places.go finds environments that share a stack. parameters.go checks parameter values against the templates. steps.go
@@ -24,11 +25,11 @@ type finding struct {
 	// sameAs reports whether a problem that the Starlark engine reported is a duplicate of this finding. sameAs is nil if the engine can't
 	// detect this kind of problem.
 	sameAs func(engine rollout.Data) bool
-	// secret is true if the invalid key probably holds parameter values. Those values would be stored in clear text as part of the rollout's
-	// spec.
+	// secret is true if the finding is about an invalid key that probably holds parameter values, such as a misspelled "parameters".
+	// Starting the rollout would store those values in clear text.
 	secret bool
-	// failsRollout is true if the Starlark engine does not detect the problem, but release 0.2.0 started the rollout and then failed it
-	// because of the problem. See LeftToRollout.
+	// failsRollout marks a problem for which the rollout is started and then fails, as in release 0.2.0, instead of being rejected. It is
+	// set only for problems that the Starlark engine does not detect. See LeftToRollout.
 	failsRollout bool
 }
 
@@ -48,9 +49,9 @@ func findings(o *spec.Order) []finding {
 	return slices.Concat(checkSchema(o.Flow), checkNames(o, steps), checkKeys(o, steps), checkTargets(o, steps))
 }
 
-// Problems returns the problems of the flow and the environments. Each has a position, a reason and a message. If the
-// account or the region of o.Origin is empty, two environments conflict only if they would conflict for every possible
-// account or region.
+// Problems returns the mistakes in a rollout's flow (its list of steps) and environments. Each has a position, a reason and a message. The
+// default account or region (o.Origin) may be empty because it is not known. Two environments are then reported as sharing a stack only if
+// they would do so for every possible default.
 //
 // The Starlark engine finds some of the same problems, but words them differently. Use Merge to combine both lists without duplicates.
 func Problems(o *spec.Order) []rollout.Data { return Merge(o, nil) }
@@ -67,10 +68,12 @@ func Merge(o *spec.Order, engine []rollout.Data) []rollout.Data {
 	return merged
 }
 
-// LeftToRollout reports whether an invalid rollout should be started anyway. Such a rollout fails before its first step and sends a
-// step_failed event to its callback URL. Release 0.2.0 handled every invalid flow in this way. engineRejects is true if the Starlark
-// engine rejects the flow. The result is always false if the spec probably has parameter values in clear text, because starting the
-// rollout would store those values.
+// LeftToRollout reports whether an invalid rollout should be started anyway, as release 0.2.0 did with every invalid one. The rollout then
+// fails before its first step, and sends a step_failed event to its callback URL. engineRejects is true if the Starlark engine has found
+// the rollout invalid.
+//
+// The result is always false if parameter values are probably under a wrong key, because starting the rollout would store them in clear
+// text.
 func LeftToRollout(o *spec.Order, engineRejects bool) bool {
 	all := findings(o)
 	if slices.ContainsFunc(all, func(f finding) bool { return f.secret }) {

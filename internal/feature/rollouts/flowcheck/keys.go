@@ -59,10 +59,11 @@ func (u use) checkService(service string, settings map[string]any) []finding {
 	return out
 }
 
-// unknownKeys returns the keys of an object that should be reported as errors. If only built-in steps use the environment, every unknown
-// key is an error. In other environments, only likely misspellings are errors, because a custom driver may read the key. That driver may
-// even belong to another flow that shares the file. A likely misspelling is allowed if the object also has the correctly spelled key. A
-// misspelling of "parameters" is never allowed, because its values would be stored in clear text.
+// unknownKeys returns the keys of an object in an environment's settings that should be reported as errors.
+//
+// If only built-in steps use the environment, every unknown key is an error. Otherwise a custom driver (Starlark code that adds step types)
+// may read the key, even a driver of another flow that shares the file. Then only likely misspellings are errors, and only if the object
+// lacks the correctly spelled key. A misspelling of "parameters" is always an error, because its values would be stored in clear text.
 func (u use) unknownKeys(object map[string]any, known []string) []string {
 	return slices.DeleteFunc(slices.Sorted(maps.Keys(object)), func(key string) bool {
 		if slices.Contains(known, key) {

@@ -18,14 +18,14 @@ var synonyms = map[string][]string{
 	"stack":      {"stackname"},
 }
 
-// notMisspellings lists words that are not treated as misspellings. Each is one edit away from one of Slipway's keys, but is more likely to be
-// a custom driver's key.
+// notMisspellings lists words that are not treated as misspellings, although each is one edit away from a key that Slipway knows. For
+// example, "slack" is more likely to be a custom step's setting than a typo for "stack".
 var notMisspellings = []string{"rule", "slack"}
 
 var separators = strings.NewReplacer("_", "", "-", "", " ", "")
 
-// nearMiss returns a known key if the given key is almost certainly a misspelling of it, and "" otherwise. The match is strict, because a
-// false match would reject a key that belongs to a driver.
+// nearMiss returns the known key that the given key is almost certainly a misspelling of, or "". The match is strict, because custom steps
+// may define keys of their own, and a false match would reject such a key.
 func nearMiss(key string, known ...string) string {
 	key = separators.Replace(strings.ToLower(key))
 	if slices.Contains(notMisspellings, key) {

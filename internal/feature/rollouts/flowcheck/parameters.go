@@ -16,9 +16,9 @@ import (
 // Previous must return true if it can't tell.
 type Previous func(stack spec.Target, parameter string) bool
 
-// Parameters checks each environment's parameter values against the templates of the stacks that the environment's deploy and verify steps
-// use. The values argument has the form of spec.Secrets.Parameters. A parameter that has neither a value nor a Default is a problem if the
-// Previous callback returns false for it. asm is nil if the flow needs no app.
+// Parameters checks the parameter values of each environment against the templates of the stacks that are deployed or verified there.
+// values has the form of spec.Secrets.Parameters. A parameter with neither a value nor a Default is a problem, unless the previous callback
+// says that the deployed stack may already have a value. asm is nil if the rollout needs no CDK app.
 //
 // Parameters does not evaluate a template's Rules, and does not check that a value refers to an existing resource. The deploy does both.
 func Parameters(o *spec.Order, asm *assembly.Assembly, values map[string]map[string]map[string]string, previous Previous) []rollout.Data {
@@ -78,7 +78,7 @@ func checkStack(target spec.Target, stack *assembly.Stack, given map[string]stri
 	return problems
 }
 
-// checkValue validates a value for the only parameter of t. region is "" if it is not known.
+// checkValue validates a value for a template parameter. t must declare no other parameter. region is "" if it is not known.
 func checkValue(t *template.Template, name, value, region string) []string {
 	bound, diags := t.BindParameters(map[string]string{name: value}, map[string]any{template.SSMFact(value): ""}) // an SSM parameter is assumed to exist
 	var problems []string
@@ -88,8 +88,8 @@ func checkValue(t *template.Template, name, value, region string) []string {
 	return slices.Compact(problems) // remove duplicates, because several items of a list may have the same problem
 }
 
-// needsValue reports whether t can't be deployed without a value for its only parameter. An unused parameter of an SSM type needs no
-// value.
+// needsValue reports whether the named parameter must be given a value. t must declare no other parameter. A parameter needs no value if it
+// has a Default, or if it has an SSM type and is unused.
 func needsValue(t *template.Template, name string) bool {
 	if t.Parameters[name].Default != nil {
 		return false

@@ -10,8 +10,8 @@ import (
 )
 
 // checkTargets finds pairs of environments that resolve to the same stack, in which case a deploy to staging could change production. It
-// checks only the environments that built-in steps use. If the default account or region is unknown, it is represented as "", and two
-// environments match only if both use the default.
+// checks only the environments that built-in steps use. The default account or region may be unknown. An environment that uses it is then
+// assumed to differ from one that names an account or region explicitly.
 func checkTargets(o *spec.Order, steps []step) []finding {
 	var used []rollout.Data // the first built-in step of each environment
 	for _, s := range steps {

@@ -14,9 +14,9 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/rollout"
 )
 
-// flowSchema is resolved on first use. The library santhosh-tekuri/jsonschema would report all errors with their locations, but it
-// compiles five metaschemas during initialization. That would delay every command and every function's cold start, so a different library
-// is used.
+// flowSchema returns the JSON Schema for flow files, which it parses on first use. The library in use reports only one error. The
+// alternative, santhosh-tekuri/jsonschema, reports all errors with their locations, but it compiles five metaschemas during initialization.
+// That would delay every command and every Lambda cold start.
 var flowSchema = sync.OnceValue(func() *jsonschema.Resolved {
 	var s jsonschema.Schema
 	if err := json.Unmarshal([]byte(rollout.FlowSchema()), &s); err != nil {
@@ -33,8 +33,9 @@ func mustResolve(s *jsonschema.Schema) *jsonschema.Resolved {
 	return resolved
 }
 
-// checkSchema validates a flow. The JSON Schema library decides whether the flow is valid, but it reports only one error, worded in terms
-// of the schema. For an invalid flow, an explainer therefore walks the schema and the flow together to describe each violation.
+// checkSchema validates a flow (the file that lists a rollout's steps) against its JSON Schema. The library decides whether the flow is
+// valid, but it reports only one error, worded in terms of the schema. If the flow is invalid, the explainer type therefore compares it
+// with the schema again, to describe each violation.
 func checkSchema(flow any) []finding {
 	err := flowSchema().Validate(flow)
 	if err == nil {
@@ -80,7 +81,8 @@ func (l location) engineErrorMatcher() func(rollout.Data) bool {
 	case len(l.keys) == 0:
 		return mentionsAt(l.position, "")
 	case len(l.position) == 0 && len(l.keys) > 1:
-		return mentions("flow_definition." + l.String() + " is ") // the engine reports a problem with an environment at the position of each step that uses the environment
+		// Match by message only. The Starlark engine reports an environment's problem at every step that uses it, so the position varies.
+		return mentions("flow_definition." + l.String() + " is ")
 	}
 	return mentionsAt(l.position, l.keys[0])
 }

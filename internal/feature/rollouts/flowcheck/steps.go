@@ -11,7 +11,8 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/rollout"
 )
 
-// step is a stage or a step of a flow. The flow may be malformed. Data has the fields that an event about the step would have.
+// step is a stage (a group of steps) or a step in a rollout's flow file, which may be malformed. Data identifies the step in the same way
+// as an event about the step would.
 type step struct {
 	rollout.Data
 	fields map[string]any

@@ -1,5 +1,6 @@
-// Package hosted runs rollouts in a control plane. It admits the messages of callers (admitter.go), checks everything that a rollout does
-// against the admission policy (site.go), and connects package durable to AWS (function.go).
+// Package hosted runs rollouts in a control plane. admitter.go checks and executes the requests that callers upload. site.go checks
+// everything that a rollout does against the admission policy, which says who may deploy which stacks. function.go connects package durable
+// to AWS.
 package hosted
 
 import (
@@ -33,7 +34,8 @@ type Admitter struct {
 	Admission *admission.Desk
 }
 
-// Do performs the action that is specified in the payload. A message that already has a receipt is not admitted again.
+// Do performs the action that the payload specifies. It skips an uploaded message that was already handled, which it recognizes by the
+// stored response (the receipt).
 func (d Admitter) Do(ctx context.Context, in durable.Input) (any, error) {
 	if in.Action != "admit" {
 		return d.Engine.Do(ctx, in)
@@ -135,7 +137,7 @@ func (d Admitter) begin(ctx context.Context, grant *admission.Grant, key string,
 }
 
 // authorize checks that the admission policy allows the request for every stack of a rollout. If the rollout has no stacks, the caller
-// needs a policy rule that matches any stack. Callers may always cancel their own rollouts.
+// needs a rule that covers all stack names ("*"). Callers may always cancel their own rollouts.
 func (d Admitter) authorize(ctx context.Context, grant *admission.Grant, id string, ask admission.Ask) error {
 	o, err := d.Engine.Order(ctx, id)
 	if err != nil || ask.Command == runlog.CommandCancel && grant.Sent(o.Origin.Upload) {

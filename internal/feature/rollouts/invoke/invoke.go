@@ -24,7 +24,8 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/runlog"
 )
 
-// MaxOutput is the size limit of a function's response, in bytes. The response is stored, and every replay reads it again.
+// MaxOutput is the size limit of a function's response, in bytes. It is small because the response is stored, and is read again each time
+// the rollout resumes.
 const MaxOutput = 256 << 10
 
 // Function calls a function with JSON input and returns its output.
@@ -71,8 +72,8 @@ func ParseARN(text string) (arn.ARN, error) {
 // Accounts returns the AWS configuration for an account and region. The credentials depend on the acting.Acting in a request's context.
 type Accounts func(account, region string) aws.Config
 
-// Lambda returns a Function that invokes a Lambda function with the given role. The session tag that normally holds a stack name is set to
-// the literal "rollout".
+// Lambda returns a Function that assumes the given role and invokes a Lambda function. The call belongs to no stack, so the role session's
+// tag for the stack name has the value "rollout".
 func (config Accounts) Lambda(function arn.ARN, role acting.Role, rollout string) Function {
 	client := lambda.NewFromConfig(config(function.AccountID, function.Region), func(o *lambda.Options) {
 		// Retry only throttling errors: after any other error, the function may have run.

@@ -39,9 +39,9 @@ type Job struct {
 	Recorded  rollout.Replay
 }
 
-// JobFor returns a Job for the program with the given hash. A program consists of a Starlark engine and drivers. userDrivers does not
-// include the built-in driver. The caller must set the Job's Arguments and Recorded fields. JobFor reports false if this executable has no
-// program with that hash.
+// JobFor returns a Job for the Starlark program with the given hash, or false if this executable has no such program. A program consists of
+// a release's Starlark engine and the drivers, the modules that implement step types. userDrivers are the drivers other than the built-in
+// one. The caller must set the Job's Arguments and Recorded fields.
 func JobFor(hash string, userDrivers []rollout.Driver) (Job, bool) {
 	release, ok := rollout.Select(hash, userDrivers)
 	if !ok {
@@ -62,8 +62,9 @@ type Failure struct {
 // Error implements error.
 func (f *Failure) Error() string { return f.Message }
 
-// Runner runs a job's program. It replays the recorded calls and passes new calls to host. The print callback receives the lines that
-// drivers print after the replay. The error is either an error from host, a *Failure, or another error that may be transient.
+// Runner runs a job's Starlark program from the start. A call that was made before gets its recorded result, and a new call is passed to
+// host. The print callback receives only the lines that are printed after the last recorded call. The error is an error from host, a
+// *Failure, or another error that may be transient.
 type Runner func(ctx context.Context, job Job, host rollout.Host, print func(string)) error
 
 var _, _ Runner = Run, Here

@@ -45,7 +45,7 @@ func Of(e *run.Engine) Store { return Store{Objects: e.Objects, Sealer: e.Vault.
 type Manifest struct {
 	Documents int `json:"documents"`
 	// Whole is the number of parts in the archive that includes the asset sources, or 0 if the sources are not stored. A control plane does
-	// not need the sources, because it has already published the assets of every version that an environment can be reverted to.
+	// not store them. It needs old versions only for reverts, and their assets are already published.
 	Whole int `json:"whole,omitempty"`
 	// Plain is true if the parts are not encrypted. See mayStorePlain.
 	Plain bool `json:"plain,omitempty"`
