@@ -12,8 +12,9 @@ import (
 	"github.com/gofrs/flock"
 )
 
-// Process identifies this process in executions and leases. Each process holds an exclusive lock on its own file. The operating system
-// releases the lock when the process ends for any reason. A process is therefore dead if another process can acquire its lock.
+// Process implements Holder with file locks: it gives this process a name, and detects whether other processes have died. Each process
+// holds an exclusive lock on its own file. The operating system releases the lock when the process ends for any reason. A process is
+// therefore dead if another process can acquire its lock.
 type Process struct {
 	name string
 	dir  string

@@ -36,13 +36,14 @@ func (p *Plane) rollouts() rollouts {
 	}}
 }
 
-// maxFailures is the maximum number of consecutive failures of the rollout function. The state machine would retry for half an hour, which
-// is too long for a user at a terminal.
+// maxFailures is how many times in a row the handler of a rollout's steps may fail before the rollout is paused. Without this limit, the
+// state machine would retry for half an hour, which is too long for a user at a terminal.
 const maxFailures = 5
 
 var errSuspended = errors.New("this process was suspended or offline for too long, and another one may have taken over")
 
-// handle implements the rollout function. If this process can't continue, it pauses the rollout and reports why.
+// handle does the work of the Lambda function that advances a rollout, but in this process. After maxFailures failures in a row, it pauses
+// the rollout and reports why.
 func (r rollouts) handle(ctx context.Context, payload []byte) ([]byte, error) {
 	p := r.plane
 	out, err := durable.Handle(ctx, payload, r.Do)
@@ -89,7 +90,8 @@ func (r rollouts) removeCopiesOfEnded(ctx context.Context) {
 	}
 }
 
-// rolloutQueries reads from the state bucket. It filters nothing, because the caller may read the whole bucket.
+// rolloutQueries reads the status of rollouts from the state bucket. It applies no access control, because the user can read the whole
+// bucket anyway.
 type rolloutQueries struct{ engine *durable.Engine }
 
 func anyStack(runlog.StackRef) bool { return true }
@@ -118,8 +120,8 @@ func (r rollouts) Attend(ctx context.Context, id string) (bool, error) {
 	return busy, r.plane.abandonCause(err)
 }
 
-// resumable returns an error if this machine lacks something that a rollout needs. The rollout then stays paused instead of failing. Any machine
-// can end a rollout that was cancelled or rejected.
+// resumable returns an error if this machine can't resume a rollout, for example because it can't get the cloud assembly. The rollout then
+// stays paused instead of failing. A rollout that was cancelled or rejected only has to be closed, which any machine can do.
 func (r rollouts) resumable(ctx context.Context, id string) error {
 	if ending, err := r.IsEnding(ctx, id); err != nil || ending {
 		return err

@@ -59,7 +59,8 @@ func Explain(text []byte, err error) error {
 			why = fmt.Sprintf("field %q is a JSON %s, which is not expected there", kind.Field, value)
 		}
 		if errors.Unwrap(err) != nil {
-			// The error comes from a custom UnmarshalJSON, so its offset is not relative to text.
+			// The error comes from a custom UnmarshalJSON method, which saw only part of the text. Its offset can't be turned into a line and
+			// column.
 			return &Error{Reason: why}
 		}
 		// The offset points just past the value.

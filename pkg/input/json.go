@@ -124,7 +124,8 @@ func shallow(text []byte) error {
 	return nil
 }
 
-// comment returns the number of bytes to skip after the first slash if text starts with a comment, and 0 otherwise.
+// comment returns the offset of the last byte of the comment at the start of text, or 0 if text does not start with a comment. For a
+// comment that is not terminated, it returns len(text).
 func comment(text []byte) int {
 	end := ""
 	switch {

@@ -36,8 +36,8 @@ func Attribute(scope *Scope, r Resource, name string) (value any, ok bool) {
 	return schemaAttribute(scope, r, name)
 }
 
-// recordedShape converts a value from an older state to its documented shape. A hosted zone's NameServers is a list, but used to be
-// stored as a comma-separated string.
+// recordedShape converts an attribute from an older state file to the type that AWS documents. For example, a hosted zone's NameServers is
+// a list, but older state files store it as a comma-separated string.
 func recordedShape(typ, name string, v any) any {
 	if s, ok := v.(string); ok && slices.Contains(resourcetype.Of(typ).JoinedAttributes, name) {
 		var out []any
@@ -96,8 +96,8 @@ func schemaAttribute(scope *Scope, r Resource, name string) (any, bool) {
 	return nil, false
 }
 
-// plausible reports whether a part of the physical ID has the format that the attribute's name implies. Different providers store
-// different ID formats for the same type.
+// plausible reports whether a part of a physical ID could be the value of the named attribute. For example, the value of "TopicArn" must
+// start with "arn:". The check is needed because different providers store different ID formats for the same resource type.
 func plausible(name, part string) bool {
 	switch {
 	case strings.HasSuffix(name, "Arn") || strings.HasSuffix(name, "ARN"):

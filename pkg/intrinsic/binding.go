@@ -9,13 +9,13 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/template"
 )
 
-// bindings maps the identifiers of the enclosing loops to their current items.
+// bindings maps the identifier (loop variable) of each enclosing Fn::ForEach loop to that loop's current item.
 type bindings struct {
 	values map[string]string
 	// longest is the length of the longest identifier.
 	longest int
-	// resource is true if the value being expanded is a resource definition. The field "properties" is true if that value is inside a
-	// resource's Properties, which is the only part of a resource that may contain loops.
+	// These flags say where in the template the value being expanded is. "resource" is true for a whole resource definition. "properties" is
+	// true inside a resource's Properties, which is the only part of a resource that may contain loops.
 	resource, properties bool
 }
 
@@ -33,7 +33,7 @@ func (b bindings) with(name string) bindings {
 	return out
 }
 
-// below returns the bindings for the value under an object's key.
+// below returns the bindings to use when descending into the given key of an object. It tracks whether that key is a resource's Properties.
 func (b bindings) below(key string) bindings {
 	if b.resource {
 		b.resource = false
@@ -47,12 +47,12 @@ func mentions(key, identifier string) bool {
 	return strings.Contains(key, "${"+identifier+"}") || strings.Contains(key, "&{"+identifier+"}")
 }
 
-// text substitutes the identifiers in s: ${X} becomes the item, and &{X} becomes the item's letters and digits. Substituted text is not
-// scanned again.
+// text substitutes the Fn::ForEach loop variables in s. If the variable X has the value "a-1", ${X} becomes "a-1", and &{X} becomes "a1"
+// (only the letters and digits). Substituted text is not scanned again.
 func (b bindings) text(s string) string { return b.fill(s, func(v string) string { return v }) }
 
-// length returns the length of s after substitution. For &{X} it counts the item's full length, not just its letters and digits, because
-// the whole item has to be scanned.
+// length returns the length that s will have once the loop variables are substituted. &{X} keeps only the letters and digits of X's value,
+// but it is counted at the value's full length, because the whole value has to be scanned.
 func (b bindings) length(s string) int {
 	n := len(s)
 	for len(b.values) > 0 {
@@ -76,7 +76,8 @@ func (x *expansion) text(s, path string, b bindings) (string, error) {
 	return b.text(s), nil
 }
 
-// sub substitutes the identifiers in the body of Fn::Sub. It escapes "${", so that an item can't introduce a placeholder.
+// sub substitutes the loop variables in the string of an Fn::Sub. It escapes any "${" in their values, so that Fn::Sub does not mistake it
+// for a placeholder.
 func (b bindings) sub(s string) string {
 	return b.fill(s, func(v string) string { return strings.ReplaceAll(v, "${", "${!") })
 }
@@ -205,7 +206,8 @@ func (x *expansion) substituteFunction(name string, arg any, path string, b bind
 			return b.values[target], x.grow(len(b.values[target]), path)
 		}
 	case "Fn::Sub":
-		// Substitute the body again with escaping, so that an item can't introduce a placeholder.
+		// Substitute the loop variables in the Fn::Sub string again, this time escaping any "${" in their values. Fn::Sub would otherwise
+		// mistake it for a placeholder.
 		switch body := arg.(type) {
 		case string:
 			v = b.sub(body)

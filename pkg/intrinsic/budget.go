@@ -14,11 +14,11 @@ import (
 // its arguments: it must call evaluation.withinLimit before allocating the result.
 
 const (
-	// longPath is the length above which an expression's path counts as long. Up to this length, the fixed charge budget.PerValue covers the
-	// cost of building the path.
+	// longPath is the length of the longest expression path, such as "Properties.Role", that adds nothing to an evaluation's work count. Up
+	// to this length, the fixed charge for each value (budget.PerValue) covers the cost of building the path.
 	longPath = 256
-	// perDiagnostic is the work that is charged for each reported problem, in bytes. The charge keeps the list of problems short enough to
-	// print.
+	// perDiagnostic is the amount that each reported problem adds to an evaluation's work count, in bytes. The work is limited, so the list
+	// of problems stays short enough to print.
 	perDiagnostic = 4 << 10
 	// keptDiagnostics is the maximum number of other diagnostics that are reported along with the error for an exceeded limit.
 	keptDiagnostics = 3
@@ -32,8 +32,8 @@ type sized struct {
 	size  budget.Size
 }
 
-// atLeast returns the result for a function with an unknown or failed operand. It records that the final string will have at least n
-// bytes.
+// atLeast returns the result of a string function that can't be evaluated because an operand is unknown or invalid. For an unknown operand,
+// the result records that the string will have at least n bytes, so that the size limit can still be checked.
 func atLeast(n int, blocked any) any {
 	u, ok := blocked.(Unknown)
 	if !ok {
@@ -64,7 +64,8 @@ func (e *evaluation) stop(d diag.Diagnostic) {
 	e.stopped = true
 }
 
-// property truncates a path before its first intrinsic function. The remainder of the path could contain thousands of nested functions.
+// property cuts an expression's path off before its first intrinsic function, so "Properties.Role.Fn::Join" becomes "Properties.Role". The
+// rest of the path could contain thousands of nested functions.
 func property(path string) string {
 	for rest := path; ; {
 		before, after, found := strings.Cut(rest, ".Fn::")

@@ -49,7 +49,8 @@ func (c *conditions) named(name, path string) any {
 	if !ok {
 		return c.e.fail(path, "unknown condition "+name, c.e.suggest(name, slices.Sorted(maps.Keys(c.exprs))))
 	}
-	if !c.e.spend(len(c.stack), path) { // charge the search of c.stack to the work budget, which also bounds the recursion depth
+	// Count the search of c.stack below against the evaluation's work limit. This also bounds the recursion depth.
+	if !c.e.spend(len(c.stack), path) {
 		return failed{}
 	}
 	for i, outer := range c.stack {

@@ -115,8 +115,8 @@ func (ref *DynamicReference) parameter(rest string) error {
 	return nil
 }
 
-// secret reads id[:SecretString[:json-key[:version-stage[:version-id]]]]. The id may be an ARN, which itself
-// has six colons.
+// secret parses the part of a Secrets Manager reference after "secretsmanager:", such as "db:SecretString:password". The full syntax is
+// id[:SecretString[:json-key[:version-stage[:version-id]]]]. The id may be an ARN, which itself has six colons.
 func (ref *DynamicReference) secret(rest string) error {
 	var parts []string
 	if strings.HasPrefix(rest, "arn:") {

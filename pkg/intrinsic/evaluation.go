@@ -37,20 +37,20 @@ type evaluation struct {
 	condition func(name, path string) any
 	// facts has the values for Fn::ValueOf. It is set only in Rules.
 	facts map[string]any
-	// document is true inside Fn::ToJsonString. There, the result depends on the order of keys and on whether a Number parameter is a JSON
-	// number or a string. Elsewhere, the property's schema determines the JSON type.
+	// document is true while the argument of Fn::ToJsonString is evaluated. That function's output depends on the order of keys, and on
+	// whether a Number parameter is a JSON number or a string. Everywhere else, the schema of the property determines the JSON type.
 	document bool
-	// predictionDepth is the recursion depth of the method evaluation.predictAttribute, which predicts attributes from template properties. The field
-	// "predictions" caches that method's results.
+	// predictionDepth is the recursion depth of predictAttribute, which predicts the Fn::GetAtt values of resources that don't exist yet.
 	predictionDepth int
-	predictions     map[string]any
+	// predictions caches the results of predictAttribute within this evaluation.
+	predictions map[string]any
 	// sharedPredictions caches the results of evaluation.predictAttribute across all evaluations of one resolver.
 	sharedPredictions *sync.Map
-	// marking, if set, marks the values that derive from secrets.
+	// marking, if set, records which parts of the result derive from secrets.
 	marking *marking
 	// needs, if set, collects missing external values, such as imports, which would otherwise be reported as errors.
 	needs *collector
-	// work counts the work of the whole pass over the template, of which this evaluation is a part.
+	// work counts the work done so far, to enforce a limit. It is shared by all evaluations in one pass over the template.
 	work *budget.Work
 	// size is the size of the last result of evaluation.value. For a value with unknown parts it is a lower bound.
 	size budget.Size
@@ -75,8 +75,8 @@ func conditionNames(s *Scope) []string {
 }
 
 func (e *evaluation) suggest(name string, candidates []string) string {
-	// The cost of comparing two names is the product of their lengths. If the comparisons exhaust the work budget, the next evaluation step
-	// reports the exceeded limit.
+	// Looking for a similar name counts against the work limit. Comparing two names costs the product of their lengths. If that exceeds the
+	// limit, suggest nothing. The next evaluation step then reports the exceeded limit.
 	cost := 0
 	for _, c := range candidates {
 		cost += budget.PerValue + len(c)*min(len(name), longPath)
@@ -234,8 +234,8 @@ func functionNames() []string { return template.FunctionNames() }
 
 // --- values ---------------------------------------------------------------------------------------------
 
-// blocked reports whether any resolved operand is or contains an Unknown or a failure. If so, it also returns the value that the
-// calling function should return.
+// blocked reports whether an intrinsic function can't be evaluated because an operand contains an Unknown or a failed{} value. If so, it
+// also returns the intrinsic function's result: failed{} if any operand has failed, and otherwise an Unknown.
 func blocked(operands ...any) (any, bool) {
 	var refs []string
 	bad := false

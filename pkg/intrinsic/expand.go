@@ -20,7 +20,8 @@ const (
 	// CloudFormation's limit of 1 MB of JSON, but without any limit a few nested loops would exhaust memory.
 	MaxExpandedBytes = 64 << 20
 	valueSize        = 64
-	// maxObjects is the maximum number of objects that loops may produce. Even a small object occupies five times valueSize bytes of memory.
+	// maxObjects is the maximum number of objects that loops may produce. Objects need a limit of their own because even a small one takes
+	// about 320 bytes of memory, far more than it counts toward MaxExpandedBytes.
 	maxObjects = 400_000
 )
 
@@ -50,8 +51,8 @@ func Expand(t *template.Template, params map[string]any, pseudo Pseudo) (*templa
 		}
 		return !x.diags.HasErrors()
 	}
-	// Expand the Conditions section first, because a loop's collection may depend on a condition. Only the conditions that the expansion uses
-	// are evaluated. Other conditions may need values that are not known yet.
+	// Expand the Conditions section first, because the list that an Fn::ForEach iterates over may depend on a condition. A condition is
+	// evaluated only when the expansion uses it, because other conditions may need values that are not known yet.
 	if !section("Conditions", x.computeNames) {
 		return nil, x.diags
 	}
@@ -203,7 +204,8 @@ func (x *expansion) computeDependsOn(r map[string]any, path string) {
 	}
 }
 
-// computeNames replaces the computed names in Ref and Fn::GetAtt with literals, which the dependency graph needs for its edges.
+// computeNames evaluates the targets of Ref and Fn::GetAtt that are expressions, as in {"Ref": {"Fn::Sub": "Queue${Name}"}}. It replaces
+// them with literal names, which are needed to build the dependency graph.
 func (x *expansion) computeNames(v any, path string) any {
 	switch v := v.(type) {
 	case map[string]any:

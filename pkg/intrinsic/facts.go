@@ -95,7 +95,8 @@ func (e *evaluation) getAZs(arg any, path string) any {
 	return collections.AnyList(zones)
 }
 
-// These prefixes identify another stack's value in Unknown.Refs and Mark.Secrets. The export name or StackOutput.Key follows them.
+// These prefixes form the names of values that come from other stacks, such as "export:DbHost". ExportPrefix is followed by an export name,
+// and OutputPrefix by a StackOutput.Key. Such names appear in Unknown.Refs and Mark.Secrets.
 const (
 	ExportPrefix = "export:"
 	OutputPrefix = "output:"

@@ -7,11 +7,11 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/template"
 )
 
-// ipv6Blocks evaluates the attribute Ipv6CidrBlocks of a VPC or a subnet. The state only has the blocks that existed when the resource was
-// last written. CloudFormation also returns blocks that other resources associated later, and the CDK's dual-stack VPC relies on this
-// behavior.
+// ipv6Blocks evaluates the attribute Ipv6CidrBlocks of a VPC or a subnet. The stack's state only has the CIDR blocks that existed when the
+// resource was last written. CloudFormation also returns blocks that other resources associated later, and the CDK's dual-stack VPC relies
+// on this behavior. ipv6Blocks therefore adds those blocks.
 //
-// The result is Unknown while the first block is yet to be created. ok is false if the stack associates no block with the resource.
+// The result is Unknown while the first block is yet to be created. Otherwise, ok is false if there is no block to add.
 func (e *evaluation) ipv6Blocks(name string, r Resource) (value any, ok bool) {
 	network := resourcetype.Of(r.Type).Network
 	t := e.scope.Template

@@ -42,8 +42,8 @@ func Versions(ctx context.Context, bucket Bucket, key string) error {
 // Store is a store whose Delete also deletes the object's versions. It is not safe for concurrent use.
 type Store struct {
 	objectstore.Store
-	// Failure is the error that prevented the deletion of an object's versions. After such an error, the store falls back to an ordinary
-	// delete, which works even for an older role that may not delete versions.
+	// Failure is the error that prevented the deletion of an object's versions. After such an error, the store falls back to ordinary
+	// deletes. Those also work for an IAM role that was set up without the permission to delete versions.
 	Failure error
 }
 

@@ -22,7 +22,8 @@ type Local struct {
 	Runs *carried.Memory
 	// RealTime is the wall clock, which other processes also use. Config.Clock may run faster.
 	RealTime clock.Clock
-	// Instant is true if operations complete immediately. There is then no need to notify waiting operations.
+	// Instant is true if the simulated resource operations complete immediately. No operation then has to be notified that another has
+	// finished.
 	Instant bool
 }
 
@@ -32,7 +33,7 @@ func (m Local) configure(e *run.Engine) {
 	e.Together = !m.Instant
 }
 
-// Direct is the mode of --direct: one process, which writes to a remote bucket in the background.
+// Direct is the mode of --direct. A single process executes the runs, and writes to the state bucket in S3 in the background.
 type Direct struct {
 	// Runs caches the runs that the process executes.
 	Runs *carried.Memory
@@ -47,14 +48,16 @@ func (m Direct) configure(e *run.Engine) {
 	e.Together = true
 }
 
-// ControlPlane is the mode of the Lambda functions, where any process may take the next step of a run.
+// ControlPlane is the mode of the control plane's Lambda functions. Consecutive steps of one run may execute in different processes.
 type ControlPlane struct {
-	// ARN is the ARN of the state machine that executes runs. The Machine field controls its executions.
-	ARN     string
+	// ARN is the ARN of the state machine that executes runs.
+	ARN string
+	// Machine controls the executions of that state machine.
 	Machine Machine
 	// Limit is the maximum number of concurrent operations across all runs. Runs queue for this capacity. 0 means no limit.
 	Limit int
-	// Uploads connects the engine to the uploads bucket. It is nil in a Lambda function that does not admit uploaded requests.
+	// Uploads connects the engine to the bucket to which clients upload their requests. It is nil in the Lambda functions that don't accept
+	// those requests.
 	Uploads func(*run.Engine) Uploads
 }
 

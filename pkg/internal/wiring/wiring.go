@@ -1,9 +1,9 @@
-// Package wiring constructs the engine. It is used by --local, --direct, the control plane and the simulation. The simulation therefore
-// has the same caches, vault and coordination as the mode being simulated.
+// Package wiring constructs the deployment engine. It is used by --local, --direct, the control plane and the simulation. The simulation
+// therefore has the same caches, storage of secrets and coordination as the mode that it simulates.
 //
-// A Config has the settings that all modes need, and Config.Mode has the mode-specific settings. After constructing the engine, the caller
-// connects it to an account by setting the engine's providers, facts (account lookups) and asset publisher. This is a separate step so
-// that each Lambda binary links only the AWS clients that it uses.
+// A Config has the settings that all modes need, and Config.Mode has the mode-specific settings. The caller then connects the new engine to
+// an AWS account, by setting its resource providers, its account lookups and its asset publisher. This is a separate step so that each
+// Lambda binary links only the AWS clients that it uses.
 package wiring
 
 import (
@@ -23,13 +23,14 @@ type Config struct {
 	// Objects and Log are the underlying stores, without read caches. New wraps them in the caches that the mode uses.
 	Objects objectstore.Store
 	Log     runlog.Store
-	// Sealer encrypts the vault, in which secret values are stored. If Sealer is nil, the engine rejects stacks that have NoEcho values.
+	// Sealer encrypts secret values before they are stored. If Sealer is nil, the engine rejects stacks that have NoEcho values.
 	Sealer secret.Sealer
 	Clock  clock.Clock
 	Logger *slog.Logger
-	// Account owns the state bucket, and Prefix is the prefix of the state's keys. An empty Prefix means the default.
+	// Account is the AWS account that owns the state bucket.
 	Account string
-	Prefix  string
+	// Prefix is the key prefix of the state files in that bucket. "" means the default.
+	Prefix string
 	// StateFormat is the format version of a new stack's state. 0 means the default.
 	StateFormat int
 	// Executions and Holder set the run.Engine fields of the same names. Leave them empty for an inprocess.Plane, which sets them when it
