@@ -15,15 +15,16 @@ import (
 type Mark struct {
 	// Path is the position in the resolved value. Each element is an object key or a decimal list index.
 	Path []string
-	// Secrets are the sorted names of the secrets that the value derives from, in the format of NameOf.
+	// Secrets are the sorted names of the secrets that the value derives from. A name is "Name" for a parameter, and "LogicalID.Attribute"
+	// for an attribute (see NameOf).
 	Secrets []string
-	// Origin is the expression with everything but the secrets resolved. The value is unchanged if Origin and the secrets are
-	// unchanged.
+	// Origin is the template expression with everything resolved except the references to secrets. It allows detecting a change without
+	// looking at the value: if Origin and the secrets are both unchanged, so is the value.
 	Origin any
 	// Waits is the sorted list of references that the value depends on and that can't be resolved yet.
 	Waits []string
-	// Past is true if the value is not secret now, but an unselected branch of an Fn::If is secret. The previously deployed value may
-	// therefore have been secret. If Past is true, the fields that describe the secret are empty.
+	// Past is true if the value is not secret now, but comes from an Fn::If whose other branch is secret. An earlier deploy may have selected
+	// that branch, so the previously deployed value may have been secret. If Past is true, Path is the only other field that is set.
 	Past bool
 }
 
@@ -44,7 +45,9 @@ func (r *Resolver) marking() *marking {
 // be computed.
 func (r *Resolver) importedSecrets(v any) (names []string) {
 	if !mayImport(v) {
-		return nil // avoid evaluating: this method runs at every level of an expression, and each evaluation counts against the work limit
+		// Skip the evaluation if possible. This method is called at every level of an expression, and each evaluation counts against the work
+		// limit.
+		return nil
 	}
 	note := func(name string) bool {
 		if Foreign(name) && r.scope.Secret(name) {
@@ -113,13 +116,13 @@ func (m *marking) refers(v any) bool {
 	return found
 }
 
-// mark records and returns the Mark of the expression at the current position.
+// mark records that the value at the current position derives from secrets. It returns the new Mark, which describes those secrets.
 func (m *marking) mark(expression any) Mark {
 	mark := m.origins.Of(expression)
 	for _, name := range mark.Secrets {
 		if id, _, attribute := strings.Cut(name, "."); attribute && !Foreign(name) {
-			// The secret is a resource's attribute, so replacing that resource may change it. Resolve a Ref to the resource, so that a pending
-			// replacement is added to mark.Waits.
+			// The secret is a resource's attribute, so replacing that resource may change it. Resolving a Ref to the resource adds the resource
+			// to mark.Waits (the unresolved references) if it is about to be replaced.
 			m.origins.resolved(map[string]any{"Ref": id}, &mark.Waits)
 		}
 	}
@@ -129,7 +132,8 @@ func (m *marking) mark(expression any) Mark {
 	return mark
 }
 
-// marked evaluates a function, and marks the result if it derives from a secret. Fn::If is treated as its selected branch.
+// marked evaluates an intrinsic function. If the result derives from a secret, it records a Mark for that result. For Fn::If, the marks are
+// recorded within the selected branch.
 func (e *evaluation) marked(expression any, name string, arg any, path string) any {
 	m := e.marking
 	switch {
@@ -148,8 +152,9 @@ func (e *evaluation) marked(expression any, name string, arg any, path string) a
 	out := e.function(name, arg, path)
 	m.inside = false
 	if m.read {
-		// Check the size of Mark.Origin against the limits. It can contain the whole Mappings section, and it is serialized to compute its digest.
-		// This check also reports any limit that was exceeded while Origin was being resolved.
+		// Mark.Origin (the expression with its non-secret parts resolved) must fit the size limits too. It can contain the whole Mappings
+		// section, and it is later serialized to compute a digest. This check also reports any limit that was exceeded while Origin was being
+		// resolved.
 		if size := budget.Measure(m.mark(expression).Origin); !e.withinLimit(size, path) || !e.spend(size.Total(), path) {
 			return failed{}
 		}

@@ -30,7 +30,7 @@ func NameOf(ref template.Reference) string {
 	return ref.Target + "." + ref.Attribute
 }
 
-// Of returns the Mark of an expression, without its Path.
+// Of returns a Mark that describes the secrets in an expression. The Mark's Path is left empty.
 func (o Origins) Of(expression any) Mark {
 	m := Mark{Secrets: o.secrets(expression)}
 	m.Origin = o.origin(expression, &m.Waits)
@@ -136,13 +136,14 @@ func (o Origins) function(v any, name string, arg any, waits *[]string) any {
 			return o.sub(body, vars, waits)
 		}
 	case "Fn::FindInMap":
-		// The secret is a lookup key, so the value may depend on any entry of the mappings.
+		// A secret is used as a key of Fn::FindInMap, so any entry could be selected. Include the whole Mappings section in the result.
 		return []any{name, o.origin(arg, waits), o.Mappings}
 	}
 	return []any{name, o.origin(arg, waits)}
 }
 
-// sub returns the Mark.Origin of an Fn::Sub, which consists of the template string and the values of its placeholders.
+// sub is like the method origin, for an Fn::Sub that refers to a secret. The result holds the template string and the values of its
+// placeholders, with the references to secrets left unresolved.
 func (o Origins) sub(body string, vars map[string]any, waits *[]string) any {
 	values := map[string]any{}
 	for _, k := range template.Keys(vars) {

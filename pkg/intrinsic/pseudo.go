@@ -28,8 +28,10 @@ func PartitionOf(region string) string { return findPartition(region).Name }
 func URLSuffixOf(region string) string { return findPartition(region).URLSuffix }
 
 // PseudoFor returns the pseudo parameters of a stack. StackID ends in a UUID that is derived from the account, region and name, so it is
-// stable across deploys. Some templates use the UUID, or the part after its fourth "-", as a unique suffix. Those templates fail with
-// cdkd's stack ID, which ends in "cdkd" (docs/state-format.md#names). WithRecordedStackID keeps cdkd's ID for stacks that already use it.
+// stable across deploys. Some templates use the UUID, or the part after its fourth "-", as a unique suffix.
+//
+// cdkd, the tool whose state format Slipway shares, ends its stack IDs in "cdkd" instead, which breaks those templates
+// (docs/state-format.md#names). WithRecordedStackID keeps cdkd's ID for stacks that already use it.
 func PseudoFor(account, region, stack string) Pseudo {
 	p := Pseudo{AccountID: account, Region: region, Partition: PartitionOf(region), URLSuffix: URLSuffixOf(region), StackName: stack}
 	prefix := p.stackIDPrefix()
@@ -41,8 +43,8 @@ func (p Pseudo) stackIDPrefix() string {
 	return fmt.Sprintf("arn:%s:cloudformation:%s:%s:stack/%s/", p.Partition, p.Region, p.AccountID, p.StackName)
 }
 
-// WithRecordedStackID switches to cdkd's stack ID if any of the stored properties or outputs contains it. A stack that cdkd deployed
-// thus keeps the names that derive from that ID.
+// WithRecordedStackID keeps the AWS::StackId of a stack that was deployed by cdkd, the tool whose state format Slipway shares. It switches
+// to cdkd's form of the ID if any of the stored properties or outputs contains it. Names that derive from the ID then stay the same.
 func (p Pseudo) WithRecordedStackID(recorded ...any) Pseudo {
 	id := p.stackIDPrefix() + "cdkd"
 	for _, v := range recorded {

@@ -19,9 +19,9 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/schema"
 )
 
-// refIsNotThePhysicalID lists the types for which the physical ID in the recorded test data differs from the Ref value that
-// CloudFormation's template reference documents. Slipway follows the documentation for these types, for two reasons: the recordings don't
-// include the actual Ref value, and changing the value would change deployed stacks.
+// refIsNotThePhysicalID lists the types whose documented Ref value differs from the physical ID in the recorded test data. For these types,
+// Slipway follows CloudFormation's template reference. The recordings don't show what Ref really returned, and changing Slipway's value
+// would change stacks that are already deployed.
 var refIsNotThePhysicalID = []string{
 	"AWS::Backup::BackupSelection",
 	"AWS::Cognito::UserPoolRiskConfigurationAttachment",

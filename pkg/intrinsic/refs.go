@@ -70,8 +70,9 @@ func (e *evaluation) refersOutside(name string) string {
 	return ""
 }
 
-// resource looks up an existing resource. If the resource does not exist, the second result is the value that the reference evaluates to:
-// either a failure, or an Unknown that refers to waitsFor.
+// resource looks up the target of a Ref or Fn::GetAtt. If the resource is not available, "problem" is the value that the reference
+// evaluates to. It is an Unknown that refers to waitsFor if the resource is yet to be created or replaced, and failed{} if the reference is
+// invalid.
 func (e *evaluation) resource(name, path, waitsFor string) (r Resource, problem any) {
 	r, recorded := e.scope.Resources[name]
 	t := e.scope.Template
@@ -143,11 +144,12 @@ func (e *evaluation) attribute(name, attr, path string) any {
 	return v
 }
 
-// maxPredictionDepth limits how many references the method evaluation.predictAttribute follows in a row, from one resource's property to the next.
+// maxPredictionDepth limits the recursion of predictAttribute. Predicting one resource's attribute may require predicting another's, and so
+// on.
 const maxPredictionDepth = 8
 
-// predictAttribute predicts an attribute of a resource that does not exist yet. It uses the resource's property of the same name in the template. If
-// no prediction is possible, it returns fallback.
+// predictAttribute predicts an attribute of a resource that does not exist yet, from the template's property of the same name. For example,
+// a queue's QueueName attribute is predicted from its QueueName property. If no prediction is possible, it returns fallback.
 func (e *evaluation) predictAttribute(name, attr string, fallback any) any {
 	declared := e.scope.Template.Resources[name]
 	if declared == nil || declared.Properties[attr] == nil || e.predictionDepth == maxPredictionDepth {
@@ -166,7 +168,8 @@ func (e *evaluation) predictAttribute(name, attr string, fallback any) any {
 	if e.predictions == nil {
 		e.predictions = map[string]any{}
 	}
-	e.predictions[key] = fallback // ends the recursion if the references form a cycle
+	// Cache the fallback first, so that a cycle of references finds it and the recursion ends.
+	e.predictions[key] = fallback
 	inner := *e
 	inner.diags = nil // discard errors here; they are reported when the referenced resource itself is resolved
 	inner.predictionDepth = e.predictionDepth + 1
@@ -174,8 +177,8 @@ func (e *evaluation) predictAttribute(name, attr string, fallback any) any {
 		if _, stop := blocked(v); !stop {
 			e.predictions[key] = v
 			if !e.document {
-				// Cache the value for resources that are resolved later. A cached value does not count toward maxPredictionDepth, so a chain of
-				// references can have any length if its resources are resolved in order.
+				// Cache the value for the resources that are resolved later. Reading it from the cache needs no recursion. maxPredictionDepth
+				// therefore does not limit a long series of references, as long as its resources are resolved in dependency order.
 				e.sharedPredictions.Store(key, v)
 			}
 		}

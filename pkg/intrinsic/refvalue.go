@@ -17,9 +17,9 @@ func Ref(scope *Scope, r Resource) (value any, ok bool) {
 	return v, problem == ""
 }
 
-// refValue returns the value of Ref, or a message that says why there is no value. Normally the type's schema determines the value. Some
-// types are exceptions, because other tools and the services' own APIs use a physical ID for them that differs from the schema's
-// identifier.
+// refValue returns the value of Ref, or a message that says why there is no value. Normally the resource type's schema says how to derive
+// the value from the physical ID. Some types have their own rule instead, because their physical ID, as other tools and the service's own
+// API use it, differs from the identifier in the schema.
 func refValue(scope *Scope, r Resource) (v any, problem string) {
 	if scope == nil {
 		scope = &Scope{}
@@ -41,9 +41,9 @@ func refValue(scope *Scope, r Resource) (v any, problem string) {
 	return schemaRef(scope, r)
 }
 
-// refFromAttribute returns the attribute that serves as the type's Ref value. If the state lacks the attribute, the function falls back to
-// the physical ID. If that ID has several parts, the function returns the first part. It returns an error instead of that part if the
-// attribute is an ARN.
+// refFromAttribute returns the Ref value of a type whose Ref is one of its attributes. If the state lacks that attribute, the physical ID
+// is used instead. For a compound ID such as "a|b", the first part is used. That part can't stand in for an ARN, so the result is an error
+// message if the attribute is an ARN.
 func refFromAttribute(r Resource, attribute string) (any, string) {
 	if v, ok := r.Attributes[attribute]; ok && v != nil {
 		return v, ""
@@ -120,8 +120,8 @@ func refPart(scope *Scope, t *schema.Type, r Resource, path string) string {
 	if len(t.RefPaths()) > 1 || len(t.PrimaryIdentifier) < 2 {
 		return ""
 	}
-	// Even if the physical ID has fewer parts than the primary identifier, its first or last part still corresponds to the identifier's first
-	// or last part.
+	// The physical ID may have fewer "|"-separated parts than the schema's primary identifier. Its first part can still be used for the
+	// identifier's first property, and its last part for the last property.
 	switch at := slices.Index(t.PrimaryIdentifier, path); at {
 	case -1:
 		v, _ := schemaAttribute(scope, r, path)

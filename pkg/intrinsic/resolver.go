@@ -59,8 +59,9 @@ type Scope struct {
 	Pseudo     Pseudo
 	// Resources holds every resource of the stack, by logical ID. A resource that is only in the template is treated as Pending.
 	Resources map[string]Resource
-	// Stated changes Fn::GetAtt for resources that don't exist yet: the attribute resolves to the resource's template property of the same
-	// name. AWS may normalize the value, so use this option only for validation, never for values that are compared or sent.
+	// Stated makes Fn::GetAtt predict the attributes of resources that don't exist yet. For example, a queue's QueueName attribute then
+	// resolves to the QueueName property in the template. AWS may normalize such a value, so use this option only for validation, never for
+	// values that are compared or sent.
 	Stated bool
 	// Imports holds the value of every export that the template imports, by export name. Importing any other name is an error, unless the name
 	// is in PendingImports.
@@ -71,8 +72,9 @@ type Scope struct {
 	PendingStackOutputs map[string]bool
 	// Zones lists the availability zones of each region, sorted.
 	Zones map[string][]string
-	// Secret reports whether the named value is secret. The name identifies a parameter or attribute (see NameOf), or a value of another stack
-	// (see Foreign). ResolveMarked calls this function. If it is nil, nothing is secret.
+	// Secret reports whether the named value is secret. A name such as "Password" or "Key.SecretAccessKey" identifies a parameter or an
+	// attribute (see NameOf). A name such as "export:Token" identifies a value of another stack (see Foreign). ResolveMarked calls this
+	// function. If it is nil, nothing is secret.
 	Secret func(name string) bool
 	// Schema returns a type's schema, which says what Ref returns and which attributes are parts of the identifier. The default is
 	// schema.Lookup.
@@ -86,7 +88,8 @@ type Scope struct {
 type Resolver struct {
 	scope *Scope
 	work  *budget.Work
-	// predictions caches the attributes that were predicted because of Scope.Stated, by "LogicalID.Attribute".
+	// predictions caches the Fn::GetAtt values that were predicted for resources that don't exist yet (see Scope.Stated). The key is
+	// "LogicalID.Attribute".
 	predictions *sync.Map
 }
 

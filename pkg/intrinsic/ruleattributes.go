@@ -11,11 +11,12 @@ import (
 
 // RuleAttribute is an attribute that the Rules of a template read with Fn::ValueOf or Fn::ValueOfAll.
 type RuleAttribute struct {
-	// Parameter is the parameter whose attribute is read. IDs holds the parameter's value, or nil if the value is not known yet. There can be
-	// several IDs only if List is true.
+	// Parameter is the parameter whose attribute is read.
 	Parameter string
-	IDs       []string
-	List      bool
+	// IDs holds the parameter's value, such as a VPC ID. It is nil if the value is not known yet.
+	IDs []string
+	// List is true if the parameter is a list. Only then can there be several IDs.
+	List bool
 	// Type is the type of each ID, such as "AWS::EC2::VPC::Id". Name is the attribute, such as "VpcId" or "Tags.Department".
 	Type, Name string
 }

@@ -87,8 +87,8 @@ func withPlainParameters(v any) any {
 	return v
 }
 
-// explained reports whether err comes from the one known expression that cdkd accepts and CloudFormation rejects. cdkd keeps the default
-// of a CommaDelimitedList as a string, so Fn::Split can split it.
+// explained reports whether err is the one expected error in cdkd's samples: an Fn::Split of a CommaDelimitedList parameter. CloudFormation
+// and Slipway reject that expression. cdkd accepts it, because it keeps the parameter's default as a string.
 func explained(err error) bool {
 	return strings.Contains(err.Error(), "Fn::Split splits a string: found a list")
 }

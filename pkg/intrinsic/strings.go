@@ -161,7 +161,8 @@ func (e *evaluation) toJSONString(arg any, path string) any {
 	e.document = true
 	v := e.value(arg, path)
 	e.document = inside
-	length := e.size.Bytes + escapes(v) // excludes JSON punctuation, which takes less than budget.PerValue per value
+	// This estimate leaves out JSON punctuation, which is smaller than the fixed charge for each value (budget.PerValue).
+	length := e.size.Bytes + escapes(v)
 	if b, stop := blocked(v); stop {
 		return atLeast(length, b)
 	}

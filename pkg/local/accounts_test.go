@@ -267,7 +267,8 @@ func TestADeployedReferenceOutOfScopeKeepsItsValue(t *testing.T) {
 			web := stackInEnv{"web", prodAccount, usRegion, object{"Resources": object{"P": ssmParameterWith(c.use(c.reference))}}}
 			a.succeed(runlog.CommandDeploy, db)
 			a.succeed(runlog.CommandDeploy, web)
-			// Make the referenced stack exist in dev but not in prod, as if release 0.2.0 had resolved the reference to the stack in dev.
+			// Delete the state of "db" in prod, and deploy "db" in dev. This simulates release 0.2.0, which could resolve the reference of "web"
+			// to the stack in the other account.
 			if err := a.plane.Engine.Objects.Delete(t.Context(), a.files(db).StateKey(), objectstore.Condition{}); err != nil {
 				t.Fatal(err)
 			}
@@ -301,8 +302,9 @@ func TestAStackOfAnEarlierReleaseStaysUntilTheOwnAccountNeedsItsKey(t *testing.T
 	prod := []string{"_accounts/" + prodAccount + "/web/us-east-1", "_accounts/" + prodAccount + "/web~Inner/us-east-1"}
 	shared := []string{"web/us-east-1", "web~Inner/us-east-1"}
 
-	// The stack in dev still has its state under the key without an account prefix. These commands target the caller's own account but
-	// create nothing there. They must ignore the stack in dev, and must not move its state.
+	// The dev stack's state is still under a key without an account prefix, which is where a stack in the caller's own account would be
+	// stored. The following commands target the caller's own account, and create nothing. They must ignore the dev stack, and must not move
+	// its state.
 	h, _ := a.do(run.Submission{Command: runlog.CommandPlan, Of: runlog.CommandDeploy}, runlog.ResultSucceeded, in(ownAccount, "own"))
 	if got := brief(must(a.plane.PlanViews(t.Context(), h.RunID))(t)); strings.Count(got, "create") != 3 {
 		t.Errorf("the plan for the own account is\n%s", got)
@@ -341,7 +343,7 @@ func TestTheOrphansOfANestedStackFollowTheirAccount(t *testing.T) {
 		write(t, filepath.Join(app.Dir, "inner.template.json"), object{"Parameters": object{"Value": object{"Type": "String"}}, "Resources": object{"Copy": kept}})
 		return submit(t, a.plane, readAssembly(t, app.Dir), run.Submission{Command: runlog.CommandDeploy})
 	}
-	a.plane.States().Account = "" // behave as release 0.2.0 did
+	a.plane.States().Account = "" // Store the state without an account prefix in its key, as release 0.2.0 did.
 	deploy(devAccount, true)
 	a.plane.States().Account = ownAccount
 	a.wantState("web~Inner/us-east-1")
@@ -350,7 +352,8 @@ func TestTheOrphansOfANestedStackFollowTheirAccount(t *testing.T) {
 		if h := deploy(account, false); h.Result != runlog.ResultSucceeded {
 			t.Fatalf("got %s, want SUCCEEDED: %v", h.Result, describeRun(t, a.plane, h))
 		}
-		a.wantValues(account, usRegion, account) // the stack in dev has adopted its retained resource
+		// Each account has exactly one SSM parameter. In dev, the deploy must have reused the one that was retained.
+		a.wantValues(account, usRegion, account)
 	}
 }
 
@@ -405,7 +408,8 @@ func TestStateWithoutAnAccountIsAssignedByTheUser(t *testing.T) {
 			a := newAccounts(t)
 			in := func(account string) stackInEnv { return stackInEnv{"db", account, usRegion, exporting(account)} }
 			a.deployAsRelease(in(owner))
-			// Remove all evidence of the stack's account, as in a state from cdkd: there is no sidecar file, and the SSM parameter has no ARN.
+			// Remove all evidence of which account the stack is in, as in a state written by cdkd. Delete the SSM parameter's attributes, which
+			// include its ARN, and the sidecar file, in which Slipway records the account.
 			states := a.plane.States()
 			rec, etag, err := states.Load(t.Context(), "db", usRegion)
 			if err != nil {

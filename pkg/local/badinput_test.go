@@ -22,9 +22,10 @@ import (
 // badTemplate describes one mistake in an otherwise valid template.
 type badTemplate struct {
 	mutate func(template, resources object)
-	// Exactly one diagnostic is expected. These fields give its location, and texts that its summary, detail and advice must contain.
+	// Exactly one diagnostic is expected. logicalID and path are its location.
 	logicalID, path string
-	wantTexts       []string
+	// wantTexts must appear in the diagnostic's summary, detail or advice.
+	wantTexts []string
 }
 
 var badTemplates = map[string]badTemplate{
@@ -205,8 +206,8 @@ func stackFiles(t *testing.T, p *Plane, stack string) map[string]string {
 	return out
 }
 
-// An unknown enum value is sent anyway, because a service may support a new value before its schema lists it. If the value really is
-// invalid, the run warns about it and the service then rejects it.
+// With validation disabled, an enum value that the schema does not list is sent anyway, because the service may support it already. The run
+// warns about the value. In this test the value really is invalid, so the service rejects it.
 func TestWithoutValidationTheServiceChecksValues(t *testing.T) {
 	p := openPlane(t, Options{Dir: t.TempDir()})
 	template := plainTemplate()

@@ -25,7 +25,7 @@ func TestTheJournalsThatCdkdHasWrittenAreReplayed(t *testing.T) {
 		{"06-failures/02-update-fails-auto-rollback", "06-failures/02-update-fails-auto-rollback", "Fail"},
 		{"01-basic/06-replace-reversed-by-rollback", "01-basic/06-replace-reversed-by-rollback", "Basic"},
 		{"01-basic/05-replace-refused", "01-basic/05-replace-refused", "Basic"},
-		// A first deploy: nothing remains.
+		// These cases roll back a stack's first deploy, so no state remains.
 		{"06-failures/00-initial-deploy-fails-auto-rollback-intr", "", "Intr"},
 		{"06-failures/20-commadelimitedlist-default-not-coerced", "", "Intr"},
 		{"09-lock-interrupt/07-state-after-interrupt", "", "Intrp"},

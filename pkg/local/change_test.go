@@ -18,8 +18,8 @@ import (
 // kinds says how many resources of an assembly a deploy creates, updates, replaces and deletes.
 type kinds struct{ created, updated, replaced, deleted int }
 
-// changes lists the expected change counts for each generated assembly. The versions are deployed from first to last, and then back to the
-// first. The first entry is the initial deploy.
+// changes lists the expected counts of {created, updated, replaced, deleted} resources for each test app, with one entry per deploy. The
+// first entry is the initial deploy. An app with three versions is deployed in the order 1, 2, 3, 2, 1.
 var changes = map[string][]kinds{
 	// The queue is updated in place, replaced because its name changes, and given a new logical ID. Then these changes are reversed.
 	"one-queue": {{1, 0, 0, 0}, {0, 1, 0, 0}, {0, 0, 1, 0}, {1, 0, 0, 1}, {1, 0, 0, 1}, {0, 0, 1, 0}, {0, 1, 0, 0}},
