@@ -16,9 +16,10 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/objectstore"
 )
 
-// A stack's instance ID is generated once and is deleted with the stack's state. As in cdkd, resource names and AWS::StackId are derived
-// from this ID. They therefore differ between stacks of the same name in different accounts or regions, and change when a stack is
-// recreated. The ID is never displayed, because it would let others predict the resource names.
+// A stack's instance ID is a random UUID. It is generated once, and is deleted with the stack's state. Generated resource names and
+// AWS::StackId are derived from it, as in cdkd (the tool whose state format Slipway shares). They therefore differ between stacks of the
+// same name in different accounts or regions, and change when a stack is recreated. The ID is never displayed, because it would let others
+// predict the resource names.
 
 // NewInstanceID generates the instance ID of a new stack.
 func NewInstanceID() string { return uuid.NewString() }
@@ -29,7 +30,8 @@ func ValidInstanceID(s string) bool {
 	return err == nil && id.Version() == 4 && id.Variant() == uuid.RFC4122 && id.String() == s
 }
 
-// NameSuffix returns the suffix of a generated resource name, derived from the instance ID, the logical ID and the generation.
+// NameSuffix returns the suffix of a generated resource name. It is derived from the stack's instance ID, the logical ID and the
+// generation, which is a counter that increases when the resource is replaced or recreated.
 func NameSuffix(instanceID, logicalID string, generation int) string {
 	text := instanceID + "\x00" + logicalID
 	if generation > 0 {
@@ -52,8 +54,10 @@ func StackIDEnd(instanceID string) string {
 
 // NextGeneration returns the generation for the next resource with the given logical ID. A generation is a counter that gives each
 // successive resource a different generated name. The result is 0 if the stack has never had such a resource, and otherwise the highest
-// generation so far plus one. The second argument is the resource that is being replaced, or nil. A generation is skipped if its name
-// suffix appears in that resource's physical ID.
+// generation so far plus one.
+//
+// replaced is the resource that is being replaced, or nil. NextGeneration skips a generation whose name suffix already appears in that
+// resource's physical ID, so that the replacement can't get the same name.
 func (r *Record) NextGeneration(logicalID string, replaced *Resource) int {
 	next := 0
 	if was, left := r.RetiredNameGenerations[logicalID]; left {

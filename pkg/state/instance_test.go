@@ -9,7 +9,8 @@ import (
 
 const instance = "11111111-2222-4333-8444-555555555555"
 
-// TestNamesAndStackIDsAreThoseOfCdkd expects the values that cdkd's rules give in formats 13 and 16.
+// TestNamesAndStackIDsAreThoseOfCdkd checks that generated names and stack IDs equal those that cdkd, another tool that shares the state
+// format, derives in format versions 13 and 16.
 func TestNamesAndStackIDsAreThoseOfCdkd(t *testing.T) {
 	for generation, want := range []string{"6ad26d189ba7", "ae487ba67c54", "d1ac06bc2106"} {
 		if got := NameSuffix(instance, "Queue4A7E3555", generation); got != want {

@@ -17,7 +17,7 @@ import (
 // rejected.
 const JournalVersion = 1
 
-// The reasons why a journal segment was written (docs/state-format.md#rollback-journal).
+// The reasons for adding a segment, which describes one failed deploy, to the rollback journal (docs/state-format.md#rollback-journal).
 const (
 	ReasonNoRollback    = "no-rollback-failure"
 	ReasonInterrupted   = "interrupted"
@@ -27,7 +27,7 @@ const (
 	ReasonPendingParent = "nested-pending-parent"
 )
 
-// The change types of journal and deployment events.
+// The types of change, as they are written in the rollback journal and in deployment events.
 const (
 	ChangeCreate = "CREATE"
 	ChangeUpdate = "UPDATE"
@@ -57,10 +57,11 @@ type Segment struct {
 	Operations    []CompletedOperation `json:"operations"`
 	// FailedOperations is nil if the file lacks the field, for example after an interrupted run.
 	FailedOperations []FailedOperation `json:"failedOperations,omitzero"`
-	// PreviousOutputs and PreviousReads are a nested stack's outputs and cross-stack reads before the attempt.
-	PreviousOutputs *PreviousOutputs           `json:"previousOutputs,omitempty"`
-	PreviousReads   *PreviousReads             `json:"previousCrossStackReads,omitempty"`
-	Extra           map[string]json.RawMessage `json:"-"`
+	// PreviousOutputs holds a nested stack's outputs from before the attempt.
+	PreviousOutputs *PreviousOutputs `json:"previousOutputs,omitempty"`
+	// PreviousReads lists the values of other stacks that the nested stack had read before the attempt.
+	PreviousReads *PreviousReads             `json:"previousCrossStackReads,omitempty"`
+	Extra         map[string]json.RawMessage `json:"-"`
 }
 
 // PreviousOutputs are the outputs of an earlier state.
@@ -69,7 +70,7 @@ type PreviousOutputs struct {
 	ExportNames []string       `json:"exportNames,omitzero"`
 }
 
-// PreviousReads are the cross-stack reads of an earlier state.
+// PreviousReads lists the exports and outputs of other stacks that an earlier version of the state had read.
 type PreviousReads struct {
 	Imports     []Import     `json:"imports,omitempty"`
 	OutputReads []OutputRead `json:"outputReads,omitempty"`
@@ -210,8 +211,9 @@ func (s *Store) ListJournals(ctx context.Context) ([]Ref, error) {
 	return refs, nil
 }
 
-// ReplaceJournal writes the whole journal if it still has the given ETag ("" means that it must not exist), and otherwise returns
-// ErrModified. A journal without segments is deleted instead. The caller holds the stack's lock.
+// ReplaceJournal overwrites the whole rollback journal. etag is the ETag that the stored journal must have, or "" if there must be none. If
+// that is not the case, it returns ErrModified. If j lists no failed deploys, the file is deleted instead. The caller must hold the stack's
+// lock.
 func (s *Store) ReplaceJournal(ctx context.Context, j *Journal, etag string) (string, error) {
 	if len(j.Segments) == 0 {
 		return "", s.DeleteJournal(ctx, j.StackName, j.Region, etag)
@@ -228,9 +230,9 @@ func (s *Store) ReplaceJournal(ctx context.Context, j *Journal, etag string) (st
 	return newETag, nil
 }
 
-// AppendSegment appends a segment to the journal, and removes any earlier segment of the same run. Recovering a run twice therefore leaves
-// only one segment. A caller can also use this replacement to change a segment's reason in one write, such as from cdkd's
-// "auto-rollback-started" to "auto-rollback-clean".
+// AppendSegment adds a segment, which describes one failed deploy, to the rollback journal. It replaces any earlier segment of the same
+// run, so recovering a run twice leaves only one. A caller can also append a segment again in order to change its reason in one write, such
+// as from cdkd's "auto-rollback-started" to "auto-rollback-clean".
 func (s *Store) AppendSegment(ctx context.Context, stack, region string, seg Segment) error {
 	if seg.Timestamp == 0 {
 		seg.Timestamp = s.now().UnixMilli()

@@ -41,9 +41,11 @@ func unmarshal(data []byte, into any) error {
 	return err
 }
 
-// withExtra encodes the struct v, and appends the extra entries that have no corresponding field in v. Every type with an Extra field is
-// encoded this way and decoded by intoWithExtra. Rewriting a file from a newer version of Slipway or cdkd therefore loses nothing. Pass a
-// type without methods, such as plainSidecar for Sidecar, or MarshalJSON would recurse.
+// withExtra encodes the struct v, and appends the entries of extra that have no corresponding field in v. Every type with an Extra field is
+// encoded this way and decoded by intoWithExtra. Rewriting a file from a newer version of Slipway or cdkd therefore loses nothing.
+//
+// The type of v must have no MarshalJSON method, or that method would call withExtra again without end. For example, convert a Sidecar to
+// plainSidecar.
 func withExtra(v any, extra map[string]json.RawMessage) ([]byte, error) {
 	body, err := format.Marshal(v)
 	if err != nil || len(extra) == 0 {
@@ -92,7 +94,7 @@ func without(all map[string]json.RawMessage, known map[string]bool) map[string]j
 		if extra == nil {
 			extra = map[string]json.RawMessage{}
 		}
-		// value has been parsed before, so it is valid.
+		// Compact can't fail here, because value has already been parsed as JSON.
 		var line bytes.Buffer
 		if json.Compact(&line, value) == nil {
 			value = line.Bytes()

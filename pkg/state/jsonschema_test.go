@@ -12,7 +12,7 @@ func TestJSONSchemas(t *testing.T) {
 	// The state is printed exactly as it is stored, and cdkd omits more fields than Slipway does. The schema therefore requires only these
 	// two fields.
 	resource.Required = []string{"physicalId", "resourceType"}
-	resource.Properties[constructPath] = &shapes.Schema{Type: "string"} // kept in Extra
+	resource.Properties[constructPath] = &shapes.Schema{Type: "string"} // this field is in Resource.Extra, not in the struct
 	resource.Properties[baselineField] = shapes.Of(t, baselineJSON{}, shapes.Options{})
 	o := shapes.Options{Own: map[reflect.Type]*shapes.Schema{reflect.TypeFor[Resource](): resource}}
 	o.Own[reflect.TypeFor[Orphan]()] = shapes.Of(t, orphanJSON{}, o)

@@ -40,7 +40,7 @@ func (l *Lock) renewLoop(ctx context.Context) error {
 	c := l.store.clock()
 	due := c.Now().Add(renewEvery)
 	for {
-		// A scaled clock wakes up early, so check the time again after each sleep.
+		// A clock that runs faster than real time can return from Sleep early, so check the time again after each sleep.
 		if now := c.Now(); now.Before(due) {
 			if c.Sleep(ctx, due.Sub(now)) != nil {
 				return nil

@@ -31,7 +31,8 @@ func OutermostStack(name string) string {
 // within reports whether the first stack is the same as the second stack, or is nested in it.
 func within(name, other string) bool { return name == other || strings.HasPrefix(name, other+"~") }
 
-// AccountsFolder is the folder below a store's prefix that holds the prefixes of other accounts. It is not a valid stack name.
+// AccountsFolder is the folder below a store's prefix that has a subfolder for the stacks of each other account. Its name is not a valid
+// stack name, so it can't collide with a stack's folder.
 const AccountsFolder = layout.AccountsFolder
 
 // OfAccount returns the store for the stacks of an account other than the bucket's own.
@@ -74,8 +75,9 @@ func (s *Store) ExportsKey(region string) string {
 	return layout.Exports.Key(s.prefix(), Region(region))
 }
 
-// SidecarKey is the key of a stack's sidecar. cdkd does not share the file, so it is not below Prefix. The key includes a non-default
-// prefix, because the same stack name can exist under several prefixes.
+// SidecarKey returns the key of a stack's sidecar, the file with Slipway's own data about the stack. The key does not start with Prefix,
+// which is for files that Slipway shares with cdkd. If Prefix is not the default, it appears later in the key, because the same stack name
+// can exist under several prefixes.
 func (s *Store) SidecarKey(stack, region string) string {
 	if p := s.prefix(); p != DefaultPrefix {
 		return layout.PrefixedSidecar.Key(p, stack, Region(region))
@@ -83,8 +85,8 @@ func (s *Store) SidecarKey(stack, region string) string {
 	return layout.Sidecar.Key(stack, Region(region))
 }
 
-// QueuePrefix returns the key prefix of a stack's lock queue, which has a ticket for each waiting run. Like the sidecar, the tickets are
-// not shared with cdkd.
+// QueuePrefix returns the key prefix of the queue for a stack's lock. Each run that waits for the lock has one object there. These objects
+// are Slipway's own, and are not shared with cdkd.
 func (s *Store) QueuePrefix(stack, region string) string {
 	if p := s.prefix(); p != DefaultPrefix {
 		return layout.PrefixedLockTicket.Prefix(p, stack, Region(region))

@@ -66,7 +66,9 @@ func (l *Lock) ETag() string {
 }
 
 // Acquire acquires the lock of a stack, or returns a *LockedError that identifies the holder. It does not take over an expired lock,
-// because the holder may still be alive: cdkd up to 0.284 never renews its locks, and the lock file does not say which release wrote it.
+// because the holder may still be alive. The tool cdkd uses the same locks, and up to release 0.284 it never renews them. The lock file
+// does not say which release wrote it.
+//
 // If the holder is a Slipway run (see RunOfOwner), the caller can recover that run. If the holder is the caller's own run, the caller can
 // use Attach.
 func (s *Store) Acquire(ctx context.Context, stack, region, owner, operation string) (*Lock, error) {
@@ -187,9 +189,9 @@ func (l *Lock) Release(ctx context.Context) error {
 	return err
 }
 
-// writeIfOwned makes a conditional write to the lock. If the condition fails, it reads the lock again. If the owner is still the same, writeIfOwned
-// retries the write with the new ETag. That happens if an earlier attempt succeeded but its response was lost, or if another process of
-// the same run renewed the lock.
+// writeIfOwned makes a conditional write to the lock. The condition can fail although the run still holds the lock: an earlier attempt may
+// have succeeded without a response, or another process of the same run may have renewed the lock. After a failed condition, writeIfOwned
+// therefore reads the lock again, and retries with the new ETag if the owner is unchanged.
 func (l *Lock) writeIfOwned(ctx context.Context, doing string, write func(etag string) error, goneIsFine bool) error {
 	lost := func(why string) error {
 		l.ended = true
@@ -249,8 +251,8 @@ func (s *Store) ReadLock(ctx context.Context, stack, region string) (StandingLoc
 	return held, nil
 }
 
-// ForceUnlock removes the lock, even if it is unreadable. It returns the removed lock, or nil if there was none. If the stack has state in
-// format version 1 for the same region, ForceUnlock also removes the separate lock of that state.
+// ForceUnlock removes the lock, even if it is unreadable. It returns the removed lock, or nil if there was none. State in format version 1
+// has its lock under a different key. If the stack has such state for this region, ForceUnlock removes that lock too.
 func (s *Store) ForceUnlock(ctx context.Context, stack, region string) (*StandingLock, error) {
 	held, err := s.ReadLock(ctx, stack, region)
 	found := err == nil

@@ -382,7 +382,7 @@ func TestLockWritesSurviveLostResponses(t *testing.T) {
 	if err := l.Release(t.Context()); err != nil {
 		t.Fatalf("Release = %v", err)
 	}
-	// Each call writes twice, and the renewal writes a third time when it is retried.
+	// Each of the four calls writes twice, because its response is lost. The renewal then retries, which makes a ninth write.
 	if f.writes != 9 {
 		t.Fatalf("%d writes: the faults did not all happen", f.writes)
 	}

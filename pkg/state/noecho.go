@@ -8,8 +8,8 @@ import (
 // masked is the placeholder that the state stores instead of a secret value.
 const masked = "***"
 
-// MarkNoEcho records the positions at which "***" replaces NoEcho values. The first argument is true if the properties contain such
-// values. The second is true if the provider declared the attributes secret.
+// MarkNoEcho records which of the resource's values are "***" because they are secret. If properties is true, it records the position of
+// each "***" in Properties. If attributes is true, it records all attributes as secret, because the provider has declared them so.
 func (r *Resource) MarkNoEcho(properties, attributes bool) {
 	r.NoEchoLeaves = nil
 	r.NoEchoAttributeNames = nil

@@ -1,7 +1,9 @@
 // Package state stores Slipway's data about each stack: the state (state.json, type Record), the lock, the sidecar, the rollback journal
-// and the exports index. The sidecar holds the data that has no field in state.json. Keys and JSON are in cdkd's format
-// (docs/state-format.md), so Slipway and cdkd can work on each other's stacks. Writes of the state, the sidecar, the journal and the lock
-// are conditional. The package makes no AWS calls itself. It uses the objectstore.Store and the clock that it is given.
+// and the exports index. The sidecar is a second file, for the data that has no field in state.json.
+//
+// Keys and JSON are in the format of cdkd, another tool that deploys CDK apps (docs/state-format.md), so the two tools can work on each
+// other's stacks. Writes of the state, the sidecar, the journal and the lock are conditional. The package makes no AWS calls itself. It
+// uses the objectstore.Store and the clock that it is given.
 package state
 
 import (
@@ -28,11 +30,12 @@ type Record struct {
 	Orphans []Orphan
 	// ExportNames lists the outputs that other stacks may import. If it is nil, the exports are unknown and every output may be imported.
 	ExportNames []string
-	// StackInstanceID is generated once for the life of the stack. It is "" for a stack that predates instance IDs. StackIDFromInstance
-	// is true if AWS::StackId is derived from it.
-	StackInstanceID     string
+	// StackInstanceID is a random UUID that is generated once for the life of the stack. It is "" for a stack that predates instance IDs.
+	StackInstanceID string
+	// StackIDFromInstance is true if AWS::StackId is derived from StackInstanceID.
 	StackIDFromInstance bool
-	// RetiredNameGenerations holds the highest Resource.NameGeneration of each resource that was removed from the stack, by logical ID.
+	// RetiredNameGenerations remembers the name counter (Resource.NameGeneration) of each resource that was removed from the stack, by
+	// logical ID. It holds the highest value used, so that a new resource with that logical ID gets a different generated name.
 	RetiredNameGenerations map[string]int
 	// Superseded are the replaced resources that cdkd has not deleted yet.
 	Superseded []Superseded
@@ -45,8 +48,8 @@ type Record struct {
 	LastModified int64
 	Extra        map[string]json.RawMessage
 
-	// LegacyETag is set if the state was read from the version 1 key, which has no region. It is not part of the file. Save then writes
-	// the new key and removes the old one.
+	// LegacyETag is set if the state was read from the object key of format version 1, which has no region in it. Save then writes the state
+	// to the current key and deletes the old object. The field is not stored in the file.
 	LegacyETag string
 }
 
@@ -63,17 +66,18 @@ type Resource struct {
 	Metadata            map[string]any
 	DeletionPolicy      string
 	UpdateReplacePolicy string
-	// ProvisionedBy is "sdk" or "cc-api"; absent means sdk.
+	// ProvisionedBy says which API manages the resource: "sdk" for the service's own API, or "cc-api" for Cloud Control. Empty means "sdk".
 	ProvisionedBy string
-	// NameGeneration is the counter from which the suffix of the resource's generated name is derived. NameGenerationHigh is the highest value
-	// used so far, and is set if a rollback has returned to a lower value.
-	NameGeneration     int
+	// NameGeneration is the counter from which the suffix of the resource's generated name is derived.
+	NameGeneration int
+	// NameGenerationHigh is the highest NameGeneration used so far. It is set if a rollback has returned to a lower one.
 	NameGenerationHigh int
 	// UnsettledProperties lists the properties that a failed update may have changed in AWS. Their values in Properties may be wrong.
 	UnsettledProperties []string
-	// NoEchoLeaves are the paths (keys and indexes) in Properties where "***" replaces the value of a NoEcho parameter.
-	// NoEchoAttributeNames are the attributes that the provider declared secret.
-	NoEchoLeaves         [][]any
+	// NoEchoLeaves lists the positions in Properties where "***" replaces the value of a NoEcho parameter. Each is a path of keys and
+	// indexes.
+	NoEchoLeaves [][]any
+	// NoEchoAttributeNames lists the attributes that the provider declared secret.
 	NoEchoAttributeNames []string
 	Extra                map[string]json.RawMessage
 }

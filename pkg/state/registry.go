@@ -10,9 +10,9 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/objectstore"
 )
 
-// cdkd prevents one stack name from being deployed under two prefixes of a bucket. To do so, it records each stack's prefix in a marker
-// object at the bucket's root. The key of a marker contains no account ID. Slipway therefore neither reads nor removes markers for stacks
-// that are stored under an account prefix.
+// cdkd, the tool whose state format Slipway shares, prevents one stack name from being deployed under two key prefixes of a bucket. To do
+// so, it records each stack's prefix in a marker object at the bucket's root. The marker's key has no account ID, so it can't distinguish
+// stacks of different accounts. Slipway therefore neither reads nor removes markers for stacks that are stored under an account prefix.
 
 func (s *Store) usesRegistry() bool { return !strings.Contains(s.prefix(), "/"+AccountsFolder+"/") }
 

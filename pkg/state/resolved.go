@@ -11,12 +11,12 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/format"
 )
 
-// Resolved describes a property or output string that contains dynamic references to non-secret SSM parameters. It includes the value that
-// the string resolved to when it was written.
+// Resolved pairs a property or output string such as "{{resolve:ssm:/app/port}}" with the value that it resolved to when it was written. It
+// covers only dynamic references to SSM parameters that are not secret.
 //
-// To detect changes, cdkd compares the resolved value, whereas Slipway compares the reference, as CloudFormation does. The state file
-// therefore stores the resolved value in the properties, and the reference in a separate field. In memory, Resource.Properties holds the
-// reference instead, unless the stored value has been changed since.
+// To detect changes, Slipway compares the reference, as CloudFormation does. cdkd, which shares the state file, compares the value. The
+// file therefore has the value in the properties, and the reference in a separate field. When the file is read, the reference is put back
+// into Resource.Properties, unless the value in the file has been changed since.
 type Resolved struct {
 	Path  []string `json:"path"`
 	Text  string   `json:"text"`
@@ -58,8 +58,8 @@ func (r *Resource) ResolvedProperties() map[string]any {
 // in the exports index.
 func (r *Record) ResolvedExports() map[string]any { return resolvedAs(r.Exports(), r.Extra, true) }
 
-// withField returns the map with the named field set to v. If the last argument is false, the field is removed instead. The original map
-// is not modified.
+// withField returns a copy of fields in which name is set to v. If present is false, name is removed instead. The original map is not
+// modified.
 func withField(fields map[string]json.RawMessage, name string, v any, present bool) map[string]json.RawMessage {
 	if !present {
 		if fields[name] == nil {
@@ -72,8 +72,8 @@ func withField(fields map[string]json.RawMessage, name string, v any, present bo
 	return with
 }
 
-// resolvedAs converts properties or outputs between their two forms. If the last argument is true, the result has resolved values, as in
-// the state file. Otherwise it has the references.
+// resolvedAs converts properties or outputs between their two forms. If values is true, it replaces each "{{resolve:ssm:…}}" reference with
+// its recorded value, as the state file stores it. If values is false, it puts the references back.
 func resolvedAs(fields map[string]any, extra map[string]json.RawMessage, values bool) map[string]any {
 	var all any = fields
 	for _, at := range resolvedIn(extra) {

@@ -31,8 +31,8 @@ const SidecarVersion = 1
 // must be verified before use. Each save starts from the generation that [Sidecar.For] returns, so repeated crashes between the two writes
 // don't lose the current generation.
 //
-// The rest of the sidecar does not depend on the state's version. The Cleanup field lists only superseded resources. After a crash between
-// the two writes, the state does not show the replacement yet and still contains the old resource. [Sidecar.Pending] therefore omits
+// The rest of the sidecar does not depend on the state's version. The Cleanup field lists old resources that are to be deleted. After a
+// crash between the two writes, Cleanup may already list a resource that the stored state still uses. [Sidecar.Pending] therefore omits
 // resources that are still in the state.
 //
 // Both writes are conditional. If two processes save concurrently, one of them gets ErrModified when it writes the sidecar, and never
@@ -46,11 +46,11 @@ type Sidecar struct {
 	Previous *Generation `json:"previous,omitempty"`
 	// Cleanup lists the replaced and removed resources that still exist in AWS.
 	Cleanup []OldHalf `json:"cleanup,omitempty"`
-	// Retained lists the logical IDs of resources that were removed from the state but still exist in AWS. The names of these resources can't
-	// be reused. The field is used for stacks without an instance ID.
+	// Retained lists the logical IDs of resources that were removed from the state but still exist in AWS. A new resource with such a logical
+	// ID must not get the same generated name. The field is used only for older stacks, which have no Record.StackInstanceID.
 	Retained []string `json:"retained,omitempty"`
-	// InUse lists the resources whose deletion a deploy has postponed. It maps each logical ID to the ECS services and CloudFront
-	// distributions that were using the resource.
+	// InUse lists the resources whose deletion a deploy has postponed, because they were still in use. It maps each logical ID to the ECS
+	// services and CloudFront distributions that were using the resource.
 	InUse map[string][]string `json:"inUse,omitempty"`
 	// Assets lists the assets that the stack uses. It is nil in the sidecar of an earlier release.
 	Assets *AssetUse `json:"assets,omitempty"`
@@ -66,7 +66,7 @@ func (v *Sidecar) UnmarshalJSON(data []byte) error {
 	return intoWithExtra(data, (*plainSidecar)(v), &v.Extra)
 }
 
-// Generation describes one version of the state.
+// Generation holds the data that belongs to one version of a stack's state, such as the parameters and the template that produced it.
 type Generation struct {
 	// StateDigest is the Digest of the state that this Generation describes.
 	StateDigest string `json:"stateDigest"`
@@ -115,8 +115,8 @@ func (v *OldHalf) UnmarshalJSON(data []byte) error {
 	return intoWithExtra(data, (*plainOldHalf)(v), &v.Extra)
 }
 
-// For returns the generation of the state with this digest. It returns nil if the sidecar has none, which means that another tool wrote
-// the state.
+// For returns the Generation (parameters, template and so on) that belongs to the state with this digest. It returns nil if the sidecar has
+// none, which means that another tool wrote the state.
 func (c *Sidecar) For(digest string) *Generation {
 	switch {
 	case c == nil || digest == "":
@@ -134,7 +134,8 @@ func (c *Sidecar) For(digest string) *Generation {
 // Deprecated: Compare the result of [Sidecar.For] with nil.
 func (c *Sidecar) Bound(digest string) bool { return c.For(digest) != nil }
 
-// Pending returns the resources in Cleanup that are no longer in the given state. The state may be nil.
+// Pending returns the old resources that are waiting to be deleted. These are the entries of Cleanup that the state rec no longer contains.
+// rec may be nil.
 func (c *Sidecar) Pending(rec *Record) []OldHalf {
 	if c == nil {
 		return nil
@@ -216,13 +217,15 @@ func (s *Store) DeleteSidecar(ctx context.Context, stack, region, etag string) e
 
 // Save is the input of SaveWithSidecar.
 type Save struct {
-	// Record is the new state. StateETag is the ETag of the current state, or "" if there is none.
-	Record    *Record
+	// Record is the new state.
+	Record *Record
+	// StateETag is the ETag of the current state, or "" if there is none.
 	StateETag string
 	// Was is the Digest of the current state, or "" if there is none.
 	Was string
-	// Sidecar is the loaded sidecar with its new Cleanup, or nil. SidecarETag is the ETag that it was loaded with.
-	Sidecar     *Sidecar
+	// Sidecar is the sidecar that the caller loaded, with Cleanup already updated. It may be nil.
+	Sidecar *Sidecar
+	// SidecarETag is the ETag with which the sidecar was loaded.
 	SidecarETag string
 	// Next is the generation that describes the new state. SaveWithSidecar sets its StateDigest.
 	Next Generation
@@ -235,7 +238,8 @@ type Saved struct {
 	Sidecar     *Sidecar
 	// Digest is the digest of the stored state. Use it for the field Save.Was in the next save.
 	Digest string
-	// Stood is true if the same state was already stored, by an attempt whose response was lost or by another process.
+	// Stood is true if the state did not have to be written, because the same content was already stored. An earlier attempt whose response
+	// was lost may have stored it, or another process.
 	Stood bool
 }
 
