@@ -36,18 +36,18 @@ const (
 	StackFinished  EventType = "STACK_FINISHED"
 	// WaitingForLock reports that the stack is locked. Message has the lock's owner and this run's place in the queue.
 	WaitingForLock EventType = "WAITING_FOR_LOCK"
-	// ApprovalRequested reports that a run is waiting for an approval. Queued reports that a run is waiting for capacity or for an earlier
-	// run. Message has the details.
+	// ApprovalRequested reports that a run is waiting for an approval. Message has the details.
 	ApprovalRequested EventType = "APPROVAL_REQUESTED"
-	Queued            EventType = "QUEUED"
+	// Queued reports that a run is waiting for capacity or for an earlier run. Message has the details.
+	Queued EventType = "QUEUED"
 	// RunningMacros reports that planning waits for the template's macros.
 	RunningMacros   EventType = "RUNNING_MACROS"
 	RollbackStarted EventType = "ROLLBACK_STARTED"
 	Warned          EventType = "WARNING"
 	RunFinished     EventType = "RUN_FINISHED"
-	// Drifted reports that a resource was modified or deleted, and the event's Action says which. Message lists the drifted properties. A
-	// DriftChecked event has the summary for a stack.
-	Drifted      EventType = "RESOURCE_DRIFTED"
+	// Drifted reports that a resource was modified or deleted, and the event's Action says which. Message lists the drifted properties.
+	Drifted EventType = "RESOURCE_DRIFTED"
+	// DriftChecked has the summary of a stack's drift check.
 	DriftChecked EventType = "DRIFT_CHECKED"
 )
 
@@ -91,8 +91,8 @@ type Event struct {
 	Audit *Audit `json:"audit,omitempty"`
 }
 
-// EventID builds a deterministic event ID. IDs sort by wave, and are unique per subject, type and attempt. Wave 0 is the start of the run,
-// and FinalWave follows every other wave.
+// EventID builds a deterministic event ID of the form "wave.subject.type.attempt", so IDs sort by wave. A wave is a group of operations
+// that start together. Wave 0 is the start of the run, and FinalWave follows every other wave. The subject is an operation ID or "run".
 func EventID(wave int, subject string, t EventType, attempt int) string {
 	return fmt.Sprintf("%05d.%s.%s.%03d", wave, subject, t, attempt)
 }
@@ -137,5 +137,5 @@ func rank(e Event) int {
 	}
 }
 
-// FinalWave is the wave number of events that close a run.
+// FinalWave is the wave number in the IDs of the events that close a run. It makes them sort after all other events (see EventID).
 const FinalWave = 99999

@@ -1,9 +1,16 @@
-// Package runlog defines the run log, which records the progress and history of every run. It has a header for each run, the intent, handle
-// and result of each operation, the events that users follow, and the current run of each stack. The implementations are DynamoDB (control
-// plane), objects in the state bucket (--direct) and a SQLite file (--local). All of them pass the conformance suite in runlogtest.
+// Package runlog defines the run log, which records the progress and history of every run (one execution of a command such as deploy). It
+// stores:
 //
-// To fence a run is to raise its epoch, so that the store rejects operations from the processes that were executing the run. Fencing is
-// the first step of recovery.
+//   - a header with each run's status
+//   - a record of each operation, which is written before the operation starts and updated until it has its result
+//   - the events that users follow
+//   - the current run of each stack
+//
+// The implementations are DynamoDB (control plane), objects in the state bucket (--direct) and a SQLite file (--local). All of them pass
+// the conformance suite in runlogtest.
+//
+// Recovering an interrupted run starts with a fence: the counter Header.Epoch is raised, and the store then rejects operation records from
+// the processes that were executing the run.
 //
 // Headers and events have no resource properties. An operation has the state entry of its resource, with secrets redacted.
 package runlog
@@ -33,8 +40,8 @@ var (
 // Status is the stage of a run's lifecycle.
 type Status string
 
-// A run is NEW when it is requested, OPEN while it holds its lock and works, SETTLING while it is being recovered after a fence, and
-// CLOSED once its result is final. The status never moves backward.
+// A run is NEW when it is requested, and OPEN while it holds its lock and works. It is SETTLING while it is being recovered after an
+// interruption, and CLOSED once its result is final. The status never moves backward.
 const (
 	StatusNew      Status = "NEW"
 	StatusOpen     Status = "OPEN"

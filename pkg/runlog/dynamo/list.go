@@ -50,8 +50,8 @@ func (s *Store) ListRuns(ctx context.Context, f runlog.Filter) ([]runlog.Header,
 const (
 	// clockSkew allows for processes whose clocks differ.
 	clockSkew = time.Hour
-	// nestedRunMargin is the margin after the root run ends. A stack's run may still start nested stacks after its deployment was closed as
-	// interrupted.
+	// nestedRunMargin is how far the search extends past the end of the deployment's own run. A stack's run may still start nested stacks
+	// after its deployment was closed as interrupted.
 	nestedRunMargin = 24 * time.Hour
 )
 
@@ -94,7 +94,8 @@ func (s *Store) queriesFor(ctx context.Context, f runlog.Filter) ([]*dynamodb.Qu
 	case f.Root != "":
 		root, err := s.Header(ctx, f.Root)
 		if errors.Is(err, runlog.ErrNotFound) {
-			break // an interrupted cleanup may have left runs without their root
+			// The deployment's own run is missing. An interrupted cleanup may still have left the runs of its stacks.
+			break
 		}
 		if err != nil {
 			return nil, err

@@ -88,14 +88,16 @@ func (s *Store) putOp(ctx context.Context, runID string, in runlog.Status, op ru
 		_, err := s.Client.TransactWriteItems(ctx, tx)
 		return err
 	})
-	if len(failedConditions(err)) > 0 { // Only a failed condition proves that no item refers to the S3 object.
+	// Delete an oversized record's S3 object only after a failed condition. After any other error the item may have been written, and would
+	// refer to the object.
+	if len(failedConditions(err)) > 0 {
 		s.discard(ctx, overflow)
 	}
 	return err
 }
 
-// whyRejected returns the error for an operation whose transaction failed a condition. A fence takes precedence over a version conflict,
-// so the function always reads the header, regardless of the cancellation reasons.
+// whyRejected returns the error for an operation whose transaction failed a condition. ErrFenced (the run's status or epoch has changed)
+// takes precedence over a version conflict. whyRejected therefore always reads the run's header, whichever condition DynamoDB reported.
 func (s *Store) whyRejected(ctx context.Context, runID string, in runlog.Status, op runlog.Op, headerFailed bool) error {
 	h, err := s.get(ctx, runKey(runID), headerSort)
 	switch {

@@ -10,7 +10,8 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/runlog/dynamo"
 )
 
-// Everyone who may follow runs can read RunPartitions, so those must contain no resource state.
+// Everyone who may watch runs can read the partitions whose keys start with RunPartitions. Operations contain resource state, so they must
+// be stored elsewhere.
 func TestOperationsAreInPartitionsThatFollowersCannotRead(t *testing.T) {
 	s, w, _ := newScriptedStore(t, response{body: `{}`}, response{body: `{}`}, response{body: `{"Items":[]}`}, response{body: `{"Item":{"pk":{"S":"run#r"},"status":{"S":"CLOSED"}}}`},
 		response{body: `{"Items":[]}`}, response{body: `{"Items":[]}`})

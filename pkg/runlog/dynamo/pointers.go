@@ -18,13 +18,13 @@ import (
 // Releases up to 0.2.0 wrote no pointers. A marker item records when the first pointer was written. Older runs are found through
 // RunsIndex.
 const (
-	// pointerPartitions starts with the prefix StackPartitions, so every caller may read pointers. It can't collide with a stack's partition,
-	// because "runs" is not an account ID.
+	// pointerPartitions is the key prefix of the partitions that list each stack's runs. It starts with StackPartitions, so every user of
+	// the control plane may read them. It can't collide with a stack's own partition, because "runs" is not an account ID.
 	pointerPartitions = StackPartitions + "runs"
 	markerSort        = "since"
 
-	// upgradeTime allows for an upgrade in progress. For this long after the first pointer item is written, Lambda functions of the earlier
-	// release may still create runs that have no pointer.
+	// upgradeTime is how long an upgrade from a release without pointers (the items that list a stack's runs) may take. For this long after
+	// the first pointer is written, Lambda functions of the earlier release may still create runs that have none.
 	upgradeTime = time.Hour
 	// filteredPage is the minimum page size when a query for a stack's runs also filters by account or region.
 	filteredPage = 100
@@ -36,8 +36,9 @@ func pointerKey(h runlog.Header) map[string]types.AttributeValue {
 	return key(pointerPartition(h.Stack.Name), createdSort(h))
 }
 
-// createWithPointer writes a new header and its pointer in one transaction. A retried call has a different creation time, so separate
-// writes could leave the run with no pointer or with two pointers.
+// createWithPointer writes a new run's header and its pointer (the item that lists the run under its stack) in one transaction. The
+// pointer's key includes the creation time, which differs in a retried call. Separate writes could therefore leave the run with no pointer
+// or with two.
 func (s *Store) createWithPointer(ctx context.Context, h runlog.Header) error {
 	if err := s.markFirstPointer(ctx); err != nil {
 		return err
@@ -69,7 +70,7 @@ func (s *Store) createWithPointer(ctx context.Context, h runlog.Header) error {
 	return runlog.ErrExists
 }
 
-// markFirstPointer writes the marker unless the table has one.
+// markFirstPointer writes the item that records when the table began to list runs by stack. It does nothing if that item exists.
 func (s *Store) markFirstPointer(ctx context.Context) error {
 	if s.hasMarker.Load() {
 		return nil
@@ -87,7 +88,8 @@ func (s *Store) markFirstPointer(ctx context.Context) error {
 	return nil
 }
 
-// pointersSince returns the time from which every run of a stack has a pointer. It is zero if the table has no pointers.
+// pointersSince returns the time from which every run of a stack has a pointer, the item that lists the run under its stack. It is zero if
+// the table has no pointers.
 func (s *Store) pointersSince(ctx context.Context) (time.Time, error) {
 	item, err := s.get(ctx, pointerPartitions, markerSort)
 	if errors.Is(err, runlog.ErrNotFound) {

@@ -15,8 +15,9 @@ import (
 	"github.com/slipway-cdk/slipway/internal/aws/awscall"
 )
 
-// These constants limit the retries of a call, which take about seven seconds in total. Retries are needed because dozens of provisioner
-// invocations can check the same run header in their transactions. Concurrent transactions on one item cancel each other.
+// These constants limit the retries of a call, which take about seven seconds in total. Retries are needed because concurrent transactions
+// on one item cancel each other. Dozens of Lambda invocations can write operations of one run at once, and each of their transactions
+// checks the run's header item.
 const (
 	attempts  = 14
 	firstWait = 20 * time.Millisecond

@@ -55,8 +55,8 @@ func createdSort(h runlog.Header) string {
 	return timeSort(h.CreatedAt) + "#" + h.RunID
 }
 
-// timeSort returns a range bound for the keys that createdSort builds. The bound sorts before all runs created at time t, and never equals
-// a real key.
+// timeSort returns a bound for a range query on the indexes' sort keys (see createdSort). The bound sorts before all runs created at time
+// t, and never equals a real key.
 func timeSort(t time.Time) string { return t.UTC().Format("2006-01-02T15:04:05.000000000Z") }
 
 // These bounds sort before and after every key that createdSort builds.

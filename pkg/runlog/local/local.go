@@ -51,7 +51,7 @@ func New(db *sql.DB) (*Store, error) {
 		{&s.stmt.setHead, `INSERT INTO heads (account, region, name, run_id) VALUES (?1, ?2, ?3, ?4)
 			ON CONFLICT (account, region, name) DO UPDATE SET run_id = ?4`},
 		{&s.stmt.head, "SELECT run_id FROM heads WHERE account = ? AND region = ? AND name = ?"},
-		// A single statement checks the fence and the version and performs the write.
+		// A single statement checks the run's status and epoch, checks the operation's version, and performs the write.
 		{&s.stmt.insertOp, `INSERT INTO ops (run_id, op_id, version, body)
 			SELECT ?1, ?2, 1, ?3 FROM runs WHERE run_id = ?1 AND status = ?4 AND epoch = ?5
 			ON CONFLICT (run_id, op_id) DO NOTHING`},
@@ -210,8 +210,8 @@ func (s *Store) PutOp(ctx context.Context, runID string, in runlog.Status, op ru
 	return op, nil
 }
 
-// rejectionError returns the error that explains why PutOp changed nothing. If the run is fenced, it returns ErrFenced even if the version also
-// conflicts, because a retry can't succeed.
+// rejectionError returns the error that explains why PutOp changed nothing. If the run's status or epoch has changed, it returns ErrFenced
+// even if the operation's version also conflicts, because a retry can't succeed.
 func (s *Store) rejectionError(ctx context.Context, runID string, in runlog.Status, epoch int) error {
 	var status string
 	var stored int

@@ -67,7 +67,7 @@ func TestAHeaderWithoutRunIsRefused(t *testing.T) {
 	}
 }
 
-// deploy makes the writes of a run with 200 operations: an intent, a result and two events for each.
+// deploy simulates the writes of a run with 200 operations. Each operation writes a record before it starts, its result, and two events.
 func deploy(tb testing.TB, s runlog.Store, runID string, concurrency int) {
 	ctx := tb.Context()
 	if _, err := s.CreateRun(ctx, runlog.Header{RunID: runID, Status: runlog.StatusOpen, Epoch: 1, CreatedAt: time.Now()}); err != nil {

@@ -15,8 +15,8 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/runlog"
 )
 
-// A write that conflicts with another process's write is retried on the updated object. These constants limit the retries. The delay grows
-// from firstWait to 64 times firstWait.
+// A write that conflicts with another process's write is retried on the updated object. These constants limit the retries. The delay starts
+// at firstWait, and doubles up to waitSteps times.
 const (
 	attempts  = 20
 	firstWait = 20 * time.Millisecond
@@ -36,15 +36,16 @@ type batcher struct {
 	runID string
 	// writeLock acts as a lock. The channel contains a token while a caller is writing.
 	writeLock chan struct{}
-	// doc and etag are the run's object and its ETag, as this process last wrote or read them. An empty etag means that the object is not
-	// cached. Only the caller that holds the `writeLock` lock may use these fields.
-	doc  runDocument
+	// doc is the run's S3 object, as this process last wrote or read it. Only the caller that holds writeLock may use doc and etag.
+	doc runDocument
+	// etag is the ETag of doc, or "" if the object is not cached.
 	etag string
 
 	mu    sync.Mutex
 	queue []*queuedChange
-	// expected counts the callers that are about to submit a change. The `lastWriteDuration` field is the duration of the last write.
-	expected          int
+	// expected counts the callers that are about to submit a change.
+	expected int
+	// lastWriteDuration is how long the last write took.
 	lastWriteDuration time.Duration
 }
 
@@ -83,7 +84,8 @@ func (d *batcher) begin(doc runDocument, etag string) {
 // batcher, as if they came from another process.
 func (s *Store) dropBatcher(runID string) {
 	if _, ok := s.Objects.(writeBehind); ok {
-		return // the run's last change has not been written yet
+		// Keep the batcher, because the store writes in the background and has not written the run's last change yet.
+		return
 	}
 	s.mu.Lock()
 	defer s.mu.Unlock()
@@ -122,8 +124,8 @@ func (d *batcher) submit(ctx context.Context, arrived func(), c change) error {
 	return resultOrUnknown(err, answered)
 }
 
-// resultOrUnknown returns err if the queued change received a result. If it received none, the goroutine that was writing the batch has exited, as
-// when the process dies. In that case, known exits the calling goroutine too.
+// resultOrUnknown returns err if the queued change received a result. If it received none, the goroutine that was writing the batch has
+// exited, as when the process dies. resultOrUnknown then exits the calling goroutine too.
 func resultOrUnknown(err error, answered bool) error {
 	if !answered {
 		runtime.Goexit()
@@ -131,15 +133,15 @@ func resultOrUnknown(err error, answered bool) error {
 	return err
 }
 
-// writeBehind is a write-behind store (package objectstore/behind).
+// writeBehind is an object store that can accept a write immediately and perform it in the background (package objectstore/behind).
 type writeBehind interface {
 	Amend(ctx context.Context, key string, change func() error, render func() ([]byte, error)) (ours bool, err error)
 	Flush(ctx context.Context) error
 	Failure(run string) error
 }
 
-// applyInBackground applies a change to a run that this process created and that no other process has written to. The store writes the change in the
-// background. For any other run, or without a write-behind store, amend returns false.
+// applyInBackground applies a change in memory, and lets the object store write it in the background. That is possible only if the store
+// supports background writes, this process created the run, and no other process has written to it. Otherwise `ours` is false.
 func (d *batcher) applyInBackground(ctx context.Context, c change) (ours bool, err error) {
 	a, ok := d.store.Objects.(writeBehind)
 	if !ok {
@@ -151,7 +153,8 @@ func (d *batcher) applyInBackground(ctx context.Context, c change) (ours bool, e
 	}, func() ([]byte, error) { return documents.Encode(d.doc) })
 }
 
-// submitAndFlush is like submit, but also flushes a write-behind store, so that other processes see the change before the caller continues.
+// submitAndFlush is like submit, but also waits for the store's background writes, so that other processes see the change before the caller
+// continues.
 func (d *batcher) submitAndFlush(ctx context.Context, arrived func(), c change) error {
 	a, ok := d.store.Objects.(writeBehind)
 	if !ok {
@@ -187,8 +190,8 @@ func (d *batcher) count(n int) {
 	d.expected += n
 }
 
-// gather waits for announced changes to join the batch, for at most a quarter of a write's duration. The wait is worthwhile because a
-// change that misses the batch must wait for both this write and the next.
+// gather delays a write until the changes that were announced with expect have joined the batch. It waits for at most a quarter of the last
+// write's duration. The wait is worthwhile because a change that misses the batch must wait for both this write and the next.
 func (d *batcher) gather(ctx context.Context) {
 	for waited := time.Duration(0); ; waited += gatherStep {
 		d.mu.Lock()
@@ -237,7 +240,8 @@ func (d *batcher) write(ctx context.Context, batch []*queuedChange) {
 			}
 		}
 		if len(refused) > 0 && !fresh {
-			// The changes were rejected against a cached object, which may be older than the one that the callers read. Drop the cache and try again.
+			// Some changes were rejected, but they were checked against the cached object. Their callers may have read a newer one, so drop
+			// the cache and try again.
 			d.etag = ""
 			continue
 		}

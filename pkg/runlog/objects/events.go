@@ -112,8 +112,8 @@ func (s *Store) Events(ctx context.Context, runID, after string) ([]runlog.Event
 }
 
 func (s *Store) events(ctx context.Context, runID, after string) ([]runlog.Event, error) {
-	// Read the run's object before listing the event objects. If the run's object has the final event, the listing is then sure to include all
-	// earlier events.
+	// Read the run's main object (run.json) before listing the separate event objects. If run.json already has the final event, all earlier
+	// events were written before it, so the listing includes them.
 	doc, _, err := s.read(ctx, runID)
 	if err != nil && !errors.Is(err, runlog.ErrNotFound) {
 		return nil, err

@@ -31,7 +31,8 @@ func TestTheFirstEventsAreStoredWithTheHeader(t *testing.T) {
 		t.Fatalf("%d of %d events have their own objects: %v", separate, total, err)
 	}
 
-	// Appending the same events again changes nothing, whichever process does it. The events also survive a fence.
+	// Appending the same events again changes nothing, whichever process does it. The events also survive when another process takes the
+	// run over for recovery.
 	for n := range total {
 		err = errors.Join(err, own.Append(ctx, event(n+1, "again")), other.Append(ctx, event(n+1, "again")))
 	}

@@ -16,7 +16,8 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/runlog/objects"
 )
 
-// The intents of a wave are batched into one write of the run's object, so a conflict on that write affects them all.
+// Each operation writes a record (its intent) before it starts. Operations that start together share one write of the run's object. If
+// another process has taken the run over (fenced it), all of their intents must be rejected.
 func TestAFenceRejectsEveryIntentOfAWave(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		bucket := &memory.Objects{}

@@ -5,7 +5,8 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/objectstore/behind"
 )
 
-// Kind classifies a run log key for the write-behind store (objectstore/behind). It also returns the run that the key belongs to.
+// Kind classifies a key of the run log for the store that performs writes in the background (objectstore/behind). It also returns the ID of
+// the run that the key belongs to.
 func Kind(key string) (k behind.Kind, run string) {
 	entry := layout.Lookup(key)
 	switch {

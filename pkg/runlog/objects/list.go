@@ -15,8 +15,8 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/runlog"
 )
 
-// lastSecond is the latest time that a list entry can represent, in the year 2286. An entry's key has the time remaining until lastSecond,
-// so the newest run sorts first.
+// lastSecond is the latest Unix time that an entry in the list of runs can represent, in the year 2286. An entry's key starts with the time
+// from the run's creation until lastSecond, so the newest run sorts first.
 const lastSecond = 9_999_999_999
 
 // entryOf returns the name of a run's list entry. The name includes every field that a filter can match, so filtering needs no reads.

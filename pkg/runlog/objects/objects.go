@@ -75,9 +75,10 @@ var _ runlog.Store = (*Store)(nil)
 type runDocument struct {
 	Version int           `json:"v"` // the version of this format
 	Header  runlog.Header `json:"header"`
-	// HeaderVersion is the Version of Header. HeaderMark identifies the call that wrote the header.
-	HeaderVersion int64  `json:"headerVersion"`
-	HeaderMark    string `json:"headerMark"`
+	// HeaderVersion is the Version of Header.
+	HeaderVersion int64 `json:"headerVersion"`
+	// HeaderMark is the unique ID of the call that wrote the header.
+	HeaderMark string `json:"headerMark"`
 	// Ops are the operations by id.
 	Ops map[string]opEntry `json:"ops,omitempty"`
 	// End is the run's final event. It is set if the process that executed the run also closed it, so that a single write stores the result,
@@ -107,8 +108,8 @@ func headKey(s runlog.StackRef) string {
 	return layout.StackHead.Key(escape(s.Account), escape(s.Region), escape(s.Name))
 }
 
-// CreateRun implements runlog.Store. It writes the list entries before the run's object. Readers skip an entry whose run doesn't exist,
-// but they could never find a run that has no entry.
+// CreateRun implements runlog.Store. It adds the run to the lists of runs before it writes the run's object. If it crashes in between,
+// readers skip the entry without a run. In the other order, a crash would leave a run that no listing finds.
 func (s *Store) CreateRun(ctx context.Context, h runlog.Header) (runlog.Header, error) {
 	if h.RunID == "" {
 		return runlog.Header{}, errors.New("creating a run: it has no run id")
@@ -182,12 +183,14 @@ func (s *Store) UpdateHeader(ctx context.Context, h runlog.Header) (runlog.Heade
 	h.Version = read + 1
 	d := s.batcher(h.RunID)
 	submit := d.submit
-	// Two kinds of header are written synchronously. One fences the run. The other lists stacks whose state the run is moving, because
-	// recovery must find those moves after a crash.
+	// Two kinds of header must be stored before this call returns, instead of in the background. The status SETTLING must lock out the
+	// processes that were executing the run. A header with Moving lists the stacks whose state the run is moving, and recovery must find
+	// those moves after a crash.
 	if h.Status == runlog.StatusSettling || len(h.Moving) > 0 {
 		submit = d.submitAndFlush
 	}
-	var end atomic.Pointer[json.RawMessage] // another caller's goroutine may apply the change
+	// The variable is atomic, because the callback below may run on another caller's goroutine.
+	var end atomic.Pointer[json.RawMessage]
 	err := submit(ctx, func() {}, func(doc *runDocument) (done bool, err error) {
 		end.Store(new(doc.End))
 		switch {
@@ -252,7 +255,7 @@ func (s *Store) clock() clock.Clock {
 	return cmp.Or[clock.Clock](s.Clock, clock.Real{})
 }
 
-// newWriteID returns a mark that identifies one call's write.
+// newWriteID returns a unique ID for one call's write.
 func (s *Store) newWriteID(of string) string {
 	if s.Mark != nil {
 		return s.Mark(of)

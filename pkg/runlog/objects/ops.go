@@ -47,8 +47,8 @@ func (s *Store) putOp(ctx context.Context, runID string, in runlog.Status, op ru
 		return err
 	}
 	submit := d.submit
-	// A leased operation is about to start, so its record must be stored first, for recovery after a crash. Assets are exempt: publishing is
-	// idempotent, so recovery need not know that it began.
+	// An operation with a lease holder is about to start. Its record must be stored now and not in the background, so that recovery finds
+	// it after a crash. Assets are exempt: publishing is idempotent, so recovery need not know that it began.
 	if op.Lease.Holder != "" && op.Kind != string(plan.KindAsset) {
 		submit = d.submitAndFlush
 	}
