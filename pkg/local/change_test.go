@@ -225,7 +225,7 @@ func liveDiffers(t *testing.T, p *Plane) string {
 		}
 		for _, r := range rec.Resources {
 			if r.ResourceType == "AWS::CloudFormation::Stack" {
-				continue // a nested stack has its own state
+				continue // Skip the nested stack itself. Its resources are counted from its own state.
 			}
 			recorded[ref.Region+" "+r.ResourceType+" "+r.PhysicalID]++
 		}
@@ -234,7 +234,8 @@ func liveDiffers(t *testing.T, p *Plane) string {
 	for _, r := range live {
 		region := r.Region
 		if region == sandbox.GlobalRegion {
-			for _, ref := range refs { // the state lists a global resource under its stack's region
+			// The sandbox lists a global resource under no real region, but the state lists it under its stack's region. Find that region.
+			for _, ref := range refs {
 				if recorded[ref.Region+" "+r.Type+" "+r.Identifier] > 0 {
 					region = ref.Region
 				}

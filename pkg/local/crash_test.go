@@ -78,8 +78,9 @@ func (spec childSpec) run(ctx context.Context) (h runlog.Header, err error) {
 			}
 			time.Sleep(2 * time.Millisecond)
 		}
-		// The test can choose to kill the process at the planner's nth decision. The number of decisions depends on the order in which
-		// operations finish, so a run may end before that decision. In that case, kill the process when the run closes.
+		// A step such as "header stack OPEN 5" kills the process when the engine records its fifth scheduling decision. The number of decisions
+		// depends on the order in which operations finish, so the run may end before it gets there. In that case, kill the process when the run
+		// closes.
 		missed := strings.HasPrefix(spec.Die, "header stack OPEN ") && strings.HasPrefix(step, "header stack CLOSED")
 		if step == spec.Die || missed {
 			_ = syscall.Kill(os.Getpid(), syscall.SIGKILL)
@@ -180,7 +181,7 @@ func crashTemplates(version int) map[string]object {
 	return map[string]object{"Crash": {"Resources": resources, "Outputs": object{"Queue": object{"Value": ref("Queue")}}}}
 }
 
-// crashPhase is a command that is killed, with its starting state.
+// crashPhase is one command in the test app's lifecycle, such as its first deploy. The tests kill this command at various steps.
 type crashPhase struct {
 	name    string
 	base    string // the --local directory with the starting state
@@ -188,9 +189,10 @@ type crashPhase struct {
 	command runlog.Command
 	// redeploy is the assembly to deploy after the crash.
 	redeploy *assembly.Assembly
-	// steps lists the steps of an uninterrupted run. The field "done" counts that run's sandbox operations.
+	// steps lists the provider calls and writes of the command when it is not killed.
 	steps []string
-	done  map[string]int
+	// done counts the operations that the sandbox performs in that uninterrupted run.
+	done map[string]int
 }
 
 // TestDeployAfterACrashFinishesAndDuplicatesNothing kills a process before a provider call, between a call and the recording of its result,
@@ -293,7 +295,8 @@ func killAndRepeat(t *testing.T, ph *crashPhase, step string) {
 
 	p := openPlane(t, Options{Dir: dir})
 	dead := newestRun(t, p)
-	// The result in the run's header is authoritative. The terminal event and the audit record are written after the header, in either order.
+	// If the killed run had already stored a result in its header (its status record), that result must stand. Otherwise the run must end as
+	// failed. The final event and the audit record are written after the header, in either order, so they can't be relied on here.
 	want := cmp.Or(dead.Result, runlog.ResultFailed)
 	h := submit(t, p, ph.asm, run.Submission{Command: ph.command, Options: crashOptions})
 	if h.Result != runlog.ResultSucceeded {
@@ -304,8 +307,8 @@ func killAndRepeat(t *testing.T, ph *crashPhase, step string) {
 	}
 	checkConsistent(t, p, "after the second run")
 	if dead.RunID != "" {
-		// A deployment of one stack runs that stack inline, and takes its result from the stack's run. The stack's run may have completed
-		// all its work before the crash.
+		// If a deployment has only one stack, it executes that stack's run itself ("inline") and takes over its result. That run may have
+		// completed all its work before the crash. The deployment is then expected to have that run's result.
 		for _, h := range must(p.Log().ListRuns(t.Context(), runlog.Filter{Root: dead.RunID}))(t) {
 			if h.Inline && h.Counts.Skipped == 0 && h.Failure == nil {
 				want = h.Result

@@ -31,7 +31,8 @@ func credentialsApp(t *testing.T, status string, serial int, note string) *assem
 	}}, nil)
 }
 
-// secretOnlyOnCreate responds to the update of an access key as the IAM provider does, with the values from the state.
+// secretOnlyOnCreate is a provider that, like IAM, reveals an access key's secret only when the key is created. After an update, it returns
+// the attributes that are already in the stack's state.
 type secretOnlyOnCreate struct{ provider.Provider }
 
 func (o secretOnlyOnCreate) Update(ctx context.Context, req provider.Request) (provider.Progress, error) {

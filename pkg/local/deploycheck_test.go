@@ -13,9 +13,9 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/state"
 )
 
-// deployCheck compares the sandbox's resources with the template, without using the resolver. Wherever the template has a Ref or
-// Fn::GetAtt of a resource, the live value must be that resource's identifier or attribute in the sandbox. No intrinsic function may
-// remain in any live value.
+// deployCheck compares the resources in the sandbox (the simulated AWS) with the template. It does not use Slipway's own code for intrinsic
+// functions. Wherever the template has a Ref or Fn::GetAtt of a resource, the deployed value must be that resource's identifier or
+// attribute. No intrinsic function may remain in any deployed value.
 type deployCheck struct {
 	stack      string
 	template   map[string]any
@@ -170,7 +170,7 @@ func (c *deployCheck) checkReference(path, target, attribute string, got any) {
 			}
 			return
 		}
-		// The sandbox does not have a custom resource's attributes. Only the handler and the state do.
+		// The sandbox does not store a custom resource's attributes, so compare with the attribute in the stack's state instead.
 		if want, ok := lookup(c.stackState.Resources[target].Attributes, attribute); !ok || !sameScalar(want, got) {
 			c.problem(path, "is not attribute %s of %s, which the sandbox does not show", attribute, target)
 		}

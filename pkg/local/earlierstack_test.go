@@ -18,7 +18,7 @@ func ssmNamed(value any) object {
 	return resource("AWS::SSM::Parameter", object{"Name": "/a/b", "Type": "String", "Value": value})
 }
 
-// readerOf returns a template whose topic gets its name from a parameter that reads /a/b.
+// readerOf returns a template with a topic whose DisplayName comes from the SSM parameter /a/b, through a template parameter.
 func readerOf(more object) object {
 	template := object{
 		"Parameters": object{"Z": object{"Type": "AWS::SSM::Parameter::Value<String>", "Default": "/a/b"}},

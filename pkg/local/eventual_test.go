@@ -15,8 +15,8 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/sandbox"
 )
 
-// eventualApp returns an app that triggers most rules of package eventual, through references to newly created resources. The "edition"
-// argument is a value that changes between deploys.
+// eventualApp returns an app whose resources refer to other newly created resources. Deploying it triggers most of the eventual consistency
+// errors that package eventual describes. "edition" is a value that the test changes between deploys.
 func eventualApp(t *testing.T, edition string) *assembly.Assembly {
 	trusts := func(service string) object {
 		return object{"Version": "2012-10-17", "Statement": []any{object{"Effect": "Allow", "Principal": object{"Service": service}, "Action": "sts:AssumeRole"}}}

@@ -101,7 +101,8 @@ func snapshotOf(t *testing.T, p *Plane, stack string) stackSnapshot {
 			t.Fatal(err)
 		}
 		delete(w.Record, "lastModified")
-		// Ignore the list of retired names, which a rollback does not restore: a name that has been used never becomes available again.
+		// Ignore the record of generated resource names that have already been used. A rollback does not restore that record, because a used
+		// name never becomes available again.
 		delete(w.Record, "retiredNameGenerations")
 		resources, _ := w.Record["resources"].(map[string]any)
 		for _, r := range resources {
@@ -129,7 +130,8 @@ func deployWith(t *testing.T, p *Plane, asm *assembly.Assembly, opts run.Options
 	return submit(t, p, asm, run.Submission{Command: runlog.CommandDeploy, Options: opts})
 }
 
-// leftOver lists a stack's files other than its state: the lock, the rollback journal and the sidecar.
+// leftOver lists the files that are stored next to a stack's state: its lock, its rollback journal (the changes to revert), and its sidecar
+// (additional data about the stack).
 func leftOver(t *testing.T, p *Plane, stack string) []string {
 	t.Helper()
 	infos := must(p.engine.Objects.List(context.Background(), ""))(t)

@@ -69,8 +69,8 @@ func write(t *testing.T, file string, v any) {
 	}
 }
 
-// intercept wraps the engine's calls to a provider. The step is "create", "update", "delete", "poll" or "read". The function argument
-// performs the real call.
+// intercept is a function that wraps each call from the engine to a resource provider. "step" is "create", "update", "delete", "poll" or
+// "read". Calling "call" performs the real provider call.
 type intercept func(step string, req provider.Request, call func() (provider.Progress, error)) (provider.Progress, error)
 
 // through turns f into a decorator for Options.WrapProvider.
@@ -99,8 +99,8 @@ func (i *intercepted) Poll(ctx context.Context, req provider.Request, h provider
 	return i.f("poll", req, func() (provider.Progress, error) { return i.Provider.Poll(ctx, req, h) })
 }
 
-// tracer sees every side effect of a run: the calls of providers ("before create Queue", "after create Queue") and the writes of the engine
-// ("put state.json", "header stack OPEN").
+// tracer records every side effect of a run as a named step. Provider calls have names such as "before create Queue" and "after create
+// Queue". The engine's writes have names such as "put state.json" and "header stack OPEN".
 type tracer struct {
 	mu   sync.Mutex
 	seen map[string]int
@@ -194,7 +194,7 @@ func objectLabel(key string) string {
 		return "wave"
 	}
 	if path.Ext(key) == ".jsonl" {
-		return "story of a run" // the real name contains the run ID
+		return "story of a run" // Use a fixed label for a run's event log, because its file name contains the run ID.
 	}
 	return path.Base(key)
 }
@@ -233,7 +233,8 @@ func (s *tracedLog) UpdateHeader(ctx context.Context, h runlog.Header) (runlog.H
 	if err == nil {
 		label := fmt.Sprintf("header %s %s", h.Kind, h.Status)
 		if h.Kind == runlog.KindStack && h.Status == runlog.StatusOpen {
-			// Number the planner's decisions only for stack runs, because a deployment's decision numbers vary with timing.
+			// Append the number of the engine's latest scheduling decision, but only for the run of a single stack. In the parent run of a whole
+			// deployment, these numbers vary with timing.
 			label += fmt.Sprintf(" %d", h.Decision)
 		}
 		s.tr.at(label)

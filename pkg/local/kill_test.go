@@ -23,7 +23,8 @@ const (
 	killsVariable    = "SLIPWAY_KILLS"
 	killSeedVariable = "SLIPWAY_KILL_SEED"
 	defaultKills     = 10
-	// killSpeed makes each of the app's operations take at least a tenth of a second, so that operations are in flight for most of a run.
+	// killSpeed runs the simulated AWS at ten times real speed. Each of the app's operations then still takes at least a tenth of a second,
+	// so a kill usually finds operations in flight.
 	killSpeed = "10"
 )
 
@@ -52,7 +53,8 @@ func (v victim) command(speed string) *exec.Cmd {
 	return cmd
 }
 
-// progress counts the operation writes and events in a folder's run log.
+// progress measures how far a deploy in the --local directory has come. It counts the events in the run log and the writes of operation
+// records.
 func progress(t *testing.T, dir string) int {
 	t.Helper()
 	n := 0
@@ -86,8 +88,8 @@ func query(t *testing.T, dir, text string, into *int) {
 	}
 }
 
-// kill starts the deploy, waits until it reaches the given step, and kills it after a further delay. It returns false if the deploy
-// finished before the kill.
+// kill starts the deploy, waits until its progress count (see the function progress) reaches "step", and kills it after the further delay
+// "moment". It returns false if the deploy finished before the kill.
 func (v victim) kill(t *testing.T, step int, moment time.Duration) bool {
 	t.Helper()
 	cmd := v.command(killSpeed)

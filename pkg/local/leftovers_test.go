@@ -153,8 +153,8 @@ func TestAPolicySeesAPendingDeletion(t *testing.T) {
 func TestADeleteThatWasNotShownIsNotSent(t *testing.T) {
 	w := newTables(t)
 	old, current := w.replaced()
-	// The pending deletion of the old table is listed only in the stack's sidecar file. Hide that entry during planning. The deploy then finds
-	// a deletion that was not in the plan, although the state file has not changed.
+	// The old table still has to be deleted. That is recorded only in the stack's sidecar, a file next to its state. Hide the entry while the
+	// plan is computed. The deploy then finds a deletion that was not in the plan, although the state file has not changed.
 	states := w.plane.States()
 	app := w.app(keyedTable("b", ""), nil)
 	sidecar, etag, err := states.LoadSidecar(t.Context(), "S", sandbox.DefaultRegion)
@@ -219,7 +219,7 @@ func TestARollbackRetainsTheReplacement(t *testing.T) {
 			replacement := orphans[0].Resource.PhysicalID
 			w.wantLive(original, replacement)
 
-			// The next attempt reuses the retained replacement instead of creating a third table.
+			// The rollback has retained the replacement table. The next deploy must reuse it instead of creating a third table.
 			w.wantRemovals(w.deploy(w.app(keyedTable("b", "Retain"), nil), run.Options{}, runlog.ResultSucceeded), "retain "+original)
 			w.wantLive(original, replacement)
 			if rec := loadStackState(t, w.plane, "S"); w.current() != replacement || len(rec.Orphans) != 0 {
@@ -285,7 +285,8 @@ func TestAReplacedResourceOutlivesItsImporters(t *testing.T) {
 			if _, reported := w.do(w.exportedTable("b", "arn", nested, object{"Fails": failsAfter("P")}), force, runlog.ResultFailed); !strings.Contains(reported, "keeps its old resources") {
 				t.Errorf("the deploy says %s", reported)
 			}
-			// The importing stack has rolled back to the old table, so deploying only the exporting stack must keep the old table too.
+			// The importing stack has rolled back, so it uses the old table again. A deploy of only the exporting stack must therefore not delete
+			// the old table.
 			app := w.exportedTable("b", "arn", nested, nil)
 			alone := *app
 			alone.Stacks = app.Stacks[:1]

@@ -82,8 +82,8 @@ func brief(list []plan.StackView) string {
 	return b.String()
 }
 
-// saveTopicStates saves the state of stacks that contain SNS topics. The map is stack → logical ID → DisplayName. An entry whose value is an
-// object is saved as a nested stack resource instead.
+// saveTopicStates saves the state of stacks that contain SNS topics. "stacks" is keyed by stack name and then by logical ID. A string value
+// is a topic's DisplayName. An object value is the definition of a nested stack resource.
 func saveTopicStates(t *testing.T, p *Plane, stacks map[string]map[string]any) {
 	t.Helper()
 	for _, stack := range slices.Sorted(maps.Keys(stacks)) {

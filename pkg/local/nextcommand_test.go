@@ -19,8 +19,8 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/state"
 )
 
-// nextCommand is a command that a user runs after a deploy was killed, with its valid exit codes. Code 2 is for a rollback that can't
-// restore a deleted resource.
+// nextCommand is a command that a user runs after a deploy was killed, with the exit codes that the test accepts. Exit code 2 comes from a
+// rollback that can't restore a deleted resource.
 type nextCommand struct {
 	name  string
 	args  []string
@@ -71,8 +71,8 @@ func TestAnyCommandAfterAKillLeavesAConsistentState(t *testing.T) {
 	}
 }
 
-// The deploy dies before it creates its stacks' runs. The stack that the cancel command names therefore has no run at all, or only runs
-// that have ended.
+// A deploy first creates a parent run, and then one run per stack. Here it dies between the two. The stack that is passed to the cancel
+// command therefore has no unfinished run of its own.
 func TestCancelRecoversADeployThatDiedBeforeItsStacksBegan(t *testing.T) {
 	binary := buildProgram(t)
 	for _, ph := range crashPhases(t)[:2] {
@@ -93,7 +93,7 @@ func TestCancelRecoversADeployThatDiedBeforeItsStacksBegan(t *testing.T) {
 	}
 }
 
-// The web console calls the Cancel method directly, not through the cancel command.
+// This test calls the Cancel method directly, as the web console does, instead of using the cancel command.
 func TestCancelRecoversADeadRunThatHasNothingLeftToCancel(t *testing.T) {
 	asm := crashPhases(t)[0].asm
 	dir := t.TempDir()
@@ -107,7 +107,7 @@ func TestCancelRecoversADeadRunThatHasNothingLeftToCancel(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	// The process dies after it has stored the result, and before it closes the run.
+	// Simulate a process that died after storing the run's result and before closing the run.
 	h.Status = runlog.StatusOpen
 	h.Result = runlog.ResultSucceeded
 	_, err = p.Log().UpdateHeader(t.Context(), h)
@@ -124,7 +124,8 @@ func TestCancelRecoversADeadRunThatHasNothingLeftToCancel(t *testing.T) {
 	}
 }
 
-// isPendingDeletion reports whether a difference between state and sandbox is an old, replaced resource that the next deploy will delete.
+// isPendingDeletion takes a line that describes a difference between the state and the sandbox. It reports whether the line is about a
+// resource that has been replaced, and that the next deploy will delete.
 func isPendingDeletion(t *testing.T, p *Plane, line string) bool {
 	t.Helper()
 	refs, err := p.States().List(t.Context())

@@ -24,7 +24,7 @@ func parameterApp(t *testing.T, parameter object, more object) *assembly.Assembl
 	return writeApp(t, map[string]object{"Params": template}, nil)
 }
 
-// shown returns the value in the state.
+// shown returns the topic's DisplayName from the state of the stack "Params".
 func shown(t *testing.T, p *Plane) any {
 	t.Helper()
 	rec, _, err := p.States().Load(context.Background(), "Params", p.region)

@@ -80,7 +80,8 @@ func TestThreeThousandResourcesKeepPayloadsAndHistoriesSmall(t *testing.T) {
 	if largest.size > payloadBound {
 		t.Errorf("%s has %d bytes", largest.where, largest.size)
 	}
-	// Expect one execution for the deployment, one for the stack, and at least one continuation execution.
+	// Expect at least three state machine executions: one for the deployment, one for the stack, and one that takes over to keep the
+	// execution history short.
 	if len(executions) < 3 {
 		t.Errorf("there are %d executions: nothing went on in a successor", len(executions))
 	}

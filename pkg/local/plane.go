@@ -148,7 +148,8 @@ func (p *Plane) connectSandbox(endpoint string, opts Options) {
 	e.Assets = &asset.Publisher{
 		Bucket: bucket{asset.LocalBucket{Dir: assets}, opts.Dir}, Missing: asset.SkipMissing, Commands: true,
 		Images: &image.Publisher{
-			Registry: image.Folder{Dir: filepath.Join(assets, "_images")}, // not a valid bucket name, so it can't collide with a bucket's directory
+			// "_images" is not a valid bucket name, so it can't collide with the directory of an asset bucket.
+			Registry: image.Folder{Dir: filepath.Join(assets, "_images")},
 			Source:   &image.Builder{Command: opts.ImageBuilder}, Lenient: true,
 		},
 	}

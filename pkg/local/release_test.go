@@ -166,7 +166,7 @@ func (u *upgraded) Running(ctx context.Context, name string) (bool, error) {
 // HolderAlive implements run.Executions.
 func (u *upgraded) HolderAlive(context.Context, string) bool { return false }
 
-// resume continues a run's execution after its last decision, and waits for the run to end.
+// resume continues an unfinished run from the point that it last recorded, and waits for the run to end.
 func (u *upgraded) resume(t *testing.T, h runlog.Header) runlog.Header {
 	t.Helper()
 	if x := u.execute(t, h); x.Status != asl.StatusSucceeded {

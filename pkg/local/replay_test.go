@@ -111,7 +111,8 @@ func jsonText(t *testing.T, v any) string {
 	return string(body)
 }
 
-// The test starts from the files of a failed deploy in cdkd's format. Unlike Slipway, cdkd writes no sidecar file and no run log.
+// The test starts from the files of a failed deploy by cdkd, the tool whose state format Slipway shares. cdkd leaves a state and a rollback
+// journal, but none of Slipway's additional files (the sidecar and the run log).
 func TestAJournalWithoutARunIsRolledBack(t *testing.T) {
 	checkRollback(t, "../state/testdata/formats", "failed", "rolled-back", "Shop")
 }

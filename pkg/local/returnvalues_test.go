@@ -80,7 +80,8 @@ func TestReadersGetTheDocumentedReturnValues(t *testing.T) {
 		t.Errorf("the reader of the revision holds %v, and held %v", got, revision)
 	}
 
-	// Simulate an earlier deploy in which Ref returned the whole identifier. Only the resource that holds this value needs an update.
+	// Edit the state as if an earlier deploy had resolved a Ref to the resource's whole physical ID. The next deploy must update only the SSM
+	// parameter that holds this wrong value.
 	_, etag, err := p.States().Load(t.Context(), "S", "us-east-1")
 	if err != nil {
 		t.Fatal(err)

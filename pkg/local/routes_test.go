@@ -85,7 +85,7 @@ func TestProviderRoutesMatchAWSAndPersist(t *testing.T) {
 		t.Errorf("attributes: %v, %v", have["Second"].Attributes, have["Topic"].Attributes)
 	}
 
-	// A resource that was recreated through another provider stays with that provider, even after an update.
+	// Recreate the topic through Cloud Control instead of the SNS API. Later updates must keep using Cloud Control.
 	deploy("one", run.Options{RecreateVia: map[string]provider.Route{"Topic": provider.RouteCloudControl}})
 	routes["Topic"] = provider.RouteCloudControl
 	via(routes)

@@ -18,7 +18,8 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/runlog"
 )
 
-// marker is part of every string in the template except names. Names become physical IDs, so events and messages may contain them.
+// marker is a string that the test searches for to detect leaked values. Every string in the template contains it, except resource names.
+// Names become physical IDs, which events and messages are allowed to show.
 const marker = "mArKeR7f3a9c"
 
 // markedTemplate contains the marker in every place that can hold a string: properties, tags, descriptions, environment, documents,
@@ -144,7 +145,7 @@ func TestNoPropertyValueIsInHistoriesEventsHeadersLogsOrErrors(t *testing.T) {
 	step("a change that a service refuses", runlog.ResultFailed, func() runlog.Header { return deployWith(t, p, v3, run.Options{}) })
 	f.set(nil)
 
-	// Errors from the sandbox and from the planner.
+	// Each of these invalid values causes an error, either during planning or in the sandbox. No error may quote the value.
 	for what, spoil := range map[string]func(r object){
 		"a value that is not allowed":        func(r object) { props(r, "Parameter")["Type"] = marker },
 		"a pattern that is not kept":         func(r object) { props(r, "Managed")["Path"] = marker },
@@ -193,7 +194,7 @@ func TestNoPropertyValueIsInHistoriesEventsHeadersLogsOrErrors(t *testing.T) {
 	for _, h := range runs {
 		events, err := p.History(context.Background(), h.RunID)
 		if err != nil {
-			continue // a stack's run has no execution if the deployment never started that run
+			continue // A stack's run has no execution history if the deployment never started that run.
 		}
 		histories++
 		data, err := json.Marshal(events)
