@@ -87,7 +87,8 @@ func (f Files) ExportOwners(ctx context.Context, names []string) (map[string]sta
 // FindImporters returns the stacks in the account that import any of the given exports of this stack. If exportNames is empty, all of the
 // stack's exports count. The result unread lists the stacks whose imports can't be read.
 func (f Files) FindImporters(ctx context.Context, exportNames []string) (found []state.Importer, unread []state.Unread, err error) {
-	// Search the shared keys before the account's prefix. Stacks move in that direction, so a concurrent move can't hide a stack.
+	// Search the keys without an account prefix first, and the account's prefix second. Stacks move only in that direction, so the search
+	// can't miss a stack that is being moved.
 	for _, s := range slices.Backward(f.accountStores(false)) {
 		more, moreUnread, err := s.FindImportersIn(ctx, s.scope, f.Name, f.Region, exportNames)
 		if err != nil {

@@ -8,8 +8,8 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/state"
 )
 
-// Files are the state, sidecar, lock, queue, rollback journal and history of one stack. The methods of the same names on state.Store
-// describe the details.
+// Files gives access to the files of one stack: its state, its sidecar (Slipway's metadata about the state), its lock, the queue for that
+// lock, its rollback journal and its history. The methods of the same names on state.Store describe the details.
 type Files struct {
 	runlog.StateAddress
 	bucket Bucket
@@ -28,7 +28,7 @@ func (f Files) LockKey() string { return f.store.LockKey(f.Name, f.Region) }
 // JournalKey returns the key of the rollback journal.
 func (f Files) JournalKey() string { return f.store.JournalKey(f.Name, f.Region) }
 
-// QueuePrefix returns the key prefix of the lock's queue, which has a ticket for each waiting run.
+// QueuePrefix returns the key prefix of the lock's queue. The queue has one object for each run that waits for the lock.
 func (f Files) QueuePrefix() string { return f.store.QueuePrefix(f.Name, f.Region) }
 
 // Save writes the state if the stored state still has the given ETag, and returns the new ETag.
@@ -129,7 +129,8 @@ func (f Files) DeleteJournal(ctx context.Context, etag string) error {
 	return f.store.DeleteJournal(ctx, f.Name, f.Region, etag)
 }
 
-// LoadInstance returns the stack's instance ID, if an interrupted first deploy has saved one. A retried deploy uses the same ID.
+// LoadInstance returns the stack's instance ID, if an interrupted first deploy has saved one. Generated resource names are derived from
+// this ID, so a retried deploy uses the same one.
 func (f Files) LoadInstance(ctx context.Context) (state.InstanceFile, error) {
 	return f.store.LoadInstance(ctx, f.Name, f.Region)
 }

@@ -40,9 +40,9 @@ type AccountCache struct{ byKey sync.Map }
 
 type cachedAccount struct{ etag, account string }
 
-// Inventory returns the stacks that have state or a lock, ordered by account, region and name. It lists the bucket once. For a stack under
-// the shared keys, it also reads the sidecar to find the account. It reads the state only if the sidecar records no account. The cache may
-// be nil.
+// Inventory returns the stacks that have state or a lock, ordered by account, region and name. It lists the bucket once. If a stack's keys
+// have no account prefix, Inventory finds the account in the stack's sidecar (the metadata file that accompanies the state). It reads the
+// state only if the sidecar records no account. The cache may be nil.
 func (b Bucket) Inventory(ctx context.Context, cache *AccountCache) ([]Listed, error) {
 	infos, err := b.shared.Objects.List(ctx, b.Prefix()+"/")
 	if err != nil {

@@ -17,11 +17,13 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/state"
 )
 
-// Locate returns the address of a stack's state. A nested stack is stored under the same prefix as its top-level parent. For a stack in
-// the bucket's own account, Locate reads nothing. The caller must therefore use Files.Occupant to check that the state at the address
-// really belongs to the stack.
+// Locate returns the address of a stack's state. The address says whether the stack's keys have an account prefix. A nested stack is stored
+// under the same prefix as its top-level parent.
 //
-// Some states don't record their account. The argument "assumed" is the account that the user has specified for such states. If assumed is
+// For a stack in the bucket's own account, Locate reads nothing. The caller must therefore use Files.Occupant to check that the state at
+// the address really belongs to the stack.
+//
+// Some states don't record their account. The argument assumed is the account that the user has specified for such states. If assumed is
 // empty, Locate still returns the address of such a state, but Occupant returns an error that asks the user for the account.
 func (b Bucket) Locate(ctx context.Context, ref runlog.StackRef, assumed string) (runlog.StateAddress, error) {
 	at := runlog.StateAddress{StackRef: ref}
@@ -35,7 +37,8 @@ func (b Bucket) Locate(ctx context.Context, ref runlog.StackRef, assumed string)
 		return at, nil
 	}
 	outermost := state.OutermostStack(ref.Name)
-	// Read the shared keys first. If a move finishes between the two reads, the stack is then found under the account's prefix.
+	// Read the keys without an account prefix first. If the stack is moved between the two reads, the second read finds it under its
+	// account's prefix.
 	account, used, err := b.sharedAccount(ctx, outermost, ref.Region)
 	if err != nil {
 		return at, err
@@ -49,8 +52,9 @@ func (b Bucket) Locate(ctx context.Context, ref runlog.StackRef, assumed string)
 	return at, err
 }
 
-// Find returns the files of a stack for read-only use. If the shared keys hold another account's stack with the same name and region, the
-// result points to an address that has no files. A state that records no account is assumed to belong to the bucket's own account.
+// Find returns the files of a stack for read-only use. It never returns the files of another account's stack that has the same name and
+// region. In that case, the result points to an address that has no files. A state that records no account is assumed to belong to the
+// bucket's own account.
 func (b Bucket) Find(ctx context.Context, ref runlog.StackRef) (Files, error) {
 	at, err := b.Locate(ctx, ref, b.Account())
 	if err != nil || !b.isOwn(ref.Account) {
@@ -66,8 +70,8 @@ func (b Bucket) belongsToOtherAccount(ctx context.Context, account string, ref s
 	return cmp.Or(owner, b.Account(), account) != account, err
 }
 
-// Occupant checks whether the stack stored at this address belongs to an account other than f.Account, and returns that account if so. The
-// caller passes the state and the sidecar that it loaded from the address. Locate describes the argument "assumed".
+// Occupant returns the account of the stack that is stored at this address, if that account is not f.Account. The caller passes the state
+// and the sidecar (its metadata file) that it loaded from the address. If neither reveals an account, assumed is used, as in Locate.
 func (f Files) Occupant(ctx context.Context, rec *state.Record, sidecar *state.Sidecar, assumed string) (string, error) {
 	if f.AccountPrefix {
 		return "", nil
@@ -100,9 +104,9 @@ func (f Files) unknownAccount() error {
 	}}
 }
 
-// Confirm checks that Locate would still return this address. The caller must hold the stack's lock. The argument "exists" says whether the
-// address has state or a sidecar. A stack can be moved or deployed while a run waits for the lock. Without this check, the run could then
-// create a second copy of the stack.
+// Confirm checks that Locate would still return this address. While a run waits for a stack's lock, the stack can be moved or deployed.
+// Without this check, the run could then create a second copy of the stack. The caller must hold the lock. The argument exists says whether
+// the address has state or a sidecar (the state's metadata file).
 func (f Files) Confirm(ctx context.Context, exists bool) error {
 	nested := f.Name != state.OutermostStack(f.Name)
 	if f.bucket.isOwn(f.Account) || f.AccountPrefix && (exists || nested) {
@@ -121,7 +125,8 @@ func (f Files) Confirm(ctx context.Context, exists bool) error {
 	case exists || f.AccountPrefix || nested:
 		return nil
 	}
-	// Locate may have inferred the account from this run's own lock, which proves nothing. Check the account of the nested stacks instead.
+	// The stack has no state, so Locate may have taken the account from the lock's holder. That is this run itself, which proves nothing.
+	// Check the account of the nested stacks instead.
 	account, err := f.bucket.nestedAccount(ctx, f.Name, f.Region)
 	if err == nil && account != f.Account {
 		err = f.moved()
@@ -158,8 +163,9 @@ func (f Files) Occupied(occupant string) diag.Diagnostics {
 	}}
 }
 
-// sharedAccount returns the account of the stack under the shared keys, or "" if the account is not recorded anywhere. The result used is
-// false if no stack uses the keys. The state itself is read only if the sidecar records no account.
+// sharedAccount returns the account of the stack that is stored under the shared keys (the keys without an account prefix). The account is
+// "" if it is not recorded anywhere. The result used is false if no stack uses those keys. The state itself is read only if its sidecar
+// (metadata file) records no account.
 func (b Bucket) sharedAccount(ctx context.Context, name, region string) (account string, used bool, err error) {
 	sidecar, _, err := b.shared.LoadSidecar(ctx, name, region)
 	if err != nil && !unreadable(err) && !state.IsNotFound(err) {
@@ -171,7 +177,7 @@ func (b Bucket) sharedAccount(ctx context.Context, name, region string) (account
 	rec, _, _, err := b.shared.LoadLenient(ctx, name, region)
 	switch {
 	case state.IsNotFound(err):
-		// The sidecar may still record the account, because a move or a destroy deletes the state first.
+		// The state is gone, but its sidecar (metadata file) may still record the account. A move or a destroy deletes the state first.
 		if account, err = b.accountOf(ctx, nil, sidecar); account == "" && err == nil {
 			account, err = b.nestedAccount(ctx, name, region)
 		}
@@ -193,8 +199,9 @@ func (b Bucket) sharedAccount(ctx context.Context, name, region string) (account
 	return account, true, err
 }
 
-// nestedAccount is for a stack that has no state. It returns the account of any of its nested stacks that remain under the shared keys. A
-// nested stack with retained resources keeps its state when the parent is destroyed, or when the parent's first deploy is rolled back.
+// nestedAccount finds the account of a stack that has no state, by looking for its nested stacks under the keys without an account prefix.
+// Such a nested stack can remain if it has retained resources. It then keeps its state when the parent is destroyed, or when the parent's
+// first deploy is rolled back.
 func (b Bucket) nestedAccount(ctx context.Context, name, region string) (string, error) {
 	base := keyBase(b.shared, (*state.Store).SidecarKey)
 	infos, err := b.shared.Objects.List(ctx, base+name+"~")
@@ -217,8 +224,8 @@ func (b Bucket) nestedAccount(ctx context.Context, name, region string) (string,
 	return "", nil
 }
 
-// lockAccount returns the account of the run that holds a stack's lock under the shared keys. This is needed because a first deploy
-// creates resources before it saves any state.
+// lockAccount returns the account of the run that holds a stack's lock under the keys without an account prefix. During a first deploy, the
+// lock may be the only evidence of the account, because resources are created before any state is saved.
 func (b Bucket) lockAccount(ctx context.Context, name, region string) (string, error) {
 	held, err := b.shared.ReadLock(ctx, name, region)
 	if state.IsNotFound(err) {
@@ -231,8 +238,8 @@ func (b Bucket) lockAccount(ctx context.Context, name, region string) (string, e
 	return b.runAccount(ctx, runID)
 }
 
-// accountOf determines the account of a state under the shared keys. It tries the sidecar, then the run that saved the state, and then the
-// ARNs of the resources. It returns "" if none of these gives an account.
+// accountOf determines the account of a state whose key has no account prefix. It tries the sidecar (the state's metadata file), then the
+// run that saved the state, and then the ARNs of the resources. It returns "" if none of these gives an account.
 func (b Bucket) accountOf(ctx context.Context, rec *state.Record, sidecar *state.Sidecar) (string, error) {
 	if sidecar != nil {
 		if sidecar.Next.Account != "" {
@@ -240,7 +247,8 @@ func (b Bucket) accountOf(ctx context.Context, rec *state.Record, sidecar *state
 		}
 		runID := sidecar.Next.RunID
 		if runID == "" && len(sidecar.Cleanup) > 0 {
-			runID = sidecar.Cleanup[0].RunID // a failed first deploy may save no state but still leave a resource to clean up
+			// A failed first deploy may have saved no state, but left a resource to clean up. Use the run ID from that resource's entry.
+			runID = sidecar.Cleanup[0].RunID
 		}
 		if account, err := b.runAccount(ctx, runID); account != "" || err != nil {
 			return account, err
@@ -263,8 +271,8 @@ func (b Bucket) runAccount(ctx context.Context, runID string) (string, error) {
 	return h.Stack.Account, err
 }
 
-// arnAccount returns the account that appears in the ARNs of a stack's resources. If the given account appears in any ARN, that account is
-// returned. Otherwise the result is "" unless the ARNs contain exactly one account.
+// arnAccount infers a stack's account from the ARNs of its resources. If any ARN has the account own, it returns own. Otherwise, if the
+// ARNs contain exactly one account, it returns that account. In all other cases it returns "".
 func arnAccount(rec *state.Record, own string) string {
 	found := ""
 	several := false

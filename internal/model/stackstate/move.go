@@ -17,20 +17,22 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/state"
 )
 
-// Mover moves a stack of another account, with its nested stacks, from the shared keys to its account's prefix.
+// Mover moves the files of a stack that belongs to another account, and those of its nested stacks. It moves them from the shared keys (the
+// keys without an account prefix) to the keys with that account's prefix.
 //
-// The run that moves a stack holds the lock under the shared keys. It records the stack in the run's header, and acquires the lock at the
-// new address. The process that ends the run calls Finish before releasing the first lock, so no other run sees a partial move. The files
-// are copied byte for byte. The top-level stack's state is copied last, and from then on Locate returns the new address. Then the old
-// files are deleted. Every step is conditional and idempotent.
+// The run that moves a stack already holds the lock at the old address. It records the move in the run log, and acquires the lock at the
+// new address. The files are copied byte for byte. The top-level stack's state is copied last, and from then on Locate returns the new
+// address. Then the old files are deleted. Every step is conditional and idempotent.
+//
+// The process that ends the run calls Finish before it releases the lock at the old address, so no other run sees a partial move.
 type Mover struct {
 	Bucket Bucket
 	Log    runlog.Store
 }
 
-// MakeRoom frees the shared keys for a stack in the bucket's own account, by moving the stack that currently uses them. The argument
-// occupant is the account of the stack to move. h is the header of the run that holds the lock under the shared keys, and MakeRoom returns
-// the updated header. A diag.Diagnostics error means that nothing was moved.
+// MakeRoom moves another account's stack away from the keys without an account prefix, so that a stack in the bucket's own account can use
+// them. The argument occupant is the account of the stack to move. h is the run log's record of the run that holds the lock at those keys.
+// MakeRoom returns the updated record. A diag.Diagnostics error means that nothing was moved.
 func (m Mover) MakeRoom(ctx context.Context, h runlog.Header, stack runlog.StackRef, occupant string) (runlog.Header, error) {
 	stack.Account = occupant
 	if !slices.Contains(h.Moving, stack) {
@@ -74,7 +76,8 @@ func (m Mover) Finish(ctx context.Context, h runlog.Header) error {
 	return nil
 }
 
-// ended reports whether a move is over, given the error that it returned. A move is over if another attempt would change nothing.
+// ended reports whether a move that returned err is over. It is over if it succeeded, was refused or lost its lock, because another attempt
+// would then change nothing.
 func ended(err error) bool {
 	_, refused := errors.AsType[diag.Diagnostics](err)
 	return err == nil || refused || errors.Is(err, state.ErrLockLost)
@@ -138,7 +141,8 @@ func (m move) transfer(ctx context.Context) error {
 	if err != nil || len(files) == 0 || cmp.Or(account, m.Stack.Account) != m.Stack.Account {
 		return err
 	}
-	// Sort the sidecars and the top-level state last, because they record the account. The other files keep their order.
+	// Put the sidecars (metadata files) and the top-level state last, because they are the files that record the account. The other files
+	// keep their order.
 	var last []string
 	for _, name := range stacks {
 		if name != from.Name {
@@ -159,14 +163,16 @@ func (m move) transfer(ctx context.Context) error {
 		return err
 	}
 	for _, name := range stacks {
-		// The exports index is only a cache. After a cache miss, a lookup searches the state files.
+		// Errors are ignored, because the exports index is only a cache. If an export is missing from it, a lookup searches the state
+		// files.
 		if rec, err := to.store.Look(ctx, name, to.Region); err == nil && len(rec.Exports()) > 0 {
 			_ = to.store.UpdateExports(ctx, to.Region, name, to.Region, rec.ResolvedExports())
 			_ = from.store.UpdateExports(ctx, from.Region, name, from.Region, nil)
 		}
 	}
 	if n := len(files); n > 1 && files[n-2].from == last[len(last)-2] {
-		files[n-2], files[n-1] = files[n-1], files[n-2] // the sidecar records the account, so it is deleted after the state
+		// Delete the sidecar (the state's metadata file) after the state, because it records the account.
+		files[n-2], files[n-1] = files[n-1], files[n-2]
 	}
 	return m.delete(ctx, files)
 }
@@ -222,10 +228,12 @@ func (m move) copy(ctx context.Context, files []movedFile) error {
 // copyTimeout limits the time between the check of the lock and the write that relies on it.
 const copyTimeout = time.Minute
 
-// copyFile writes one file, provided that the move still holds its lock. A stalled process may resume after another process has finished
-// the move and the stack has changed. The lock is checked after the destination is read, so the conditional write keeps the stalled
-// process from overwriting a newer file. However, a condition can't distinguish a deleted file from a file that was never copied. Only
-// copyTimeout keeps the stalled process from restoring a deleted file.
+// copyFile writes one file, provided that the move still holds its lock.
+//
+// A process may stall here, and resume after another process has finished the move and the stack has changed. It must not overwrite a newer
+// file. copyFile therefore reads the destination, checks the lock, and then writes on condition that the destination is unchanged. That
+// condition can't distinguish a deleted file from a file that was never copied. Only copyTimeout keeps the stalled process from bringing
+// back a deleted file.
 func (m move) copyFile(ctx context.Context, f movedFile) error {
 	ctx, cancel := context.WithTimeout(ctx, copyTimeout)
 	defer cancel()

@@ -352,7 +352,8 @@ func TestADelayedMoverDoesNotChangeTheMovedStack(t *testing.T) {
 			f.check(f.store.Objects.Delete(f.Context(), key, objectstore.Condition{}))
 		},
 	} {
-		// The first call acquires the lock at the new address. Before that call, the move has not begun.
+		// Start with the second store call. The first call acquires the lock at the new address, so a stall before it would come before the
+		// move has begun.
 		for holdAt, held := 2, true; held; holdAt++ {
 			synctest.Test(t, func(t *testing.T) {
 				f, h := occupied(t)

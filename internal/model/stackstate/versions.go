@@ -23,7 +23,7 @@ type History struct {
 	read map[string]*state.Sidecar
 }
 
-// Snapshot is one version of the state, together with the sidecar's information about that version.
+// Snapshot is one version of the state file, together with what the sidecar (the state's metadata file) records about that version.
 type Snapshot struct {
 	// Record is nil if the version is a delete marker or if Unreadable is set.
 	Record *state.Record
@@ -31,8 +31,8 @@ type Snapshot struct {
 	Unreadable error
 	// Generation is the sidecar's entry for this version. It is nil if another tool wrote the version, or if the sidecar has expired.
 	Generation *state.Generation
-	// Sidecar is the sidecar version that contains Generation. If there is none, it is the sidecar version that was current when the state was
-	// written. It may be nil.
+	// Sidecar is the version of the sidecar file that contains Generation. If Generation is nil, it is the version that was current when
+	// the state was written. Sidecar may be nil too.
 	Sidecar *state.Sidecar
 }
 
@@ -78,10 +78,11 @@ func (h *History) explain(err error) error {
 		"With --direct, allow s3:ListBucketVersions and s3:GetObjectVersion for your role. A control plane gets them from `slipway bootstrap`.")
 }
 
-// Load reads States[i] and finds the sidecar's entry for that version (see state.Generation). If the state was restored by copying an old
-// version, its entry is the one that was written for the old version. The search therefore continues into sidecar versions that are older
-// than the state. The last argument limits how many of these older versions are read. A version that has just expired is reported as
-// Unreadable.
+// Load reads the state version States[i]. It also finds the entry that describes this version (a state.Generation) in the versions of the
+// sidecar, the state's metadata file. A state version that has just expired is reported as Unreadable.
+//
+// If somebody restored the state by copying an old version, the matching entry was written for that old version. Load therefore also
+// searches sidecar versions that are older than the state. It reads at most further of them.
 func (h *History) Load(ctx context.Context, i, further int) (Snapshot, error) {
 	var snap Snapshot
 	version := h.States[i]

@@ -8,9 +8,10 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/schema"
 )
 
-// documentedReplacement returns the documented behaviour of a property on which the sources disagree. It comes from "Update requires" on
-// the property's page in the CloudFormation template reference, and internal/tools/difforacle/decisions.md cites each page. ok is false
-// if the general rules of chooseReplacement apply.
+// documentedReplacement returns what AWS's documentation says about whether changing a property replaces the resource. It covers properties
+// on which the registry and the CDK's service specification disagree. The verdict comes from "Update requires" on the property's page in
+// the CloudFormation template reference, and internal/tools/difforacle/decisions.md cites each page. For any other property, ok is false,
+// and the general rules of chooseReplacement apply.
 func documentedReplacement(name, path string) (verdict schema.Replacement, ok bool) {
 	switch {
 	case slices.Contains(resourcetype.Of(name).ReplacedOnChange, path):

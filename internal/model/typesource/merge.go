@@ -24,8 +24,9 @@ func (s *statistics) String() string {
 		s.droppedPatterns, s.specOnlyEnums, s.registryOnlyEnums, s.mixedKinds, s.relaxedRequired, s.specOnlyVerdicts, s.milderVerdicts)
 }
 
-// mergeType merges both sources' descriptions of one type. If they disagree about what is valid, the more permissive one wins. If they
-// disagree about replacement, chooseReplacement decides (see internal/tools/difforacle/decisions.md).
+// mergeType merges the descriptions of one type in the CDK's service specification and in the CloudFormation registry. If they disagree
+// about what is valid, the more permissive one wins. If they disagree about replacement, chooseReplacement decides (see
+// internal/tools/difforacle/decisions.md).
 func mergeType(name string, spec *serviceSpec, reg *registry, stats *statistics) *schema.Type {
 	s := spec.resources[name]
 	r := reg.types[name]
@@ -43,13 +44,14 @@ func mergeType(name string, spec *serviceSpec, reg *registry, stats *statistics)
 		specProperties = s.Properties
 	}
 	t.Definition = *m.object(s != nil, specProperties, settable)
-	// Remove read-only properties again, because one of the schema's alternative branches may have added them back.
+	// Remove read-only properties again, because a branch of the schema (such as one under oneOf) may have added them back.
 	maps.DeleteFunc(t.Properties, func(name string, _ *schema.Property) bool { return onlyAttribute(s, t, name) })
 	m.attributes(t, s)
 	if s != nil {
 		m.specFacts(t, s)
 	}
-	// The specification's type declarations say: "If missing, the cfnRefIdentifier is the same as the (CC-API) primaryIdentifier".
+	// The default comes from the type declarations of the CDK's service specification: "If missing, the cfnRefIdentifier is the same as the
+	// (CC-API) primaryIdentifier".
 	if t.RefProperty == "" && len(t.RefIdentifier) == 0 {
 		switch len(t.PrimaryIdentifier) {
 		case 0:
@@ -166,7 +168,7 @@ func (m *merger) attributes(t *schema.Type, s *specResource) {
 		if strings.Contains(path, "*") || t.Attributes[name] != nil {
 			continue
 		}
-		// Types that predate the registry have an artificial "Id" that represents the physical ID.
+		// Skip the "Id" of a type that predates the registry. It is not a real attribute, and only stands for the physical ID.
 		if name == "Id" && len(m.reg.Handlers) == 0 && s != nil {
 			continue
 		}

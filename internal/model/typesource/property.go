@@ -21,7 +21,8 @@ type merger struct {
 	stats *statistics
 	named map[pair]string
 	out   map[string]*schema.Definition
-	// within is the stack of lists and maps that enclose the current value, up to the nearest object.
+	// within holds the schemas of the lists and maps that enclose the current value, up to the nearest object. It is used to detect a list
+	// or map that contains itself.
 	within []*regSchema
 }
 
@@ -32,8 +33,8 @@ type pair struct {
 	tag  bool
 }
 
-// alternative is one of the types that a value may have, such as a string or a list. It comes from one source, or from both after the
-// match method has paired them.
+// alternative is one of the types that a value may have, such as a string or a list. It comes from the service specification or from the
+// registry. Once merger.match has paired two alternatives, the result comes from both.
 type alternative struct {
 	kind schema.PropertyKind
 	spec *specType
@@ -59,7 +60,7 @@ func (m *merger) property(s *specProperty, r *regSchema, hint string) *schema.Pr
 
 func (m *merger) value(s *specType, r *regSchema, hint string) *schema.Property {
 	if s == nil && slices.Contains(m.within, r) {
-		return &schema.Property{Kind: schema.KindJSON} // a list or map that contains itself
+		return &schema.Property{Kind: schema.KindJSON} // This list or map contains itself, so accept any JSON instead of recursing forever.
 	}
 	defer func(around []*regSchema) { m.within = around }(m.within)
 	m.within = append(m.within, r)
@@ -265,8 +266,9 @@ func (m *merger) shape(a alternative, both bool, hint string) *schema.Property {
 	return p
 }
 
-// limits sets the enum, pattern, length and range. If both sources have an enum, the result is their union. If both sources describe the
-// value but only one has an enum, the enum is kept only if it comes from the registry, because AWS validates against the registry.
+// limits sets a property's enum, pattern, length and range from the service specification and the registry. If both have an enum, the
+// result is their union. If both describe the value but only one has an enum, the registry's enum is kept and the specification's is
+// dropped. That is because AWS validates against the registry.
 func (m *merger) limits(p *schema.Property, a alternative, both bool) {
 	var spec, reg []string
 	if a.spec != nil {
@@ -338,7 +340,8 @@ func (m *merger) setRelation(p *schema.Property, s *specProperty, r *regSchema) 
 		p.RelationType = r.Relationship.Type
 		p.RelationProperty = strings.ReplaceAll(strings.TrimPrefix(r.Relationship.Property, "/properties/"), "/", ".")
 	case r != nil && strings.HasPrefix(r.Format, "AWS::"):
-		// cfn-lint has formats such as AWS::KMS::Key.Arn. The formats that end in Ids and Names describe lists.
+		// cfn-lint uses the format to say what a value refers to, as in AWS::KMS::Key.Arn. Skip the formats that end in Ids and Names,
+		// because they describe lists.
 		kind, property, found := strings.Cut(r.Format, ".")
 		if found && property != "Ids" && property != "Names" {
 			p.RelationType = kind
@@ -420,7 +423,8 @@ func (m *merger) collectProperties(r *regSchema, into map[string]*regSchema, dep
 		return
 	}
 	for name, property := range r.Properties {
-		// The first schema wins, because a branch may only add constraints such as required or const.
+		// Keep the first schema found for a property. A later one, from a branch such as oneOf, may hold only a constraint such as required
+		// or const.
 		if into[name] == nil {
 			into[name] = property
 		}

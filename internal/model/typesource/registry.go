@@ -46,7 +46,7 @@ type regType struct {
 		Property  string `json:"tagProperty"`
 	} `json:"tagging"`
 
-	// followed counts the references that the resolve method has followed. Once the count exceeds limit, all further references resolve to
+	// followed counts the references ($ref) that the resolve method has followed. Once it exceeds limit, all further references resolve to
 	// nil. A limit of 0 means no limit.
 	followed, limit int
 }
@@ -123,7 +123,7 @@ func (b *boolOrSchema) UnmarshalJSON(raw []byte) error {
 		b.closed = !allowed
 		return nil
 	}
-	if len(raw) > 0 && raw[0] == '[' { // a tuple, whose items are not validated
+	if len(raw) > 0 && raw[0] == '[' { // A list of schemas describes a tuple. The items of a tuple are not validated.
 		return nil
 	}
 	return json.Unmarshal(raw, &b.schema)

@@ -13,7 +13,7 @@ import (
 // Failing is the logical ID of the SNS topic that tests use to make a deploy fail. The topic's display name contains "BAD".
 const Failing = "Failing"
 
-// Division distributes a Graph's topics among stacks, by assigning a stack to each position in the Graph.
+// Division says which stack each SNS topic of a Graph goes into. It assigns a stack to each position (index) in the Graph.
 type Division struct {
 	stacks [size]string
 	// direct is true if a nested stack exports its own topics. Otherwise the top-level stack exports them, as with the CDK.
@@ -24,7 +24,8 @@ type Division struct {
 
 // Divide returns a random division for a seed.
 func Divide(seed uint64) Division {
-	// Topics refer only to earlier positions. Assigning the stacks in this order therefore never creates a dependency cycle between stacks.
+	// A topic refers only to topics at earlier positions in the graph. If the positions get their stacks in this order, the stacks never
+	// depend on each other in a cycle.
 	order := []string{"S1", "S1", "S1~A", "S1~A~C", "S1~A", "S1~B", "S1", "S2", "S2", "S2~A", "S2~B", "S2", "S3", "S3~A"}
 	rng := rand.New(rand.NewPCG(seed, 2))
 	if rng.IntN(4) == 0 {
