@@ -80,7 +80,7 @@ func FileName(template []byte) string { return fmt.Sprintf("%x.json", sha256.Sum
 
 type object = map[string]any
 
-// draft is a template under construction. The field named passed holds the parameter values that the parent stack supplies.
+// draft is a template under construction. For a nested stack, the field passed holds the parameter values that its parent supplies.
 type draft struct {
 	Parameters, Resources, Outputs object
 	passed                         object
@@ -93,8 +93,8 @@ type synthesis struct {
 	drafts map[string]*draft
 }
 
-// Synthesize divides the current version of a graph among the stacks. If the second argument is not empty, it is the name of a stack that
-// should fail. That stack gets an extra last resource, the topic with the logical ID Failing.
+// Synthesize divides the current version of a graph among the stacks. If failing is not empty, it names a stack whose deploy should fail.
+// That stack gets one more resource at the end, the topic with the logical ID Failing.
 func (d Division) Synthesize(g *Graph, failing string) App {
 	s := synthesis{Division: d, graph: g, drafts: map[string]*draft{}, App: App{Templates: map[string][]byte{}, DependsOn: map[string][]string{}}}
 	for _, name := range d.Stacks() {

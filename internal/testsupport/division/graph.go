@@ -1,7 +1,7 @@
-// Package division generates a graph of resources, edits it, and divides it among stacks and nested stacks as the CDK would. The
-// random-walk tests and the simulation use the package to check that the result does not depend on how the graph is divided.
+// Package division generates a graph of resources, edits it, and divides it among stacks and nested stacks as the CDK would. Randomized
+// tests use it to check that a deploy has the same result however the graph is divided.
 //
-// Every resource is an SNS topic. A topic's name and display name contain the names of the topics that it refers to. A list of the live
+// Every resource is an SNS topic. A topic's name and display name contain the names of the topics that it refers to. Listing the deployed
 // topics therefore shows all references, and the expected list can be computed from the graph.
 package division
 
@@ -13,10 +13,11 @@ import (
 	"strings"
 )
 
-// size is the number of positions in a graph.
+// size is the maximum number of topics in a graph.
 const size = 8
 
-// Graph is a fixed number of positions, each of which holds an SNS topic or nil. A topic refers only to topics at earlier positions.
+// Graph is a fixed-size array of SNS topics that refer to each other. An index is called a position, and holds a topic or nil. A topic
+// refers only to topics at earlier positions.
 type Graph struct {
 	rng    *rand.Rand
 	topics [size]*topic
@@ -27,7 +28,8 @@ type topic struct {
 	logicalID string
 	// generation is part of the topic's name, so changing it replaces the topic. revision is part of the display name.
 	generation, revision int
-	// inName holds the positions of the topics that this topic's name refers to. inText does the same for the display name.
+	// inName holds the positions of the topics whose names appear in this topic's name. inText holds the positions of the topics whose
+	// names appear in its display name.
 	inName, inText []int
 }
 
@@ -100,7 +102,8 @@ func (g *Graph) name(at int) string {
 	return name
 }
 
-// Live maps the name of each existing topic to its display name. A display name is "STACK/LOGICAL-ID REVISION NAME…".
+// Live maps the name of each deployed topic to its display name. A display name has the form "STACK/LOGICAL-ID REVISION NAME…", where each
+// NAME is the name of a topic that this topic refers to.
 type Live map[string]string
 
 // Dangling returns a message if any topic refers to a deleted topic, and otherwise "".

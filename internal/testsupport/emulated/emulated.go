@@ -1,5 +1,5 @@
-// Package emulated has what the suites on emulators share: the name of the running emulator, new accounts, and the environment of a program
-// that uses such an account. Package emulators in pkg has the configuration of SDK clients.
+// Package emulated has helpers for the test suites that run against an AWS emulator. It provides the name of the running emulator, new
+// account IDs, and the environment variables for a program that uses such an account. The configuration of SDK clients is in pkg/emulators.
 package emulated
 
 import (
@@ -18,7 +18,7 @@ const (
 // Name returns the name of the emulator that pkg/emulators/run.sh has started.
 func Name() string { return os.Getenv("SLIPWAY_TEST_EMULATOR") }
 
-// Require skips the test on every emulator but the named one. The reason says what the others lack.
+// Require skips the test unless it runs on the named emulator. The argument reason says what the other emulators lack.
 func Require(t testing.TB, emulator, reason string) {
 	t.Helper()
 	if Name() != emulator {
@@ -26,7 +26,8 @@ func Require(t testing.TB, emulator, reason string) {
 	}
 }
 
-// NewAccount returns a random account ID. MiniStack puts a caller into that account if the caller uses the ID as its access key.
+// NewAccount returns a random account ID. If a caller uses the ID as its access key, the emulator MiniStack treats it as a caller in that
+// account.
 func NewAccount() string { return fmt.Sprint(1e11 + rand.Int64N(8e11)) } //nolint:gosec // the ID is not a secret
 
 // Environment returns the variables that send a program's AWS requests to endpoint, with dummy credentials. They also keep the program

@@ -1,6 +1,6 @@
-// Package functionroles runs tests under the IAM policies of the control plane's functions. A Guard wraps the engine's stores, maps
-// each call to the actions that it needs on AWS, and reports those that the calling function's role denies. The context says which
-// function is calling.
+// Package functionroles checks, in tests, that the IAM roles of the control plane's Lambda functions allow what the engine does. A Guard
+// wraps the engine's stores. For each call, it works out the IAM actions that the call would need on AWS. It reports the actions that the
+// calling function's role denies. The call's context.Context says which function is calling.
 //
 // The file policies.jsonl holds a copy of the roles' statements for S3, DynamoDB and KMS, so that the tests don't need to link the CDK. A
 // test in infra/ keeps the file in sync with the synthesized template.
@@ -64,7 +64,8 @@ type call struct {
 	action, resource string
 }
 
-// decisionCache caches the latest policy decisions. Most calls are repeats, and evaluating the policies for every call would slow the simulation.
+// decisionCache caches recent results of evaluating the IAM policies. Most calls repeat an earlier one, and evaluating the policies for
+// every call would slow down the simulation tests.
 var decisionCache = struct {
 	sync.Mutex
 	calls map[call]bool
@@ -106,7 +107,8 @@ type Guard struct {
 	Default Function
 }
 
-// Engine wraps the current stores and vault of e, and returns e. Other engines that share the same state store or vault are not affected.
+// Engine adds permission checks to the stores that e currently has, and to its vault (the store for secrets). It returns e. Other engines
+// that share the same state store or vault are not affected.
 func (g Guard) Engine(e *run.Engine) *run.Engine {
 	e.Objects, e.Log = g.Objects(e.Objects), g.RunLog(e.Log)
 	if e.States != nil {

@@ -119,8 +119,8 @@ func (s services) Decrypt(ctx context.Context, _ *kms.DecryptInput, _ ...func(*k
 	return &kms.DecryptOutput{Plaintext: make([]byte, 32)}, nil
 }
 
-// The test uses an unknown function, which has no role. Every action is then denied, so the denials show which IAM actions each call
-// needs.
+// The test makes its calls as a Lambda function that has no role. Every action is then denied, so the denials show which IAM actions each
+// call needs.
 func TestTheActionsAreThoseOfTheStoresOnAWS(t *testing.T) {
 	var checked, sent denials
 	guard, aws := checked.guard("unknown"), services{Guard: sent.guard("unknown")}

@@ -8,8 +8,8 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/objectstore"
 )
 
-// Objects wraps a store that represents the state bucket. The wrapper also reports every write to a key that is missing from the table in
-// package layout, even if the write does not come from a Lambda function.
+// Objects adds permission checks to a store that stands for the state bucket. The wrapper also reports every write to a key that package
+// layout does not list. It does that even if the write does not come from a Lambda function.
 func (g Guard) Objects(s objectstore.Store) objectstore.Store { return objects{g, s} }
 
 type objects struct {

@@ -6,8 +6,8 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/runlog"
 )
 
-// RunLog wraps a run log, and checks the permissions that pkg/runlog/dynamo would need for each call. It does not check the S3 calls that
-// store entries larger than 350 KB.
+// RunLog adds permission checks to a run log. Each call is checked for the IAM actions that the DynamoDB implementation (pkg/runlog/dynamo)
+// would need. That implementation stores entries larger than 350 KB in S3, and those S3 calls are not checked.
 func (g Guard) RunLog(s runlog.Store) runlog.Store { return log{g, s} }
 
 const (
@@ -66,8 +66,8 @@ func (l log) Append(ctx context.Context, events ...runlog.Event) error {
 	return l.authorized(ctx, putItem).Append(ctx, events...)
 }
 
-// PutOp checks the permissions for a DynamoDB transaction. It also checks GetItem, because the real store reads the run's header if a
-// condition fails.
+// PutOp checks the permissions for a DynamoDB transaction. It also checks GetItem, because the real store reads the run's main item (its
+// header) if a condition fails.
 func (l log) PutOp(ctx context.Context, runID string, in runlog.Status, op runlog.Op) (runlog.Op, error) {
 	return l.authorized(ctx, conditionCheck, putItem, getItem).PutOp(ctx, runID, in, op)
 }

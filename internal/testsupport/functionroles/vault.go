@@ -7,8 +7,8 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/secret"
 )
 
-// Vault wraps a vault with permission checks. The checks assume that the vault stores its objects in the state bucket and encrypts with
-// secret.KMS.
+// Vault adds permission checks to a vault, the store for secrets. The checks assume that the vault keeps its objects in the state bucket
+// and encrypts them with secret.KMS.
 func (g Guard) Vault(v *secret.Vault) *secret.Vault {
 	return &secret.Vault{Objects: g.Objects(v.Objects), Sealer: sealer{g, v.Sealer}}
 }
@@ -28,7 +28,7 @@ func (s sealer) Open(ctx context.Context, sealed []byte, context string) ([]byte
 	return s.sealer.Open(ctx, sealed, context)
 }
 
-// Digest needs the permissions to create the digest key, because the key is created on first use and any call may be the first.
+// Digest checks the permissions to create the key for keyed digests. That key is created on first use, and any call may be the first.
 func (s sealer) Digest(ctx context.Context, context string, value []byte) (string, error) {
 	const key = "slipway/keys/digest"
 	objects{Guard: s.Guard}.read(ctx, key, objectstore.ErrNotFound)

@@ -24,8 +24,8 @@ const (
 
 var contextFlag = regexp.MustCompile(` -c \S+`)
 
-// unpackAssembly extracts a previously recorded assembly into the directory "recorded". It picks the recording that matches the current
-// app.ts and the given context flags.
+// unpackAssembly extracts a cloud assembly from the test data into the directory "recorded". It picks the assembly that was synthesized
+// from the current app.ts with the given context flags.
 func (r *Reader) unpackAssembly(contextFlags string) {
 	sum := sha256.Sum256([]byte(r.file("app.ts") + contextFlags))
 	path := filepath.Join(Root(r.t), assemblies, fmt.Sprintf("%x.txtar", sum[:4]))
@@ -54,7 +54,7 @@ func (r *Reader) recordAssembly(contextFlags string) *txtar.Archive {
 		r.t.Fatal(err)
 	}
 	artifacts, _ := manifest["artifacts"].(map[string]any)
-	delete(artifacts, "aws-cdk-lib/feature-flag-report") // this report makes up half of the assembly's size
+	delete(artifacts, "aws-cdk-lib/feature-flag-report") // Drop the feature flag report, because it makes up half of the assembly's size.
 	delete(artifacts, "Tree")
 	body, err := json.Marshal(manifest)
 	if err != nil {

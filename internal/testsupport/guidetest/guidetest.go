@@ -54,23 +54,24 @@ const commandTimeout = 8 * time.Minute
 
 var (
 	stepPattern = regexp.MustCompile("(?ms)<!-- (\\w+): (.*?) -->|(?:as `([\\w.-]+)`:\n\n)?^( *)```(\\w*)\n(.*?)^ *```$")
-	runID       = regexp.MustCompile(`\d{8}T\d{9}Z-[0-9a-f]{8}|\b\d{18}\b`) // also matches the ID of a rollout
+	runID       = regexp.MustCompile(`\d{8}T\d{9}Z-[0-9a-f]{8}|\b\d{18}\b`) // runID matches the ID of a run or of a rollout.
 	// volatile matches the output that differs from run to run: run IDs, rollout IDs, UUIDs, dates, times, durations, and the name suffixes
 	// that Slipway and CloudFormation generate.
 	volatile = regexp.MustCompile(runID.String() + `|[0-9a-f]{8}(-[0-9a-f]{4}){3}-[0-9a-f]{12}|-[0-9a-f]{12}\b|` +
 		`-[0-9A-F]{13}\b|\d{4}-\d\d-\d\d|\d\d:\d\d:\d\d(\.\d+)?|\b\d+m \d\ds\b|\b\d+(\.\d+)? s\b`)
 )
 
-// Reader executes the steps of manual pages in its own directory.
+// Reader plays a person who follows the manual. It executes the steps of the manual's pages in a directory of its own.
 type Reader struct {
 	// Dir holds the app. It is also the home directory of the commands.
 	Dir string
 	// Env holds extra environment variables for the commands. The commands inherit only PATH from the test process, so they can't see its
 	// credentials.
 	Env []string
-	// Directives implement the steps that a page describes in prose. They are keyed by name.
+	// Directives implement the steps that a page describes only in prose. A page calls one by name, with <!-- NAME: ARGUMENT -->.
 	Directives map[string]func(argument string)
-	// Record allows missing assemblies to be recorded. Run `npm ci` in examples/orders first.
+	// Record makes the Reader run the real CDK app if the test data lacks an assembly, and save the result. Run `npm ci` in examples/orders
+	// first.
 	Record bool
 	// Block is the text of the latest code block that was neither run nor saved. Output is the output of the latest command.
 	Block, Output string
@@ -78,7 +79,7 @@ type Reader struct {
 	t        testing.TB
 	target   Target
 	bin      string
-	compared int // the number of output lines compared
+	compared int // compared is the number of output lines that have been compared with the manual.
 	// runIDs maps each example run ID in a manual page to the actual ID that the command printed.
 	runIDs map[string]string
 }
@@ -126,8 +127,8 @@ func read(t testing.TB, path string) string {
 	return string(text)
 }
 
-// Install adds a command with the given name to the Reader's PATH. The remaining arguments are the program that the command runs, and that
-// program's leading arguments.
+// Install adds a command with the given name to the Reader's PATH. The command runs program, which is an executable followed by its first
+// arguments. The command's own arguments are appended.
 func (r *Reader) Install(name string, program ...string) {
 	script := "#!/bin/sh\nexec"
 	for _, word := range program {
@@ -191,8 +192,8 @@ func Saved(t testing.TB, page, name string) string {
 	return list[i].body
 }
 
-// Follow executes the steps in a page's text that apply to the Reader's target. The test fails unless at least one line of output is
-// compared.
+// Follow executes those steps in a page's text that run against the Reader's Target (the sandbox or an AWS emulator). The test fails unless
+// at least one line of output is compared with the page.
 func (r *Reader) Follow(page string) {
 	r.compared = 0
 	for _, s := range steps(page) {

@@ -12,22 +12,23 @@ import (
 
 // Call is one call of a store.
 type Call struct {
-	// Name is the method, such as "put op". The Of field is the subject of the call: a key, or a text such as "Queue SUCCEEDED #1". Run is the
-	// ID of the run that the entry belongs to.
+	// Name is the store's method, such as "put op". Of says what the call works on: an object key, or a text such as "Queue SUCCEEDED #1".
+	// Run is the ID of the run that the run log entry belongs to.
 	Name, Of, Run string
 	Writes        bool
 	// Entry is the value that the call writes: a header, an operation, a list of events, or the body of an object.
 	Entry any
-	// RetryError is the error that a retry gets if the first attempt took effect. It is nil for an idempotent call.
+	// RetryError is the error that a second attempt of this call would get if the first attempt had taken effect. It is nil for an
+	// idempotent call.
 	RetryError error
 }
 
-// Objects is an objectstore.Store that routes every call through an interceptor function. To forward a call, the interceptor passes a
-// store to the callback that it receives.
+// Objects is an interceptor function that implements objectstore.Store. It is called for every call of the store. To forward a call to a
+// real store, it calls do(store).
 type Objects func(c Call, do func(objectstore.Store) error) error
 
-// RunLog is a runlog.Store that routes every call through an interceptor function. To forward a call, the interceptor passes a store to
-// the callback that it receives.
+// RunLog is an interceptor function that implements runlog.Store. It is called for every call of the store. To forward a call to a real
+// store, it calls do(store).
 type RunLog func(c Call, do func(runlog.Store) error) error
 
 var (

@@ -21,9 +21,9 @@ type RunLog struct {
 
 // entries are the stored data of one run. Operations and events are encoded, as in the other stores.
 type entries struct {
-	header      runlog.Header // the header's version is 0 until the run is created
+	header      runlog.Header // header.Version is 0 until the run is created.
 	ops, events map[string][]byte
-	versions    map[string]int64 // the version number of each operation, keyed by operation ID
+	versions    map[string]int64 // versions holds the version number of each operation, by operation ID.
 }
 
 // of returns the entries of a run. It creates empty ones for an unknown run.

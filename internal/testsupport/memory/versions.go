@@ -17,7 +17,7 @@ type Versioned struct {
 	Now func() time.Time
 
 	mu       sync.Mutex
-	versions map[string][]version // the versions of each object key, oldest first
+	versions map[string][]version // versions holds the versions of each object key, oldest first.
 }
 
 type version struct {

@@ -13,7 +13,8 @@ import (
 	"unicode/utf8"
 )
 
-// Object is the latest version of an S3 object. Text is kept apart from binary data so that a snapshot is readable.
+// Object is the latest version of an S3 object. Its content is in Text if it is text, and otherwise in Binary. That keeps text readable
+// when the fake's contents are saved as JSON.
 type Object struct {
 	Text     string    `json:"text,omitempty"`
 	Binary   []byte    `json:"binary,omitempty"`

@@ -1,5 +1,5 @@
-// Package fakeplane runs a control plane in this process, on a fakeaws.Cloud. The handlers, the stores and the state machines are
-// the real ones. Only Lambda and Step Functions are replaced, by package asl.
+// Package fakeplane runs Slipway's control plane in this process, on a fakeaws.Cloud. The handlers, the stores and the state machines are
+// the real ones. Only the Lambda and Step Functions services are replaced. Package asl interprets the state machines instead.
 package fakeplane
 
 import (
@@ -79,7 +79,8 @@ func New(cloud *fakeaws.Cloud, cfg aws.Config, imageDir string) (*Plane, error) 
 	p := &Plane{Plane: controlplane.New(cfg, env, slog.New(slog.DiscardHandler)), cloud: cloud}
 	p.Engine.Uploads.(*admission.Publisher).Registry = image.Folder{Dir: imageDir}
 	p.rollouts = hosted.New(p.Plane, cfg, env)
-	p.rollouts.Engine.Program = isolated.Here // Run in this process, because a child process would stall the test's virtual clock.
+	// Run the rollout's Starlark program in this process, because a child process would stall the test's virtual clock.
+	p.rollouts.Engine.Program = isolated.Here
 	p.executor = &asl.Executor{Machines: machines, Functions: p, Store: asl.NewMemoryStore(), Clock: clock.Real{}, Ended: p.forget}
 	cloud.Handle("states", http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) { fakeaws.ServeJSON(w, r, p.stepFunctions) }))
 	return p, nil
