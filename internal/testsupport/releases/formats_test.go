@@ -22,8 +22,9 @@ import (
 )
 
 // samples maps each stored format in docs/compatibility.md to patterns that find examples of it in a release's test data. Every pattern
-// must match at least one entry. A pattern is a regular expression for an entry's whole name, optionally followed by a space and by text
-// that the entry must contain. See the entry type for the form of names and contents.
+// must match at least one stored item (see the type entry). A pattern is a regular expression for the item's whole name. It may be followed
+// by a space and by text that the item must contain. For example, `s3:cdkd/.*/state.json "slipwayResolved"` finds the state files that have
+// that field.
 var samples = map[string][]string{
 	"State":               {`s3:cdkd/.*/state.json`, `s3:cdkd/web~Worker/us-east-1/state.json`, `s3:cdkd/.*/eu-west-1/state.json`},
 	"Resolved references": {`s3:cdkd/.*/state.json "slipwayResolved"`},
@@ -119,7 +120,8 @@ const (
 	uploads = `s3:uploads/[^/]*/`
 )
 
-// notFormats matches the entries that need no row in the tables of docs/compatibility.md.
+// notFormats matches the names of stored items that are not one of Slipway's formats. They need no row in the tables of
+// docs/compatibility.md.
 var notFormats = regexp.MustCompile(`^(` + strings.Join([]string{
 	// The app and its assets.
 	`file:project/(cdk.out|lookup)/.*`, `file:project/(flow.yaml|cancelled.yaml|environments.json)`, `ssm:/aws/service/.*`,
@@ -202,7 +204,8 @@ type row struct {
 	versions []formatVersion
 }
 
-// formatVersion is a version of a format. The field named since is the release that introduced the version, or "unreleased", or "cdkd".
+// formatVersion is one version of a stored format. The field since is the Slipway release that introduced it. It can also be "unreleased",
+// or "cdkd" for a version that comes from that tool.
 type formatVersion struct{ number, since string }
 
 // versionIn returns the format version that the given release writes. The result written is false if the release does not write this
@@ -255,14 +258,19 @@ func parseRows(t *testing.T, page string) (rows []row) {
 
 // entry is a file, object, parameter or database item that a release has stored.
 type entry struct {
-	// name is one of "file:PATH" for a file in an archive, "s3:KEY" for an S3 object, "zip:PATH" for a file inside an S3 object, "ssm:NAME"
-	// for a parameter, "dynamodb:KEYS" with the two keys of an item, or "sqlite:KEY" for a key that exists only in the local database.
+	// name says where the entry is stored. It has one of these forms:
+	//   - "file:PATH" for a file in a test data archive
+	//   - "s3:KEY" for an S3 object
+	//   - "zip:PATH" for a file inside an S3 object
+	//   - "ssm:NAME" for an SSM parameter
+	//   - "dynamodb:KEYS" for an item, with its partition key and its sort key
+	//   - "sqlite:KEY" for a key that exists only in the local database
 	name string
 	// content is the entry's data with all white space removed. For a SQLite database it is only the user_version, written as a JSON field.
 	content string
 }
 
-// readEntries lists the data of a release in all modes.
+// readEntries lists everything that a release has stored with --local, with --direct and through a control plane.
 func readEntries(t *testing.T, release string) (entries []entry) {
 	add := func(name string, body []byte) {
 		if bytes.HasPrefix(body, []byte("SQLite format 3\x00")) { // https://www.sqlite.org/fileformat.html#the_database_header

@@ -26,7 +26,7 @@ import (
 	"time"
 )
 
-// Mode is the mode in which a release was used.
+// Mode says how a release was used: with --local, with --direct or through a control plane.
 type Mode string
 
 // The modes. Each is the name of an archive.
@@ -44,7 +44,8 @@ const (
 	PartnerAccount = "222222222222"
 	// StagingAccount has the staging environment of the rollout.
 	StagingAccount = "111111111111"
-	// Approver may approve the runs of the stacks "reviewed" and "throttled". These stacks are in the data of release 0.3.0 and later.
+	// Approver is the ID of the IAM user who may approve the runs of the stacks "reviewed" and "throttled". These stacks are in the data of
+	// release 0.3.0 and later.
 	Approver = "AIDAEXAMPLEAPPROVER"
 	// LargeEventRun is the ID of a control plane run that has a single event. The event's message is LargeEventSize bytes long.
 	LargeEventRun  = "20260101T000000000Z-0000b16e"
@@ -53,8 +54,9 @@ const (
 	UploadKey      = "uploads/developer/assemblies/interrupted.zip"
 	UploadBody     = "part one,part two"
 	UploadPartSize = 9
-	// InboxKey is the archive that was uploaded to an inbox, and InboxSequencer is the sequencer of its S3 event.
-	InboxKey       = "inbox/pipeline/app.zip"
+	// InboxKey is the object key of an archive that was uploaded to an inbox (an S3 prefix where each upload starts a deploy).
+	InboxKey = "inbox/pipeline/app.zip"
+	// InboxSequencer is the sequencer field of the S3 event for that upload.
 	InboxSequencer = "0A"
 )
 

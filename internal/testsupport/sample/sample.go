@@ -1,9 +1,9 @@
-// Package sample lets a sweep run only a subset of its cases. A sweep is a test that repeats one check for every crash point, seed or
+// Package sample lets a long test run only a subset of its cases. It is for tests that repeat one check for every crash point, seed or
 // corpus file.
 //
-// A plain `go test` runs every case, and so does CI. With SLIPWAY_TEST_SAMPLE=N, a sweep runs every Nth case. `make test` and the race
-// detector runs use this setting. SLIPWAY_TEST_SEED selects the cases, and N consecutive seeds cover all cases. The same variable seeds
-// the tests that make random choices, so those choices change only when the seed changes.
+// A plain `go test` runs every case, and so does CI. With SLIPWAY_TEST_SAMPLE=N, such a test runs every Nth case. `make test` and the race
+// detector runs use this setting. SLIPWAY_TEST_SEED selects which cases run, and N consecutive seeds cover all of them. SLIPWAY_TEST_SEED
+// also seeds the tests that make random choices, so those choices change only when the seed changes.
 package sample
 
 import (

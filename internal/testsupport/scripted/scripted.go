@@ -30,7 +30,8 @@ type Script struct {
 	Leaves map[string]any
 	// ID is the physical ID that the step returns. It overrides the generated or current ID.
 	ID string
-	// Silent reports whether the step's nth response is lost. Calls and polls are counted together. The step still takes effect.
+	// Silent reports whether the provider's nth response for this step is lost. n counts the responses to both calls and polls. The step
+	// takes effect even if its response is lost.
 	Silent func(n int) bool
 	// Skip, if set, makes the provider skip a delete and report this text as the reason.
 	Skip string
@@ -63,8 +64,8 @@ type Cloud struct {
 
 	now       func() time.Time
 	mu        sync.Mutex
-	outcomes  map[string]outcome // keyed by verb (such as "create") and idempotency token
-	responses map[string]int     // the number of responses so far for each step
+	outcomes  map[string]outcome // outcomes is keyed by verb (such as "create") and idempotency token.
+	responses map[string]int     // responses counts the responses so far for each step.
 	serial    int
 }
 
@@ -199,7 +200,8 @@ func (c *Cloud) once(verb string, req provider.Request, change func(Script) outc
 	if !known {
 		o = change(s)
 		o.readyAt = c.now().Add(s.Takes)
-		if o.err == nil || !o.err.Undecided { // If the request was not accepted, a retry with the same token is processed as a new request.
+		// Save the outcome, unless the request was not accepted. In that case, a retry with the same token is processed as a new request.
+		if o.err == nil || !o.err.Undecided {
 			c.outcomes[key] = o
 		}
 	}

@@ -88,8 +88,8 @@ func closeObjects(schema any) {
 	}
 }
 
-// Agree checks that a schema and the program's own parser agree. Both must accept each document that maps to true, and reject each
-// document that maps to false.
+// Agree checks that a JSON Schema and Slipway's own parser (read) accept the same documents. The map documents says for each document
+// whether it is valid. Both must accept the valid ones and reject the others.
 func Agree(t testing.TB, name string, read func([]byte) error, documents map[string]bool) {
 	t.Helper()
 	for document, good := range documents {

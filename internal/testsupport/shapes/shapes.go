@@ -1,5 +1,5 @@
 // Package shapes is for tests. It generates the JSON Schemas in cli/schemas from Go types and their comments, and validates documents
-// against them. The test that keeps a schema up to date is called TestJSONSchemas, and is in a package that can see the type.
+// against them. Each schema is kept up to date by a test named TestJSONSchemas, in a package that can access the schema's Go type.
 package shapes
 
 import (
@@ -20,14 +20,15 @@ type Schema = jsonschema.Schema
 
 // Options hold the schema details that can't be derived from a Go type.
 type Options struct {
-	// Written means that users write the document, and may omit any field. Closed means that unknown fields are rejected.
+	// Written is true if users write the document by hand, so any field may be omitted. Closed is true if the schema rejects unknown
+	// fields.
 	Written, Closed bool
 	// Own holds the schemas of types that have custom JSON encoding or decoding.
 	Own map[reflect.Type]*Schema
 }
 
-// Of returns the schema of a value's type. The constants of a string type become examples instead of an enum, because later releases may
-// add more.
+// Of returns the JSON Schema of a value's type. If a string type has constants, the schema lists them as examples. It does not make them an
+// enum, because later releases may add more.
 func Of(t testing.TB, value any, o Options) *Schema {
 	t.Helper()
 	own := map[reflect.Type]*Schema{
@@ -106,7 +107,7 @@ func (o Options) describeMembers(t testing.TB, s *Schema, of reflect.Type) {
 		o.describe(t, member, f.Type)
 		member.Description = inJSONWords(sourceOf(t, owner).comments[f.Name], names)
 		if !slices.Contains(s.Required, names[f.Name]) {
-			neverNull(member) // an optional field is omitted rather than set to null
+			neverNull(member) // Slipway omits an optional field instead of setting it to null.
 		}
 	}
 }

@@ -86,8 +86,8 @@ func New(cloud *fakeaws.Cloud, cfg aws.Config, imageDir string) (*Plane, error) 
 	return p, nil
 }
 
-// Resume continues the executions that were running when the cloud was saved. Each execution repeats its last step, as it would after a
-// failed invocation. This is what a control plane does when its functions are upgraded while runs are open.
+// Resume continues the Step Functions executions that were running when the fake AWS was saved to a file. Each execution repeats its last
+// step, as it would after a failed invocation. A real control plane does the same if its functions are upgraded while runs are in progress.
 func (p *Plane) Resume(ctx context.Context) error {
 	var running map[string]fakeaws.Execution
 	p.cloud.With(func(c *fakeaws.Contents) { running = maps.Clone(c.Executions) })
@@ -150,8 +150,8 @@ func (p *Plane) forget(x asl.Execution) {
 
 func (p *Plane) stepFunctions(operation string, in StepFunctionsRequest) (any, *fakeaws.Error) {
 	if operation == "DescribeExecution" {
-		// Resume starts the saved executions one at a time. An execution that has not been restarted yet must be reported as running, or the other
-		// executions would consider it dead.
+		// Resume starts the saved executions one at a time. Report a saved execution as running even if it has not been restarted yet.
+		// Otherwise the executions that were restarted before it would consider it dead.
 		var saved bool
 		p.cloud.With(func(c *fakeaws.Contents) {
 			_, saved = c.Executions[in.ExecutionArn[strings.LastIndexByte(in.ExecutionArn, ':')+1:]]

@@ -26,7 +26,8 @@ type stack struct {
 // slowType is the type of the resource that Cloud Control is creating when a deploy is interrupted.
 const slowType = "AWS::CodeDeploy::Application"
 
-// app declares a resource with a name and a description. Its type has no SDK provider, so all modes create it in the sandbox.
+// app returns the template JSON of a resource with a name and a description. Slipway has no SDK provider for its type, so the resource goes
+// to Cloud Control, which the sandbox (the simulated AWS) serves in every mode.
 func app(name, description string) string {
 	return fmt.Sprintf(`{"Type": "AWS::AppConfig::Application", "Properties": {"Name": %q, "Description": %s}}`, name, description)
 }
@@ -44,11 +45,11 @@ func stacks(mode releases.Mode) []stack {
 	sized := func(name string) string {
 		return `{"Parameters": {` + size + `}, "Resources": {"App": ` + app(name, `{"Ref": "Size"}`) + `}}`
 	}
-	// The interrupted stack has a macro, and a slow resource for each kind of provider. With --local it has no macro, and its only
-	// slow resource is a database, which the sandbox takes minutes to create.
+	// The stack "interrupted" has a macro, and one slow resource for each kind of provider. With --local it has no macro, and its only slow
+	// resource is a database, which the sandbox takes minutes to create.
 	//
-	// The resource Slow depends on Second, which depends on First. A --direct deploy is therefore killed partway through a chain of
-	// creates. On a control plane, Slow depends on First instead, so that the first wave ends early.
+	// The resource Slow depends on Second, which depends on First. A --direct deploy is therefore killed partway through creates that run
+	// one after another. On a control plane, Slow depends on First instead, so that the first wave (batch of operations) ends early.
 	after := `"DependsOn": "Second"`
 	if mode == releases.ControlPlane {
 		after = `"DependsOn": "First"`
@@ -110,8 +111,8 @@ func stacks(mode releases.Mode) []stack {
 // imageParameter is a public SSM parameter that is built into the sandbox.
 const imageParameter = "/aws/service/ami-amazon-linux-latest/al2023-ami-kernel-default-x86_64"
 
-// migratedTemplate returns the template of a stack that CloudFormation has deployed. The template's resource depends on the CloudFormation
-// stack ID.
+// migratedTemplate returns the template of a stack that CloudFormation has deployed. A property of its only resource refers to
+// AWS::StackId.
 func migratedTemplate(name string) string {
 	return `{"Resources": {"Tracker": {"Type": "AWS::Location::Tracker", "DeletionPolicy": "Retain",
 		"Properties": {"TrackerName": "` + name + `", "Description": {"Ref": "AWS::StackId"}}}}}`
@@ -160,7 +161,8 @@ func (u *user) writeAssets() {
 	check(tarball.WriteToFile(u.path("project/cdk.out/asset.server.tar"), must(name.NewTag("server:latest")), image))
 }
 
-// writeRollout writes a flow that deploys the stack "service" to staging and, after two approvals, to production.
+// writeRollout writes a flow (the file of a rollout's steps). The flow deploys the stack "service" to staging and, after two approvals, to
+// production.
 func (u *user) writeRollout() {
 	u.write("project/flow.yaml", `environments:
   staging: {services: {service: {}}}
@@ -187,8 +189,8 @@ steps:
 	}))
 }
 
-// writeLookupApp writes a second app, which requests an availability zone lookup until the result is in its context. The app counts how
-// many times it is run.
+// writeLookupApp writes a second CDK app. The app asks for a lookup of availability zones on every synthesis, until the result is in its
+// context. It also counts how many times it is run.
 func (u *user) writeLookupApp() {
 	u.write("project/lookup/cdk.json", `{"app": "sh app.sh", "build": "touch built", "output": "assembly"}`)
 	u.write("project/lookup/app.sh", `echo run >>runs

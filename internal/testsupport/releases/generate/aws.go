@@ -24,8 +24,9 @@ import (
 
 const assetBucket = "assets"
 
-// account is the fake AWS account that --direct and the control plane use. Two kinds of operation never finish there, so that their runs
-// stay open: creating the slow resources of the stack "interrupted", and deleting the CloudFormation stack "migrating".
+// account is the fake AWS account that --direct and the control plane use. Two kinds of operation never finish there, so that the test data
+// has unfinished runs. One is creating the slow resources of the stack "interrupted". The other is deleting the CloudFormation stack
+// "migrating".
 type account struct {
 	*fakeaws.Cloud
 	sandbox *sandbox.Sandbox
@@ -84,8 +85,8 @@ func (a *account) RoundTrip(r *http.Request) (*http.Response, error) {
 	return a.Cloud.RoundTrip(r)
 }
 
-// awaitStored waits until a snapshot of the fake AWS matches a regular expression. Quotes and backslashes are removed before matching,
-// because documents are nested in JSON strings.
+// awaitStored waits until the JSON of everything that the fake AWS stores matches a regular expression. The stored documents are escaped in
+// that JSON, so quotes and backslashes are removed before matching.
 func (a *account) awaitStored(pattern string) {
 	wanted := regexp.MustCompile(pattern)
 	unquote := strings.NewReplacer(`"`, "", `\`, "")
@@ -101,8 +102,8 @@ func (a *account) awaitSlowResources() {
 	time.Sleep(3 * time.Second)
 }
 
-// rememberRetained calls bootstrap.Remember for the stack "retained". The test data then includes the file that `bootstrap --destroy`
-// saves for the control plane's own stack.
+// rememberRetained adds an example of one more file to the test data: the file that `bootstrap --destroy` saves for the control plane's own
+// stack. It calls bootstrap.Remember as that command does, but for the stack "retained".
 func (a *account) rememberRetained() {
 	check(bootstrap.Remember(context.Background(), &state.Store{Objects: a.state}, "retained", fakeaws.Region, time.Now()))
 }

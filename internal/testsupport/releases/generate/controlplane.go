@@ -102,7 +102,8 @@ func (a *account) requestApprovals(ctx context.Context, u *user) {
 	u.kill("state rm throttled App --yes", func() { a.awaitStored(`(?s)/parked.json.*/parked.json`) })
 }
 
-// install writes the control plane's descriptor and the admission policy. The policy has the rules that `bootstrap` writes, plus two more.
+// install writes the control plane's descriptor and its admission policy, which says who may deploy which stacks. The policy has the rules
+// that `bootstrap` writes, plus two more.
 func (a *account) install(ctx context.Context) {
 	name := controlplane.DescriptorParameter(controlplane.DefaultName)
 	a.With(func(c *fakeaws.Contents) {
@@ -124,7 +125,8 @@ func (a *account) install(ctx context.Context) {
 	must(a.state.Put(ctx, admission.PolicyKey, []byte(toJSON(policy)), objectstore.Condition{}))
 }
 
-// deployFromInbox uploads an archive with a container image and options to an inbox, as a pipeline would.
+// deployFromInbox uploads an archive to an inbox (an S3 prefix where each upload starts a deploy), as a pipeline would. The archive
+// includes a container image and options.
 func (a *account) deployFromInbox(ctx context.Context, u *user, plane *fakeplane.Plane) {
 	check(os.CopyFS(u.path("project/pipeline"), os.DirFS(u.path("project/cdk.out"))))
 	u.run("synth packaged --images --app pipeline")

@@ -17,13 +17,15 @@ const (
 	deployInterrupted = "deploy interrupted --yes" + withPassword
 )
 
-// deployStacks runs the steps that are common to all modes. It leaves deployed stacks, a rollback journal, a destroyed stack with a
-// retained resource, a saved plan, a rehearsal, a cancelled rollout, and a rollout that waits for its second approval.
+// deployStacks runs the commands that are common to --local, --direct and the control plane. They leave behind deployed stacks, a rollback
+// journal, a destroyed stack with a retained resource, a saved plan, a rehearsal (an estimate of a deploy), a cancelled rollout, and a
+// rollout that waits for its second approval.
 func (u *user) deployStacks(beforeDestroy func()) {
 	var partnerRole, approvalTimeout string
 	if u.mode == releases.Direct {
 		partnerRole = " --role-arn " + releases.Role(releases.PartnerAccount)
-		approvalTimeout = " --approval-timeout 876000h" // 100 years, so that the approval never expires: the test that resumes this rollout can't set the clock.
+		// The timeout is 100 years, so that the approval never expires. The test that resumes this rollout can't set the clock.
+		approvalTimeout = " --approval-timeout 876000h"
 	}
 	u.run("deploy network web europe planned retained --yes --parameters network:Size=large --json-into events.jsonl" + withPassword)
 	u.run("deploy partner partner-web --exclusively --yes" + withPassword + partnerRole)
@@ -48,8 +50,8 @@ func (u *user) deployStacks(beforeDestroy func()) {
 	}
 }
 
-// stopBackgroundProcess stops the process that `rollout approve` has started. That process would otherwise wait for the next approval.
-// Each background process has a file whose name starts with the process ID, and removes that file when it exits.
+// stopBackgroundProcess stops the process that `rollout approve` has started, which would otherwise wait for the next approval. It finds
+// the process through a file whose name starts with the process ID. Each background process has such a file, and removes it when it exits.
 func (u *user) stopBackgroundProcess() {
 	dir := u.path("cache/slipway/processes")
 	if u.mode == releases.Local {

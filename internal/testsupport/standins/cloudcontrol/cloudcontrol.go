@@ -1,6 +1,6 @@
-// Package cloudcontrol is a stand-in for Cloud Control, for use alongside an AWS emulator. The stand-in stores its resources in the
-// sandbox. If the emulator's resources depend on such a resource, a copy is also created in the emulator. That copy is called the
-// resource's twin.
+// Package cloudcontrol is a fake Cloud Control service, for use alongside an AWS emulator. It stores its resources in the sandbox
+// (Slipway's simulated AWS), where the emulator can't see them. If resources in the emulator depend on such a resource, a copy of it is
+// therefore created in the emulator. That copy is called the resource's twin.
 package cloudcontrol
 
 import (

@@ -19,11 +19,11 @@ type StandIn struct {
 	Stacks []*Stack
 	// ImportedBy has the names of the stacks that import each export.
 	ImportedBy map[string][]string
-	// Refuses makes the next change set execution or stack deletion fail, with this text as the reason. A change that affects only policies
-	// still succeeds.
+	// Refuses, if set, makes the next change set execution or stack deletion fail, with this text as the reason. A change that affects only
+	// policies still succeeds.
 	Refuses string
-	// Replaces makes every property change replace the resource. With "True", the change set shows the replacement. With "Conditional", the
-	// replacement becomes apparent only when the change set is executed.
+	// Replaces, if set, makes every property change replace the resource. If it is "True", the change set shows the replacement. If it is
+	// "Conditional", the replacement becomes apparent only when the change set is executed.
 	Replaces string
 	// Intercept wraps every write. The callback that it receives performs the write.
 	Intercept func(c intercept.Call, do func() error) error

@@ -15,7 +15,8 @@ import (
 // Count returns the number of resources that exist.
 func (s *StandIn) Count() int { return len(s.all) }
 
-// NeededID returns a new ID for a resource that a test case depends on. If a provider parses IDs of that type, the ID has AWS's format.
+// NeededID returns a made-up ID for a prerequisite of the resource under test. If a provider parses IDs of the given type, the ID has AWS's
+// format.
 func (s *StandIn) NeededID(typeName string) string {
 	switch typeName {
 	case "AWS::EC2::VPCEndpoint":

@@ -24,8 +24,9 @@ import (
 
 type doc = map[string]any
 
-// StandIn keeps resources in memory, and describes them with the fields from the SDK's documentation. It has one method per service. Each
-// method takes the input of a call, both as a typed value and as a document, and returns nil if the call belongs to another service.
+// StandIn is a fake of several AWS services that keeps its resources in memory. It describes them with the fields from the SDK's
+// documentation. It has one method for each service. Each method takes the input of a call twice: as the SDK's typed value, and as a map.
+// It returns nil if the call belongs to another service.
 type StandIn struct {
 	all []*stored
 	ids int
@@ -36,7 +37,8 @@ type stored struct {
 	id     string
 	fields doc
 	tags   map[string]string
-	// steps are pending changes. Each describe call applies one of them, to simulate a slow operation. A nil step deletes the resource.
+	// steps are changes that have not been applied yet. Each describe call applies the next one, to simulate a slow operation. A nil step
+	// deletes the resource.
 	steps []doc
 }
 
@@ -115,8 +117,8 @@ func reject(code string) (any, error) {
 	}}
 }
 
-// on applies the change callback to the resource with the given ID. The callback returns the fields of the output. If the resource does
-// not exist, the call fails with the given error code.
+// on handles a call on the resource with the given ID. It calls change, which modifies the resource and returns the fields of the call's
+// output. If the resource does not exist, the call fails with the error code missing.
 func on[Out any](s *StandIn, id any, missing string, change func(r *stored) doc) (any, error) {
 	i := slices.IndexFunc(s.all, func(r *stored) bool { return r.id == id })
 	if i < 0 {
@@ -125,8 +127,8 @@ func on[Out any](s *StandIn, id any, missing string, change func(r *stored) doc)
 	return respond[Out](change(s.all[i]))
 }
 
-// listOr returns an output that has the list in the given field. If the list is empty and an error code is given, the call fails with that
-// code.
+// listOr returns an output whose named field holds the list. If the list is empty and missing is set, the call fails with missing as its
+// error code.
 func listOr[Out any](field string, list []any, missing string) (any, error) {
 	if len(list) == 0 && missing != "" {
 		return reject(missing)
