@@ -1,8 +1,8 @@
-// Package testworld builds the environment for a test of the engine. It provides in-memory stores, and connects engines to them. Each call
-// to a store passes through a fault injector, and is checked against the IAM policies of the control plane's functions.
+// Package testworld builds the environment for a test of the engine. It provides in-memory stores, and connects engines to them. A test can
+// make any call to a store fail. Each call is also checked against the IAM policies of the control plane's Lambda functions.
 //
 // The other parts of the environment are in separate packages, so that a test links only what it uses. Package scripted has a fake cloud,
-// package machines runs the shipped state machines, and the packages under standins/ fake AWS services.
+// package machines runs the control plane's state machines, and the packages under standins/ fake AWS services.
 package testworld
 
 import (
@@ -25,7 +25,8 @@ type World struct {
 	Log     *memory.RunLog
 	// Intercept wraps every call from an engine to a store. The callback that it receives performs the call.
 	Intercept func(c intercept.Call, do func() error) error
-	// Guard fails the test if the calling function's role denies a call. If the context specifies no function, the planner is assumed.
+	// Guard fails the test if a call to a store is not allowed by the IAM role of the Lambda function that makes it. If the call's context
+	// names no function, the planner function is assumed.
 	Guard functionroles.Guard
 }
 

@@ -11,8 +11,8 @@ import (
 	"github.com/slipway-cdk/slipway/internal/util/version"
 )
 
-// publicPackages lists the packages intended for use by other programs. Their new exported names need no entry in additions.txt. This
-// exemption does not cover their subpackages.
+// publicPackages lists the packages intended for use by other programs. A name that is newly exported from one of them needs no reason in
+// additions.txt. A name from one of their subpackages does.
 var publicPackages = []string{"pkg/assembly", "pkg/diff", "pkg/graph", "pkg/iampolicy", "pkg/state", "pkg/template"}
 
 // additionsFile lists the newly exported names outside publicPackages, each with the reason for exporting it.
@@ -21,8 +21,8 @@ const additionsFile = "internal/tools/api/additions.txt"
 // relative removes the module's path from a package path or a qualified name. It reports whether the name belongs to the module.
 func relative(name string) (string, bool) { return strings.CutPrefix(name, version.Module+"/") }
 
-// additions returns a sorted list of the names that have become accessible to other modules. It ignores publicPackages. The fields and
-// methods of a new type are not listed separately.
+// additions returns a sorted list of the names that other modules can use now, but could not use before. It ignores publicPackages. For a
+// new type, it lists only the type, without its fields and methods.
 func additions(before, now []*types.Package) []string {
 	scopes := map[string]*types.Scope{}
 	for _, p := range before {
@@ -111,8 +111,8 @@ func (f *additionFinder) follow(name string, old, now types.Type) {
 	}
 }
 
-// checkReasons returns an error unless list gives a reason for every added name, and for no other name. The list argument is the text of
-// additionsFile.
+// checkReasons returns an error if an added name has no reason in list, or if list has a name that was not added. The argument list is the
+// text of additionsFile.
 func checkReasons(added []string, list string) error {
 	var problems []error
 	listed := map[string]bool{}

@@ -10,9 +10,11 @@ import (
 
 // breaks compares two versions of the packages, and returns one line for each change that would break existing code.
 //
-// The result is apidiff's list without two harmless kinds of change. The first is a type that has moved to another package and left an
-// alias behind; apidiff treats it as a different type. The second is a new value of a version constant. apidiff does not look into the
-// types of internal packages, so internalTypes compares those.
+// The lines come from apidiff, but two harmless kinds of change are left out:
+//   - A type has moved to another package and left an alias behind. apidiff treats it as a different type.
+//   - A version constant has a new value.
+//
+// apidiff does not look into the types of internal packages, so internalTypes compares those.
 func breaks(before, now []*types.Package) []string {
 	current := map[string]*types.Package{}
 	for _, p := range now {
@@ -63,7 +65,8 @@ func incompatible(old, now *types.Package) []string {
 // move describes a released type that has since moved to another package and left an alias in its old package.
 type move struct{ from, to *types.TypeName }
 
-// releasedNames maps the current name of a type, with its package path, to its released name.
+// releasedNames maps the current name of a type to the name that it had in the release being compared. The current name includes the
+// package path.
 type releasedNames map[string]string
 
 func movesOf(before []*types.Package, now map[string]*types.Package) ([]move, releasedNames) {
@@ -103,7 +106,8 @@ func (names releasedNames) same(message string, old, now *types.Package) bool {
 	return m != nil && names.in(m[1], old) == names.in(m[2], now)
 }
 
-// in rewrites text to use the released type names. The text is a type that apidiff has printed relative to package p.
+// in replaces the current type names in text with the names that they had in the release. The text is a type as apidiff prints it in a
+// message about package p.
 func (names releasedNames) in(text string, p *types.Package) string {
 	return typeName.ReplaceAllStringFunc(text, func(name string) string {
 		full := name

@@ -48,8 +48,8 @@ var publicImports = map[string]string{
 	"pkg/template":  templateImports,
 }
 
-// engineClients lists the only dependencies of the engine that may import AWS clients, and the clients that each may import. These two
-// packages are exceptions because their released APIs combine the clients with types that the engine uses.
+// engineClients lists the only two dependencies of the engine that may import AWS SDK clients, and the clients that each may import. They
+// are exceptions because their public APIs have both the clients and types that the engine needs in one package.
 var engineClients = map[string]string{
 	"pkg/macro":  service + "cloudformation/... " + service + "s3",
 	"pkg/secret": service + "kms/... " + service + "secretsmanager " + service + "ssm/...",

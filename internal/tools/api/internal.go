@@ -8,16 +8,16 @@ import (
 	"strings"
 )
 
-// internalTypes tracks the types of internal packages that a release exposes through an alias, a field or a signature. Other modules can't
-// import such a type, so the type may be moved or renamed. Other modules can still use its fields and methods, so those must not be
-// removed.
+// internalTypes tracks the types of internal packages that a release exposes through an alias, a field or a signature. Such a type may be
+// moved or renamed, because other modules can't import it. Its fields and methods must not be removed, because other modules can still use
+// them.
 type internalTypes struct {
 	names releasedNames
-	// current maps a released name to the current name. Together with the reverse map in the names field, it ensures that types are neither
-	// merged nor split.
+	// current maps a type's name in the release to its current name. The field names holds the reverse map. Together they detect if two
+	// types have been merged into one, or one has been split into two.
 	current map[string]string
-	// usable lists the types whose values other modules can obtain. Each entry pairs the released type with the current type. The list
-	// excludes types that appear only as parameters.
+	// usable lists the internal types whose values other modules can obtain, for example as a function's result. A type that appears only
+	// as a parameter is not listed. Each entry holds the type as it was released and as it is now.
 	usable [][2]*types.Named
 }
 
@@ -40,7 +40,8 @@ func (x *internalTypes) pairPackage(old, now *types.Package) {
 	}
 }
 
-// pair matches up the internal types that appear at the same positions in two types.
+// pair walks the released form (from) and the current form (to) of a type side by side. Where both have an internal type at the same
+// position, it records that the two correspond.
 func (x *internalTypes) pair(from, to types.Type, usable bool) {
 	type container interface{ Elem() types.Type }
 	to = types.Unalias(to)

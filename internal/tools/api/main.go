@@ -85,8 +85,8 @@ func record(dir, into string) error {
 	return os.WriteFile(into, body, 0o644)
 }
 
-// compare checks the packages in dir against one release. For the latest release, it also checks the newly exported names. It reloads the
-// packages on every call, because the breaks function adds names to them.
+// compare checks the packages in dir against one release. For the latest release, it also checks the newly exported names. It loads the
+// packages again on every call, because the function breaks modifies them by adding aliases.
 func compare(dir, file string, latest bool) error {
 	version := versionOf(file)
 	now, err := load(dir)

@@ -13,8 +13,8 @@ import (
 	"github.com/slipway-cdk/slipway/internal/tools/benchrun"
 )
 
-// processorTimes returns the median processor time that each archive's function needs to start. Unlike wall-clock time, processor time
-// excludes waiting for a processor. On a busy machine, that waiting delays a long start more than a short start.
+// processorTimes returns the median processor time that each archive's function needs to start. Wall-clock time would include the time
+// spent waiting for a processor. On a busy machine, that would distort the comparison, because a long start waits more than a short one.
 func processorTimes(dir string, archives [][]byte, rounds int) ([]time.Duration, error) {
 	var programs []string
 	for i, archive := range archives {

@@ -11,12 +11,12 @@ import (
 	"github.com/slipway-cdk/slipway/internal/tools/benchrun"
 )
 
-// referenceTolerance is the tolerance for measurements that are relative to referenceWork. It is wide because the cost of system calls,
-// compared with computation, varies between machines.
+// referenceTolerance is the allowed regression, as a fraction, for times that are divided by the time of referenceWork. It is wide because
+// the cost of system calls, compared with computation, varies between machines.
 const referenceTolerance = 0.5
 
-// referenceWork allocates, hashes and sorts, as a deploy does. Measurements are divided by its processor time, to cancel out the speed of
-// the machine. If you change this function, record the figures again.
+// referenceWork is a fixed workload that allocates, hashes and sorts, as a deploy does. Measured times are divided by its processor time,
+// to cancel out the speed of the machine. If you change this function, record the benchmark's expected results again.
 func referenceWork() {
 	for range 20 {
 		values := map[string]any{}

@@ -63,7 +63,7 @@ func (b bench) compareEdits(ctx context.Context, s site) error {
 func (b bench) measureEdits(ctx context.Context, s site, tools []tool) (map[string][]cost, error) {
 	s.proxy.setLatency(editLatency)
 	costs := map[string][]cost{}
-	for edit := range b.rounds + 1 { // version 0 creates the stack
+	for edit := range b.rounds + 1 { // Iteration 0 creates the stack, and each later one deploys an edit.
 		for _, t := range tools {
 			fmt.Fprintf(os.Stderr, "edit %d: %s\n", edit, t.name)
 			home := filepath.Join(s.work, t.name)

@@ -45,7 +45,8 @@ func startEmulator(ctx context.Context, dir, work string) (*emulator, error) {
 	// The IoT and SFTP servers ignore BIND_HOST and would listen on all interfaces.
 	e.cmd.Env = append(os.Environ(), fmt.Sprint("GATEWAY_PORT=", address.Port), "BIND_HOST=127.0.0.1", "IOT_MTLS_ENABLED=0", "SFTP_ENABLED=0",
 		"LOG_LEVEL=WARNING", "TMPDIR="+work)
-	// A function is ready at its first poll. Otherwise the number of polls would depend on the speed of the machine.
+	// Make a new Lambda function ready at the first poll of its status. Otherwise the number of polls would depend on the speed of the
+	// machine.
 	e.cmd.Env = append(e.cmd.Env, "SLIPWAY_LAMBDA_PENDING_SECONDS=0")
 	if err := e.cmd.Start(); err != nil {
 		return nil, fmt.Errorf("starting the emulator: %w", err)

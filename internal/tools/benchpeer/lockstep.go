@@ -13,27 +13,28 @@ import (
 const (
 	// appRuns is the name of a marker file in the project directory. The file exists while the CDK app is running.
 	appRuns = "synthesizing"
-	// sampleEvery is the interval between checks of whether the process is idle. After idleSamples idle checks in a row, the process counts
-	// as waiting for responses. After appSamples idle checks in a row, it counts as waiting for its CDK app.
+	// sampleEvery is the interval between checks of whether the measured process is idle.
 	sampleEvery = 3 * time.Millisecond
+	// idleSamples is the number of idle checks in a row after which the process counts as waiting for responses.
 	idleSamples = 8
-	appSamples  = 50
+	// appSamples is the number of idle checks in a row after which the process counts as waiting for its CDK app.
+	appSamples = 50
 )
 
-// lockstep counts sequential round trips without timing them. It withholds all responses until the measured process is idle, and then
-// releases them together. A thread that waits for a processor does not count as idle. Machine load can therefore make a round trip longer,
-// but can't split it into two.
+// lockstep counts how many network round trips a process makes one after another, without timing them. It withholds all responses until the
+// process is idle, and then releases them together. Each release counts as one round trip. A thread that waits for a processor does not
+// count as idle. Machine load can therefore make a round trip longer, but can't split it into two.
 type lockstep struct {
 	mu sync.Mutex
-	// arrived counts the requests of the current round trip. The responded field counts how many of them the emulator has responded to.
+	// arrived counts the requests of the current round trip. responded counts how many of those the emulator has responded to.
 	arrived, responded int
 	release            chan struct{}
 	// trips counts all round trips. duringApp counts the round trips that ended while the app was running.
 	trips, duringApp int
 }
 
-// hold forwards a request by running the callback, and then blocks until the current round trip ends. It returns the sequence number of
-// that round trip.
+// hold calls forward to send a request to the emulator, and then blocks until the current round trip ends. It returns the sequence number
+// of that round trip.
 func (l *lockstep) hold(ctx context.Context, forward func()) int {
 	l.mu.Lock()
 	l.arrived++
@@ -51,8 +52,8 @@ func (l *lockstep) hold(ctx context.Context, forward func()) int {
 	return trip
 }
 
-// monitor monitors a process until ctx is done. When the process is waiting for responses, conduct ends the current round trip. When the
-// process is waiting for its CDK app, conduct lets the app finish.
+// monitor watches a process until ctx is done. When the process is waiting for responses, monitor ends the current round trip. When the
+// process is waiting for its CDK app, monitor lets the app finish.
 func (l *lockstep) monitor(ctx context.Context, pid int, appFile string) {
 	var quiet, seen int
 	for ctx.Err() == nil {

@@ -64,12 +64,12 @@ type row struct {
 // commands are the measured commands, in the order in which they run.
 var commands = []string{"deploy", "no change", "destroy"}
 
-// tolerance is the allowed regression, as a fraction. Request counts need a tolerance too, because timing affects how many writes are
-// combined.
+// tolerance is the allowed regression, as a fraction. It also applies to request counts, which vary because Slipway combines more or fewer
+// writes depending on timing.
 const tolerance = 0.25
 
-// goals holds the targets for Slipway's wall time as a fraction of cdkd's. It is keyed by added latency in milliseconds, and then by
-// command.
+// goals holds the targets for Slipway's wall time, as a fraction of the time of cdkd (the tool that it is compared with). It is keyed by
+// added latency in milliseconds, and then by command. For example, goals[100]["deploy"] is the target for a deploy with 100 ms of latency.
 var goals = map[int]map[string]float64{
 	0:   {"deploy": 1, "no change": 1, "destroy": 1},
 	100: {"deploy": 0.6, "no change": 0.3, "destroy": 0.6},
@@ -255,7 +255,8 @@ func middle[E any, T cmp.Ordered](all []E, of func(E) T) T {
 	return benchrun.Median(collections.Map(all, of))
 }
 
-// show prints Slipway's and cdkd's values for each figure, separated by a slash, and their ratio.
+// show prints a table that compares Slipway with cdkd. For each measurement, it shows Slipway's value, a slash and cdkd's value, and then
+// their ratio.
 func show(ours, theirs []row) error {
 	w := benchrun.Table(os.Stdout)
 	fmt.Fprintln(w, "away\tcommand\twall time\t\tof that, start\tCPU\t\tmemory\t\tcalls to S3\t\tother calls\t\t")

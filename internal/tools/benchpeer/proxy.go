@@ -28,8 +28,8 @@ type call struct {
 // handshakes is how many round trips a new connection costs: one for TCP, and one for TLS 1.3.
 const handshakes = 2
 
-// endpointSuffixes are appended to AWS_ENDPOINT_URL to form the names of the endpoint variables. Each endpoint gets its own port, because
-// on AWS a connection serves only one service.
+// endpointSuffixes are appended to AWS_ENDPOINT_URL to form variable names such as AWS_ENDPOINT_URL_S3. Each variable points to a different
+// port of the proxy. A tool then needs separate connections for each service, as it does on AWS.
 var endpointSuffixes = []string{"", "_S3", "_STS", "_IAM", "_LAMBDA", "_SQS", "_SNS", "_SSM", "_DYNAMODB", "_CLOUDWATCH_LOGS", "_CLOUDFORMATION"}
 
 // latencyProxy is a proxy in front of the emulator that delays and records every request.
@@ -38,8 +38,7 @@ type latencyProxy struct {
 	server *http.Server
 	// endpoints are the environment variables that point clients at the proxy.
 	endpoints []string
-	// steps is set while round trips are being counted. The lockstep then decides when each response is sent, and the usual delay is not
-	// applied.
+	// steps is set while the proxy counts round trips. The proxy then adds no delay, and steps decides when each response is sent.
 	steps atomic.Pointer[lockstep]
 
 	mu      sync.Mutex

@@ -28,7 +28,8 @@ var sourceGoals = map[string]float64{"watch": 0.25, "deploy": 0.5}
 type contender struct {
 	tool
 	project *project
-	// live holds the seconds from each file save until the function had its new code. The keys are "watch" and "deploy".
+	// live holds, for each edit, the seconds from saving the file until the function had its new code. It is keyed by the command that
+	// deployed the edit: "watch" or "deploy".
 	live map[string][]float64
 }
 

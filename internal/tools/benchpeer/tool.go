@@ -22,9 +22,9 @@ type tool struct {
 	setUp, deploy, destroy []string
 	// edit holds the arguments that deploy a change to a function's code.
 	edit []string
-	// watch holds the arguments of a command that deploys after every change, or nil if the tool has no such command. After each deploy, the
-	// command prints a line that contains the text in the deployed field.
-	watch    []string
+	// watch holds the arguments of a command that deploys after every change, or nil if the tool has no such command.
+	watch []string
+	// deployed is text that the watch command prints after each deploy.
 	deployed string
 }
 

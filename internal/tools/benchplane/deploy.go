@@ -89,8 +89,8 @@ func (w *world) open(ctx context.Context, transport http.RoundTripper) (command.
 	return p, nil
 }
 
-// compare measures how far the operations after the given time deviate from the ideal schedule. The requests that it sends for this purpose
-// have no simulated latency and are not recorded.
+// compare measures how far the deploy's operations deviate from the ideal schedule. It considers only the operations after since. Its own
+// requests have no simulated latency and are not recorded.
 func (w *world) compare(ctx context.Context, s scenario, since time.Time) (c schedule.Comparison, err error) {
 	asm, err := assembly.Read(s.dir)
 	if err != nil {

@@ -99,8 +99,8 @@ func (f *functions) retire() {
 	clear(f.idle)
 }
 
-// open sets up a function instance in the same way as the function's real program in functions/, with the default parameters of the
-// control plane's stack. Only the providers differ.
+// open sets up an instance of a Lambda function, as the function's real program in functions/ does. It uses the default parameters of the
+// control plane's stack. The only difference from the real program is the resource providers.
 func (f *functions) open(function, name string) (*controlplane.Plane, error) {
 	variables := map[string]string{
 		controlplane.StateBucketVariable: fakeplane.StateBucket, controlplane.UploadsBucketVariable: fakeplane.UploadsBucket,
@@ -126,8 +126,8 @@ func (f *functions) open(function, name string) (*controlplane.Plane, error) {
 	return p, nil
 }
 
-// underRole fetches the credentials of the stack's role before each request, to match the real AWS providers. The sandbox's providers
-// don't need these credentials.
+// underRole is an HTTP transport that fetches the credentials of the stack's role before each request. The sandbox's providers don't need
+// these credentials. The real providers do, so the benchmark has to include the cost of fetching them.
 type underRole struct {
 	next  http.RoundTripper
 	roles run.Roles

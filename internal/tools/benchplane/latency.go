@@ -28,7 +28,7 @@ const (
 	// long as a read, and DELETE as long as a write.
 	s3Read  = 27 * time.Millisecond
 	s3Write = 60 * time.Millisecond
-	// s3List is assumed to take one and a half times as long as a read.
+	// s3List is an assumption: a list request takes about 50% longer than a read.
 	s3List = 40 * time.Millisecond
 
 	// Measured from Lambda, DynamoDB's median latencies are 7.55 ms for PutItem, 25.3 ms for a transaction of 5 items and 32.1 ms for one
@@ -36,7 +36,7 @@ const (
 	// assumed to take as long as PutItem, and smaller transactions as long as one of 5 items.
 	dynamoCall            = 8 * time.Millisecond
 	dynamoTransaction     = 25 * time.Millisecond
-	dynamoTransactionItem = 350 * time.Microsecond // added for each item of a transaction after the fifth
+	dynamoTransactionItem = 350 * time.Microsecond // dynamoTransactionItem is added for each item of a transaction after the fifth.
 
 	// otherCall is the assumed latency of a request to STS, KMS, SSM, EventBridge, EC2 or the Step Functions API, and of each request that a
 	// provider makes.

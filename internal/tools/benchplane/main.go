@@ -27,9 +27,9 @@ import (
 type mode string
 
 const (
-	warm   mode = "warm"   // through the control plane, whose functions have as many warm instances as they need
-	cold   mode = "cold"   // through the control plane, whose functions have no instances when the command starts
-	direct mode = "direct" // with --direct
+	warm   mode = "warm"   // warm deploys through the control plane, with as many warm Lambda instances as it needs.
+	cold   mode = "cold"   // cold deploys through the control plane, with no Lambda instances running at the start.
+	direct mode = "direct" // direct deploys with --direct.
 )
 
 var allModes = []mode{warm, cold, direct}
@@ -48,8 +48,7 @@ func main() {
 	if err != nil {
 		benchrun.Exit("benchplane", err)
 	}
-	// Only the testing package provides virtual time, so the benchmark runs as a test. The benchmark exits before the testing package prints
-	// the test result.
+	// Only package testing provides virtual time, so the benchmark runs as a test. It exits before that package can print a test result.
 	os.Args = os.Args[:1]
 	testing.Main(regexp.MatchString, []testing.InternalTest{{Name: "benchplane", F: func(t *testing.T) {
 		benchrun.Main("benchplane", o.rounds, func(dir string) error {

@@ -36,7 +36,7 @@ func New(t testing.TB, arns ARNs, functions asl.Functions, clk clock.Clock) *asl
 	return x
 }
 
-// Handlers uses one engine to serve the Lambda functions of the "run" and "settle" state machines.
+// Handlers implements the Lambda functions of two state machines with one engine. The state machines are "run" and "settle".
 type Handlers struct{ Engine *run.Engine }
 
 // Invoke implements asl.Functions.
