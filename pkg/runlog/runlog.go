@@ -118,18 +118,19 @@ type Header struct {
 	Owner   string   `json:"owner"` // the owner name that this run writes into its lock
 	// AccountPrefix is true if the state of the run's stack is stored under a key prefix with its account ID (StateAddress.AccountPrefix).
 	AccountPrefix bool `json:"accountPrefix,omitempty"`
-	// Moving lists stacks of other accounts whose state is stored at the S3 keys that this run needs for its own state. The run frees those
-	// keys by moving each listed stack's state under that stack's account prefix.
+	// Moving is set if the S3 keys that this run needs for its state are occupied by the state of stacks in other accounts. It lists those
+	// stacks. The run frees the keys by moving each listed stack's state under a prefix for that stack's account.
 	Moving []StackRef `json:"moving,omitempty"`
 
 	Status Status `json:"status"`
 	Result Result `json:"result,omitempty"`
-	// Epoch is incremented each time the run is fenced for recovery. The store rejects an operation record that is written with an older
-	// epoch.
+	// Epoch is incremented each time that a process takes the run over to recover it. The store rejects an operation record that is written
+	// with an older epoch, which locks out ("fences") the processes that were executing the run.
 	Epoch int `json:"epoch"`
-	// Decision is the sequence number of the last decision that the engine's Next step made. Waves counts the decisions that started a wave.
+	// Decision is the sequence number of the engine's last decision about what to do next (its Next step).
 	Decision int `json:"decision"`
-	Waves    int `json:"waves"`
+	// Waves counts the decisions that started a wave, which is a group of operations that start together.
+	Waves int `json:"waves"`
 	// Execution is the name of the state machine execution that currently executes the run. If SecretNames is true, Execution is empty until
 	// the execution has started.
 	Execution string `json:"execution,omitempty"`
@@ -145,8 +146,9 @@ type Header struct {
 	Cause string `json:"cause,omitempty"`
 	// Waiting says what the run waits for. It is nil while the run works or waits for AWS.
 	Waiting *Waiting `json:"waiting,omitempty"`
-	// StateETag and SidecarETag are the ETags of the state file and the sidecar, as this run last saved them.
-	StateETag   string `json:"stateEtag,omitempty"`
+	// StateETag is the ETag of the stack's state file, as this run last saved it.
+	StateETag string `json:"stateEtag,omitempty"`
+	// SidecarETag is the same for the sidecar, a second file with further data about the stack, such as its account and parameters.
 	SidecarETag string `json:"sidecarEtag,omitempty"`
 	// Phase is the engine's current phase: forward, cleanup or rollback.
 	Phase string `json:"phase,omitempty"`
@@ -166,8 +168,8 @@ type Header struct {
 // OpStatus is the stage of an operation's lifecycle.
 type OpStatus string
 
-// An operation starts as INTENT, which is recorded before the provider is called. It is RUNNING once the provider has returned a handle.
-// It ends in one of the three terminal statuses.
+// An operation starts as INTENT, which is recorded before the provider is called. It is RUNNING once the provider has returned a token for
+// polling it (a provider.Handle). It ends in one of the three terminal statuses.
 const (
 	OpIntent    OpStatus = "INTENT"
 	OpRunning   OpStatus = "RUNNING"
@@ -214,7 +216,8 @@ type Op struct {
 	// After is the resource's state entry after the operation. It is absent if the resource was deleted.
 	After json.RawMessage `json:"after,omitempty"`
 	// Masked maps the path of each secret that is redacted in Op.After to a keyed digest of that secret. The digests are later saved in the
-	// sidecar. If an update failed, Masked has the digests of the secrets that the update tried to change.
+	// sidecar, a file that accompanies the stack's state. If an update failed, Masked has the digests of the secrets that the update tried
+	// to change.
 	Masked map[string]string `json:"masked,omitempty"`
 	// Attributes is the location of the resource's secret attributes in the run's encrypted store (secret.Vault), or "" if no attribute is
 	// secret. In Op.After, those attributes are replaced with "***".
@@ -225,7 +228,8 @@ type Op struct {
 	Doubts int `json:"doubts,omitempty"`
 	// Doubt is the error kind of the last call with an unknown outcome.
 	Doubt provider.Kind `json:"doubt,omitempty"`
-	// Drifted lists the properties that differed from the drift baseline before an update. It is nil if the resource was not read.
+	// Drifted lists the properties whose live values differed from the expected ones before an update. It is nil if the resource was not
+	// read.
 	Drifted []string `json:"drifted,omitzero"`
 	// Former is set for an update that adds properties. It holds the live values of those properties before the update
 	// (provider.Request.Former).
@@ -250,7 +254,7 @@ type Op struct {
 	FinishedAt time.Time `json:"finishedAt,omitzero"`
 	// Folded is unused: the engine neither sets nor reads it.
 	Folded bool `json:"folded,omitempty"`
-	// AcceptedAt is when the provider first returned a handle in this attempt.
+	// AcceptedAt is when the provider first reported, in this attempt, that the operation was in progress and had to be polled.
 	AcceptedAt time.Time `json:"acceptedAt,omitzero"`
 
 	Version int64 `json:"-"`
@@ -279,13 +283,14 @@ type Store interface {
 	// ListRuns returns headers, newest first.
 	ListRuns(ctx context.Context, f Filter) ([]Header, error)
 
-	// SetHead records the current run of a stack. Head returns it, or "" if there is none.
+	// SetHead records which run is a stack's current run. Head returns the ID of that run, or "" if there is none.
 	SetHead(ctx context.Context, stack StackRef, runID string) error
 	Head(ctx context.Context, stack StackRef) (string, error)
 
-	// PutOp atomically checks two conditions and stores an operation record. The run's header must have the given status and the epoch
-	// op.Epoch, or PutOp returns ErrFenced. The stored record must have the version op.Version, or PutOp returns ErrConflict. Version 0 means
-	// that no record may exist yet. On success, PutOp returns op with its new Version.
+	// PutOp atomically checks two conditions and stores an operation record. First, the run's header must have the status `in` and the
+	// epoch op.Epoch. Otherwise another process has taken the run over, and PutOp returns ErrFenced. Second, the stored record must have
+	// the version op.Version, or PutOp returns ErrConflict. Version 0 means that no record may exist yet. On success, PutOp returns op with
+	// its new Version.
 	PutOp(ctx context.Context, runID string, in Status, op Op) (Op, error)
 	// Op returns one operation record, or ErrNotFound.
 	Op(ctx context.Context, runID, opID string) (Op, error)

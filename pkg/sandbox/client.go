@@ -14,8 +14,9 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/format"
 )
 
-// Client calls the direct API of the sandbox at Endpoint, for one account and region. If the sandbox rejects a request, the error is a
-// *Refusal. A failed operation is reported in a ProgressEvent, not as an error.
+// Client calls the sandbox (the simulated AWS) at Endpoint, for one account and region. It uses the sandbox's direct API, which stands in
+// for the services' own APIs. If the sandbox rejects a request, the error is a *Refusal. A failed operation is reported in a ProgressEvent,
+// not as an error.
 type Client struct {
 	Endpoint string
 	Account  string       // DefaultAccount when empty
@@ -46,9 +47,10 @@ func (c *Client) Create(ctx context.Context, typeName, label string, properties 
 	return e, c.call(ctx, "Create", directInput{Type: typeName, Label: label, Properties: properties, ClientToken: clientToken, Settled: c.FullWait}, &e)
 }
 
-// Update starts updating a resource to the given complete set of properties. The `known` argument has the previous properties, which
-// distinguish resources that have the same ID under different parents. If `known` is not nil, every unchanged property keeps its live
-// value. This mimics the SDK providers, which send only the properties that changed in the template.
+// Update starts updating a resource to the given complete set of properties. `known` has the previous properties, and serves two purposes.
+// It distinguishes resources that have the same ID under different parents, such as the "prod" stages of two APIs. Also, a property that is
+// the same in `known` and `properties` keeps its live value. This mimics the SDK providers, which send only the properties that changed in
+// the template.
 func (c *Client) Update(ctx context.Context, typeName, identifier string, known, properties map[string]any, clientToken string) (ProgressEvent, error) {
 	var e ProgressEvent
 	return e, c.call(ctx, "Update", directInput{Type: typeName, Identifier: identifier, Known: known, Properties: properties, ClientToken: clientToken, Settled: c.FullWait}, &e)
@@ -101,7 +103,7 @@ func (c *Client) call(ctx context.Context, operation string, in directInput, out
 	region := cmp.Or(c.Region, DefaultRegion)
 	request.Header.Set("Content-Type", "application/json")
 	request.Header.Set(directHeader, directPrefix+operation)
-	// The sandbox reads the credential scope and checks no signature.
+	// The sandbox takes the account and region from this header. It checks no signature, so none is computed.
 	request.Header.Set("Authorization", "AWS4-HMAC-SHA256 Credential="+account+"/20000101/"+region+"/sandbox/aws4_request")
 	client := c.HTTP
 	if client == nil {

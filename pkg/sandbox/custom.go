@@ -141,8 +141,8 @@ func (c *customCall) create() (CustomResourceResponse, error) {
 	return c.success(physical), nil
 }
 
-// store inserts the custom resource. Only its ServiceToken is recorded as a reference to another resource, because only the real handler
-// knows what the other properties mean.
+// store inserts the custom resource. It records only one reference to another resource: the ServiceToken. The other properties are not
+// searched for references, because only the real handler knows what they mean.
 func (c *customCall) store(row *resourceRow) error {
 	var err error
 	row.id, err = c.tx.insert(`INSERT INTO resources (account, region, type, identifier, route, model, born) VALUES (?, ?, ?, ?, ?, ?, ?)`,

@@ -19,9 +19,11 @@ const DatabaseName = "sandbox.db"
 
 // tables is the database schema. A change needs a new version in layout.go. Times are Unix milliseconds.
 //
-// A resource exists between the times in its `born` and `gone` columns. Until the time in the `changed` column, readers see the model in
-// the `prior` column. The `cascades` table lists the resources that are being deleted with their owner. The `news` table has the recent
-// writes for eventual consistency (eventual.go). The `versions` table has the versions of parameters and secrets (versions.go).
+// A resource exists from the time in its `born` column until the time in its `gone` column. An update becomes visible at the time in the
+// `changed` column. Until then, readers see the old properties, which are in the `prior` column.
+//
+// The `cascades` table lists the resources that are being deleted together with the resource that owns them. The `news` table lists recent
+// writes, to simulate eventual consistency (eventual.go). The `versions` table has the versions of parameters and secrets (versions.go).
 const tables = `
 CREATE TABLE IF NOT EXISTS resources (
 	id INTEGER PRIMARY KEY, account TEXT NOT NULL, region TEXT NOT NULL, type TEXT NOT NULL, identifier TEXT NOT NULL,
@@ -70,7 +72,7 @@ type database struct {
 	once   sync.Once
 }
 
-// unit is one request's part of a shared transaction.
+// unit is the database work of one request. The work of several requests is committed in one transaction.
 type unit struct {
 	work func(*tx) error
 	err  chan error
@@ -89,8 +91,8 @@ func openDatabase(ctx context.Context, dir string) (*database, error) {
 	}
 	const pragmas = "?_pragma=busy_timeout(20000)&_pragma=journal_mode(WAL)&_pragma=synchronous(NORMAL)&_pragma=temp_store(MEMORY)"
 	name := "file:" + filepath.Join(dir, DatabaseName) + pragmas
-	// Only the writer benefits from a large cache, because every write invalidates the readers' caches. Random keys spread writes across many
-	// index pages. Checkpointing less often avoids copying the same page many times.
+	// Only the writing connection gets a large cache, because every write invalidates the readers' caches. WAL checkpoints are also made
+	// less frequent. Random keys spread the writes across many index pages, and frequent checkpoints would copy the same page many times.
 	write, err := sql.Open("sqlite", name+"&_pragma=cache_size(-12000)&_pragma=wal_autocheckpoint(8000)")
 	if err != nil {
 		return nil, fmt.Errorf("opening the sandbox database: %w", err)
@@ -152,7 +154,7 @@ func (d *database) update(ctx context.Context, work func(*tx) error) error {
 	case err := <-u.err:
 		return err
 	case <-d.done:
-		// The loop may have sent the result just before it ended.
+		// The goroutine that runs the transactions may have sent the result just before it ended.
 		select {
 		case err := <-u.err:
 			return err
@@ -185,7 +187,7 @@ func (d *database) loop() {
 	}
 }
 
-// transact runs units in one transaction, each in a savepoint.
+// transact runs the work of several requests in one transaction. Each request gets its own savepoint.
 func (d *database) transact(units []*unit) {
 	t := &tx{ctx: context.Background(), d: d}
 	results := make([]error, len(units))

@@ -60,7 +60,8 @@ func protectedBy(model map[string]any) string {
 	return ""
 }
 
-// remove deletes one resource immediately, or schedules its deletion for the end of the operation.
+// remove deletes the resource `id` at the time `due`, or immediately if that time has passed. `owner` is the resource whose deletion was
+// requested. If id is a different resource, remove records it as a cascading delete.
 func (o *operation) remove(owner, id, due int64) error {
 	if due <= millis(o.now) {
 		return drop(o.tx, id)

@@ -92,8 +92,8 @@ const (
 	functionFn  = `{"FunctionName":"fn","Role":"arn:aws:iam::123456789012:role/outside","Runtime":"nodejs22.x","Handler":"index.handler","Code":{"ZipFile":"x"}}`
 )
 
-// testResource is one resource of a test. In its model, {Name} is replaced by the identifier of the earlier resource with that name.
-// {Name.Path} is replaced by the value at that path in the earlier resource.
+// testResource is one resource of a test. Its model (its properties as JSON) may refer to earlier resources by name. For a resource named
+// Queue, {Queue} is replaced by its identifier, and {Queue.Arn} by the value at its path Arn.
 type testResource struct{ name, typeName, model string }
 
 func (b *harness) build(resources []testResource) map[string]string {

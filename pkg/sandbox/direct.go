@@ -6,7 +6,8 @@ import (
 	"time"
 )
 
-// directInput has the fields of all requests of the direct API. Properties are JSON values, not JSON text.
+// directInput has the fields of all requests of the direct API, which stands in for the services' own APIs. Unlike in Cloud Control,
+// properties are JSON values, not JSON text.
 type directInput struct {
 	Type         string         `json:"type,omitempty"`
 	Identifier   string         `json:"identifier,omitempty"`
@@ -22,15 +23,16 @@ type directInput struct {
 	Event *CustomResourceEvent `json:"event,omitempty"`
 	// Settled is true if the caller waits for the resource to stabilize, as CloudFormation does.
 	Settled bool `json:"settled,omitempty"`
-	// Unattended is true if the caller does not wait for the handler's response.
+	// Unattended is true if the caller does not wait for the response of a custom resource's handler.
 	Unattended bool `json:"unattended,omitempty"`
 }
 
 // DirectResource is a resource as its service's own API returns it.
 type DirectResource struct {
 	Identifier string `json:"identifier"`
-	// Properties has the readable properties that a template may set. Attributes has the values available to Fn::GetAtt.
+	// Properties has the readable properties that a template may set.
 	Properties map[string]any `json:"properties"`
+	// Attributes has the values that are available to Fn::GetAtt.
 	Attributes map[string]any `json:"attributes"`
 }
 
@@ -88,8 +90,8 @@ func (s *Sandbox) get(ctx context.Context, caller Caller, in directInput) (Direc
 	return DirectResource{Identifier: r.direct, Properties: settableOf(t, public(t, model)), Attributes: attributesOf(t, model, r.attributes)}, nil
 }
 
-// invokeHandler invokes a custom resource's handler with simulated latency. The handler continues if the caller disconnects, and a
-// repeated request gets the same response. A request with Unattended set does not wait, and gets an empty status until the handler has
+// invokeHandler invokes a custom resource's handler with simulated latency. The handler continues if the caller disconnects, and a repeated
+// request gets the same response. If unattended is true, invokeHandler does not wait, and returns an empty status until the handler has
 // finished.
 func (s *Sandbox) invokeHandler(ctx context.Context, caller Caller, e CustomResourceEvent, unattended bool) (CustomResourceResponse, error) {
 	response, began, err := s.invokeCustom(ctx, caller, e)

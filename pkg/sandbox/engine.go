@@ -101,8 +101,9 @@ type mutation struct {
 	desired     map[string]any // all properties, for a create or for an update through the direct API
 	patch       string         // set for an update through Cloud Control
 	clientToken string
-	// known and label correspond to directInput.Known and directInput.Label. The request's digest does not include them.
+	// known has properties that distinguish resources with the same ID under different parents. The digest method ignores it.
 	known map[string]any
+	// label becomes part of the physical ID, for types whose ID is chosen by the caller. The digest method ignores it.
 	label string
 	// stabilize is true if the caller waits for the resource to stabilize, as CloudFormation does.
 	stabilize bool
@@ -144,8 +145,8 @@ func (s *Sandbox) lookup(r route, typeName string) (*schema.Type, error) {
 	return t, nil
 }
 
-// submit accepts a mutation and returns its first progress event, or the progress of an earlier request with the same client token. The
-// outcome is decided immediately, and becomes visible after the simulated latency.
+// submit accepts a create, update or delete request and returns its first progress event. If an earlier request had the same client token,
+// it returns the progress of that request instead. The outcome is decided immediately, and becomes visible after the simulated latency.
 func (s *Sandbox) submit(ctx context.Context, m mutation) (ProgressEvent, error) {
 	t, err := s.lookup(m.route, m.typeName)
 	if err != nil {
@@ -230,7 +231,7 @@ func checkModel(t *schema.Type, properties map[string]any) error {
 	return apiError(codeValidation, "Model validation failed (%s)", strings.Join(parts, "\n"))
 }
 
-// operation is one mutation inside the transaction that carries it out.
+// operation is a create, update or delete request, together with the database transaction that carries it out.
 type operation struct {
 	mutation
 	s       *Sandbox
@@ -241,7 +242,7 @@ type operation struct {
 	request requestRow
 }
 
-// due returns the time at which the operation ends. The simulated latency is scaled by the fraction `part`.
+// due returns the time at which the operation ends. `part` is the fraction of the simulated latency to apply: 1 is the whole latency.
 func (o *operation) due(op string, part float64) time.Time {
 	if o.s.speed <= 0 {
 		return o.now

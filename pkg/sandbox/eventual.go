@@ -10,8 +10,9 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/eventual"
 )
 
-// recordWrite records the time of a create (eventual.Made) or an update (eventual.Granted), to simulate eventual consistency. If the
-// resource is attached to other resources, it also records a permission change on each of them.
+// recordWrite records the time of a create (eventual.Made) or an update (eventual.Granted), to simulate eventual consistency. Some
+// resources grant permissions to others, as a policy does to its roles. recordWrite then also records a permission change for each of those
+// others.
 func (o *operation) recordWrite(row *resourceRow, event eventual.Event, at time.Time) error {
 	if !o.s.eventual {
 		return nil
@@ -58,8 +59,8 @@ func (o *operation) storeWrite(n eventual.News, at time.Time) error {
 		o.caller.Account, o.caller.scopeOf(n.Type), n.Type, n.Name, n.Event, millis(at))
 }
 
-// consistencyFailure returns an eventual consistency error if the model depends on a recent write that has not propagated yet. It ignores
-// the references that the previous model already had.
+// consistencyFailure simulates eventual consistency. It returns a failure if the resource's properties (model) refer to something that was
+// written too recently to have propagated. It ignores the references that the previous properties already had.
 func (o *operation) consistencyFailure(model, previous map[string]any) (f failure, refused bool, err error) {
 	if !o.s.eventual {
 		return f, false, nil
@@ -94,8 +95,8 @@ func (o *operation) consistencyFailure(model, previous map[string]any) (f failur
 	return f, false, nil
 }
 
-// referencedNames returns the names of the resources that a model refers to, limited to the references that the eventual consistency rule
-// covers.
+// referencedNames returns the names of the resources that a resource's properties (model) refer to. It considers only the references that
+// r, an eventual consistency rule, applies to.
 func (o *operation) referencedNames(r eventual.Rule, model map[string]any) ([]string, error) {
 	var names []string
 	for _, path := range r.At {
@@ -139,7 +140,8 @@ func (s *Sandbox) notYetVisible(r resourceRow, now time.Time) bool {
 	return s.lagging(lag, r.createdAt, now)
 }
 
-// ruleFailure returns a rule's error as a Cloud Control handler reports it, with a handler error code and the service's message.
+// ruleFailure returns the error that an eventual consistency rule prescribes. It has the form that a Cloud Control handler reports: a
+// handler error code and the service's message.
 func ruleFailure(r eventual.Rule, n eventual.News, model map[string]any) failure {
 	code := failureInvalidRequest
 	switch {

@@ -100,8 +100,8 @@ func TestRequestsWithoutRecentReferencesSucceed(t *testing.T) {
 		b := newHarness(t, Options{Eventual: true, Seed: seed})
 		b.do(setupStep{typeName: "AWS::IAM::Role", model: `{"RoleName":"new",` + trust + `}`})
 		b.do(setupStep{typeName: "AWS::SecretsManager::Secret", model: `{"Name":"one/s"}`, deleted: true})
-		// None of the following steps is affected by eventual consistency. The secret has a different name, and the function uses an older role.
-		// The key policy has no specific principal, and a log group's name can be reused immediately.
+		// Eventual consistency must affect none of the following steps. The secret's name differs from that of the deleted secret. The
+		// function does not use the new role. The key policy names no specific principal. A log group's name can be reused immediately.
 		b.do(setupStep{typeName: "AWS::SecretsManager::Secret", model: `{"Name":"two/s"}`})
 		b.do(setupStep{typeName: "AWS::Lambda::Function", model: `{"Role":"arn:aws:iam::123456789012:role/outside","Code":{"ZipFile":"x"}}`})
 		b.do(setupStep{typeName: "AWS::KMS::Key", model: `{"KeyPolicy":` + allowAnyonePolicy + `}`})

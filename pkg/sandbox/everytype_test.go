@@ -249,7 +249,7 @@ func TestEveryOtherTypeCompletesItsLifecycleThroughTheDirectAPI(t *testing.T) {
 				t.Errorf("%s has no %s", name, attribute)
 			}
 		}
-		// A policy without a topic or a queue has no ID.
+		// Ignore an empty ID. A topic policy or queue policy has no ID if it lists no topic or queue.
 		if wrong := attributeMismatch(typ, id, r.Attributes); id != "" && wrong != "" {
 			t.Errorf("%s %s: got %s, want the sandbox's values", name, referenceProblem, wrong)
 		}

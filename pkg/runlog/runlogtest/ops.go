@@ -203,7 +203,8 @@ func raceOp(t *testing.T, s runlog.Store) {
 	}
 }
 
-// raceFence writes operations while another goroutine fences the run. Every write that the store accepted must be visible after the fence.
+// raceFence writes operations while another goroutine fences the run, that is, updates the header so that further writes are rejected.
+// Every write that the store accepted must be visible after that update.
 func raceFence(t *testing.T, s runlog.Store) {
 	const n = 40
 	h := create(t, s, header("r1"))
