@@ -275,6 +275,6 @@ func conditional(s *shape, path string) bool {
 	return false
 }
 
-// writeOnlyRequired reports whether an update may have to resend a write-only property. A patch is applied to a model that omits such
-// properties.
+// writeOnlyRequired reports whether an update may have to resend a write-only property. Cloud Control applies a patch to the properties
+// that it reads from the resource, and those lack the write-only ones.
 func writeOnlyRequired(t *schema.Type) bool { return len(t.WriteOnly) > 0 }

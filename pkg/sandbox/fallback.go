@@ -28,8 +28,8 @@ func (m *generator) fallback(path string) any {
 	return m.generateValue(path, p, 0)
 }
 
-// fromInput derives a value from a sibling property named …Input. For example, Name comes from ConnectionInput.Name, DatabaseName from
-// DatabaseInput.Name, and IdentifierPartitionInputValues from PartitionInput.Values.
+// fromInput takes the value for a path from a top-level property whose name ends in "Input". For example, Name comes from
+// ConnectionInput.Name, DatabaseName from DatabaseInput.Name, and IdentifierPartitionInputValues from PartitionInput.Values.
 func (m *generator) fromInput(path string) string {
 	for _, k := range slices.Sorted(maps.Keys(m.model)) {
 		object, ok := m.model[k].(map[string]any)
@@ -59,7 +59,8 @@ func (m *generator) numbered(path string) bool {
 	return strings.HasSuffix(kind, "Version") && m.t.IsReadOnly([]string{path}) && (path == "Version" || path == "VersionNumber" || path == kind)
 }
 
-// nextVersion returns the next version number of the parent resource. The names and IDs that the caller supplied identify the parent.
+// nextVersion returns the number for a new version resource, such as a Lambda version. Each parent resource has its own counter. The parent
+// is identified by the names, IDs and ARNs among the properties that the caller supplied.
 func (m *generator) nextVersion() string {
 	key := []string{m.caller.Account, m.caller.Region, m.t.Name}
 	for _, name := range slices.Sorted(maps.Keys(m.model)) {

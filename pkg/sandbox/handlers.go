@@ -23,14 +23,15 @@ type handler struct {
 	// replaces reports whether a change requires a replacement, in which case the update handler returns NotUpdatable. The function may be
 	// nil.
 	replaces func(t *schema.Type, before, after map[string]any) bool
-	// readError and deleteError are set if the read or delete handler fails because it needs more than the resource's identifier. They hold
-	// the handler's error message.
+	// readError and deleteError are the error messages of a read or delete handler that always fails, because it needs more than the
+	// resource's identifier. They are empty if the handler works.
 	readError, deleteError string
 }
 
-// addition is a value that AWS adds to a model.
+// addition is a default value that AWS adds to a resource's properties.
 type addition struct {
-	// path may contain "*" to match the items of a list. Missing parent objects are created, unless they come before the "*" in the path.
+	// path is where the value goes. A "*" in it matches the items of a list. Missing parent objects are created, but only those that come
+	// after the "*", if the path has one.
 	path string
 	// value is the value to add, as JSON text.
 	value string
@@ -74,7 +75,8 @@ func (p predicate) not() predicate {
 	return func(model map[string]any) bool { return !p(model) }
 }
 
-// handler returns the known behavior of the type's Cloud Control handlers. That behavior does not apply to the direct API.
+// handler returns the known behavior of the type's Cloud Control handlers. That behavior does not apply if the request uses the direct API,
+// which stands in for the service's own API.
 func (o *operation) handler() handler {
 	if o.route != routeCloudControl {
 		return handler{}

@@ -19,9 +19,11 @@ const (
 	noProxyName       = "Value null at 'dBProxyName' failed to satisfy constraint: Member must not be null"
 )
 
-// handlers maps each type to the known behavior of its Cloud Control handlers. The table is independent of the provider's rules in package
-// resourcetype, so that the sandbox can test those rules. If AWS adds a value that the type's schema forbids, the entry needs no explicit
-// rejection, because every patched model is validated against the schema.
+// handlers maps each type to the known behavior of its Cloud Control handlers. The table is deliberately independent of the provider's
+// rules in package resourcetype, so that the sandbox can test those rules.
+//
+// AWS sometimes adds a default value that the type's own schema forbids, which makes later updates fail. An entry need not list that
+// failure under `rejections`, because the sandbox validates the properties against the schema after every patch.
 var handlers = map[string]handler{
 	"AWS::Bedrock::Flow": {
 		source: updateMeasurements,
@@ -138,7 +140,8 @@ var handlers = map[string]handler{
 	"AWS::RDS::DBInstance": {
 		source: handlerSources + "rds",
 		replaces: func(_ *schema.Type, _, after map[string]any) bool {
-			return getString(after, "DBSnapshotIdentifier") != "" // The live model omits this property, so any value counts as a change.
+			// A read never returns this property, so any value in the patched properties counts as a change.
+			return getString(after, "DBSnapshotIdentifier") != ""
 		},
 	},
 	"AWS::RDS::DBProxyTargetGroup": {source: handlerSources + "rds/issues/475", readError: noProxyName, deleteError: noProxyName},

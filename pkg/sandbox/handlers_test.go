@@ -14,8 +14,9 @@ import (
 
 const versionARN = "arn:aws:states:us-east-1:123456789012:stateMachine:m:1"
 
-// knownRejections lists common changes that are rejected if the patch simply replaces whole properties. The `declared` field adjusts the
-// type's minimal model for the create, and the `change` field is the update.
+// knownRejections lists common updates that Cloud Control rejects if the patch simply replaces whole properties. `declared` has the
+// properties for the create, which are merged into the smallest valid properties of the type. `change` has the properties that the update
+// changes.
 var knownRejections = []struct{ typeName, declared, change string }{
 	{"AWS::Bedrock::Flow", `{"DefinitionString":"{}"}`, `{"Description":"d"}`},
 	{"AWS::CloudFormation::StackSet", `{"TemplateURL":"https://example.com/t"}`, `{"Description":"d"}`},
@@ -55,8 +56,8 @@ func (r *subject) createMinimal(adjustments string) map[string]any {
 	return declared
 }
 
-// expectPlainPatchRefused checks that a naive patch is rejected. The patch sends the whole value of each property that has changed or has
-// a write-only part.
+// expectPlainPatchRefused checks that the sandbox rejects a naive patch. Such a patch replaces the whole value of each property that has
+// changed, and of each property that has a write-only part.
 func (r *subject) expectPlainPatchRefused(previous, desired map[string]any) {
 	r.t.Helper()
 	var patch []cc.PatchOperation

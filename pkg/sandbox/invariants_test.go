@@ -47,8 +47,8 @@ var adjustments = map[string]string{
 	"AWS::StepFunctions::StateMachineAlias":          `{"RoutingConfiguration":null}`,
 }
 
-// The test uses the real provider to manage a resource of each type, with every property set. Either each operation has the correct result,
-// or the plan reports the problem.
+// The test uses the real Cloud Control provider to manage a resource of each type, with every property set. Each operation must either have
+// the correct result, or fail in a way that the plan has warned about.
 func TestEveryCloudControlTypeKeepsTheLifecycleInvariants(t *testing.T) {
 	s := newHarness(t, Options{}).s
 	counts := tally{}
@@ -68,7 +68,8 @@ func TestEveryCloudControlTypeKeepsTheLifecycleInvariants(t *testing.T) {
 	counts.log(t)
 }
 
-// invariantCheck checks the lifecycle invariants ("laws") for one resource. Every check starts from the same model.
+// invariantCheck checks, for one resource, the rules that every create, update and delete must follow. Every check starts from the same
+// properties.
 type invariantCheck struct {
 	*subject
 	counts    tally
@@ -137,8 +138,8 @@ func (c invariantCheck) takenName() {
 		c.t.Fatalf("a create over a taken name returned %v, want AlreadyExists", err)
 	}
 	failures := []error{err}
-	// Also test a throttled create. Its error could wrongly identify the existing resource as one that this request created. That can
-	// happen only if the identifier is derived from the properties.
+	// Also test a throttled create. Its error must not claim that this request created the existing resource. That mistake is possible only
+	// if the identifier is derived from the properties.
 	if strings.Contains(err.Error(), c.id) {
 		c.failWith = cctypes.HandlerErrorCodeThrottling
 		_, err = c.run(provider.Request{Properties: c.declared})
@@ -153,8 +154,8 @@ func (c invariantCheck) takenName() {
 	c.counts["second creates: the name is taken, and its resource is not touched"]++
 }
 
-// update runs an update if the planned action is an update, and reports whether the update succeeded. Other outcomes are tallied in
-// c.counts.
+// update compares the properties as the planner would, and runs the update if the plan is an in-place update. It reports whether the update
+// ran and succeeded. Other acceptable outcomes are counted in c.counts.
 func (c invariantCheck) update(kind, path string, previous, desired map[string]any) bool {
 	action, changes := diff.Reassess(c.typ, c.typ.Name, previous, desired)
 	if action != diff.ActionUpdate {
@@ -226,7 +227,7 @@ func (c invariantCheck) change(name string) {
 	c.expect("the rollback of a failed change of "+name, desired, c.declared)
 	c.counts["rollbacks of a failed change: right"]++
 
-	// The same change must also work if the template omits the create-only fields and AWS chose their values.
+	// Repeat the change with a template that omits the property's create-only fields, as if AWS had chosen their values. It must work too.
 	chosen := func(path []string) bool {
 		_, inObjects := jsonvalue.Field(c.declared, path...)
 		return len(path) > 1 && path[0] == name && inObjects && livemodel.CreateOnly(c.typ, path) && !c.typ.IsWriteOnly(path)

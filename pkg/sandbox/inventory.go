@@ -17,9 +17,10 @@ type Resource struct {
 	Identifier string         `json:"identifier"`
 	Properties map[string]any `json:"properties"`
 
-	// primary and model are the identifier and properties that Cloud Control returns.
+	// primary is the identifier that Cloud Control returns for the resource.
 	primary string
-	model   map[string]any
+	// model has the properties that Cloud Control returns.
+	model map[string]any
 	// notYetVisible is true while the resource is too new to appear in list calls, which simulates eventual consistency.
 	notYetVisible bool
 }

@@ -8,7 +8,7 @@ import (
 )
 
 // LastRequest returns the time of the last write request, or the zero time if there was none. The time comes from the clock of the process
-// that made the request. A process whose clock shows an earlier time can't see that write.
+// that made the request. Another process that uses the sandbox can't see that write until its own clock has reached this time.
 func (s *Sandbox) LastRequest(ctx context.Context) (time.Time, error) {
 	var last sql.NullInt64
 	err := s.db.read.QueryRowContext(ctx, `SELECT max(t) FROM (

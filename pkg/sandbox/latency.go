@@ -19,8 +19,8 @@ const (
 	routeCustom       route = "custom"
 )
 
-// opStabilize is the latency table's key for the extra time that a resource needs to stabilize after a create or update. CloudFormation
-// waits for this stabilization.
+// opStabilize is a pseudo-operation in the table of latencies. Its latency is the extra time that a resource needs to stabilize after a
+// create or update. CloudFormation waits for this stabilization.
 const opStabilize = "SETTLE"
 
 // Operations, as Cloud Control names them.

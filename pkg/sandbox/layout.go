@@ -9,8 +9,8 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/localdb"
 )
 
-// layout is the application ID and schema version that mark the database file. Files from the first releases have the tables but no mark.
-// Version 2 added the `news` table, and version 3 added the `versions` table.
+// layout has the application ID and the schema version that are stored in the database file to identify it. Files from the first releases
+// have the tables, but neither of these values. Version 2 added the `news` table, and version 3 added the `versions` table.
 var layout = localdb.Mark{
 	Application: 0x536c5362, // "SlSb"
 	Newest:      3,
@@ -52,8 +52,8 @@ func prepareTables(ctx context.Context, conn *sql.Conn) error {
 	return layout.Set(ctx, conn)
 }
 
-// lacksDirectIDs reports whether the database predates the column for resource IDs in the direct API. The migration fills that column with
-// the Cloud Control identifiers, because existing state files already use those identifiers.
+// lacksDirectIDs reports whether the database is too old to have the `direct` column, which holds each resource's ID in its service's own
+// API. The migration fills that column with the Cloud Control identifiers, because existing state files already use those identifiers.
 func lacksDirectIDs(ctx context.Context, conn *sql.Conn) (bool, error) {
 	var columns, kept int
 	const count = `SELECT count(*), count(*) FILTER (WHERE name = 'direct') FROM pragma_table_info('resources')`

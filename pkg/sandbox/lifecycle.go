@@ -100,8 +100,8 @@ func (o *operation) generated(row *resourceRow) bool {
 	return len(o.t.PrimaryIdentifier) == 0 || slices.ContainsFunc(o.t.PrimaryIdentifier, filled)
 }
 
-// completeModel completes a model with generated values. The `filled` argument lists the values that the sandbox generated for the previous model,
-// and those values are kept.
+// completeModel adds generated values, such as IDs and ARNs, to the desired properties. In an update, `previous` has the resource's current
+// properties, and `filled` lists the paths in them that the sandbox generated. The values at those paths are kept.
 func (o *operation) completeModel(desired, previous map[string]any, filled []string) (*resourceRow, error) {
 	model := format.Clone(desired)
 	shape := o.s.shapes[o.typeName]
@@ -201,8 +201,8 @@ func (o *operation) update() error {
 			}
 		}
 		for _, path := range o.createOnly() {
-			// Create-only values that the caller omits are kept too. An example is a name that the caller generated because the template had no custom
-			// name.
+			// Also keep create-only values that the request omits. An example is a name that Slipway generated for the create because the
+			// template had no custom name.
 			if v, ok := get(row.model, path); ok && !present(desired, path) && !present(o.known, path) {
 				set(desired, path, format.Clone(v))
 			}
@@ -221,7 +221,8 @@ func (o *operation) update() error {
 	}
 	filled := renew(o.t, before, desired, row.filled)
 	for _, path := range o.t.CreateOnly {
-		// A patched model lacks write-only values. If such a value is also create-only, the resource keeps it.
+		// The patch was applied to the readable properties, so the result lacks write-only values. Copy back those that are also
+		// create-only, because the resource keeps them.
 		if v, ok := get(row.model, path); ok && !present(desired, path) {
 			set(desired, path, format.Clone(v))
 		}
@@ -318,7 +319,8 @@ func (o *operation) callerProperties(model map[string]any, filled []string) map[
 	return m
 }
 
-// restoreRequired restores required objects that were removed because all their fields are read-only. They are restored as empty objects.
+// restoreRequired puts an empty object in place of each required object that is in `before` but missing from `after`. Such an object
+// disappears when the read-only properties are removed, if it has no other fields.
 func restoreRequired(t *schema.Type, def *schema.Definition, before, after map[string]any) {
 	for _, name := range def.Required {
 		if _, object := before[name].(map[string]any); object && after[name] == nil {

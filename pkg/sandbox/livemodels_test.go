@@ -43,8 +43,8 @@ var liveExceptions = map[string]struct{ problem, reason string }{
 	"AWS::Lambda::Function":         {"[Code] not found", "the record lacks a required property"},
 }
 
-// Each resource starts with a model that the real Cloud Control returned. The resource must show no changes and no drift. The sandbox must
-// accept a patch that adds a tag, and a patch for each declared property.
+// Each resource starts with properties that were recorded from the real Cloud Control. The resource must show no changes and no drift. The
+// sandbox must accept a patch that adds a tag, and a patch for each property that the resource's template declares.
 func TestRecordedLiveModelsCanBeUpdated(t *testing.T) {
 	data, err := os.ReadFile(filepath.Join(outsidedata.Corpus(t), "live-models", "records.jsonl"))
 	if err != nil {

@@ -94,7 +94,7 @@ func visit(v any, path []string, f func(value any)) {
 			visit(e, path[1:], f)
 		}
 	case []any:
-		// Registry schemas omit the "*" of a list in some paths.
+		// Visit every item of the list, even if the path has no "*" here. Some paths in the CloudFormation registry's schemas omit it.
 		rest := path
 		if path[0] == "*" {
 			rest = path[1:]

@@ -22,7 +22,8 @@ type directAPI struct {
 	attributes []rule
 }
 
-// parseDirectAPI parses a "direct" line of shapes.txt. The argument is the text after that keyword.
+// parseDirectAPI parses a "direct" line of shapes.txt, such as "direct id = {ResourceId} of RestApiId". The argument is the text after
+// "direct".
 func (s *shape) parseDirectAPI(line string) error {
 	path, template, ok := strings.Cut(line, " = ")
 	if !ok {
@@ -42,7 +43,8 @@ func (s *shape) parseDirectAPI(line string) error {
 	return nil
 }
 
-// fillDirect sets a completed resource's ID and attributes for the direct API. It generates no further values in the model.
+// fillDirect sets the ID and the attributes that a resource has in its service's own API (the direct API). The resource's properties must
+// already be complete, because fillDirect generates no further values for them.
 func (m *generator) fillDirect(row *resourceRow) {
 	row.direct = row.identifier
 	if m.shape == nil || m.shape.directAPI == nil {
@@ -133,8 +135,8 @@ func disambiguate(s *shape, found []resourceRow, known []map[string]any) (resour
 	return resourceRow{}, false
 }
 
-// belongs reports whether the model and the properties in `known` specify a common parent. It also returns true if either side specifies
-// no parent.
+// belongs reports whether a stored resource has the parent that a request refers to, for example whether a stage belongs to the right API.
+// `model` has the resource's properties, and `known` has the request's. It also returns true if either of them specifies no parent.
 func (o *directAPI) belongs(model map[string]any, known []map[string]any) bool {
 	if len(o.of) == 0 {
 		return true

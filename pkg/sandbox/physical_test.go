@@ -224,7 +224,8 @@ func TestResourcesInAnOlderDatabaseKeepTheirIdentifiers(t *testing.T) {
 	}
 }
 
-// Every path that a direct API rule in shapes.txt uses must exist in the schema. This includes the paths of parent properties.
+// Every property path that a "direct" line of shapes.txt uses must exist in the type's schema. This includes the paths of the properties
+// that identify the resource's parent.
 func TestDirectAPIShapesMatchTheSchemas(t *testing.T) {
 	shapes, err := parseShapes(shapesTable)
 	if err != nil {

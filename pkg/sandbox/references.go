@@ -21,9 +21,11 @@ type relations struct {
 	exists           map[string]bool // reference properties whose target must exist, keyed by "<type> <path>"
 	// unrelated is the set of properties that the schema wrongly describes as references. Its keys have the form "type path".
 	unrelated map[string]bool
-	// The sets owns, outlives and blocks determine what happens when the target of a reference is deleted; see relations.txt.
+	// These sets say what happens when a resource that another one refers to is deleted (see relations.txt). With `owns`, the referring
+	// resource is deleted too. With `outlives`, it stays. With `blocks`, the deletion fails.
 	owns, outlives, blocks map[referenceKind]bool
-	// related maps "type path" to the target type, for relations that the schema lacks.
+	// related lists the references that the schema does not describe. It maps "<type> <property path>" to the type that the property refers
+	// to.
 	related map[string]string
 }
 
@@ -129,7 +131,7 @@ func (w *referenceWalk) value(p *schema.Property, v any, path string, required b
 			if p.Elem != nil {
 				e = *p.Elem
 			}
-			// A list's relation applies to its items.
+			// If the schema says that a list refers to a resource type, each of its items refers to that type.
 			e.RelationType = cmp.Or(e.RelationType, p.RelationType)
 			elem = &e
 		}

@@ -64,8 +64,9 @@ type bottlerocketDocument struct {
 	Version string `json:"image_version"`
 }
 
-// documentField returns a function that computes the values of a family of JSON parameters. The first capture group of the family's
-// pattern selects the document, and the second selects a field. If the second group is empty, the value is the whole document.
+// documentField returns a function that computes the value of a public SSM parameter from a JSON document. The regular expression for the
+// parameter's name has two capture groups. The first is passed to `document` to build the document, and the second names one of its fields.
+// If the second is empty, the value is the whole document.
 func documentField(document func(region, of string) any) func(parameter) (string, bool) {
 	return func(p parameter) (string, bool) {
 		whole, err := json.Marshal(document(p.region, p.parts[0]))

@@ -87,8 +87,8 @@ func ofService(code string, below []string) (string, bool) {
 	return "", false
 }
 
-// ofEndpoint returns the value of a parameter that describes a service in a region. The last argument holds the remaining path segments,
-// such as "endpoint". If there are none, ofEndpoint returns the argument "self".
+// ofEndpoint returns the value of a public SSM parameter that describes a service in a region. `below` holds the remaining segments of the
+// parameter's path, such as "endpoint". If there are none, the value is `self`.
 func ofEndpoint(region, service, self string, below []string) (string, bool) {
 	if _, known := regions()[region]; !known || !node.MatchString(service) || len(below) > 1 {
 		return "", false

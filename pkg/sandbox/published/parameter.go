@@ -32,7 +32,8 @@ func Parameter(region, name string) (value string, ok bool) {
 	return "", false
 }
 
-// parameter is a parameter name that matched the pattern of a family. The parts field holds the capture groups.
+// parameter is a requested parameter whose name has matched one of the known name patterns (see family). `parts` holds the pattern's
+// capture groups.
 type parameter struct {
 	region, name string
 	parts        []string
