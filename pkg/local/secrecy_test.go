@@ -255,7 +255,8 @@ func rawRows(t *testing.T, dir, file string, columns map[string]string) map[stri
 	return seen
 }
 
-// rawObjects looks for the marker in the stored objects of a kind and counts them.
+// rawObjects checks that the marker string appears in no stored object whose key contains "kind". It returns the number of objects that it
+// checked.
 func rawObjects(t *testing.T, p *Plane, kind string) int {
 	t.Helper()
 	infos, err := p.engine.Objects.List(context.Background(), "")

@@ -90,8 +90,8 @@ func (a *slotAccount) wrote(want ...string) {
 	}
 }
 
-// has checks that the account has one resource of the type per given text, and that each resource's properties contain the corresponding
-// text.
+// has checks that the account has exactly len(texts) resources of the given type, and that each text appears in the properties of one of
+// them.
 func (a *slotAccount) has(typeName string, texts ...string) {
 	a.t.Helper()
 	found := must(a.Sandbox().List(context.Background(), sandbox.Filter{Type: typeName}))(a.t)
@@ -125,7 +125,8 @@ func allowing(action string) object {
 	return object{"Version": "2012-10-17", "Statement": []any{object{"Effect": "Allow", "Action": action, "Resource": "*"}}}
 }
 
-// slotKind is a policy resource type, together with the resource that the policy attaches to.
+// slotKind describes a resource type that sets the single policy of another resource, such as AWS::SQS::QueuePolicy. It includes the
+// definition of that other resource.
 type slotKind struct {
 	typeName, property string
 	list               bool
@@ -298,7 +299,8 @@ func TestTwoDeployedOwnersGetAWarningAndRemovingOneKeepsThePolicy(t *testing.T) 
 	a := newSlotAccount(t)
 	k := queuePolicies
 	a.deploy(a.app(map[string]object{"Base": {"Target": k.target, "A": k.on(ref("Target"), "first")}, "User": {}}), runlog.ResultSucceeded)
-	// Add a second policy for the same target to the state. An earlier release would have allowed deploying it.
+	// Edit the state so that a second QueuePolicy resource, in another stack, sets the policy of the same queue. An earlier release allowed
+	// such a deploy.
 	user, etag, err := a.States().Load(context.Background(), "User", a.region)
 	if err != nil {
 		t.Fatal(err)

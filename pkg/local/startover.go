@@ -10,8 +10,9 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/localdir"
 )
 
-// StartOver deletes the sandbox and all its state, so that the next deploy creates everything again. If a run is in progress, StartOver
-// fails and leaves p open. Otherwise p is closed, even if the reset then fails because another process is using the folder.
+// StartOver deletes the sandbox (the simulated AWS) and the stacks' state, so that the next deploy creates everything again. If a run is in
+// progress, StartOver fails and leaves p open. In all other cases it closes p, even if the reset then fails because another process is
+// using the --local directory.
 func (p *Plane) StartOver(ctx context.Context) error {
 	running, err := p.Executions.List(ctx, asl.Query{Status: asl.StatusRunning})
 	if err != nil {

@@ -51,7 +51,7 @@ func refusedTemplates() map[string]string {
 		"aws-cloudformation-templates--example":                            "needs the macro S3Objects",
 		"aws-cloudformation-templates--macro":                              "needs the macro AWS::Serverless-2016-10-31",
 		"aws-cloudformation-templates--test":                               "needs the macro Explode",
-		// The SAM translator produces these from input that has a dangling reference or no type.
+		// The next templates are output of the SAM translator. Its input had a dangling reference or a resource without a type.
 		"sam--connector_dependson_replace": "DependsOn: nothing in the template is called Foo",
 		"sam--connector_hardcoded_props":   "nothing in the template is called Egg",
 		"sam--layers_with_intrinsics":      "nothing in the template is called LayerRuntimeString",
@@ -81,10 +81,11 @@ type templateTrip struct {
 	t     *testing.T
 	plane *Plane
 	asm   *assembly.Assembly
-	// given is an assembly with the SSM parameters and exports that the template needs. It is nil if the template needs none.
+	// given is a cloud assembly that provides the SSM parameters and exports that the template under test reads. It is nil if the template
+	// reads none.
 	given *assembly.Assembly
 
-	planned, deployed string // outcomes for the test's summary table
+	planned, deployed string // the outcomes of the plan and of the deploy, for the test's summary table
 }
 
 func TestRealTemplatesPlanOrAreRefusedAndDeploy(t *testing.T) {
@@ -118,8 +119,8 @@ func TestRealTemplatesPlanOrAreRefusedAndDeploy(t *testing.T) {
 
 const deployedWhole = "deployed, destroyed"
 
-// run plans a template and executes the plan. mustRefuse and mustFail are substrings of the expected plan and deploy errors, or "" if no
-// error is expected.
+// run plans a template and executes the plan. mustRefuse is a substring of the error expected from planning, and mustFail of the error
+// expected from the deploy. Each is "" if that step must succeed.
 func (trip *templateTrip) run(file, mustRefuse, mustFail string) (planned bool) {
 	t := trip.t
 	body, err := os.ReadFile(file)
@@ -160,7 +161,7 @@ func (trip *templateTrip) plan() runlog.Header {
 	return h
 }
 
-// changes counts the changes of a plan run.
+// changes returns the number of changes in the plan that the given run has computed.
 func (trip *templateTrip) changes(h runlog.Header) int {
 	views, err := trip.plane.engine.PlanViews(context.Background(), h.RunID)
 	if err != nil {

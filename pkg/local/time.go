@@ -10,11 +10,12 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/localdb"
 )
 
-// The clock of a --local folder never goes backwards, even if the system clock does. No recorded timestamp is therefore ever in the future.
-// As a result, runs stay in order, locks and leases keep their duration, and resources that were created in the sandbox still exist.
+// The clock of a --local directory never goes backwards, even if the system clock does. No stored timestamp is therefore ever in the
+// future. This keeps runs in order, and keeps locks and leases from lasting too long. It also keeps simulated resources from disappearing
+// because their creation time lies in the future.
 
-// folderClock is the engine's clock for --local. It returns the time of the --local directory, which never goes backwards, and divides
-// each wait by the sandbox's speed.
+// folderClock is the engine's clock for --local. Its time never goes backwards, even across processes that use the same --local directory.
+// Its waits are shortened by the speed of the simulation: at speed 10, a wait of 10 seconds takes one second.
 type folderClock struct {
 	clock.Scaled
 	time *clock.Steady
@@ -36,7 +37,7 @@ func (p *Plane) initClock(ctx context.Context, source clock.Clock) error {
 	p.time = clock.NewSteady(source)
 	var last sql.NullInt64 // nanoseconds since 1970
 	err := localdb.Retry(ctx, func() error {
-		// The newest objects have the highest row IDs, so the query needs no table scan.
+		// Look only at the 20 objects with the highest row IDs, which are the newest. This avoids a table scan.
 		return p.db.QueryRowContext(ctx, `SELECT max(t) FROM (
 			SELECT max(started) AS t FROM executions
 			UNION ALL SELECT max(created) FROM runs
@@ -51,7 +52,7 @@ func (p *Plane) initClock(ctx context.Context, source clock.Clock) error {
 	return nil
 }
 
-// advanceClock moves the clock to the time of the sandbox's last request, if that is later.
+// advanceClock moves the clock forward to the time of the latest request that the sandbox has recorded. It never moves the clock back.
 func (p *Plane) advanceClock(ctx context.Context) error {
 	last, err := p.sandbox.LastRequest(ctx)
 	if err != nil {

@@ -89,7 +89,8 @@ func TestAClockThatGoesBackInARunDoesNoHarm(t *testing.T) {
 
 func TestAnInstantSandboxDoesNotShortenFunctionTimeouts(t *testing.T) {
 	p := openPlane(t, Options{Dir: t.TempDir(), WrapProvider: through(func(_ string, _ provider.Request, call func() (provider.Progress, error)) (provider.Progress, error) {
-		time.Sleep(60 * time.Millisecond) // longer than any wait takes when the sandbox's speed is "instant"
+		// This provider call outlasts any of the engine's waits, which an instant sandbox shortens. It must not time out.
+		time.Sleep(60 * time.Millisecond)
 		return call()
 	})})
 	h := submit(t, p, smallApp(t, "Shop"), run.Submission{Command: runlog.CommandDeploy})

@@ -8,7 +8,8 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/runlog"
 )
 
-// In each case the plan fails, so a parameter that comes before the invalid resource is never created.
+// In each case the deploy already fails during planning. Nothing is created, not even the SSM parameter that would be deployed before the
+// invalid resource.
 func TestThePlanRefusesWhatWillFail(t *testing.T) {
 	network := func(cidr any) object {
 		return object{"V": resource("AWS::EC2::VPC", object{"CidrBlock": "10.0.0.0/24"}), "N": resource("AWS::EC2::Subnet", object{"VpcId": ref("V"), "CidrBlock": cidr})}

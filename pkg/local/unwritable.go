@@ -18,8 +18,8 @@ func (p *Plane) unwritable(err error) bool {
 	return errors.As(p.Explain(err), &explained)
 }
 
-// bucket wraps an asset bucket, and adds advice to the error if an asset can't be written. The advice can't be added later, because the
-// run keeps only the error's text.
+// bucket wraps the local directory that stands in for an asset bucket. If an asset can't be written, it adds advice to the error. That
+// can't be done later, because the run stores only the error's text and not its type.
 type bucket struct {
 	asset.LocalBucket
 	dir string

@@ -12,7 +12,7 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/secret"
 )
 
-// facts serves the engine's lookups from the sandbox.
+// facts answers the engine's questions about an AWS account, such as its Availability Zones and SSM parameters, from the sandbox.
 type facts struct{ sandbox *sandbox.Sandbox }
 
 var (
@@ -43,7 +43,8 @@ func (f facts) TypeSchema(_ context.Context, _, _, typeName string) ([]byte, err
 	return f.sandbox.TypeSchema(typeName), nil
 }
 
-// Attribute implements run.Attributes. A resource that the sandbox did not create is assumed to exist outside it, with unknown attributes.
+// Attribute implements run.Attributes. If the sandbox does not have the resource, that is not an error. The resource is assumed to exist in
+// real AWS, and the attribute is reported as unknown.
 func (f facts) Attribute(ctx context.Context, account, region, typeName, id, name string) (string, bool, error) {
 	r, err := f.sandbox.Show(ctx, sandbox.Caller{Account: account, Region: region}, strings.TrimSuffix(typeName, "::Id"), id)
 	if _, ok := errors.AsType[*sandbox.Refusal](err); ok {
@@ -67,8 +68,8 @@ func (f facts) Attribute(ctx context.Context, account, region, typeName, id, nam
 	return "", true, nil
 }
 
-// Parameter implements secret.Source. No simulated parameter is a SecureString, because CloudFormation can't create those. A public
-// parameter has the same value in all versions.
+// Parameter implements secret.Source by reading an SSM parameter from the sandbox. The result is never a SecureString, because
+// CloudFormation can't create those. For AWS's public parameters, the version is ignored.
 func (f facts) Parameter(ctx context.Context, in secret.Where, name, version string) (secret.Parameter, error) {
 	if value, ok := published.Parameter(in.Region, name); ok {
 		return secret.Parameter{Value: value}, nil

@@ -6,8 +6,8 @@ import (
 	"sync"
 )
 
-// Group combines concurrent writes into one transaction (group commit), because a commit costs more than most writes. A single writer
-// does not wait for others. Create one with NewGroup. It is safe for concurrent use.
+// Group combines concurrent writes into one transaction (group commit), because a commit costs more than most writes. A write is never
+// delayed in the hope that others will join it. Create one with NewGroup. It is safe for concurrent use.
 type Group struct {
 	db      *sql.DB
 	mu      sync.Mutex
@@ -64,7 +64,8 @@ func (g *Group) work() {
 			return
 		}
 		if err := g.transact(batch); err != nil && len(batch) > 1 {
-			for _, w := range batch { // retry separately, so that each caller gets only its own error
+			// The combined transaction has failed. Retry each write on its own, so that each caller gets only its own error.
+			for _, w := range batch {
 				w.err = g.transact([]*write{w})
 			}
 		} else {
@@ -80,7 +81,8 @@ func (g *Group) work() {
 
 func (g *Group) transact(batch []*write) error {
 	ctx := context.Background()
-	if w := batch[0]; len(batch) == 1 && len(w.args) == 1 { // A single statement is a transaction already.
+	// A single statement is atomic, so it needs no explicit transaction.
+	if w := batch[0]; len(batch) == 1 && len(w.args) == 1 {
 		var err error
 		w.rows, err = Exec(ctx, w.stmt, w.args[0]...)
 		return err

@@ -49,7 +49,8 @@ func Open(path string) (*sql.DB, error) {
 	}
 	db.SetMaxOpenConns(1)
 	db.SetConnMaxIdleTime(0)
-	// Switching a fresh file to WAL takes an exclusive lock for which SQLite does not call the busy handler.
+	// Retry, because switching a new file to WAL mode needs an exclusive lock. SQLite does not wait for that lock (it skips the busy
+	// handler), and fails at once if another process is using the file.
 	if err := Retry(ctx, func() error { return migrate(ctx, path, db) }); err != nil {
 		_ = db.Close()
 		return nil, fmt.Errorf("opening local database %s: %w", path, err)

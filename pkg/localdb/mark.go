@@ -21,10 +21,10 @@ import (
 // (https://www.sqlite.org/fileformat.html#application_id).
 type Mark struct {
 	Application int32
-	// Newest is the version that is written, and the highest that is read.
+	// Newest is the schema version that this program writes. It is also the highest version that this program can read.
 	Newest int
-	// Tables lists the tables that identify a file from an early release, which has no application ID. Every file of this kind contains all of
-	// these tables, and no other kind of file does.
+	// Tables is used to recognize files from early releases, which have no application ID. A file is of this kind only if it contains all of
+	// the listed tables. No other kind of file contains them all.
 	Tables []string
 }
 
@@ -34,8 +34,8 @@ type Conn interface {
 	ExecContext(ctx context.Context, query string, args ...any) (sql.Result, error)
 }
 
-// Check returns an error from package format if the file is of another kind, is incomplete, or was written by a newer Slipway. It writes
-// nothing. A missing or empty file is accepted.
+// Check returns a *format.DamagedError if the file belongs to another program or is incomplete, and a *format.NewerError if a newer Slipway
+// wrote it. It writes nothing. A missing or empty file is accepted.
 func (m Mark) Check(ctx context.Context, path string) error {
 	err := m.check(ctx, path)
 	// Retry, because the file can look damaged if another process has just checkpointed its write-ahead log.
@@ -70,8 +70,9 @@ func (m Mark) check(ctx context.Context, path string) error {
 	return err
 }
 
-// checkWithSQLite checks the file through SQLite, because the header may be older than the write-ahead log. It runs the slow integrity
-// check only if the file looks truncated.
+// checkWithSQLite checks the file's application ID and version by querying SQLite. Reading the file's header directly is not enough,
+// because newer values may still be in the write-ahead log. The slow integrity check runs only if "short" says that the file looks
+// truncated.
 func (m Mark) checkWithSQLite(ctx context.Context, path string, short bool) error {
 	db, err := openToRead(path)
 	if err != nil {
@@ -116,8 +117,8 @@ func (m Mark) checkVersion(path string, version int) error {
 	return nil
 }
 
-// Version returns the version of an open file, or 0 if it has none. The result "marked" is true if the file has this application ID and
-// the newest version.
+// Version returns the schema version (user_version) of an open database, or 0 if it has none. The result "marked" is true if the database
+// already has both m.Application and m.Newest in its header.
 func (m Mark) Version(ctx context.Context, path string, c Conn) (version int, marked bool, err error) {
 	var application int32
 	if err := errors.Join(
@@ -186,8 +187,8 @@ func readHead(path string) (*head, int64, error) {
 	return &h, info.Size(), nil
 }
 
-// openToRead opens a database without changing it or its directory. SQLite uses its auxiliary files only if the write-ahead log is not
-// empty.
+// openToRead opens a database without changing it or its directory. Unless the write-ahead log has content, it opens the file as immutable,
+// so that SQLite does not create its -wal and -shm files.
 func openToRead(path string) (*sql.DB, error) {
 	abs, err := filepath.Abs(path)
 	if err != nil {

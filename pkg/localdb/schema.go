@@ -6,10 +6,10 @@ import (
 	"fmt"
 )
 
-// schema lists the migrations that lead to the current schema. Never edit a released migration, because a file's user_version only counts
-// how many were applied.
+// schema lists the migrations that lead to the current schema. Never edit a migration that has been released. A database only records how
+// many migrations it has had (in user_version), so it would never get the edited one.
 var schema = [...]string{
-	// Keys are blobs: SQLite compares them byte by byte, which is S3's order.
+	// Object keys are stored as blobs, so that SQLite sorts them byte by byte, as S3 does.
 	`CREATE TABLE objects (
 		key      BLOB PRIMARY KEY NOT NULL,
 		etag     TEXT NOT NULL,

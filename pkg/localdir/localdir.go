@@ -21,10 +21,11 @@ const (
 	Simulation = "sandbox.db"
 	// Key is the file that contains the encryption key for secrets.
 	Key = "vault.key"
-	// Assets is the directory of published assets. Logs holds the output of detached runs. Processes holds the files that identify running
-	// processes.
-	Assets    = "assets"
-	Logs      = "logs"
+	// Assets is the directory of published assets.
+	Assets = "assets"
+	// Logs holds the output of runs that continue in a background process.
+	Logs = "logs"
+	// Processes holds the files that identify running processes.
 	Processes = "processes"
 	// Rollouts holds the assemblies of open rollouts.
 	Rollouts = "rollouts"
@@ -34,7 +35,7 @@ const (
 )
 
 const (
-	// openTimeout is how long Open waits for another process to finish StartOver, which is normally quick.
+	// openTimeout is how long Open waits while another process resets the directory with StartOver. A reset is normally quick.
 	openTimeout = 30 * time.Second
 	// lockRetryDelay is the delay between attempts to take a lock.
 	lockRetryDelay = 10 * time.Millisecond

@@ -11,8 +11,8 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/diag"
 )
 
-// discarded is the name to which StartOver renames the database. The rename is the commit point of the reset, and needs no free disk
-// space. If the process dies after the rename, the next Open completes the reset.
+// discarded is the name to which StartOver renames the database, as the first step of a reset. From then on the reset counts as done: if
+// the process dies, the next Open completes it. A rename also works on a full disk.
 const discarded = Database + ".discarded"
 
 // lockTimeout is how long StartOver waits for read-only commands to finish.

@@ -70,8 +70,8 @@ func full(err error) bool {
 // limit.
 func damaged(err error) bool { return sqliteCode(err)&0xff == sqlite3.SQLITE_IOERR }
 
-// forbidden reports whether the user may not write to the folder or a file in it. Permission errors have many other causes, so an error
-// counts only if it names a file or comes from SQLite.
+// forbidden reports whether err means that the user may not write to the folder or a file in it. A permission error can have causes other
+// than the folder. It therefore counts only if it comes from SQLite, or if "file" says that the error names a file.
 func forbidden(err error, file bool) bool {
 	switch sqliteCode(err) & 0xff {
 	case sqlite3.SQLITE_READONLY, sqlite3.SQLITE_PERM, sqlite3.SQLITE_CANTOPEN:

@@ -172,7 +172,7 @@ func (a *access) open(ctx context.Context, q lookup.Query) (*environment, error)
 	return in, nil
 }
 
-// assumed caches the result of one AssumeRole request. The credentials refresh automatically, and a failure is cached too.
+// assumed caches the result of assuming one role: either credentials that refresh automatically, or the error.
 type assumed struct {
 	mu        sync.Mutex
 	cache     *aws.CredentialsCache
@@ -226,8 +226,8 @@ func fetch(ctx context.Context, client *sts.Client, input *sts.AssumeRoleInput) 
 	}, nil
 }
 
-// assumeRoleInput builds the AssumeRole request for a role. The additional options use the parameter names of the STS API. Session tags are
-// transitive, as in the CDK CLI.
+// assumeRoleInput builds the AssumeRole request for a lookup role. The query may give additional options, under the parameter names of the
+// STS API. All session tags are marked as transitive, as in the CDK CLI.
 func assumeRoleInput(role string, query roleQuery) (*sts.AssumeRoleInput, error) {
 	for _, ours := range []string{"RoleArn", "ExternalId"} {
 		if _, ok := query.AssumeRoleAdditionalOptions[ours]; ok {

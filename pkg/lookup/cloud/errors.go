@@ -84,7 +84,8 @@ func (e *CredentialsError) Next() string {
 // Unwrap returns the cause.
 func (e *CredentialsError) Unwrap() error { return e.Err }
 
-// AccountError reports that the credentials belong to another account and that the app specifies no lookup role.
+// AccountError reports that a lookup is for one account (Account), the credentials belong to another (Own), and the app specifies no lookup
+// role to assume.
 type AccountError struct{ Account, Own string }
 
 // Error implements error.
@@ -137,8 +138,8 @@ func isDenial(code string) bool {
 	return slices.Contains([]string{"AccessDenied", "AccessDeniedException", "UnauthorizedOperation", "NotAuthorized"}, code)
 }
 
-// isExpired reports whether the caller's credentials have expired. If they have, the lookup does not fall back to them when the lookup role
-// can't be assumed, because that would only delay the failure.
+// isExpired reports whether err says that the caller's credentials have expired. A lookup normally falls back to those credentials if it
+// can't assume the lookup role. With expired credentials it does not, because that would only delay the failure.
 func isExpired(err error) bool { return strings.HasPrefix(awscall.Code(err), "ExpiredToken") }
 
 // reason says in a few words why a role could not be assumed.
