@@ -25,8 +25,9 @@ const (
 	MaxTemplate = 1 << 20
 	// Timeout is how long macros may take.
 	Timeout = 600 * time.Second
-	// earlyRetries is the number of retries after a rejection by AWS::EarlyValidation. That check inspects the template's resources, although
-	// the expansion never creates them. Other deploys may be creating or deleting those resources at the same time.
+	// earlyRetries is the number of retries after CloudFormation's AWS::EarlyValidation check rejects the temporary change set. That check
+	// looks at the real resources that the template names, although the change set is never executed. It can fail temporarily while other
+	// deploys create or delete those resources.
 	earlyRetries = 3
 
 	stackPrefix   = "cdkd-macro-expand-"
@@ -48,8 +49,8 @@ type Request struct {
 	Kept map[string]string
 }
 
-// Handle identifies one attempt at an expansion. It can be stored as JSON. It has everything that another process needs to continue or
-// clean up the expansion, even if that process does not know whether a request was sent.
+// Handle identifies one attempt to run a template's macros, and names the temporary stack that the attempt uses. It can be stored as JSON.
+// With it, another process can continue or clean up the attempt, even without knowing which requests were already sent.
 type Handle struct {
 	Version   int    `json:"version"`
 	StackName string `json:"stackName"`
@@ -61,8 +62,8 @@ type Handle struct {
 
 const handleVersion = 1
 
-// NewHandle returns the Handle of an attempt. The same id and attempt always give the same temporary stack, so id must be unique to one
-// expansion. The stack's name is cdkd-macro-expand- followed by 16 hexadecimal digits.
+// NewHandle returns the Handle for one attempt to run a template's macros. The name of the temporary stack is "cdkd-macro-expand-" followed
+// by 16 hexadecimal digits, which are derived from id and attempt. Two expansions must therefore never use the same id.
 func NewHandle(id string, attempt int, started time.Time) Handle {
 	sum := sha256.Sum256(fmt.Appendf(nil, "%d:%s", attempt, id))
 	return Handle{Version: handleVersion, StackName: stackPrefix + hex.EncodeToString(sum[:8]), Started: started, Attempt: attempt}
@@ -142,7 +143,7 @@ func (e *Expander) Start(ctx context.Context, req Request, h Handle) (Progress, 
 	case ctx.Err() != nil:
 		return Progress{}, fmt.Errorf("asking for the macros of stack %s: %w", req.Stack, ctx.Err())
 	case transient(err) && e.waited(h) < Timeout:
-		// The next poll shows whether the change set was created.
+		// The request may or may not have taken effect. The next poll shows whether the change set was created.
 		return Progress{Wait: pause(e.waited(h))}, nil
 	}
 	// CloudFormation's error may quote the presigned URL. Anybody who sees that URL can read the template until the URL expires.

@@ -74,8 +74,8 @@ func declaredParameters(body []byte) ([]*template.Parameter, error) {
 	return out, nil
 }
 
-// placeholder finds a value that the parameter's constraints accept. SSM parameter types can't have a placeholder, because CloudFormation
-// reads the named parameter.
+// placeholder makes up a value that the parameter's constraints accept. It returns false for the types AWS::SSM::Parameter::Value<…>,
+// because CloudFormation would try to read an SSM parameter with the made-up name.
 func placeholder(p *template.Parameter) (string, bool) {
 	if _, ssm := p.SSMType(); ssm {
 		return "", false
@@ -118,8 +118,8 @@ func accepts(p *template.Parameter, value string) bool {
 	return !ds.HasErrors()
 }
 
-// typed returns well-formed placeholder values for an AWS-specific parameter type. For most of these types, CloudFormation looks the value
-// up, and returns an error if no such resource exists.
+// typed returns well-formed dummy values for an AWS-specific parameter type, such as AWS::EC2::VPC::Id. They may still be rejected: for
+// most of these types, CloudFormation checks that the resource exists.
 func typed(typ string) []string {
 	inner := strings.TrimSuffix(strings.TrimPrefix(typ, "List<"), ">")
 	switch inner {

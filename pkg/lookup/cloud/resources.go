@@ -148,8 +148,8 @@ func read(typeName string, d types.ResourceDescription) (found, error) {
 	return r, nil
 }
 
-// matches reports whether a resource has all of the values. A resource that lacks a property does not match, whereas the CDK CLI fails the
-// whole lookup.
+// matches reports whether a resource's properties have all of the wanted values, which are keyed by dotted path. A resource that lacks one
+// of the properties simply does not match. The CDK CLI would fail the whole lookup in that case.
 func matches(properties, want map[string]any) bool {
 	for path, value := range want {
 		if got, ok := at(properties, path); !ok || !reflect.DeepEqual(got, value) {

@@ -139,7 +139,8 @@ func asymmetric(groups []*group) []any {
 	return out
 }
 
-// symmetric adds the lists for each subnet type to the result. The constructs expect one subnet per group and zone.
+// symmetric adds flat lists for each subnet type to the lookup's result, such as publicSubnetIds and publicSubnetNames. The CDK constructs
+// that read these lists expect each subnet group to have one subnet in each of the same Availability Zones.
 func symmetric(out map[string]any, groups []*group, vpc string) error {
 	lists := map[string][]string{}
 	var zones []string

@@ -46,7 +46,7 @@ func List(ctx context.Context, store objectstore.Store, prefix string) context.C
 	})
 }
 
-// Wait waits for the latest prefetch of the context to finish.
+// Wait waits for the reads that were started by the latest prefetch call (Read, Look or List) that produced ctx.
 func Wait(ctx context.Context) {
 	q := prefetchesOf(ctx)
 	if q == nil {
@@ -133,7 +133,8 @@ func (q *prefetches) forget(key string) {
 // Get implements objectstore.Store.
 func (s Store) Get(ctx context.Context, key string) (objectstore.Object, error) {
 	if one := prefetchesOf(ctx).take(key); one != nil && (one.fresh || !fresh.Required(ctx)) {
-		// A prefetch is cancelled when the step that started it ends. A caller that outlives that step falls back to a normal read.
+		// A prefetch is cancelled when the context that started it ends. If this caller's own context is still live, fall back to a normal
+		// read.
 		if o, err := one.result(ctx); !errors.Is(err, context.Canceled) || ctx.Err() != nil {
 			return o, err
 		}
@@ -174,7 +175,7 @@ func (one *prefetch) result(ctx context.Context) (objectstore.Object, error) {
 		}
 	}
 	if !one.returned {
-		runtime.Goexit() // the prefetch's goroutine exited before its read returned, so exit this goroutine too
+		runtime.Goexit() // The prefetch's goroutine was ended in the middle of its read, so there is no result. End this goroutine too.
 	}
 	return one.object, one.err
 }

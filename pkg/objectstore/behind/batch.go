@@ -8,9 +8,9 @@ import (
 // Batch buffers all subsequent writes of all runs in memory. It is meant for a deploy that expects to change nothing. As soon as a caller
 // waits for a buffered write, for example in order to take a lock, all buffered writes are stored in their usual order.
 //
-// Call the returned function when the runs have ended. It writes the last version of each object, all at once. After a crash during these
-// writes, any of the finished runs' objects may be missing. No recovery is needed, because an interrupted `slipway gc` or a lifecycle rule
-// can have the same effect.
+// Call the returned function when the runs have ended. It writes the last version of each object, all at once. A crash during these writes
+// may leave any of the finished runs' objects missing. That needs no recovery: readers must tolerate such gaps anyway, because an
+// interrupted `slipway gc` or a lifecycle rule also leaves them.
 func (s *writer) Batch() (commit func(context.Context)) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
@@ -49,8 +49,8 @@ func (s *writer) endBatch() {
 	}
 }
 
-// mergeBatch merges the batch's writes into one write per object, and omits objects that end up deleted. It returns no writes unless every
-// run in the batch both began and ended during the batch.
+// mergeBatch merges the batch's writes into one write per object, and omits objects that end up deleted. This is possible only if every run
+// in the batch both began and ended during the batch. Otherwise mergeBatch returns nil and false.
 func (s *writer) mergeBatch() (merged []*write, closed bool) {
 	writes := slices.DeleteFunc(slices.Concat(s.open, s.heads), func(w *write) bool { return w.hold != s.batch })
 	created := map[string]bool{}

@@ -1,18 +1,15 @@
-// Package behind is a write-behind cache for a remote object store. It is meant for the objects that record this process's own runs.
-// Delaying their writes is safe for two reasons: only this process writes them, and other processes rely on them only after a subsequent
-// write by this process.
+// Package behind is a write-behind cache for a remote object store. It is meant for the objects that record this process's own runs, such
+// as deploys. Delaying their writes is safe for two reasons. Only this process writes them, and other processes rely on them only after a
+// later write by this process.
 //
-// The package preserves the order of writes. Each run has one root object, called its head. Readers find all of the run's other objects
-// through the head.
+// Each run has one root object, called its head, through which readers find the run's other objects. Those are written once, and are called
+// documents. The package orders writes as follows:
 //
-//   - Documents, which no head refers to yet, are written immediately and concurrently.
-//   - A head is written after all earlier writes, and includes every change that was made in the meantime.
-//   - A run's final event, which repeats what its head says, and deletions are written after all earlier writes.
-//   - A shared object is written after the pending heads and documents are stored, and its caller waits. Flush waits for the same writes.
+//	LIST
 //
-// After a crash, the store therefore looks as if the process had crashed slightly earlier, apart from documents that no head refers to.
-// The one exception is that a run may have a stored result but lack the records of its last decisions. Those records are no longer needed
-// at that point.
+// After a crash, the store therefore looks as if the process had crashed slightly earlier, apart from documents that no head refers to. The
+// one exception is that a run may have a stored result but lack the records of its last scheduling decisions. Those records are no longer
+// needed at that point.
 package behind
 
 import (
@@ -34,31 +31,38 @@ import (
 // Kind classifies an object by how other processes use it, which determines how its writes are ordered.
 type Kind int
 
-// These are the kinds of objects. Head is a run's root object. A Document is written once. Last is the run's final event. A Private file is
-// read only by its run. A Sign is a signal to the run, which other processes may write. A Note is an object that the caller writes without
-// needing to know whether it already exists. An Own object is created by this process and rewritten once, at the end.
-//
-// A Shared object is also written by other processes. A Guarded file is written only while its Lock is held. A Listed file is one that
-// nothing else depends on.
+// These are the kinds of objects.
 const (
-	Shared   = Kind(layout.Shared)
-	Note     = Kind(layout.Note)
+	// A Shared object is also written by other processes.
+	Shared = Kind(layout.Shared)
+	// A Note is written without the caller needing to know whether it already exists.
+	Note = Kind(layout.Note)
+	// A Document is written only once.
 	Document = Kind(layout.Document)
-	Own      = Kind(layout.Own)
-	Head     = Kind(layout.Head)
-	Last     = Kind(layout.Last)
-	Private  = Kind(layout.Private)
-	Sign     = Kind(layout.Sign)
-	Lock     = Kind(layout.Lock)
-	Guarded  = Kind(layout.Guarded)
-	Listed   = Kind(layout.Listed)
+	// An Own object is created by this process and rewritten once, at the end.
+	Own = Kind(layout.Own)
+	// A Head is a run's root object, through which readers find the run's other objects.
+	Head = Kind(layout.Head)
+	// Last is a run's final event.
+	Last = Kind(layout.Last)
+	// A Private file is read only by the run that it belongs to.
+	Private = Kind(layout.Private)
+	// A Sign is a signal to a run. Other processes may write it.
+	Sign = Kind(layout.Sign)
+	// A Lock protects a group of Guarded files.
+	Lock = Kind(layout.Lock)
+	// A Guarded file is written only while its Lock is held.
+	Guarded = Kind(layout.Guarded)
+	// A Listed file is one that nothing else depends on.
+	Listed = Kind(layout.Listed)
 )
 
 const (
 	// linger is how long the write of a run's head (its root object) is delayed so that more changes can be merged into it. There is no delay
 	// if a caller is waiting for the write.
 	linger = time.Second
-	// maxConcurrentWrites limits concurrent writes. It is enough for the records and events of a whole wave.
+	// maxConcurrentWrites limits concurrent writes. It is enough for the records and events of all the resource operations that a run starts
+	// at once.
 	maxConcurrentWrites = 128
 )
 
@@ -79,25 +83,26 @@ type writer struct {
 	capacity chan struct{}
 
 	mu sync.Mutex
-	// lastSeq counts the writes whose content can no longer change. The slice "open" lists those of them that are not stored yet, and the map
-	// "latest" has the last such write for each key. The slice "heads" lists the pending writes of Head objects, into which more changes can
-	// still be merged.
-	lastSeq     int
+	// lastSeq is the sequence number of the latest write. A write gets its number once its content can no longer change.
+	lastSeq int
+	// "open" lists the numbered writes that are not stored yet. "heads" lists the pending writes of runs' root objects, which have no number
+	// yet because more changes can still be merged into them.
 	open, heads []*write
-	latest      map[string]*write
+	// latest has the last numbered write of each key.
+	latest map[string]*write
 	// objects counts the calls of newObject.
 	objects int
-	// owned has the objects that this process created and will write again. The set "written" has the keys of the Document and Note objects that
-	// this process has already written.
-	owned   map[string]*object
+	// owned has the objects that this process created and will write again.
+	owned map[string]*object
+	// written has the keys of the Document, Note and Sign objects that this process has already written.
 	written map[string]bool
-	// runCreatedAt has the creation time of each run whose head this process created. The set "takenOver" has the runs that another process has written
-	// to. The set "independent" has the runs whose writes don't block any other writes.
-	runCreatedAt           map[string]time.Time
+	// runCreatedAt has the creation time of each run that this process created.
+	runCreatedAt map[string]time.Time
+	// takenOver has the runs that another process has written to. "independent" has the runs whose writes don't block any other writes.
 	takenOver, independent map[string]bool
 	// held are the runs whose writes are kept in memory.
 	held map[string]*hold
-	// batch delays the writes of all runs that are not in the "held" map. It may be nil.
+	// batch buffers the writes of all runs that are not in the "held" map. It is nil unless the Batch method has started a batch.
 	batch *hold
 	// private is the set of runs that have files of kind Private.
 	private map[string]bool
@@ -105,20 +110,20 @@ type writer struct {
 	failed error
 	// failures has the error of each run's first failed write.
 	failures map[string]error
-	// lastCreateSeq is the sequence number of the last write that created a Head or Own object.
+	// lastCreateSeq is the sequence number of the latest write that created an object in the "owned" map, of kind Head or Own.
 	lastCreateSeq int
-	// guards has the locks that this process holds, keyed by the group of files that each lock protects. The map "signalReadAt" has the time at which
-	// each Sign object was last read.
-	guards       map[string]*guard
+	// guards has the locks that this process holds, keyed by the group of files that each lock protects.
+	guards map[string]*guard
+	// signalReadAt has the time at which each Sign object (a signal to a run) was last read.
 	signalReadAt map[string]time.Time
-	// unlockedReads caches Guarded files that were read without holding their lock. The field "changed" is the time at which this process last wrote
-	// a Guarded file.
+	// unlockedReads caches the lock-protected (Guarded) files that were read without holding their lock.
 	unlockedReads map[string]cachedObject
-	changed       time.Time
-	// snapshot caches the objects that were read with fresh.Snapshot (see snapshot.go). The field "wrote" is the time at which the last
-	// synchronous write ended.
+	// changed is the time at which this process last wrote a Guarded file.
+	changed time.Time
+	// snapshot caches the objects that were read with a context from fresh.Snapshot (see snapshot.go).
 	snapshot map[string]cachedObject
-	wrote    time.Time
+	// wrote is the time at which the last synchronous write ended.
+	wrote time.Time
 }
 
 // object is an object that this process has created and will write again.
@@ -135,8 +140,8 @@ func (s *writer) newObject() *object {
 	return &object{tag: fmt.Sprintf(`"behind-%d"`, s.objects)}
 }
 
-// New returns a write-behind store. The callback returns the Kind of a key, and the run that the key belongs to or "". Shared objects are
-// written synchronously.
+// New returns a write-behind store. The callback classifies each key: it returns the key's Kind, and the run that the key belongs to ("" if
+// none). Keys of kind Shared, which other processes also write, are written synchronously.
 func New(store objectstore.Store, clk clock.Clock, kind func(key string) (k Kind, run string)) *Store {
 	return &Store{Store: store, writer: &writer{
 		to: store, kind: kind, clock: clk, capacity: make(chan struct{}, maxConcurrentWrites),
@@ -228,11 +233,11 @@ func (s *Store) putNow(ctx context.Context, kind Kind, group, key string, body [
 	return s.Store.Put(ctx, key, body, cond)
 }
 
-// awaitEarlierWrites blocks until all pending writes that must precede a synchronous write are stored.
+// awaitEarlierWrites blocks until all pending writes that must precede a synchronous write of the given kind are stored.
 //
-// A process that finds a Lock or a Private file must also be able to find the corresponding run and the run's request. Readers of Lock,
-// Private and Guarded files don't need the run's latest progress, though. The run records each operation that it starts, and recovery
-// rechecks those operations.
+// A process that finds a run's lock or one of its Private files must also be able to find the run and its request. Those two kinds
+// therefore wait for the run's creation. Neither they nor Guarded files wait for the run's latest progress, which their readers don't need:
+// the run records each operation that it starts, and recovery rechecks those operations.
 func (s *writer) awaitEarlierWrites(ctx context.Context, kind Kind, key string) error {
 	earlier := func(w *write) bool {
 		switch kind {
@@ -248,8 +253,8 @@ func (s *writer) awaitEarlierWrites(ctx context.Context, kind Kind, key string) 
 	}
 	if kind == Private {
 		_, run := s.kind(key)
-		// A failed write of another run does not affect this file. Don't consume that write's error here, so that it is still returned to a
-		// caller that may be affected.
+		// Only this run reads the file, so a failed write of another run does not matter. Leave such an error pending (await does, wait does
+		// not), so that it is still returned to a caller that may be affected.
 		if err := s.await(ctx, earlier); err != nil || s.Failure(run) == nil {
 			return err
 		}
@@ -287,7 +292,9 @@ func (s *Store) Delete(ctx context.Context, key string, cond objectstore.Conditi
 	}
 	s.mu.Unlock()
 	if kind == Lock {
-		kind = Shared // Store the run log before releasing the lock, because the next holder relies on the log.
+		// Treat the lock as Shared, so that the run's pending writes are stored before the lock is released. The next holder relies on that run
+		// log.
+		kind = Shared
 	}
 	order := kind
 	if kind == Guarded && layout.Lookup(key).DeletedAfterLog {
@@ -300,9 +307,11 @@ func (s *Store) Delete(ctx context.Context, key string, cond objectstore.Conditi
 	return s.Store.Delete(ctx, key, cond)
 }
 
-// Amend modifies a head that this process created. It returns false for any other head, which the caller must then read and write like an
-// ordinary object. The "change" callback runs immediately, and Amend returns its error. The "render" callback runs later, when the head is
-// written. The two callbacks never run concurrently.
+// Amend modifies a run's head (its root object) in memory, and schedules a background write. "change" runs immediately, and Amend returns
+// its error. "render" runs later, to produce the bytes to write. The two callbacks never run concurrently.
+//
+// Amend returns false if this process did not create the head, or if another process has taken the run over. The caller must then read and
+// write the head like an ordinary object.
 func (s *writer) Amend(ctx context.Context, key string, change func() error, render func() ([]byte, error)) (ours bool, err error) {
 	_, run := s.kind(key)
 	s.mu.Lock()
@@ -329,22 +338,22 @@ func (s *writer) Amend(ctx context.Context, key string, change func() error, ren
 	return true, nil
 }
 
-// Flush waits until all earlier heads and documents are stored. It returns the error of a failed background write, whichever caller made
-// that write.
+// Flush waits for the pending background writes, except for those that no later write has to wait for, such as final events. If a
+// background write has failed, Flush returns its error, even if another caller made that write.
 func (s *writer) Flush(ctx context.Context) error {
 	return s.wait(ctx, func(w *write) bool { return !w.independent && !w.trails() })
 }
 
-// Failure returns the error of a run's first failed background write, or nil. Flush returns that error to only one caller, so a caller that
-// is about to rely on its run's head must call Failure too.
+// Failure returns the error of a run's first failed background write, or nil. Flush returns that error only once, possibly to another
+// caller. A caller that needs its run to be stored must therefore call Failure after Flush.
 func (s *writer) Failure(run string) error {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	return s.failures[run]
 }
 
-// FlushAll is like Flush, but also waits for the runs that the Apart method has excluded. When it returns, the only writes that may still
-// be pending are those that later writes need not wait for, such as final events and most deletions.
+// FlushAll is like Flush, but also waits for the runs that Apart has excluded from the ordering of writes. Like Flush, it does not wait for
+// final events and most deletions, because no later write depends on them.
 func (s *writer) FlushAll(ctx context.Context) error {
 	return s.wait(ctx, func(w *write) bool { return !w.trails() })
 }
@@ -457,9 +466,9 @@ func (s *Store) Get(ctx context.Context, key string) (objectstore.Object, error)
 	return o, err
 }
 
-// Head implements objectstore.Store, and uses the cache like Get, with one exception. Callers use Head to check that an earlier read is
-// still current. Head therefore ignores a cached file that this process read without holding the file's lock, unless the read was part of a
-// snapshot (see snapshot.go).
+// Head implements objectstore.Store. It uses the cache like Get, but is stricter, because callers use Head to check that an earlier read is
+// still current. It ignores a cached file that this process read without holding the file's lock, unless the read was part of a snapshot
+// (see snapshot.go).
 func (s *Store) Head(ctx context.Context, key string) (objectstore.Info, error) {
 	if k, ok, err := s.cachedOrWait(ctx, key, 0); ok || err != nil {
 		return k.Info, err
@@ -489,8 +498,8 @@ func (s *Store) cachedOrWait(ctx context.Context, key string, age time.Duration)
 	if err := s.await(ctx, func(w *write) bool { return w.key == key }); err != nil || unsent == nil || unsent.err != nil {
 		return o, false, err
 	}
-	// The object is a run's head, and its pending conditional write was sent after this read began. That write succeeded, so reading from
-	// the store would return the content that was just written.
+	// Return the content of the write that was just awaited, without reading the store. That write is a conditional write of a run's head
+	// (its root object). It was sent after this read began and it succeeded, so its content is current.
 	return objectstore.Object{Info: objectstore.Info{Key: key, ETag: unsent.etag, Size: int64(len(unsent.body))}, Body: bytes.Clone(unsent.body)}, true, nil
 }
 
@@ -503,7 +512,8 @@ func (s *Store) List(ctx context.Context, prefix string) ([]objectstore.Info, er
 	s.mu.Lock()
 	if kind == Private && !s.runCreatedAt[run].IsZero() && !s.takenOver[run] && !s.private[run] {
 		s.mu.Unlock()
-		// This process created the run and has written no Private file for it, and no other process can have written one.
+		// The listing must be empty, so skip the request. This process created the run and has written no Private file for it, and no other
+		// process has taken the run over.
 		return nil, ctx.Err()
 	}
 	gone := map[string]bool{}
