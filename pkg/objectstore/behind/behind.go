@@ -2,10 +2,14 @@
 // as deploys. Delaying their writes is safe for two reasons. Only this process writes them, and other processes rely on them only after a
 // later write by this process.
 //
-// Each run has one root object, called its head, through which readers find the run's other objects. Those are written once, and are called
-// documents. The package orders writes as follows:
+// Each run has one root object, called its head, through which readers find the run's other objects. A document is an object that is written
+// only once. The package orders writes as follows:
 //
-//	LIST
+//   - Documents are written immediately and concurrently, because no head refers to them yet.
+//   - A head is written after all earlier writes, and includes every change that was made in the meantime.
+//   - Deletions are written after all earlier writes. So is a run's final event, which repeats what the run's head says.
+//   - An object that other processes also write is written after the pending heads and documents are stored, and its caller waits. Flush
+//     waits for the same writes.
 //
 // After a crash, the store therefore looks as if the process had crashed slightly earlier, apart from documents that no head refers to. The
 // one exception is that a run may have a stored result but lack the records of its last scheduling decisions. Those records are no longer
