@@ -2,8 +2,8 @@
 // as deploys. Delaying their writes is safe for two reasons. Only this process writes them, and other processes rely on them only after a
 // later write by this process.
 //
-// Each run has one root object, called its head, through which readers find the run's other objects. A document is an object that is written
-// only once. The package orders writes as follows:
+// Each run has one root object, called its head, through which readers find the run's other objects. A document is an object that is
+// written only once. The package orders writes as follows:
 //
 //   - Documents are written immediately and concurrently, because no head refers to them yet.
 //   - A head is written after all earlier writes, and includes every change that was made in the meantime.
