@@ -35,8 +35,8 @@ func load(t *testing.T, s *Store) pair {
 	return p
 }
 
-// saving returns the argument for SaveWithSidecar that run n uses to overwrite p. The state, the parameters and a replaced resource all
-// contain n.
+// saving returns the argument for SaveWithSidecar with which the run n overwrites p. It marks the state and the parameters with n, so that
+// a test can tell which run wrote them. It also lists the previous resource as replaced by that run.
 func (p pair) saving(n string) Save {
 	sc := &Sidecar{}
 	if p.sidecar != nil {
@@ -52,7 +52,8 @@ func (p pair) saving(n string) Save {
 	}
 }
 
-// check verifies that the stored files are consistent. The generation matches the state, and no resource in the state awaits cleanup.
+// check verifies that the stored files are consistent. The sidecar must describe the stored version of the state. No resource that is still
+// in the state may be waiting to be deleted.
 func (p pair) check(t *testing.T) {
 	t.Helper()
 	g := p.sidecar.For(p.digest)
@@ -108,8 +109,8 @@ func TestASidecarFollowsItsState(t *testing.T) {
 	}
 }
 
-// A process crashes before or after each write of each save, and its successors may crash too. The stored files are always consistent,
-// and a retried run succeeds.
+// A process crashes before or after each write of each save, and the processes that run next may crash too. The stored files must always be
+// consistent, and a retried run must succeed.
 func TestEveryCrashPointIsSafe(t *testing.T) {
 	for writes := range 6 {
 		for _, after := range []bool{false, true} {
@@ -166,7 +167,8 @@ func TestAnIdenticalSaveIsIdempotent(t *testing.T) {
 			t.Fatalf("SaveWithSidecar = %v", err)
 		}
 		clk.Advance(time.Minute)
-		// Retry in two ways. The same process would use the returned ETags, and a new process would use the original input.
+		// Retry the save in two ways. The same process would retry with the ETags that the failed save returned. A new process would retry with
+		// the original input.
 		again := save
 		again.Sidecar = saved.Sidecar
 		again.SidecarETag = saved.SidecarETag
@@ -247,8 +249,8 @@ func TestOneOfTwoWritersStopsBeforeWritingTheState(t *testing.T) {
 	if p.rec.Outputs["N"] != "2" {
 		t.Fatalf("the record says %v", p.rec.Outputs["N"])
 	}
-	// If another tool changes the state between the two writes, the save does not overwrite that state, and no generation of the sidecar
-	// matches it.
+	// A save writes the sidecar and then the state. Here another tool changes the state between those two writes. The save must not overwrite
+	// that state, and the sidecar must not claim to describe it.
 	p = load(t, s)
 	f.hooks = map[int]func(){f.writes + 2: func() {
 		put(t, &Store{Objects: f.Store}, s.StateKey("App", "eu-west-1"), stateWith("outputs", `{"N":"foreign"}`))

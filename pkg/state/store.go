@@ -15,7 +15,7 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/objectstore"
 )
 
-// DefaultPrefix is the key prefix of everything that cdkd and Slipway share.
+// DefaultPrefix is the default key prefix of the files that Slipway shares with cdkd, another tool that deploys CDK apps.
 const DefaultPrefix = layout.DefaultPrefix
 
 // Store reads and writes the files of the stacks under one prefix. All its methods work on a single account: either the bucket's own
@@ -26,8 +26,8 @@ type Store struct {
 	Prefix string
 	// Clock is real time when nil.
 	Clock clock.Clock
-	// Account is the account that owns the bucket. If it is empty, the engine stores the stacks of all accounts without an account prefix. The
-	// engine then rejects a stack if a stack of another account already uses the same key.
+	// Account is the account that owns the bucket. The stacks of other accounts are stored under a prefix with their account ID. If Account
+	// is empty, no stack gets such a prefix. The engine then rejects a stack whose key is already used by a stack of another account.
 	Account string
 }
 
@@ -38,8 +38,10 @@ type Ref struct {
 }
 
 // Load returns a stack's state and its ETag, or ErrNotFound. It returns a *DamagedError for damaged state and a *VersionError for a newer
-// format. If only version 1 state exists for this region, Load returns that, with the ETag "" and LegacyETag set
-// (docs/state-format.md#state-file).
+// format.
+//
+// State in format version 1 is stored under an older key (docs/state-format.md#state-file). If the stack has only such state for this
+// region, Load returns it with the ETag "", and puts the old object's ETag in Record.LegacyETag.
 func (s *Store) Load(ctx context.Context, stack, region string) (*Record, string, error) {
 	data, etag, legacy, err := s.read(ctx, stack, region)
 	if err != nil {
@@ -84,7 +86,8 @@ func (s *Store) LoadLenient(ctx context.Context, stack, region string) (*Record,
 	return rec, etag, named(warnings, stack), nil
 }
 
-// Look returns a stack's state for read-only use. Unlike Load, it accepts a newer format that declares itself readable by this release.
+// Look returns a stack's state for read-only use. Unlike Load, it also accepts a file in a newer format, if the file's minReaderVersion
+// says that this release can read it.
 func (s *Store) Look(ctx context.Context, stack, region string) (*Record, error) {
 	rec, _, err := s.Load(ctx, stack, region)
 	var newer *VersionError
@@ -98,7 +101,8 @@ func (s *Store) Look(ctx context.Context, stack, region string) (*Record, error)
 	return rec, nil
 }
 
-// setStackAndRegion sets the state's stack name and region to those in its object key, as cdkd does at every save. Save then writes to the same key.
+// setStackAndRegion overwrites the stack name and region in rec with those from the object key that rec was read from. Save builds the key
+// from these fields, so it then writes to the same key. cdkd corrects them in the same way at every save.
 func setStackAndRegion(rec *Record, stack, region string) {
 	rec.StackName, rec.Region = stack, Region(region)
 }
@@ -167,7 +171,7 @@ func (s *Store) Save(ctx context.Context, rec *Record, etag string) (string, err
 	return newETag, err
 }
 
-// save implements Save. stood is true if the same state was already stored.
+// save implements Save. The result stood is true if the stored state already had the same content.
 func (s *Store) save(ctx context.Context, rec *Record, etag string) (newETag string, stood bool, err error) {
 	rec.Version, rec.LastModified, rec.Region = rec.versionToWrite(), s.now().UnixMilli(), Region(rec.Region)
 	if rec.StackName == "" || rec.Region == "" {
@@ -183,7 +187,8 @@ func (s *Store) save(ctx context.Context, rec *Record, etag string) (newETag str
 		return "", false, fmt.Errorf("saving the state of stack %s in %s: %w", rec.StackName, rec.Region, err)
 	}
 	if rec.LegacyETag != "" {
-		// From now on, readers use the new key and ignore the old key. If this delete fails, it only leaves an unused file.
+		// The state is now stored under the current key, so readers ignore the key of format version 1. If this delete fails, it only leaves an
+		// unused file.
 		_ = s.Objects.Delete(ctx, s.legacyStateKey(rec.StackName), objectstore.Condition{IfMatch: rec.LegacyETag})
 		rec.LegacyETag = ""
 	}
@@ -238,9 +243,10 @@ func sameState(stands []byte, rec *Record) bool {
 	return errA == nil && errB == nil && a == b
 }
 
-// Delete removes a stack's state, and succeeds if there is none. It returns ErrModified if the ETag does not match. It also removes any
-// version 1 state of the same stack and region, because Load would otherwise fall back to that state. With an empty etag, Delete removes
-// only the version 1 state.
+// Delete removes a stack's state, and succeeds if there is none. It returns ErrModified if the ETag does not match.
+//
+// State in format version 1 is stored under an older key. Delete also removes such state for the same stack and region, because Load would
+// otherwise fall back to it. With an empty etag, Delete removes only that old state.
 func (s *Store) Delete(ctx context.Context, stack, region, etag string) error {
 	if etag != "" {
 		if err := s.remove(ctx, s.StateKey(stack, region), etag); err != nil {
@@ -272,8 +278,8 @@ func (s *Store) remove(ctx context.Context, key, etag string) error {
 	return err
 }
 
-// List returns every stack that has state, ordered by name and then region. For version 1 state, the region comes from the file's content
-// and may be empty.
+// List returns every stack that has state, ordered by name and then region. The key of state in format version 1 has no region. The region
+// then comes from the file's content, and may be empty.
 func (s *Store) List(ctx context.Context) ([]Ref, error) {
 	infos, err := s.listFiles(ctx)
 	if err != nil {

@@ -200,7 +200,7 @@ func TestADeleteDoesNotExposeVersion1State(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	f.before = f.writes + 2 // make the deletion of the old key fail
+	f.before = f.writes + 2 // the save's second write deletes the old key; make that write fail
 	etag := save(t, s, r, "")
 	if body(t, s, "cdkd/Old/state.json") == "" {
 		t.Fatal("the fault did not happen")

@@ -8,7 +8,8 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/diag"
 )
 
-// ownVersion is the format version of the sidecar, the rollback journal, the exports index and the deployments index.
+// ownVersion is the format version of four files: the sidecar, the rollback journal, the exports index and the deployments index.
+// state.json has its own version numbers.
 const ownVersion = 1
 
 // versioned decodes a file that has a version field. versionName is the name of that field. The version must be present, and must not
@@ -25,7 +26,7 @@ func versioned(data []byte, into json.Unmarshaler, file, stack, versionName stri
 	if n := integer(raw); n < 1 || n > ownVersion {
 		return &VersionError{File: file, Stack: stack, Version: clip(string(raw)), Known: ownVersion}
 	}
-	// asObject has checked that data is a single JSON value.
+	// It is safe to call UnmarshalJSON directly, because asObject has checked that data is a single JSON value.
 	if err := into.UnmarshalJSON(data); err != nil {
 		if _, ok := errors.AsType[*DamagedError](err); ok {
 			return err

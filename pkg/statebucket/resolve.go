@@ -1,5 +1,6 @@
-// Package statebucket finds the state bucket. It searches in the same order as cdkd (docs/state-format.md#keys), so both tools find the
-// same bucket. It also provides a store that can be used before the search has finished.
+// Package statebucket finds the S3 bucket that holds the stacks' state. It tries the same names in the same order as cdkd, another tool
+// that uses this state (docs/state-format.md#keys), so both tools find the same bucket. It also provides a store that can be used before
+// the search has finished.
 package statebucket
 
 import (
@@ -72,8 +73,8 @@ type Found struct {
 // ErrNone is wrapped by the error that Resolve returns if the state bucket does not exist.
 var ErrNone = errors.New("there is no state bucket")
 
-// Resolve finds the chosen bucket in any region. cfg must have credentials of the account. region is the command's region, and is used only
-// for the legacy name.
+// Resolve finds the bucket that c selects, in whichever region it is. cfg must have credentials of the account. region is the region in
+// which the command runs. It is needed only to try the older bucket name that includes a region (see LegacyName).
 func Resolve(ctx context.Context, cfg aws.Config, account, region string, c Choice) (Found, error) {
 	r := resolver{cfg: cfg, account: account, prefix: cmp.Or(c.Prefix, DefaultPrefix)}
 	if c.Bucket != "" {

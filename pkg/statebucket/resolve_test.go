@@ -83,7 +83,7 @@ func TestTheBucketIsChosenAsCdkdChoosesIt(t *testing.T) {
 		{"a given name", statebucket.Choice{Bucket: "mine", From: "--state-bucket"}, map[string]fakeBucket{"mine": moved, now: full}, statebucket.Found{Name: "mine", Region: "ap-south-1"}, ""},
 		{"a given name that is not there", statebucket.Choice{Bucket: "mine", From: "SLIPWAY_STATE_BUCKET"}, map[string]fakeBucket{now: full}, statebucket.Found{}, "there is no state bucket mine"},
 		{"a given name that is denied", statebucket.Choice{Bucket: "mine", From: "cdk.json"}, map[string]fakeBucket{"mine": {status: 403}}, statebucket.Found{}, "another account's"},
-		// An inconclusive response must not be mistaken for a missing bucket.
+		// HTTP 400 does not show whether the bucket exists, so it must not be mistaken for a missing bucket.
 		{"an answer that says nothing", statebucket.Choice{}, map[string]fakeBucket{now: {status: 400}, legacy: full}, statebucket.Found{}, "finding the region of bucket"},
 	} {
 		t.Run(c.name, func(t *testing.T) {

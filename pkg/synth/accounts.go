@@ -21,7 +21,7 @@ type AccountCredentials struct {
 	Profile string `json:"profile,omitempty"`
 }
 
-// section is the key "slipway" in the context of cdk.json.
+// section holds the settings under "context" → "slipway" in cdk.json.
 type section struct {
 	// Mode is "local", "direct" or "control-plane". A flag or an environment variable overrides it.
 	Mode string `json:"mode,omitempty"`
@@ -35,9 +35,10 @@ type section struct {
 	CloudFormation []string `json:"cloudFormation,omitempty"`
 	// StackNameTag is the key of a tag that every resource gets, with the name of its stack as the value.
 	StackNameTag string `json:"stackNameTag,omitempty"`
-	// AlwaysUseNpx makes the app use the real npx for every program, even if the program is installed locally.
+	// AlwaysUseNpx turns off a speed-up. Normally, if the app calls npx for a locally installed program, the program is started directly.
+	// With AlwaysUseNpx, every such call goes through the real npx.
 	AlwaysUseNpx bool `json:"alwaysUseNpx,omitempty"`
-	// Group is the default of --group for deploy and diff.
+	// Group is the default value of the --group flag, for `slipway deploy` and `slipway diff`.
 	Group string `json:"group,omitempty"`
 }
 

@@ -37,18 +37,20 @@ func (p *patterns) UnmarshalJSON(b []byte) error {
 
 // command has the settings for running an app.
 type command struct {
-	// App is the command that runs the app. Build is a command that runs before the app. Output is the directory that the app writes to.
-	App    words  `json:"app"`
-	Build  words  `json:"build"`
+	// App is the command that runs the app.
+	App words `json:"app"`
+	// Build is a command that runs before the app.
+	Build words `json:"build"`
+	// Output is the directory that the app writes to.
 	Output string `json:"output"`
-	// If one of these is false, the app omits that metadata from its templates. "assetMetadata" can't be turned off, because Slipway needs
-	// it to find nested templates.
+	// If PathMetadata or VersionReporting is false, the app omits the corresponding metadata from its templates. The CDK's similar setting
+	// "assetMetadata" has no field here. It can't be turned off, because Slipway needs that metadata to find nested templates.
 	PathMetadata     any `json:"pathMetadata"`
 	VersionReporting any `json:"versionReporting"`
 }
 
-// words is a command line. In JSON it may be a list of its words, which are joined with spaces as the CDK CLI does
-// (https://github.com/aws/aws-cdk-cli/blob/main/packages/aws-cdk/lib/cxapp/exec.ts).
+// words is a command line. In JSON it may also be a list, such as ["node", "app.js"]. The items are then joined with spaces, as in the CDK
+// CLI (https://github.com/aws/aws-cdk-cli/blob/main/packages/aws-cdk/lib/cxapp/exec.ts).
 type words string
 
 // UnmarshalJSON implements json.Unmarshaler.

@@ -30,8 +30,9 @@ type contextFiles struct {
 	watch   *watched
 	home    map[string]any
 	project map[string]any
-	// saved is the content of cdk.context.json. The field "session" holds the lookup results that are not saved in that file.
-	saved       map[string]any
+	// saved is the content of cdk.context.json.
+	saved map[string]any
+	// session holds the lookup results that are used only for this synthesis, and are not saved in cdk.context.json.
 	session     map[string]any
 	commandLine map[string]any
 	path        string

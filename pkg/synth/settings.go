@@ -31,7 +31,7 @@ type Settings struct {
 
 var (
 	flagSettings = []string{"profile", "region", "tags", "outputsFile", "requireApproval", "progress"}
-	// appSettings lists the settings that Run and Sources read from the project's cdk.json.
+	// appSettings lists the keys of cdk.json that are about running the app. The functions Run and Sources read them.
 	appSettings = []string{"app", "build", "output", "context", "watch", "pathMetadata", "versionReporting"}
 )
 

@@ -63,8 +63,8 @@ type Options struct {
 	Grace time.Duration
 	// Lookup performs the app's context lookups, several at a time. If it is nil, no lookups are available.
 	Lookup Lookup
-	// Needed selects the stacks whose assets the caller needs. The app may then skip bundling for other stacks. assembly.Read rejects such a
-	// partial assembly. If Needed is nil, all stacks are bundled.
+	// Needed selects the stacks whose assets the caller needs. The app may then skip bundling for other stacks. The resulting directory is
+	// incomplete, so a later assembly.Read rejects it. If Needed is nil, the assets of all stacks are bundled.
 	Needed func(*assembly.Assembly) ([]*assembly.Stack, error)
 }
 
@@ -216,8 +216,8 @@ func (s *session) runOnce(ctx context.Context) (*assembly.Assembly, error) {
 			Next:     "Check that the app calls synth() at its end and that it does not set its own outdir.",
 		}}
 	}
-	// If the CDK's built-in validator is disabled, the app may write no validation report. A report from an earlier synthesis would then be
-	// mistaken for a new report.
+	// If the CDK's built-in validator is disabled, the app may write no validation report. Remove the report of an earlier synthesis, so that
+	// it is not mistaken for a new one.
 	if s.env.get("CDK_VALIDATION") == "false" && oldReport != nil && !rewritten(report, oldReport) {
 		if err := os.Remove(report); err != nil && !isMissing(err) {
 			return nil, fmt.Errorf("removing the validation report of an earlier synthesis: %w", err)
@@ -274,8 +274,9 @@ func (f failure) reason() string {
 	return f.err.Error()
 }
 
-// lookUp looks up the missing values and adds them to the context. A failed lookup becomes a value that the CDK recognizes as an error, and
-// is not saved. lookUp returns the failures in order, so that they can be reported if the app needs those values.
+// lookUp performs the missing context lookups, and adds their results to the context. For a failed lookup, it adds a special value that the
+// CDK recognizes as an error, and does not save that value in cdk.context.json. lookUp returns the failures in order, so that they can be
+// reported if the app can't do without those values.
 func (s *session) lookUp(ctx context.Context, missing []assembly.MissingContext) ([]failure, error) {
 	missing = distinct(missing)
 	values := make([]any, len(missing))

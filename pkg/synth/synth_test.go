@@ -256,7 +256,8 @@ case "$CDK_CONTEXT_JSON" in *ap-south-1c*) ;; *) MISSING='[{"key": "zones:1", "p
 }
 
 func TestASimulatedLookupReachesTheAppAndIsNotSaved(t *testing.T) {
-	// If the simulated result were saved in cdk.context.json, a deploy to a real account would use an AMI that does not exist.
+	// The lookup is simulated, so its result must not be saved in cdk.context.json. Otherwise a later deploy to a real account would use an
+	// AMI that does not exist.
 	dir, opts := project(t, `
 case "$CDK_CONTEXT_JSON" in *'"ami:1":"ami-0'*) ;; *) MISSING='[{"key": "ami:1", "provider": "ssm", "props": {"region": "eu-west-1",
  "parameterName": "/aws/service/ami-amazon-linux-latest/al2023-ami-kernel-default-arm64"}}]' ;; esac

@@ -10,8 +10,8 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/diag"
 )
 
-// awsValue is the format of an AWS-specific parameter type. CloudFormation checks that the value exists in the account. A value in the
-// wrong format can be rejected without a lookup, because it can't exist in any account.
+// awsValue describes the format of the values of an AWS-specific parameter type, such as AWS::EC2::VPC::Id. CloudFormation checks that such
+// a value exists in the account. A value in the wrong format can't exist in any account, so it can be rejected without a lookup.
 type awsValue struct {
 	pattern     func() *regexp.Regexp
 	description string

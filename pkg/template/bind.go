@@ -16,7 +16,7 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/diag"
 )
 
-// SSMFact is the key under which BindParameters finds the value of an SSM parameter.
+// SSMFact returns the key under which the value of an SSM parameter must appear in the facts argument of BindParameters.
 func SSMFact(name string) string { return "ssm:" + name }
 
 // BindParameters assigns a value to every parameter. It uses the supplied text, or else the parameter's Default. If there is neither, it
@@ -97,8 +97,8 @@ func SSMParameters(t *Template, supplied map[string]string) []string {
 // bootstrapVersion matches the SSM parameter that stores the version of the CDK's bootstrap stack.
 var bootstrapVersion = lazy.Regexp(`^/cdk-bootstrap/[^/]+/version$`)
 
-// usedParameters returns the parameters that the given sections refer to. It reads the raw document, because unexpanded loops use
-// parameters too.
+// usedParameters returns the parameters that the given sections refer to. It reads the raw document, because Fn::ForEach loops that have
+// not been expanded yet appear only there, and can use parameters too.
 func (t *Template) usedParameters(sections ...string) map[string]bool {
 	used := map[string]bool{}
 	for _, section := range sections {
@@ -119,7 +119,7 @@ func (p *Parameter) bind(text string, facts map[string]any) (any, diag.Diagnosti
 	inner, ssm := p.SSMType()
 	typ := p.Type
 	if ssm {
-		typ = "String" // the constraints apply to the SSM parameter's name
+		typ = "String" // the value is the name of an SSM parameter, and the constraints apply to that name
 	}
 	items := []string{text}
 	if isListType(typ) {

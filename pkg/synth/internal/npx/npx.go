@@ -1,9 +1,11 @@
 // Package npx lets a CDK app start its locally installed programs without npm. The CDK runs `npx --no-install esbuild` once for each
 // function, and npm takes far longer to start than esbuild takes to bundle.
 //
-// The package provides a shell script that stands in for npx. The script handles calls with a bare program name that are made in the app's
-// directory or in an enclosing npm package. It sets PATH and the npm_package_* variables as npm does, because apps put those values into
-// templates. It forwards all other calls to the real npx.
+// The package provides a shell script that stands in for npx. The script starts the program itself if two conditions hold. The call must
+// name the program without a path or version. And it must be made in the app's directory, or in an npm package that contains the app. The
+// script forwards all other calls to the real npx.
+//
+// The script sets PATH and the npm_package_* variables as npm does, because apps put those values into templates.
 package npx
 
 import (
@@ -74,8 +76,8 @@ func packageCases(dir string) (cases string) {
 		case err != nil:
 			return ""
 		case manifest["workspaces"] != nil:
-			// Keep only the workspace root, because npm merges the settings of a workspace package with the root's settings. The CDK bundles in the
-			// root, where the lock file is.
+			// This directory is the root of an npm workspace. Drop the packages found below it, and leave them to the real npx, because npm
+			// merges their settings with the root's. Little is lost, because the CDK bundles in the root, where the lock file is.
 			cases = packageCase(dir, manifest)
 		default:
 			cases += packageCase(dir, manifest)
@@ -106,7 +108,8 @@ func packageCase(dir string, manifest map[string]any) string {
 		return ""
 	}
 	for name := range programs {
-		branch += `[ "$2" != ` + quote(name) + " ] || return 1\n" // fall back to npx if the package itself defines the program, because npx prefers that one
+		// If package.json lists the program under "bin", npx prefers that one to an installed program. Leave that case to the real npx.
+		branch += `[ "$2" != ` + quote(name) + " ] || return 1\n"
 	}
 	for name, value := range vars {
 		text, isText := value.(string)
@@ -118,7 +121,8 @@ func packageCase(dir string, manifest map[string]any) string {
 	return branch + ";;\n"
 }
 
-// flatten adds a variable for each value in an object, as npm does.
+// flatten adds a variable for each value in an object, and joins nested keys with "_", as npm does. For example, {"config": {"port": 80}}
+// gives NAME_config_port.
 func flatten(vars map[string]any, name string, value any) {
 	object, isObject := value.(map[string]any)
 	if !isObject {
@@ -136,8 +140,8 @@ var installSetting = lazy.Regexp(`^([#;@_]|//|$|(save|init|fetch|prefer|omit|aud
 	`proxy|https-proxy|noproxy|cache|prefix|fund|yes|loglevel|progress|nodedir|update-notifier|engine-strict|ignore-scripts|package-lock|` +
 	`legacy-peer-deps|min-release-age)\s*=)`)
 
-// onlyForInstalls reports whether an .npmrc is missing or contains only lines that match installSetting. Other settings, such as
-// node-options, affect the program that npx runs.
+// onlyForInstalls reports whether an .npmrc file is missing, or has only settings that affect how packages are installed. Other settings,
+// such as node-options, affect the program that npx runs, so the real npx is needed for them.
 func onlyForInstalls(file string) bool {
 	text, err := input.File(file, limits.Settings)
 	if err != nil {
