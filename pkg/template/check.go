@@ -121,8 +121,9 @@ func (c *checker) function(name string, arg any, path string) {
 	c.value(arg, path)
 }
 
-// computed reports an error for a reference whose target is not a literal name, because the dependency graph would have no edge for that
-// reference. With AWS::LanguageExtensions, expansion replaces such names before validation.
+// computed reports an error for a reference whose target is an expression instead of a literal name, such as {"Ref": {"Fn::Sub": …}}. The
+// dependency graph would have no edge for that reference. With AWS::LanguageExtensions, such expressions are replaced by names before the
+// template is validated.
 func (c *checker) computed(arg any, path, summary string) {
 	if c.v.t.Unexpanded {
 		c.add(path, "the name is not computed", "names are computed when the template is expanded, before it is checked", "")
@@ -142,7 +143,7 @@ func (v *validator) noResources(id string, value any, path, summary string) {
 	})
 }
 
-// allowed reports whether a function may be used in the section
+// allowed reports whether an intrinsic function may be used in the template section that is being checked, such as Conditions or Rules
 // (https://docs.aws.amazon.com/AWSCloudFormation/latest/TemplateReference/intrinsic-function-reference-conditions.html and
 // …/intrinsic-function-reference-rules.html).
 func (c *checker) allowed(name string) bool {
@@ -182,7 +183,8 @@ func (c *checker) sub(arg any, path string) {
 	}
 }
 
-// findInMap checks that a literal mapping name and top-level key exist, unless there is a DefaultValue.
+// findInMap checks the argument of Fn::FindInMap. If the mapping name and the top-level key are literals, they must exist in Mappings,
+// unless the call has a DefaultValue.
 func (c *checker) findInMap(arg any, path string) {
 	list, ok := arg.([]any)
 	if !ok || len(list) < 3 || len(list) > 4 {
@@ -190,7 +192,8 @@ func (c *checker) findInMap(arg any, path string) {
 		return
 	}
 	if len(list) == 4 {
-		return // CloudFormation accepts a DefaultValue even without AWS::LanguageExtensions
+		// The fourth item is a DefaultValue, so the keys need not exist. CloudFormation accepts it even without AWS::LanguageExtensions.
+		return
 	}
 	name, ok := list[0].(string)
 	if !ok {

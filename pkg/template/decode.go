@@ -15,13 +15,13 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/limits"
 )
 
-// MaxDepth is a nesting depth that every release supports.
+// MaxDepth is a depth of JSON nesting that every release of Slipway accepts in a template.
 //
 // Deprecated: Use limits.Depth, which is the current limit.
 const MaxDepth = 200
 
-// document is decoded JSON with the key order of each top-level section. Go's maps lose that order, and the dependency graph uses it to
-// break ties.
+// document is a decoded JSON template, together with the key order of each top-level section. Go's maps lose that order. The dependency
+// graph needs it to order resources that don't depend on each other.
 type document struct {
 	root  map[string]any
 	order map[string][]string

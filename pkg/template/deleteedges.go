@@ -18,17 +18,16 @@ type Deployed struct {
 	Dependencies []string
 }
 
-// DeleteEdge orders two deletions. The resource in the field First must be deleted before the resource in the field Then. Both fields are
-// logical IDs.
+// DeleteEdge says that one resource must be deleted before another: first First, and then Then. Both fields are logical IDs.
 type DeleteEdge struct{ First, Then string }
 
 // DeleteEdges returns the deletion order that AWS requires in addition to the dependencies in the state. For example, a VPC is deleted
-// after its contents, and an internet gateway is deleted after the NAT gateways of its VPC. A security group is deleted after the
-// functions that use it, and an alarm is deleted after the composite alarms that refer to it.
+// after its contents, and an internet gateway is deleted after the NAT gateways of its VPC. A security group is deleted after the functions
+// that use it, and an alarm is deleted after the composite alarms that refer to it.
 //
-// Unlike cdkd, it adds an edge only between related resources. Two resources are related if one depends on the other or has its
-// physical ID in a property. For gateways it is enough that both belong to the same VPC. The edges are sorted, and no template is
-// needed.
+// It orders two resources only if they are related, whereas the tool cdkd also orders unrelated ones. Two resources are related if one
+// depends on the other, or has the other's physical ID in a property. For gateways it is enough that both belong to the same VPC. The edges
+// are sorted. They are computed from the state alone, so no template is needed.
 func DeleteEdges(records map[string]Deployed) []DeleteEdge {
 	d := &deletion{deployed: records, byType: map[string][]string{}}
 	d.index()
@@ -136,7 +135,7 @@ func (d *deletion) related(first, then string) bool {
 	if d.refers[first][then] || d.refers[then][first] {
 		return true
 	}
-	// Gateways don't refer to each other. They are related through their VPC.
+	// A gateway serves a whole VPC, so other gateways don't refer to it. They count as related if they belong to the same VPC.
 	if resourcetype.Of(d.deployed[then].Type).Network.ServesWholeVPC {
 		for vpc := range d.networks[first] {
 			if then == vpc || d.networks[then][vpc] {
@@ -209,8 +208,8 @@ func alarmName(s string) string {
 	return s
 }
 
-// physicalNames returns the strings by which other resources may refer to r: its physical ID, and its ID and ARN attributes. It omits
-// the parts of a composite ID, because they identify other resources.
+// physicalNames returns the strings by which other resources may refer to r: its physical ID, and its ID and ARN attributes. It does not
+// split a composite ID such as "rtb-1|10.0.0.0/16", because the parts identify other resources.
 func physicalNames(r Deployed) []string {
 	seen := map[string]bool{}
 	var out []string

@@ -12,11 +12,11 @@ func (t *Template) Live(id string, conditions map[string]bool) bool {
 	return r != nil && (r.Condition == "" || conditions[r.Condition])
 }
 
-// Dependencies returns the dependencies of every resource that exists under the conditions, each with its reason. They come from
-// DependsOn, from references (only in the selected branch of an Fn::If), and for a custom resource from its handler's policies. A
-// dependency on a resource whose condition is false is dropped. A self-reference is kept, because it is a cycle.
+// Dependencies returns the dependencies of every resource that exists under the conditions, each with its reason. They come from DependsOn
+// and from references. In an Fn::If, only the selected branch counts. A custom resource also depends on the IAM policies of its handler's
+// role. A dependency on a resource whose condition is false is dropped. A self-reference is kept, so that it is reported as a cycle.
 //
-// For an unexpanded template, the result lacks the resources that loops would produce. Validate rejects such a template.
+// If the template's Fn::ForEach loops have not been expanded, the result lacks their resources. Validate rejects such a template.
 func Dependencies(t *Template, conditions map[string]bool, options ...DependencyOption) map[string][]Reference {
 	var o dependencyOptions
 	for _, set := range options {
@@ -48,9 +48,10 @@ type DependencyOption func(*dependencyOptions)
 type dependencyOptions struct{ relaxVPCRoutes bool }
 
 // RelaxVPCRoutes makes roles, policies and Lambda functions ignore DependsOn entries that point to routes or route table associations. The
-// CDK adds such entries to every resource in a VPC, so that nothing runs before the network is reachable. But roles, policies and
-// functions don't use the network during creation, and waiting for a NAT gateway takes minutes. Unlike cdkd, this option keeps a
-// dependency that is also a reference.
+// CDK adds such entries to every resource in a VPC, so that nothing runs before the network is reachable. But roles, policies and functions
+// don't use the network during creation, and waiting for a NAT gateway takes minutes.
+//
+// If the resource also refers to the route, as with Ref, the dependency is kept. The tool cdkd differs in this.
 func RelaxVPCRoutes() DependencyOption {
 	return func(o *dependencyOptions) { o.relaxVPCRoutes = true }
 }

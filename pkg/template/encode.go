@@ -41,7 +41,7 @@ func EncodeValue(v any) (string, error) {
 	return w.out.String(), nil
 }
 
-// complete returns all keys of m. The keys in the given order come first, followed by the remaining keys.
+// complete returns all keys of m. It starts with those that order lists, in that order, and appends the remaining keys.
 func complete(order []string, m map[string]any) []string {
 	seen := make(map[string]bool, len(m))
 	keys := make([]string, 0, len(m))

@@ -20,14 +20,14 @@ type MacroUse struct {
 // macroSections are the sections in which Fn::Transform runs. It does not run in Metadata.
 var macroSections = []string{"Conditions", "Mappings", "Outputs", "Parameters", "Resources", "Rules"}
 
-// MacroUses lists every use of a macro that only CloudFormation can run. The entries of the Transform section come first, except
-// AWS::LanguageExtensions. Every Fn::Transform follows, ordered by section and path.
+// MacroUses lists every use of a macro that only CloudFormation can run. That excludes AWS::LanguageExtensions, which Slipway evaluates
+// itself. The entries of the Transform section come first. Every Fn::Transform follows, ordered by section and path.
 func (t *Template) MacroUses() []MacroUse {
 	return macroUses(t.Document)
 }
 
-// FindMacros is like MacroUses for a document that may not be a valid template yet, because macros can define their own sections and
-// attributes. It returns an error if the JSON can't be decoded.
+// FindMacros is like MacroUses, but takes JSON that has not been parsed as a template. A document that uses macros may not be a valid
+// template yet, because macros can define their own sections and attributes. FindMacros returns an error if the JSON can't be decoded.
 func FindMacros(data []byte) ([]MacroUse, error) {
 	doc, err := decode(data)
 	if err != nil {

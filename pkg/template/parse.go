@@ -27,12 +27,13 @@ var attributes = []string{"Type", "Properties", "DependsOn", "Condition", "Delet
 
 var logicalName = lazy.Regexp(`^[A-Za-z0-9]+$`)
 
-// Parse parses a JSON template. The error is a diag.Diagnostics with the path of every malformed value. Parse does not check
-// references; Validate does.
+// Parse parses a JSON template. The error is a diag.Diagnostics with the path of every malformed value. Parse does not check references;
+// Validate does.
 //
-// With AWS::LanguageExtensions, a template can have loops, computed conditions and computed dependencies. Until intrinsic.Expand runs,
-// these appear only in the Document field. If a malformed template uses macros, Parse reports the macros instead of the syntax errors,
-// because macros may define their own syntax.
+// With AWS::LanguageExtensions, a template can have Fn::ForEach loops, and can use functions as a resource's Condition or DependsOn. Until
+// intrinsic.Expand has run, these appear only in Template.Document.
+//
+// If a malformed template uses macros, Parse reports the macros instead of the syntax errors, because macros may define their own syntax.
 func Parse(data []byte) (*Template, error) {
 	doc, err := decode(data)
 	if err != nil {
@@ -113,7 +114,8 @@ func (t *Template) HasLanguageExtensions() bool {
 type parser struct {
 	doc   *document
 	diags diag.Diagnostics
-	// raw is true if the parser skips the loops and computed values of AWS::LanguageExtensions instead of rejecting them.
+	// raw is true if the template uses AWS::LanguageExtensions and has not been expanded yet. The parser then skips Fn::ForEach loops, and
+	// functions in places that need a literal, instead of rejecting them.
 	raw bool
 }
 
@@ -134,7 +136,8 @@ func (p *parser) template() *Template {
 	root := p.doc.root
 	t := &Template{Document: root}
 	t.Transform = p.transform(root["Transform"])
-	// A macro may define its own sections and attributes, and removes them before CloudFormation validates the template.
+	// Reject unknown sections only if the template uses no macro. A macro may define its own sections and attributes, and removes them before
+	// CloudFormation validates the template.
 	if len(t.Macros()) == 0 {
 		for _, name := range slices.Sorted(maps.Keys(root)) {
 			if !slices.Contains(sections, name) {
@@ -391,7 +394,7 @@ func (p *parser) misplacedLoop(section, key string) bool {
 	return true
 }
 
-// computed reports whether a value is a function that is yet to be expanded.
+// computed reports whether v is an intrinsic function that AWS::LanguageExtensions will replace when the template is expanded.
 func (p *parser) computed(v any) bool {
 	_, _, function := Intrinsic(v)
 	return p.raw && function

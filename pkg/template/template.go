@@ -15,16 +15,18 @@ type Template struct {
 	Resources  map[string]*Resource
 	Outputs    map[string]*Output
 	Metadata   map[string]any
-	// Order lists the logical IDs of Resources in template order, which breaks ties in the dependency graph.
+	// Order lists the logical IDs of Resources in template order. The dependency graph uses it to order resources that don't depend on each
+	// other.
 	Order []string
 	// ParameterOrder and OutputOrder list the names of Parameters and Outputs in template order.
 	ParameterOrder, OutputOrder []string
 	// Document is the whole decoded template, for content that has no field here, such as macros. It shares its values with the other
 	// fields and must not be modified.
 	Document map[string]any
-	// Unexpanded is true if the template comes from Parse and declares AWS::LanguageExtensions, so it may still need intrinsic.Expand.
-	// SectionOrder then lists the names in Parameters, Conditions, Resources and Outputs in template order, including loops.
-	Unexpanded   bool
+	// Unexpanded is true if the template declares AWS::LanguageExtensions and comes directly from Parse. It may still need intrinsic.Expand.
+	Unexpanded bool
+	// SectionOrder is set if Unexpanded is true. For each of Parameters, Conditions, Resources and Outputs, it lists the keys in template
+	// order, including those of Fn::ForEach loops.
 	SectionOrder map[string][]string
 }
 

@@ -54,7 +54,8 @@ func notYAML(err error) error {
 // yamlWriter writes nodes as JSON.
 type yamlWriter struct {
 	writer
-	// aliases is the current depth of alias expansion. aliased counts the nodes that aliases have produced.
+	// aliases is the number of YAML aliases that are being expanded inside each other. aliased counts the nodes that aliases have produced so
+	// far.
 	aliases, aliased int
 }
 
@@ -120,7 +121,7 @@ func (w *yamlWriter) function(n *yaml.Node, name string, depth int) error {
 	case n.Kind == yaml.ScalarNode && name == "Fn::GetAtt" && dotted:
 		err = w.writer.value([]string{resource, attribute})
 	case n.Kind == yaml.ScalarNode:
-		// The function's tag replaces the implicit type tag, so the scalar is always a string.
+		// In "!Ref 123", the function's name takes the place of the YAML tag that gives the scalar's type. The scalar is therefore a string.
 		err = w.writer.value(n.Value)
 	default:
 		err = w.plain(n, depth+1)
@@ -186,7 +187,7 @@ func yamlKey(n *yaml.Node) (string, error) {
 
 var (
 	jsonNumber = lazy.Regexp(`^-?(0|[1-9][0-9]*)(\.[0-9]+)?([eE][-+]?[0-9]+)?$`)
-	// sexagesimal matches the base-60 numbers of YAML 1.1 (https://yaml.org/type/int.html): 22:22 is 1342.
+	// sexagesimal matches the base-60 numbers of YAML 1.1 (https://yaml.org/type/int.html). For example, YAML reads 22:22 as 1342.
 	sexagesimal = lazy.Regexp(`^[-+]?[0-9][0-9_]*(:[0-5]?[0-9])+(\.[0-9_]*)?$`)
 	// zeros matches digits with leading zeros, which are octal unless they include an 8 or a 9.
 	zeros = lazy.Regexp(`^[-+]?0[0-9_]+$`)

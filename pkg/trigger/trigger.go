@@ -1,6 +1,7 @@
-// Package trigger starts a deployment when an archive is uploaded to an inbox of the uploads bucket. EventBridge delivers events at least
-// once and in any order. The name of the Step Functions execution is derived from the object's key and version, so duplicate events start
-// only one run. This package does not read the archive. The run validates the archive and reports any problem.
+// Package trigger starts a deployment when a zipped cloud assembly is uploaded to an inbox, which is a key prefix in the uploads bucket.
+// EventBridge delivers events at least once and in any order. The name of the Step Functions execution is derived from the object's key and
+// version, so duplicate events start only one run. This package does not read the archive. The run validates the archive and reports any
+// problem.
 package trigger
 
 import (
@@ -77,10 +78,11 @@ type Executions interface {
 type Trigger struct {
 	Objects    Objects
 	Executions Executions
-	// Notices is the state bucket, where the trigger stores a notice for each inbox upload. The planner admits an inbox upload only if its
-	// notice exists.
+	// Notices is the state bucket. The trigger stores a small object there, called a notice, for each upload that starts a deploy. The run
+	// accepts such an upload only if its notice exists.
 	Notices objectstore.Store
-	// Bucket is the uploads bucket, Account is its owner, and Machine is the ARN of the run state machine.
+	// Bucket is the name of the uploads bucket, and Account is the account that owns it. Machine is the ARN of the state machine that
+	// executes runs.
 	Bucket, Account, Machine string
 	Clock                    clock.Clock
 	Logger                   *slog.Logger
@@ -140,7 +142,8 @@ func (t *Trigger) execution(ctx context.Context, payload []byte) (x execution.Up
 	var e Event
 	x.Command = runlog.CommandDeploy
 	if err := json.Unmarshal(payload, &e); err != nil || e.Detail.Object.Key == "" || e.Detail.Bucket.Name != t.Bucket || !strings.HasPrefix(e.Detail.Object.Key, layout.InboxPrefix) {
-		// Keep the key only if the object is in this bucket. The run rejects any key outside an inbox.
+		// The event is invalid, so start a run that will fail and explain why. Pass on the key only if the object is in this bucket. That is
+		// safe, because the run rejects any key outside an inbox (a prefix for uploads that start deploys).
 		if e.Detail.Bucket.Name == t.Bucket && !strings.HasPrefix(e.Detail.Object.Key, layout.UploadsPrefix) {
 			x.Upload.Key = clip(e.Detail.Object.Key)
 		}
@@ -172,9 +175,9 @@ func unversioned(e Event) string {
 	return e.Detail.Object.ETag + e.Detail.Object.Sequencer
 }
 
-// created returns when the object was uploaded. It uses the object's timestamp instead of the event's. Duplicate events can have different
-// timestamps, and would then start separate runs. If S3 is unavailable, it returns an error so that the event is redelivered. It falls
-// back to the event's timestamp only if the object is gone or access is denied.
+// created returns when the object was uploaded. The run ID is derived from this time, so it must be the same for duplicate events. Their
+// own timestamps can differ, so created reads the object's timestamp from S3. If S3 is unavailable, it returns an error so that the event
+// is redelivered. It falls back to the event's timestamp only if the object is gone or access is denied.
 func (t *Trigger) created(ctx context.Context, e Event) (time.Time, error) {
 	in := &s3.HeadObjectInput{Bucket: &t.Bucket, Key: &e.Detail.Object.Key, ExpectedBucketOwner: &t.Account}
 	if e.Detail.Object.VersionID != "" {

@@ -23,18 +23,18 @@ const maxConcurrentReads = 16
 
 var runID = lazy.Regexp(`[0-9]{8}T[0-9]{9}Z-[0-9a-f]{8}`)
 
-// document holds the data that the search extracts from one object in the state bucket. The kind of object determines which fields are
-// set.
+// document holds what the search for unused assets extracts from one object in the state bucket. The kind of object determines which fields
+// are set.
 type document struct {
 	etag string
-	// names lists the assets that the document mentions, among those that are candidates for deletion. The field "runs" lists the run IDs that
-	// it mentions.
+	// names lists the assets that the document mentions. It is limited to assets that are candidates for deletion. runs lists the run IDs
+	// that the document mentions.
 	names, runs []string
 
 	// digest is the digest of a state, or "" if the state can't be read.
 	digest string
-	// live is true if the state has resources. The field "leftovers" is true if the state or sidecar has orphans, or resources that await
-	// deletion.
+	// leftovers is true if the document lists resources that have left the template but still exist, because they were retained or await
+	// deletion. live is true for a state that has any resources, including such leftovers.
 	live, leftovers bool
 
 	assets   *state.AssetUse
@@ -85,8 +85,8 @@ func (b bucket) read(ctx context.Context, infos []objectstore.Info) error {
 	return group.Wait()
 }
 
-// parse extracts a document from an object. An unreadable state or sidecar is not an error. Instead, the stack's assets are treated as
-// unknown (see Found.Unrecorded).
+// parse extracts a document from an object. It returns no error if a stack's state or its sidecar (the file that lists its assets) is
+// unreadable. The stack's assets are then treated as unknown (see Found.Unrecorded).
 func (b bucket) parse(key string, object objectstore.Object) (d *document, err error) {
 	d = &document{etag: object.ETag}
 	switch layout.Lookup(key) {
