@@ -3,14 +3,15 @@
 //
 // A task whose IAM role has not propagated yet fails with States.TaskFailed, and must be retried. But a retrier for States.TaskFailed
 // matches every error except a timeout. It is therefore preceded by a retrier with zero attempts, which catches the errors that a retry
-// can't fix. These are the engine's own rejections, and the errors of a function that died or panicked. For a panic, the Lambda runtime for
-// Go uses the type of the panic value as the error name.
+// can't fix. These are the errors with which Slipway rejects a request, and the errors of a function that died or panicked. For a panic,
+// the Lambda runtime for Go uses the type of the panic value as the error name.
 //
 // The first retrier of a task handles throttling. Its 240 attempts last two hours on average. Step Functions reports a throttled
-// StartExecution as StepFunctions.AWSStepFunctionsException, the name that it uses for every error that the API does not list. Each item
-// of a wave makes only three attempts. With more, the retries of 200 items would fill the execution history and prevent the planner from
-// renewing the lock. A throttled item instead reports the throttling to the planner, and the planner schedules the item again in a later
-// wave.
+// StartExecution as StepFunctions.AWSStepFunctionsException, the name that it uses for every error that the API does not list.
+//
+// The tasks that change resources are an exception. They run in batches called waves, and each makes only three attempts. With more, the
+// retries of 200 such tasks would fill the execution history, and would keep the planner function from renewing the stack's lock. A
+// throttled task instead reports the throttling to the planner, which schedules the work again in a later wave.
 package statemachine
 
 import _ "embed"
@@ -26,12 +27,13 @@ var Run []byte
 //go:embed settle.asl.json
 var Settle []byte
 
-// Rollout is the state machine of a rollout. In a loop, it replays the rollout's program to advance the rollout, and then waits.
+// Rollout is the state machine of a rollout, which deploys one app to several environments in steps. It loops between advancing the rollout
+// and waiting. To advance, it runs the rollout's program again from the start, and reuses the recorded results of earlier calls.
 //
 //go:embed rollout.asl.json
 var Rollout []byte
 
-// The placeholders in the definitions.
+// These are the names of the ${Name} placeholders in the state machine definitions.
 const (
 	PlannerFunction     = "PlannerFunction"
 	ProvisionerFunction = "ProvisionerFunction"

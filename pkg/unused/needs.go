@@ -16,7 +16,7 @@ import (
 )
 
 const (
-	// recent is the maximum age of a run that may still be in progress.
+	// recent is how long a run counts as possibly still in progress. The assets of such a run are kept.
 	recent = 24 * time.Hour
 	// clockSkew is how far the clock of a client may differ from that of S3 before S3 rejects its requests.
 	clockSkew = 15 * time.Minute
@@ -26,9 +26,11 @@ const (
 type needs struct {
 	// keys has the assetname.Key of every asset that is needed.
 	keys map[string]bool
-	// publishedBefore maps the key of a document to a cutoff time. The document may need any asset that was published before that time.
+	// publishedBefore covers documents that refer to resources with unknown assets. It maps the document's key to a cutoff time. Those
+	// resources may use any asset that was published before that time.
 	publishedBefore map[string]time.Time
-	// unrecorded lists the keys of the state files whose assets are not recorded. The field "locked" lists the keys of the locks.
+	// unrecorded lists the object keys of the state files whose assets are not recorded. locked lists the object keys of the stack locks that
+	// are currently held.
 	unrecorded, locked []string
 	documents          int
 }
@@ -98,7 +100,8 @@ func (b bucket) needs(ctx context.Context, now time.Time) (*needs, error) {
 	return n, b.addRuns(ctx, n, all, runs, now)
 }
 
-// describesUse reports whether an object says which assets or runs are in use.
+// describesUse reports whether the object with this key can refer to assets or runs that are still needed. The files of a rollout count
+// only while the rollout is unfinished.
 func (l listing) describesUse(key string) bool {
 	file := layout.Lookup(key)
 	if file.Keeps.Has(layout.KeepsAssetsWhileOpen) {
@@ -107,14 +110,15 @@ func (l listing) describesUse(key string) bool {
 	return file.Keeps.Has(layout.KeepsAssets)
 }
 
-// ofPlan reports whether a file belongs to a run that created a plan. It recognizes such a run by the file that holds the plan for display
-// (layout.View).
+// ofPlan reports whether a file belongs to a run that created a plan. Such a run also has a file with the plan for display (layout.View),
+// so ofPlan looks for that file.
 func (l listing) ofPlan(key string) bool {
 	return l.has(layout.View.Key(layout.RunFolder.Value(key, "run")))
 }
 
-// addStack checks that a stack's sidecar lists the assets of its current state. If a rollback would restore an asset, addStack marks that
-// asset as needed.
+// addStack examines the stack whose state has the given key. The stack's assets are listed in a second file, the sidecar. If that list is
+// missing or out of date, addStack adds the key to n.unrecorded. If a rollback is possible, it also marks the assets that the rollback
+// would restore as needed.
 func (b bucket) addStack(n *needs, all listing, key string) {
 	folder := path.Dir(key)
 	stack := path.Base(path.Dir(folder))
@@ -137,8 +141,8 @@ func (b bucket) addStack(n *needs, all listing, key string) {
 	case outermost == stack || !all.has(store.StateKey(outermost, region)) || d.digest == "":
 		n.unrecorded = append(n.unrecorded, key)
 	case d.leftovers || sidecar.leftovers:
-		// The root stack's sidecar lists the assets that a nested stack's template uses, but not those of the nested stack's retained and replaced
-		// resources. Keep every asset that was published before this state was written.
+		// This is a nested stack with retained or replaced resources. The root stack records the assets of the nested stack's template, but not
+		// the assets of those resources. Keep every asset that was published before this state was written.
 		n.publishedBefore[key] = all[key].LastModified.Add(clockSkew)
 	}
 }
@@ -182,7 +186,8 @@ func (b bucket) changedAfter(states []objectstore.Info, s request.Stack, plan ob
 	}
 	return slices.ContainsFunc(states, func(info objectstore.Info) bool {
 		later := info.LastModified.After(plan.LastModified)
-		if d := b.documents[info.Key]; d != nil && info.LastModified.Equal(plan.LastModified) { // S3 timestamps have a resolution of one second
+		// S3's timestamps have a resolution of one second. If they are equal, compare the times that the writers stored in the files.
+		if d := b.documents[info.Key]; d != nil && info.LastModified.Equal(plan.LastModified) {
 			later = d.written.After(b.documents[plan.Key].written)
 		}
 		return later && strings.HasSuffix(path.Dir(info.Key), folder) &&

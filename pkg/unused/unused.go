@@ -1,12 +1,12 @@
 // Package unused finds the published assets that nothing needs.
 //
-// Each deploy records the assets of its stack in the sidecar (state.AssetUse). An asset is needed if a sidecar lists it, or if a retained
-// resource uses it. The assets of a run are also needed if the run is recent, can be rolled back, belongs to an open rollout or has saved
-// a plan. If any stack's assets are not recorded, every asset counts as needed. As a second check, an asset is also kept if any state or
-// rollback journal contains its name.
+// Each deploy records the assets of its stack in the sidecar, a file next to the stack's state (state.AssetUse). An asset is needed if a
+// sidecar lists it, or if a retained resource uses it. The assets of a run are also needed if the run is recent, can be rolled back,
+// belongs to an unfinished rollout or has saved a plan. If any stack's assets are not recorded, every asset counts as needed. As a second
+// check, an asset is also kept if any state or rollback journal contains its name.
 //
-// The search is valid only if every stack that uses the asset storage keeps its state in this bucket. That does not hold for the storage
-// that cdk bootstrap creates, because CloudFormation stacks use it too.
+// The search is valid only if all stacks that use the asset storage keep their state in the state bucket that is searched. That does not
+// hold for the storage that cdk bootstrap creates, because CloudFormation stacks use it too.
 package unused
 
 import (
@@ -21,9 +21,10 @@ import (
 
 // Asset is a published asset.
 type Asset struct {
-	// Store is the bucket or the repository. Name is the asset's object key or image tag.
+	// Store is the S3 bucket or the image repository that holds the asset.
 	Store string `json:"store"`
-	Name  string `json:"name"`
+	// Name is the asset's object key or image tag.
+	Name string `json:"name"`
 	// Image is true for a container image, and false for a file.
 	Image    bool      `json:"image,omitempty"`
 	Size     int64     `json:"size"`
@@ -49,10 +50,11 @@ type Found struct {
 
 	// Unrecorded lists the keys of the state files whose assets are not recorded. If this list has any entries, Unused is empty.
 	Unrecorded []string
-	// Uncertain lists the keys of files that describe a retained resource with unknown assets. A file is listed only if an asset is kept
-	// because that resource might use it.
+	// Uncertain lists the keys of files that describe a retained resource whose assets are unknown. Any older asset might belong to such a
+	// resource. A file is listed only if at least one asset is kept for that reason.
 	Uncertain []string
-	// Withheld is the number of assets that are kept only because of Unrecorded or Uncertain.
+	// Withheld is the number of assets that nothing refers to, but that are kept because some resources' assets are unknown. See Unrecorded
+	// and Uncertain.
 	Withheld int
 
 	read map[string]*document // the documents that have been read, by object key
@@ -88,8 +90,8 @@ func Find(ctx context.Context, objects objectstore.Store, storage []Storage, bef
 	return found, found.dropReferenced(ctx, objects, now)
 }
 
-// Again updates the search result. It rereads the documents that have changed, and removes the assets that are now in use from Unused.
-// Call it immediately before Delete.
+// Again repeats the search, in case a deploy has started to use an asset since Find. It rereads the documents that have changed, and
+// removes the assets that are now in use from Unused. Call it immediately before Delete.
 func (f *Found) Again(ctx context.Context, objects objectstore.Store, now time.Time) error {
 	return f.dropReferenced(ctx, objects, now)
 }

@@ -79,7 +79,7 @@ func TestOnlyUnreferencedAssetsAreUnused(t *testing.T) {
 	if got := left(); !slices.Equal(got, []string{"e", "f"}) || found.Published != 7 || found.Documents != 6 {
 		t.Fatalf("unused are %v of %d, %d documents", got, found.Published, found.Documents)
 	}
-	// Somebody deploys before anything is deleted.
+	// A new stack is deployed after the search, but before the unused assets are deleted.
 	saveStack(t, objects, "cdkd", "new", "***", &state.AssetUse{Resources: map[string][]string{"P": {hash("e") + ".zip"}}})
 	put("cdkd/new/eu-west-1/lock.json", `{}`)
 	if err := found.Again(t.Context(), objects, now); err != nil {

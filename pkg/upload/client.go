@@ -51,9 +51,9 @@ type Client struct {
 	Clock clock.Clock
 }
 
-// minRemainingLifetime is the minimum remaining lifetime of an existing object that the client reuses. It allows a day for the control plane to accept
-// the submission, and a week for the longest approval. If the bucket's lifecycle rule would expire the object sooner, the client uploads it
-// again.
+// minRemainingLifetime is how long an object that is already in the bucket must remain there for the client to reuse it. If the bucket's
+// lifecycle rule would expire it sooner, the client uploads it again. This allows a day for the control plane to accept the deploy, and a
+// week for the longest approval.
 const minRemainingLifetime = 8 * 24 * time.Hour
 
 // Outcome is the result of Upload.
@@ -64,8 +64,8 @@ type Outcome struct {
 	Bytes, Sent int64
 }
 
-// Upload uploads a package to a key that contains the package's digest. It is idempotent across processes, and does not resend existing
-// data. The optional callback reports progress. The callback is first called before any data is sent, and may be called concurrently.
+// Upload packs p and uploads it to key, which must contain p's digest. It does not resend data that this or another process has already
+// uploaded. sent is an optional callback that reports progress. It is first called before any data is sent, and may be called concurrently.
 func (c *Client) Upload(ctx context.Context, key string, p *Package, sent func(done, total int64)) (Outcome, error) {
 	there, overwrite, err := c.present(ctx, key)
 	if err != nil || there {
@@ -85,7 +85,7 @@ func (c *Client) Upload(ctx context.Context, key string, p *Package, sent func(d
 	return c.send(ctx, key, file, size, hex.EncodeToString(sum.Sum(nil)), overwrite, sent)
 }
 
-// File is like Upload for a plain file. The key contains the file's SHA-256 digest.
+// File is like Upload, but uploads a single file as it is. key must contain the file's SHA-256 digest.
 func (c *Client) File(ctx context.Context, key string, file io.ReaderAt, size int64, digest string, sent func(done, total int64)) (Outcome, error) {
 	there, overwrite, err := c.present(ctx, key)
 	if err != nil || there {
@@ -126,9 +126,10 @@ func (c *Client) Replace(ctx context.Context, key string, body io.ReadSeeker, si
 	return c.put(ctx, key, body, size, true)
 }
 
-// present reports whether an object exists and can be reused. The second result is true if the object exists but expires too soon. The
-// content need not be checked, because only the caller can write to the caller's prefix, and the control plane verifies every archive that
-// it reads.
+// present reports whether an object exists and can be reused. The second result is true if the object exists but expires too soon.
+//
+// The content need not be checked. Each user has a key prefix that nobody else can write to, and the control plane verifies every archive
+// that it reads.
 func (c *Client) present(ctx context.Context, key string) (there, expires bool, err error) {
 	out, err := c.API.HeadObject(ctx, &sdk.HeadObjectInput{Bucket: &c.Bucket, Key: &key, ExpectedBucketOwner: &c.Owner})
 	switch {
@@ -136,9 +137,9 @@ func (c *Client) present(ctx context.Context, key string) (there, expires bool, 
 		expires = c.expires(out.Expiration, aws.ToTime(out.LastModified))
 		return !expires, expires, nil
 	case awscall.Status(err) == http.StatusNotFound, awscall.Status(err) == http.StatusForbidden:
-		// Callers lack s3:ListBucket, so S3 returns 403 for a missing object
-		// (https://docs.aws.amazon.com/AmazonS3/latest/API/API_HeadObject.html). A caller that has no access at all gets an error later, from the
-		// upload.
+		// The uploading role has no s3:ListBucket permission, so S3 returns 403 for a missing object
+		// (https://docs.aws.amazon.com/AmazonS3/latest/API/API_HeadObject.html). If the role has no access at all, the upload reports the error
+		// later.
 		return false, false, nil
 	}
 	return false, false, fmt.Errorf("looking for %s in bucket %s: %w", key, c.Bucket, err)

@@ -223,7 +223,8 @@ func TestObjectReadsByRange(t *testing.T) {
 	if err != nil || o.Size != int64(len(body)) || o.Ref.Version != v {
 		t.Fatalf("got %+v, %v; want size %d and version %s", o, err, len(body), v)
 	}
-	b.Store("k", []byte("something else")) // the open object must not see this newer version
+	// The object is already open, so its reads must not see this newer version.
+	b.Store("k", []byte("something else"))
 	at := make([]byte, 50)
 	if n, err := o.ReadAt(at, blockSize-20); n != 50 || err != nil || !bytes.Equal(at, body[blockSize-20:blockSize+30]) {
 		t.Errorf("%d bytes, %v", n, err)

@@ -23,14 +23,14 @@ const (
 	extraZip64       = 1
 )
 
-// span is the minimum byte range that an entry occupies.
+// span is the range of bytes that an entry must at least occupy in the archive. It is used to detect entries that overlap.
 type span struct {
 	name       string
 	begin, end uint64
 }
 
-// checkStructure validates an archive's central directory before archive/zip reads it. That package loads any number of entries, accepts a
-// directory that is longer than declared, and allows overlapping entries. checkStructure unpacks nothing.
+// checkStructure validates an archive's central directory before archive/zip reads it. The check is needed because archive/zip loads any
+// number of entries, accepts a directory that is longer than declared, and allows overlapping entries. checkStructure unpacks nothing.
 func checkStructure(r io.ReaderAt, size int64, limits Limits) (records int, err error) {
 	offset, length, count, err := findDirectory(r, size)
 	if err != nil {
@@ -75,7 +75,8 @@ func checkStructure(r io.ReaderAt, size int64, limits Limits) (records int, err 
 	return int(count), nil
 }
 
-// findDirectory finds the directory of an archive, which must end where the end record begins.
+// findDirectory locates the central directory, which is a zip archive's list of entries. The directory must end exactly where the "end of
+// central directory" record begins.
 func findDirectory(r io.ReaderAt, size int64) (offset, length, count uint64, err error) {
 	malformed := refuse("", "it is not a zip archive")
 	if size < endSize {
@@ -87,7 +88,8 @@ func findDirectory(r io.ReaderAt, size int64) (offset, length, count uint64, err
 	}
 	at := len(tail) - endSize
 	for ; at >= 0; at-- {
-		// Like archive/zip, use the last end record whose comment fits within the file.
+		// Search backwards for the "end of central directory" record. The record ends with a comment of declared length. Like archive/zip,
+		// accept the first match whose comment fits within the file.
 		if binary.LittleEndian.Uint32(tail[at:]) == endSignature && int(binary.LittleEndian.Uint16(tail[at+20:]))+at+endSize <= len(tail) {
 			break
 		}

@@ -26,7 +26,7 @@ func (e expiring) HeadObject(ctx context.Context, in *sdk.HeadObjectInput, _ ...
 }
 
 func TestAnExpiringObjectIsUploadedAgain(t *testing.T) {
-	for _, size := range []int{100, 9000} { // a single request, and a multipart upload
+	for _, size := range []int{100, 9000} { // the first size needs a single request, and the second a multipart upload
 		bucket := &uploadtest.Bucket{}
 		bucket.Store("key", []byte("old"))
 		for _, c := range []struct {

@@ -7,8 +7,8 @@ import (
 	"time"
 )
 
-// FS returns the archive as a file system. Each file is read into memory and verified against the index. Limits.Document limits the size of
-// one file, and Limits.Documents the total.
+// FS returns the archive as a file system. Each file is read into memory and verified against its digest in the archive's index. One file
+// may have up to Limits.Document bytes. All files that are read may together have up to Limits.Documents bytes.
 func (r *Reader) FS() fs.FS { return documents{r} }
 
 type documents struct{ r *Reader }

@@ -46,7 +46,7 @@ func (c *Client) parts(ctx context.Context, key string, file io.ReaderAt, size i
 			err = c.complete(ctx, n, have, overwrite)
 		}
 		if errors.Is(err, errGone) {
-			// The upload was completed or aborted, or has expired. Start again unless the object exists.
+			// S3 no longer knows the multipart upload: it was completed or aborted, or has expired. Start again unless the object exists.
 			c.deleteResumeInfo(key)
 			if there, _, err := c.present(ctx, key); err != nil || there {
 				return out, err

@@ -35,20 +35,20 @@ type Ref struct {
 var ErrNoUpload = errors.New("there is no such upload")
 
 const (
-	// blockSize is the number of bytes that one request reads, and cachedBlocks is the number of blocks kept in memory. Related entries are
-	// adjacent in an archive, so most reads hit the cache.
-	blockSize    = 4 << 20
+	// blockSize is the number of bytes that one request reads.
+	blockSize = 4 << 20
+	// cachedBlocks is the number of blocks kept in memory. Related entries are adjacent in an archive, so most reads hit the cache.
 	cachedBlocks = 6
 	// readTries is the number of attempts to read a block whose response body is truncated.
 	readTries = 4
-	// smallObject is the size in bytes up to which OpenObject reads an object completely. Submissions and most archives are that small.
+	// smallObject is the size in bytes up to which OpenObject reads a whole object at once. Deploy requests and most archives are that small.
 	smallObject = 1 << 20
 )
 
 // Object is one version of an object in S3, read by range. It is an io.ReaderAt that may be used concurrently, for as
 // long as its context lasts.
 type Object struct {
-	Ref  Ref // includes the version if the bucket is versioned
+	Ref  Ref // Ref.Version is set if the bucket is versioned
 	Size int64
 	// Modified is when the object was uploaded.
 	Modified time.Time
@@ -69,12 +69,12 @@ type block struct {
 	body []byte
 }
 
-// OpenObject opens an object. All later reads use the same version and ctx. A small object needs no further request. owner is the expected
-// bucket owner.
+// OpenObject opens an object for reading. All later reads use ctx, and read the version that was opened. A small object is read completely,
+// so later reads make no request. owner is the account that must own the bucket.
 func OpenObject(ctx context.Context, api ObjectAPI, bucket, owner string, ref Ref) (*Object, error) {
 	o := &Object{Ref: ref, ctx: ctx, api: api, bucket: bucket, owner: owner}
 	err := o.readBeginning()
-	if awscall.Status(err) == http.StatusRequestedRangeNotSatisfiable { // the object is empty
+	if awscall.Status(err) == http.StatusRequestedRangeNotSatisfiable { // S3 rejects a range request for an empty object
 		err = o.head()
 	}
 	switch {

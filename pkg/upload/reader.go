@@ -132,7 +132,8 @@ func (r *Reader) readIndex() error {
 	return r.Adopt(body)
 }
 
-// Adopt uses body as the archive's index, and checks the entries against it. It restores an index that was computed earlier; see Index.
+// Adopt uses body as the archive's index (the list of its files and their digests), and checks the entries against it. It is for an archive
+// that was uploaded without an index. body is the result of an earlier call to Index.
 func (r *Reader) Adopt(body []byte) error {
 	var x Index
 	dec := json.NewDecoder(bytes.NewReader(body))
@@ -172,7 +173,7 @@ func (r *Reader) Adopt(body []byte) error {
 // Digest returns the digest that identifies the archive, or "" if the archive has no index.
 func (r *Reader) Digest() string { return r.digest }
 
-// Index is the encoded index of the archive.
+// Index returns the archive's index, which lists its files and their digests, as JSON.
 func (r *Reader) Index() ([]byte, error) {
 	return Index{Version: indexVersion, Files: r.Files(".")}.encode()
 }

@@ -84,7 +84,8 @@ func TestOpenRefuses(t *testing.T) {
 	}
 	end := len(good) - endSize
 	directory := int(binary.LittleEndian.Uint32(good[end+16:]))
-	many := func() []byte { // one entry, but the ZIP64 end record declares 10^6
+	// This archive has one entry, but its ZIP64 end record declares a million.
+	many := func() []byte {
 		var b bytes.Buffer
 		z := zip.NewWriter(&b)
 		for i := range 70_000 {

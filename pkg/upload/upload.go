@@ -19,8 +19,8 @@ import (
 const (
 	// IndexFile is the entry that holds the index. Package.WriteTo writes it first.
 	IndexFile = "slipway-index.json"
-	// OptionsFile is the archive entry that holds the deploy options. It is used if the archive is uploaded on its own, without a separate
-	// submission document.
+	// OptionsFile is the archive entry that holds the deploy options. It is used if the upload of the archive itself starts the deploy, so
+	// that no separate request carries the options.
 	OptionsFile = "slipway.json"
 	// indexVersion is the version of the index that is written and read.
 	indexVersion = 1
@@ -58,14 +58,17 @@ func digestOf(index []byte) string {
 
 // Limits bound what is read from an archive.
 type Limits struct {
-	// Entries is the maximum number of entries. Directory is the maximum size of the central directory in bytes.
-	Entries   int
+	// Entries is the maximum number of entries.
+	Entries int
+	// Directory is the maximum size in bytes of the central directory, which is a zip archive's list of entries.
 	Directory int64
-	// File and Total limit the uncompressed size of one file and of all files, in bytes. Document limits one file that is read into memory,
-	// and Documents limits all such files of one reader.
-	File      int64
-	Total     int64
-	Document  int64
+	// File is the maximum uncompressed size of one file, in bytes.
+	File int64
+	// Total is the maximum uncompressed size of all files together.
+	Total int64
+	// Document is the maximum size of one file that is read into memory.
+	Document int64
+	// Documents is the maximum total size of the files that one Reader reads into memory.
 	Documents int64
 	// Ratio is the maximum compression ratio of an entry larger than 16 MiB.
 	Ratio int64
