@@ -42,7 +42,7 @@ func (c *checker) object(m map[string]any, path string) {
 	}
 	for _, k := range slices.Sorted(maps.Keys(m)) {
 		if k == "Fn::Transform" {
-			continue // Validate has already reported this macro
+			continue // Validate has already reported this Fn::Transform as an unsupported macro
 		}
 		if strings.HasPrefix(k, "Fn::") {
 			c.add(child(path, k), "a function with other keys beside it", "an intrinsic function is the only key of its object", "")
@@ -62,7 +62,7 @@ func (c *checker) condition(name, path string) {
 func (c *checker) function(name string, arg any, path string) {
 	switch {
 	case name == "Fn::Transform":
-		return // Validate has already reported this macro
+		return // Validate has already reported this Fn::Transform as an unsupported macro
 	case strings.HasPrefix(name, "Fn::ForEach::"):
 		c.add(path, "the loop is not expanded", "values are read after Fn::ForEach is expanded, under the transform "+LanguageExtensions, "")
 		return

@@ -18,7 +18,7 @@ type Deployed struct {
 	Dependencies []string
 }
 
-// DeleteEdge says that one resource must be deleted before another: first First, and then Then. Both fields are logical IDs.
+// DeleteEdge says that the resource in the field First must be deleted before the one in the field Then. Both fields are logical IDs.
 type DeleteEdge struct{ First, Then string }
 
 // DeleteEdges returns the deletion order that AWS requires in addition to the dependencies in the state. For example, a VPC is deleted

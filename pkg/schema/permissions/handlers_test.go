@@ -10,10 +10,7 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/provider/coverage"
 )
 
-// providerCalls reports whether the SDK provider of a type calls an IAM action during an operation. direct.txt does not say which operation
-// uses an action, so providerCalls decides by the action's verb. A delete is assumed to use only actions that remove something, a create
-// only the other actions, and an update both kinds. If CloudFormation's handler removes something during a create, or makes another kind of
-// write during a delete, the result is therefore false. Such a side effect needs review.
+// handlerWrites returns the IAM write actions of CloudFormation's handlers, by type and operation.
 func handlerWrites(t *testing.T) map[string]map[string][]string {
 	t.Helper()
 	data, err := os.ReadFile("testdata/writes.txt")
@@ -36,9 +33,10 @@ var (
 	removing = regexp.MustCompile(`(?i):(Delete|Deregister|Detach|Disable|Disassociate|Release|Remove|Revoke|ScheduleKeyDeletion|Terminate|Unsubscribe|Untag)`)
 )
 
-// providerCalls reports whether the SDK provider of a type calls an IAM action during an operation. The permissions table is not divided by
-// operation, so the action's verb decides: removals count for a delete, other writes count for a create, and both count for an update. A
-// removal during a create, or another write during a delete, is a side effect that needs review.
+// providerCalls reports whether the SDK provider of a type calls an IAM action during an operation. direct.txt does not say which operation
+// uses an action, so providerCalls decides by the action's verb. A delete is assumed to use only actions that remove something, a create
+// only the other actions, and an update both kinds. If CloudFormation's handler removes something during a create, or makes another kind of
+// write during a delete, the result is therefore false. Such a side effect needs review.
 func providerCalls(typeName, operation, action string) bool {
 	if operation != "update" && removing.MatchString(action) != (operation == "delete") {
 		return false

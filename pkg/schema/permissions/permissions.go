@@ -22,16 +22,16 @@ type Need struct {
 	Elsewhere bool
 }
 
-// direct parses direct.txt. The result maps a resource type and a key to the IAM actions that the type's SDK provider calls, separated by
-// spaces. The key says when they are needed: "" means always, a property path means if that property is set, and the constants below name
-// special situations. An action with the prefix "~", such as "~iam:PassRole", does not apply to the resource's own ARN.
+// directFile is the concatenation of the actions.txt files of all provider packages, so that this package need not import the providers.
+// One test regenerates the file, and another test compares it with the calls in the providers' source. pkg/provider/direct/README.md
+// describes the format.
 //
 //go:embed direct.txt
 var directFile string
 
-// direct returns the IAM actions of the SDK providers as space-separated lists, by resource type and key. A key is a property path, one of
-// the constants below, or "" for the actions that every resource needs. The prefix "~" marks an action that does not apply to the
-// resource's own ARN.
+// direct parses direct.txt. The result maps a resource type and a key to the IAM actions that the type's SDK provider calls, separated by
+// spaces. The key says when they are needed: "" means always, a property path means if that property is set, and the constants below name
+// special situations. An action with the prefix "~", such as "~iam:PassRole", does not apply to the resource's own ARN.
 var direct = sync.OnceValue(func() map[string]map[string]string {
 	all := map[string]map[string]string{}
 	var current map[string]string
