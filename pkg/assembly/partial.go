@@ -17,8 +17,9 @@ func ReadPartial(dir string) (*Assembly, error) {
 	return read(root, files{}, true)
 }
 
-// skipsUnbundled reports whether to skip an asset because the app did not bundle it. For such an asset, the CDK records a placeholder hash
-// and the path of the original source files. It is recognized by that path, which lies outside the assembly.
+// skipsUnbundled reports whether to skip an asset because the app did not bundle it. Only ReadPartial skips assets. The CDK gives an
+// unbundled asset a placeholder hash and the path of its original source files. That path lies outside the assembly, which is how
+// skipsUnbundled recognizes the asset.
 func (r *reader) skipsUnbundled(manifest string, f fileAsset) bool {
 	if !r.partial || f.Source.Path == "" {
 		return false
@@ -27,9 +28,10 @@ func (r *reader) skipsUnbundled(manifest string, f fileAsset) bool {
 	return outside != nil
 }
 
-// Bundled reports whether the given stacks can be deployed although the app skipped some bundling. Their own assets must all be bundled.
-// Their templates must not contain the placeholder hash that the CDK gives to an unbundled asset. Pass the stacks' dependencies too,
-// because the name of an export can be derived from an asset's hash.
+// Bundled reports whether the given stacks can be deployed, even if the app skipped bundling for some assets. All assets of these stacks
+// must be bundled. No template of these stacks may contain the placeholder hash that the CDK gives to an unbundled asset.
+//
+// Include the stacks' dependencies in the argument, because the name of an export can be derived from an asset's hash.
 func (a *Assembly) Bundled(stacks []*Stack) bool {
 	var placeholders []string
 	for _, s := range a.Stacks {

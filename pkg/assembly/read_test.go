@@ -299,7 +299,7 @@ func TestReadFSReadsWhatReadDoes(t *testing.T) {
 	if inner, err := asm.Nested(s, path, body); err != nil || len(inner) != 0 {
 		t.Errorf("got %v, %v, want no nested templates and no error", inner, err)
 	}
-	// A path outside the assembly is rejected for an fs.FS too.
+	// Like Read, ReadFS must reject an asset path that leads out of the assembly.
 	fsys["A.assets.json"] = &fstest.MapFile{Data: []byte(strings.ReplaceAll(files["A.assets.json"], "asset.1", "../../etc/passwd"))}
 	if _, err := ReadFS(fsys); err == nil || !strings.Contains(err.Error(), "outside of the cloud assembly") {
 		t.Errorf("got %v, want an error about a path outside of the cloud assembly", err)

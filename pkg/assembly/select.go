@@ -21,13 +21,14 @@ type SelectOptions struct {
 	All bool
 	// Exclusively selects only the stacks that match the patterns, without their dependencies.
 	Exclusively bool
-	// Dependents adds the dependents of the selected stacks instead of their dependencies. A destroy needs this, because an export that is
-	// in use can't be deleted.
+	// Dependents also selects the stacks that depend on the selected ones, instead of the stacks that they depend on. A destroy needs this,
+	// because a stack's export can't be deleted while another stack imports it.
 	Dependents bool
 	// Account limits the selection to stacks that are in this account or don't specify an account. A pattern that matches none of those
 	// stacks is an error.
 	Account string
-	// OtherAccounts lets patterns match stacks in any account. Account then only chooses between stacks that have the same name.
+	// OtherAccounts lets patterns match stacks in any account. The Account field is then used only to choose between stacks that have the
+	// same name.
 	OtherAccounts bool
 	// Unambiguous makes it an error if a name that is not a glob matches stacks in several accounts.
 	Unambiguous bool

@@ -25,8 +25,8 @@ func (a *Assembly) PipelineStages() []string {
 		owners = append(owners, s.DisplayName)
 	}
 	for _, s := range staged {
-		// A pipeline action gives the template's path relative to its input artifact. That artifact may start above or below the assembly's
-		// directory, so the paths match if either one ends with the other.
+		// A CodePipeline action gives the template's path relative to the action's input artifact. The artifact's root may be above or
+		// below the assembly's directory. So two paths match if one ends with the other, as "/cdk.out/a/b.json" ends with "/a/b.json".
 		own := filepath.ToSlash(strings.TrimPrefix(s.TemplatePath, a.Dir))
 		if slices.ContainsFunc(templates, func(t string) bool { return strings.HasSuffix(own, t) || strings.HasSuffix(t, own) }) {
 			owners = append(owners, s.stage)

@@ -47,7 +47,7 @@ func (r *reader) readValidationReport() error {
 }
 
 // replaces reports whether the CDK's validation report already has the annotations of a metadata type, such as "aws:cdk:warning". If so,
-// the copies in the stack's metadata must be ignored, because they include the annotations that the app has acknowledged.
+// the caller must ignore those annotations in the stack's metadata. The metadata still has the ones that the app has acknowledged.
 func (v validationReport) replaces(metadataType string) bool {
 	if metadataType != "aws:cdk:warning" && metadataType != "aws:cdk:error" {
 		return false
@@ -55,8 +55,9 @@ func (v validationReport) replaces(metadataType string) bool {
 	return slices.ContainsFunc(v.Plugins, func(p pluginReport) bool { return p.Name == annotationPlugin })
 }
 
-// addTo adds each validation finding to the messages of the affected stacks. As in the CDK CLI, the plugin's overall result decides whether
-// a stack gets an error, and the finding's severity does not. A stack gets one only if it has a finding from a plugin that failed.
+// addTo adds each validation finding to the messages of the stacks that it affects. If a plugin's validation has failed, every stack with a
+// finding from that plugin gets an error, even if the findings are only warnings. As in the CDK CLI, findings from a plugin that passed
+// never count as errors, whatever their severity.
 func (v validationReport) addTo(stacks []*Stack) {
 	for _, plugin := range v.Plugins {
 		for s, messages := range plugin.messages(stacks) {
@@ -123,9 +124,9 @@ func (v violation) paths() []string {
 	return paths
 }
 
-// stacksAt returns the stacks that a finding about the construct at path applies to. These are the stacks that contain the construct.
-// If the construct is outside any stack, as a Stage is, they are the stacks inside it. Failing that, they are all stacks, so that no
-// finding is lost.
+// stacksAt returns the stacks to which a validation finding about the construct at path applies. Normally these are the stacks that contain
+// the construct. For a construct outside any stack, such as a Stage, they are the stacks inside the construct. If there are none either,
+// stacksAt returns all stacks, so that no finding is lost.
 func stacksAt(stacks []*Stack, path string) []*Stack {
 	var around, inside []*Stack
 	for _, s := range stacks {

@@ -48,7 +48,7 @@ type Status string
 
 // These are the possible results of publishing an asset.
 const (
-	// Published means that at least one destination was written.
+	// Published means that the asset was uploaded to at least one of its destinations.
 	Published Status = "published"
 	// Present means that every destination already had the object. Keys contain the content hash, so the content is the same.
 	Present Status = "present"
@@ -56,7 +56,8 @@ const (
 	Skipped Status = "skipped"
 )
 
-// Location is a destination with its placeholders filled in: an object of a bucket, or an image of a repository.
+// Location is where an asset is published: an object in a bucket, or an image in a repository. Placeholders such as ${AWS::Region} are
+// already filled in.
 type Location struct {
 	Bucket     string `json:"bucket,omitempty"`
 	Key        string `json:"key,omitempty"`
@@ -82,8 +83,8 @@ type Publisher struct {
 	Source Source
 	// TempDir is where directories are zipped. It defaults to the system's temporary directory.
 	TempDir string
-	// Commands allows the publisher to run the commands that generate file assets. Set it only on the machine that ran the app;
-	// elsewhere, a Source provides the generated files.
+	// Commands lets the publisher generate a file asset by running the command in the asset's manifest. Set it only on the machine that ran
+	// the CDK app. On other machines, the Source field provides the files that were generated there.
 	Commands bool
 	// Images publishes container images. If it is nil, an image asset is an error.
 	Images Images

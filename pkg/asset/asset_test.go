@@ -130,7 +130,8 @@ func TestPublishKeepsAnExistingObject(t *testing.T) {
 	store := LocalBucket{Dir: t.TempDir()}
 	put(t, filepath.Join(store.Dir, codeBucket, "code", "h1.zip"), "already", 0o644)
 	a := code(t)
-	a.Path = "/nowhere" // Publish would fail if it tried to read the source
+	// The object already exists, so Publish must not read the asset's files. With this path, reading them would fail.
+	a.Path = "/nowhere"
 	out, err := (&Publisher{Bucket: store}).Publish(context.Background(), a, env)
 	if err != nil || out.Status != Present || out.Bytes != 0 {
 		t.Errorf("outcome %+v, error %v", out, err)

@@ -25,9 +25,11 @@ func ForeignOf(ctx context.Context) Foreign {
 	return f
 }
 
-// To prepares the requests to an asset's destination, which may be in another account. It takes that account from the ARN of the
-// destination's publishing role. For another account, it returns env with that account, and a context that carries the role to assume (see
-// [ForeignOf]). For the stack's own account, no role is needed, and it returns ctx unchanged.
+// To returns the context and environment for requests to an asset's destination, which may be in another account. The destination's account
+// is the one in the ARN of its publishing role.
+//
+// If that is not the stack's account, the returned Env has the destination's account, and the context carries the role to assume (see
+// [ForeignOf]). Otherwise no role is needed, and ctx is returned unchanged.
 func To(ctx context.Context, d assembly.Destination, env Env) (context.Context, Env, error) {
 	if d.AssumeRoleARN == "" {
 		return ctx, env, nil

@@ -13,9 +13,9 @@ import (
 // about as much as the check.
 const smallSource = 1 << 20
 
-// createSmall publishes a small asset with a single upload that S3 accepts only if the object does not exist. It returns false if the asset
-// does not qualify or anything fails, and drops the error. The caller then checks whether the object exists, and uploads it if not. That
-// way, a role with read-only access still succeeds if the asset is already there.
+// createSmall publishes a small asset with a single upload that S3 accepts only if the object does not exist. It returns false if this
+// shortcut does not apply to the asset, or if anything fails. It drops the error, because the caller then publishes the usual way: it
+// checks whether the object exists, and uploads it if not. So a role with read-only access still succeeds if the asset is already there.
 func (p *Publisher) createSmall(ctx context.Context, a assembly.Asset, env Env) (_ Outcome, ok bool) {
 	if p.Create == nil || p.Source != nil || Made(a) || len(a.Destinations) != 1 || !isSmall(a.Path) {
 		return Outcome{}, false

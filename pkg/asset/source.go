@@ -20,15 +20,16 @@ type MissingSource string
 const (
 	// RefuseMissing treats a missing source as an error. It is the default.
 	RefuseMissing MissingSource = ""
-	// SkipMissing skips the asset and reports that in the Outcome. It suits the simulated AWS of --local, which never reads assets.
+	// SkipMissing skips an asset whose files are missing, and says so in the Outcome. Use it with --local, whose simulated AWS never reads
+	// assets.
 	SkipMissing MissingSource = "skip"
 )
 
-// Source holds the files of assets that are not on the disk. Implementations must be safe for concurrent use.
+// Source provides the files of assets when those files are not on the local disk. Implementations must be safe for concurrent use.
 type Source interface {
-	// Files returns the files at or under an asset's Path, sorted by name, and a function that reads them. Pass File.Path to that function.
-	// File.Name is relative to the asset's Path, or is the base name if the asset is one file. If there are no files, the error wraps
-	// fs.ErrNotExist.
+	// Files lists the files of the asset at the given path, sorted by name. It also returns a function that reads a file, given its
+	// File.Path. File.Name is relative to the asset's path, or is the base name if the asset is a single file. If there are no files, the
+	// error wraps fs.ErrNotExist.
 	Files(ctx context.Context, path string) ([]File, Copy, error)
 }
 

@@ -7,7 +7,7 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/assembly"
 )
 
-// Target is the bucket or image repository of a destination. Exactly one of Bucket and Repository is set.
+// Target is an S3 bucket or an ECR repository to which assets are published. Exactly one of Bucket and Repository is set.
 type Target struct {
 	Account, Region    string
 	Bucket, Repository string
@@ -21,7 +21,8 @@ func (t Target) String() string {
 	return "bucket " + t.Bucket
 }
 
-// TargetOf returns a destination's bucket or repository, and the context to use for requests to that target (see [To]).
+// TargetOf returns the bucket or repository to which an asset's destination points. It also returns the context to use for requests to that
+// bucket or repository. If the destination is in another account, the context carries the role to assume (see [To]).
 func TargetOf(ctx context.Context, d assembly.Destination, env Env) (context.Context, Target, error) {
 	loc, err := Resolve(d, env)
 	if err != nil {
@@ -40,19 +41,19 @@ func TargetOf(ctx context.Context, d assembly.Destination, env Env) (context.Con
 
 // TargetChecker checks that buckets and repositories exist. Implementations must be safe for concurrent use.
 type TargetChecker interface {
-	// CheckTarget returns nil if the target exists, a *MissingTargetError if it does not, and a *CheckDeniedError if the credentials lack
-	// permission to check. After any other error, it is also unknown whether the target exists.
+	// CheckTarget checks that a bucket or repository exists, and returns nil if so. It returns a *MissingTargetError if not, and a
+	// *CheckDeniedError if the credentials lack permission to check. Any other error means that the check itself failed.
 	CheckTarget(ctx context.Context, t Target) error
 }
 
 // MissingTargetError reports that a bucket or repository does not exist.
 type MissingTargetError struct {
 	Target Target
-	// Next tells the user how to create the target.
+	// Next tells the user how to create the missing bucket or repository.
 	Next string
 }
 
-// Summary returns a message that identifies the target, its account and its region.
+// Summary returns a message that names the missing bucket or repository, its account and its region.
 func (e *MissingTargetError) Summary() string {
 	return fmt.Sprintf("the asset %s does not exist in account %s, region %s", e.Target, e.Target.Account, e.Target.Region)
 }
@@ -60,17 +61,17 @@ func (e *MissingTargetError) Summary() string {
 // Error implements error.
 func (e *MissingTargetError) Error() string { return e.Summary() + ". " + e.Next }
 
-// CheckDeniedError reports that AWS denied the request that checks a target.
+// CheckDeniedError reports that AWS denied the request that checks whether an asset bucket or repository exists.
 type CheckDeniedError struct {
 	Target Target
-	// Action is the IAM action that the check needs.
+	// Action is the IAM action that was denied.
 	Action string
 	Err    error
 }
 
 // Error implements error.
 func (e *CheckDeniedError) Error() string {
-	// S3 returns the same error if the permission is missing and if the bucket belongs to another account.
+	// S3 returns the same error in two situations: the permission is missing, or the bucket belongs to another account.
 	if e.Target.Bucket != "" {
 		return e.Action + " is denied, or the bucket belongs to another account"
 	}

@@ -23,7 +23,7 @@ var zipTime = time.Date(1980, 1, 1, 0, 0, 0, 0, time.UTC)
 func zipped(ctx context.Context, source, tempDir string) (body io.ReadSeeker, size int64, cleanup func(), err error) {
 	f, err := os.CreateTemp(tempDir, "slipway-asset-*.zip")
 	if err != nil {
-		// Use %v, so that a missing temporary directory is not mistaken for a missing source.
+		// Don't wrap the error. Callers would mistake a missing temporary directory for an asset whose files are missing.
 		return nil, 0, nil, fmt.Errorf("zipping it: %v", err) //nolint:errorlint // the error must not match fs.ErrNotExist
 	}
 	cleanup = func() {
@@ -67,7 +67,8 @@ func writeZip(ctx context.Context, w io.Writer, source string) error {
 
 // File is one file of an asset.
 type File struct {
-	Name string // slash-separated and relative to the source, or the base name if the source is a file
+	// Name is the file's slash-separated path within the asset's directory. If the asset is a single file, it is the base name.
+	Name string
 	Path string // the path from which the file is read
 	Mode fs.FileMode
 }

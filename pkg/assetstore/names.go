@@ -15,7 +15,8 @@ func CDKNames(qualifier, account, region string) Storage {
 	return named("cdk-"+cmp.Or(qualifier, DefaultQualifier), account, region)
 }
 
-// OwnNames returns the storage that `slipway bootstrap --assets` and cdkd's bootstrap create.
+// OwnNames returns the names of the asset bucket and repository that `slipway bootstrap --assets` creates. The bootstrap command of cdkd,
+// another CDK deploy tool, uses the same names.
 func OwnNames(account, region string) Storage { return named("cdkd", account, region) }
 
 // OnboardedQualifier is the CDK qualifier in the names of the asset storage that `slipway onboard` creates in other accounts, such as
@@ -40,7 +41,8 @@ func (s Storage) Targets(account, region string) []asset.Target {
 }
 
 // HowToCreate returns a sentence that tells the user how to create a missing asset bucket or repository. Set redirected if the deploy would
-// publish to Slipway's own asset storage instead of the CDK's. A --direct deploy does so in the account of the state bucket.
+// publish to Slipway's own asset storage instead of the CDK's. That is true of a deploy with --direct into the account that owns the state
+// bucket.
 func HowToCreate(t asset.Target, redirected bool) string {
 	is := func(s Storage) bool { return t.Bucket == s.Bucket || t.Repository == s.Repository }
 	qualifier, _, _ := strings.Cut(strings.TrimPrefix(cmp.Or(t.Bucket, t.Repository), "cdk-"), "-")

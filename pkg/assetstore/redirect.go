@@ -12,18 +12,18 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/diag"
 )
 
-// Redirect moves a stack's assets from the storage of `cdk bootstrap` to the user's own storage. It rewrites the assets' destinations and
-// the references in the stack's templates. Both rewrites use the same table of names, so they always agree. The zero value changes
-// nothing.
+// Redirect makes a stack use another asset bucket and repository instead of those from `cdk bootstrap`. It rewrites both the assets'
+// destinations and the references in the stack's templates. Both rewrites use one mapping of old names to new names, so they always agree.
+// The zero value changes nothing.
 //
-// The table is built from the assets' destinations. It contains only the default names that `cdk bootstrap` uses for the stack's account
-// and region. Storage that has a custom name or is in another region is not redirected.
+// The mapping is built from the assets' destinations. It contains only the default names that `cdk bootstrap` uses for the stack's account
+// and region. A bucket or repository that has a custom name or is in another region is not redirected.
 type Redirect struct {
 	account, region string
 	rules           []rule
 }
 
-// rule redirects one bucket or repository name.
+// rule replaces the name of one bucket or repository from `cdk bootstrap` with the name of the one to use instead.
 type rule struct {
 	prefix string // the part of the name before the account and region, such as "cdk-hnb659fds-assets-"
 	to     string

@@ -86,9 +86,9 @@ func Redirect(s *assembly.Stack, bucket string) {
 	}
 }
 
-// MarkedBucket returns the name of a region's asset bucket, or "" if none is recorded. The name is in a marker file in the state bucket,
-// which the bootstrap command of cdkd (another CDK deploy tool) writes. MarkedBucket never creates that file, because its readers expect a
-// container repository to exist too.
+// MarkedBucket returns the name of a region's asset bucket, or "" if none is recorded. It reads the name from a marker file in the state
+// bucket. The bootstrap command of cdkd (another CDK deploy tool) writes that file. MarkedBucket never creates the file, because programs
+// that find it assume that an ECR repository exists too.
 func MarkedBucket(ctx context.Context, objects objectstore.Store, region string) (string, error) {
 	storage, err := assetstore.Read(ctx, objects, region)
 	return storage.Bucket, err

@@ -23,8 +23,8 @@ func planeOf(stack string) (plane string, ok bool) {
 	return plane, ok && plane != ""
 }
 
-// Own reports whether a stack is one of Slipway's own: the stack of a control plane, or of the IAM role that it deploys with.
-// `slipway bootstrap` deploys these stacks with the user's credentials.
+// Own reports whether a stack is one of Slipway's own. That is either the stack of a control plane (Slipway's deploy service in AWS), or
+// the stack of the IAM role that the service deploys with. `slipway bootstrap` deploys both with the user's credentials.
 func Own(stack string) bool { return descriptor.IsOwnStack(stack) }
 
 // ownStacks lists the stacks in the account that owns the state bucket. Other accounts are ignored, because control planes in different
@@ -52,11 +52,11 @@ func Others(ctx context.Context, states *state.Store, plane, region string) ([]s
 	return others, nil
 }
 
-// RemoveAssets deletes the bucket with the control planes' function code, after a control plane has been removed. If other control planes
-// in the region still use the bucket, it keeps the bucket and returns their names. It is idempotent.
+// RemoveAssets deletes the bucket that holds the Lambda code of a region's control planes. Call it after removing a control plane. If other
+// control planes in the region still use the bucket, RemoveAssets keeps it and returns their names. It is idempotent.
 //
-// RemoveAssets can't detect control planes that use a different state bucket. The next bootstrap of such a control plane recreates the
-// code bucket.
+// RemoveAssets can't detect a control plane that keeps its state in a different state bucket, so it may delete that control plane's code.
+// The next `slipway bootstrap` of that control plane recreates the code bucket.
 func RemoveAssets(ctx context.Context, cfg aws.Config, states *state.Store, assets Bucket, plane string) (others []string, err error) {
 	others, err = Others(ctx, states, plane, assets.Region)
 	if err != nil || len(others) > 0 {

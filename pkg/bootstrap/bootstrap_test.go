@@ -183,7 +183,7 @@ func TestANewControlPlaneAdoptsTheResourcesThatTheRemovedOneRetained(t *testing.
 			t.Fatal(err)
 		}
 	}
-	// Recall must leave the state unchanged here, because it restores the list of retained resources only for a stack that has no state.
+	// This stack still has state, so Recall must change nothing. Recall restores the list of retained resources only if there is no state.
 	if err := Recall(ctx, states, "P", "eu-west-1"); err != nil {
 		t.Fatal(err)
 	}

@@ -19,7 +19,7 @@ type Bucket struct {
 	Versioned bool
 	// Expires lists the key prefixes whose objects a lifecycle rule deletes.
 	Expires []string
-	// Days is the age at which those objects are deleted.
+	// Days is the age at which the objects under the prefixes in Expires are deleted.
 	Days int32
 }
 

@@ -13,11 +13,12 @@ import (
 type Part struct {
 	Type  string `json:"type"`
 	Count int    `json:"count"`
-	// Monthly is the idle cost of these resources, in US dollars a month, at the list prices of us-east-1.
+	// Monthly is what the template's resources of this type cost while idle, in US dollars a month, at the list prices of us-east-1.
 	Monthly float64 `json:"monthlyUsd"`
 }
 
-// Parts lists the resource types of a template, sorted by descending cost and then by name. It ignores conditions, so it may overestimate.
+// Parts estimates the monthly cost of each resource type in a template. The result is sorted by descending cost and then by name. Parts
+// ignores the template's Conditions, so it may count resources that are never created.
 func Parts(template []byte) ([]Part, error) {
 	var t struct {
 		Resources map[string]struct{ Type string }
@@ -37,7 +38,7 @@ func Parts(template []byte) ([]Part, error) {
 	return parts, nil
 }
 
-// Monthly returns the total monthly cost of the parts.
+// Monthly adds up the lines of a cost estimate, in US dollars a month.
 func Monthly(parts []Part) float64 {
 	sum := 0.0
 	for _, p := range parts {
@@ -46,8 +47,8 @@ func Monthly(parts []Part) float64 {
 	return sum
 }
 
-// MonthlySweeps returns what the scheduled searches for interrupted runs (sweeps) cost on an idle control plane, in US dollars a month.
-// The result of Monthly does not include this cost.
+// MonthlySweeps returns the cost of the scheduled job that looks for interrupted deploys, in US dollars a month. It assumes that the
+// control plane is idle. The result of Monthly does not include this cost.
 func MonthlySweeps() (sum float64) {
 	for price, amount := range prices.IdleSweeps() {
 		sum += amount * prices.Table()[price].Each

@@ -19,9 +19,11 @@ type Installation struct {
 // GuardSid is the Sid of the statement that Guard returns.
 const GuardSid = "ProtectControlPlane"
 
-// Guard returns an IAM statement that prevents an execution role in the control plane's account from changing the control plane. The
-// statement denies all actions except reads. It lists each resource explicitly, because a pattern such as slipway-* would also match
-// users' resources. A test in the infra directory compares the list with the control plane's template.
+// Guard returns an IAM statement that protects a control plane from the stacks that it deploys in its own account. The statement is for the
+// IAM role under which those stacks are deployed. It denies all actions on the control plane's resources except reads.
+//
+// It lists each resource explicitly, because a pattern such as slipway-* would also match users' resources. A test in the infra directory
+// compares the list with the control plane's template.
 func (in Installation) Guard() iampolicy.Statement {
 	partition := asset.PartitionOf(in.Region)
 	resources := []string{
@@ -52,7 +54,8 @@ func (in Installation) Guard() iampolicy.Statement {
 	}
 }
 
-// Guards returns the statement from Guard, plus statements that deny access to the control plane's secrets. Each Sid begins with GuardSid.
+// Guards returns all IAM statements that protect a control plane: the one from Guard, which denies changes to its resources, and those that
+// deny access to its secrets. Each Sid begins with GuardSid.
 func (in Installation) Guards() []iampolicy.Statement {
 	// Deny reading the objects that may hold secrets. The admission policy and the files of runs and rollouts contain the external IDs of IAM
 	// roles. A custom resource's response may contain NoEcho attributes.
