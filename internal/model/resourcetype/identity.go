@@ -16,11 +16,13 @@ type Identity struct {
 	IsRandomARN bool
 	// IsPath is true if a name that contains slashes must have a leading slash, as in "/a/b". The ARN omits that leading slash.
 	IsPath bool
-	// HasAliases is true if the service also finds the resource by identifiers that must not be stored as its physical ID.
+	// HasAliases is true if the service also accepts an alias for the resource, as KMS does for a key. An alias must not be stored as the
+	// physical ID.
 	HasAliases bool
 	// NotUnique is true if different resources can have the same physical ID, as the inline policies of different roles do.
 	NotUnique bool
-	// IsRegionSetting is true for a setting of the region that many stacks may declare, so that none of them owns it.
+	// IsRegionSetting is true if the resource is a region-wide setting, such as AWS::ApiGateway::Account. Many stacks may declare it, so
+	// none of them owns it.
 	IsRegionSetting bool
 	// FromRef converts the value of Ref to the SDK provider's physical ID, or returns "". It may be nil.
 	FromRef func(r Declared, ref string) string
@@ -50,7 +52,7 @@ func glueTableID(r Declared, ref string) string {
 	return r.Property("DatabaseName") + "|" + ref
 }
 
-// webACLID is the inverse of webACLRef.
+// webACLID turns name|id|REGIONAL, which Ref returns for a web ACL, back into the web ACL's ARN. It is the inverse of webACLRef.
 func webACLID(r Declared, ref string) string {
 	parts := strings.Split(ref, "|")
 	if len(parts) != 3 {

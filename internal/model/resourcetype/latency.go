@@ -17,6 +17,6 @@ var LatencyTable string
 func UsualDuration(typeName, operation string) time.Duration {
 	_, row, _ := strings.Cut(LatencyTable, "\n"+typeName+"\t"+operation+"\tsdk\t")
 	median, _, _ := strings.Cut(row, "\t")
-	ms, _ := strconv.Atoi(median) // 0 if the table has no row for the operation
+	ms, _ := strconv.Atoi(median) // ms is 0 if the table has no row for the operation.
 	return time.Duration(ms) * time.Millisecond
 }

@@ -10,9 +10,11 @@ type PolicyScope struct {
 	// ARNs lists abbreviated ARNs of the form "SERVICE:RESOURCE", such as "dynamodb:table/{name}". The placeholders {name} and {path} stand
 	// for the resource's name and path. An ARN without {name} refers to another resource that the same calls are authorized against.
 	ARNs []string
-	// Name is the property that holds the resource's name. It is needed only if the type has no NameRule.
+	// Name is the property that holds the resource's name. It is needed only if the resource type's Facts have no NameRule, which would
+	// name that property too.
 	Name string
-	// NoRegion and NoAccount say which parts of the ARNs are empty.
+	// NoRegion and NoAccount are true if the ARNs have an empty region field or an empty account field. An IAM role's ARN has no region,
+	// for example.
 	NoRegion, NoAccount bool
 	// AnyRegion is true if the resource has replicas in other regions.
 	AnyRegion bool
@@ -23,14 +25,16 @@ type PolicyScope struct {
 	Unscoped string
 }
 
-// PolicyTarget is a resource that a property refers to, together with the actions that apply to that resource.
+// PolicyTarget describes a second resource on which a deploy needs IAM permissions, such as the S3 bucket that holds a Lambda function's
+// code. It names the property that refers to that resource, and the actions needed on it.
 type PolicyTarget struct {
 	// Actions selects the IAM actions that apply to the target: those whose name contains this string, such as "s3:". Property is the
 	// dotted path of the property that refers to the target, such as "Code.S3Bucket". Type is the target's resource type.
 	Actions, Property, Type string
 }
 
-// PolicyScopeOf returns the scope of a type, or the zero value.
+// PolicyScopeOf returns the ARN patterns with which an IAM policy refers to resources of the given type. It returns the zero value if none
+// are known.
 func PolicyScopeOf(typeName string) PolicyScope { return policyScopes()[typeName] }
 
 var policyScopes = sync.OnceValue(func() map[string]PolicyScope {

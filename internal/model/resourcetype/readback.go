@@ -16,7 +16,7 @@ type Unverified struct {
 // Whole is the value of Unverified.Names which means that none of a type's properties is read back.
 const Whole = "*"
 
-// ReadsBack reports whether an update can verify a property, or a nested field, by reading it.
+// ReadsBack reports whether Slipway can check an update of a property, or of a nested field, by reading the value back from AWS.
 func (f *Facts) ReadsBack(name string) bool {
 	return !slices.ContainsFunc(f.NotReadBack, func(u Unverified) bool {
 		return u.Names == Whole || slices.Contains(strings.Fields(u.Names), name)

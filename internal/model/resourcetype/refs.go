@@ -7,7 +7,7 @@ import (
 	"github.com/slipway-cdk/slipway/internal/util/lazy"
 )
 
-// This file has the functions for Facts.Ref.
+// This file has the functions that compute what Ref returns for a resource whose Ref differs from its physical ID (see Facts.Ref).
 
 // glueTableRef returns the table name from the ID database|table or catalog|database|table. The name may itself contain "|".
 func glueTableRef(r Deployed) (string, bool) {

@@ -25,7 +25,7 @@ type Described string
 
 type values = map[string]any
 
-// subject returns a short label for the settings that a Removal covers.
+// subject returns a short label for the settings that r lists: "the removal of X" if X is the only one, and "removed settings" otherwise.
 func (r Removal) subject() string {
 	settings := slices.AppendSeq(strings.Fields(r.Kept), maps.Keys(r.Resets))
 	if len(settings) == 1 {
@@ -34,12 +34,13 @@ func (r Removal) subject() string {
 	return "removed settings"
 }
 
-// Kept reports whether a removed setting keeps its value.
+// Kept reports whether a setting keeps its value in AWS after the setting is removed from the template.
 func (f *Facts) Kept(path string) bool {
 	return slices.ContainsFunc(f.Removals, func(r Removal) bool { return slices.Contains(strings.Fields(r.Kept), path) })
 }
 
-// Reset returns the value that a removed setting gets, or nil if it is not reset.
+// Reset returns the value that an update gives a setting after the setting is removed from the template. It returns nil if no reset value
+// is listed for the setting.
 func (f *Facts) Reset(path string) any {
 	for _, r := range f.Removals {
 		if value := r.Resets[path]; value != nil {

@@ -12,7 +12,8 @@ type ValueRule struct {
 	When       Replaced
 }
 
-// Replaced says which changes to a property replace the resource. With the zero value, the schema decides.
+// Replaced says which changes to a property cause the resource to be replaced. The zero value leaves the decision to the resource type's
+// schema.
 type Replaced int
 
 const (

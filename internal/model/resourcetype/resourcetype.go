@@ -20,7 +20,7 @@ import (
 	"sync"
 )
 
-// Of returns the facts about a type. All of them are zero if the type has no entry.
+// Of returns what Slipway knows about a resource type beyond its schema. All fields are zero if this package has no entry for the type.
 func Of(typeName string) *Facts {
 	if facts := index()[typeName]; facts != nil {
 		return facts
@@ -50,7 +50,7 @@ var files = [][]Facts{
 	otherTypesAToC, otherTypesDToF, otherTypesGToR, otherTypesSToZ,
 }
 
-// index is built on first use, so that a cold start does not pay for it.
+// index maps the name of each resource type to its Facts. It is built on first use, so that it doesn't slow down a cold start.
 var index = sync.OnceValue(func() map[string]*Facts {
 	byName := map[string]*Facts{}
 	for _, entries := range files {

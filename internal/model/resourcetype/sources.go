@@ -7,16 +7,17 @@ import (
 	"strings"
 )
 
-// SourceKind says how strong a source is as evidence of CloudFormation's behavior.
+// SourceKind classifies a piece of evidence for CloudFormation's behavior by its strength. For example, the code of CloudFormation's
+// handler is stronger than documentation.
 type SourceKind int
 
-// The kinds, from the weakest to the strongest.
+// The kinds of evidence for CloudFormation's behavior, from the weakest to the strongest.
 const (
 	// NoSource means that there is no evidence for the chosen behavior.
 	NoSource SourceKind = iota
 	// Documentation is AWS's API reference or a registry schema.
 	Documentation
-	// Peer is behavior on AWS that another tool has observed, or that a user has reported publicly.
+	// Peer is evidence from a third party: another tool has observed the behavior on AWS, or a user has reported it publicly.
 	Peer
 	// Recording is a test whose expected behavior was verified on real AWS accounts.
 	Recording
@@ -24,23 +25,25 @@ const (
 	Handler
 )
 
-// String returns the name that the manual uses for the kind.
+// String returns the name that the manual uses for this kind of evidence, such as "documentation only".
 func (k SourceKind) String() string {
 	return [...]string{"no source", "documentation only", "a peer's measurement", "a recording", "AWS's handler"}[k]
 }
 
-// Source is a document that somebody can open to check a fact. docs/resource-types.md is generated from the sources.
+// Source is a piece of evidence for how a resource type behaves, such as a page of AWS's documentation or a test that ran on AWS.
+// docs/resource-types.md is generated from these values.
 type Source struct {
 	Kind SourceKind
-	// Name describes the behavior that was checked against the source. If the Source is part of a Removal, Name instead describes the
-	// source itself, such as "a recording".
+	// Name describes the behavior for which this Source is evidence, such as "a delete leaves the role". In the field Removal.Source, Name
+	// instead describes the evidence itself, such as "AWS's handler".
 	Name string
 	URL  string
 	// OfCloudFormation is true if the source shows what CloudFormation does, and not only what the service's API allows.
 	OfCloudFormation bool
 }
 
-// Sources returns the sources that the type's SDK provider was checked against, strongest first. Documentation is not included.
+// Sources returns the evidence, strongest first, against which Slipway's own code for the resource type was checked. Documentation is not
+// included.
 func (f *Facts) Sources() []Source {
 	sources := slices.Clone(f.ComparedWith)
 	for _, r := range f.Removals {
@@ -52,7 +55,8 @@ func (f *Facts) Sources() []Source {
 	return sources
 }
 
-// about returns a copy of the source with its Name set. The argument describes the behavior that was checked against the source.
+// about returns a copy of s whose Name is what. The argument describes the behavior for which s is evidence, such as "a delete leaves the
+// role".
 func (s Source) about(what string) Source {
 	s.Name = what
 	return s
@@ -131,8 +135,8 @@ func replaces(operation, reference string) Source {
 var (
 	schemaDefault = Source{Documentation, "the default in the handler's schema", registry, true}
 
-	// removal is the Source to cite if a setting is reset to a value that is not its default, but that tells the API to remove something.
-	// That can be a grant, a rule, a list entry or a reference to another resource.
+	// removal is the Source to cite if a setting's reset value is not its default, but a value that tells the API to remove something. The
+	// thing removed can be a grant, a rule, a list entry or a reference to another resource.
 	removal = Source{Documentation, "it removes a grant, rule, list entry or reference", "", false}
 	// unknown is the Source to cite if it is not known what CloudFormation does when a setting is removed from the template. Slipway then
 	// keeps the setting's value. The behavior is never known for types that Cloud Control does not support, because their CloudFormation

@@ -11,7 +11,7 @@ var dynamodbTypes = []Facts{
 			"KeySchema", "LocalSecondaryIndexes", "LocalSecondaryIndexes/*/IndexName", "LocalSecondaryIndexes/*/KeySchema",
 			"LocalSecondaryIndexes/*/Projection",
 		},
-		// The SDK provider doesn't send these fields. Some configure provisioned capacity, which another service scales. The others
+		// Slipway does not send these fields to DynamoDB. Some configure provisioned capacity, which another service scales. The others
 		// configure replicas in other accounts.
 		Unsent: []string{
 			"GlobalSecondaryIndexes.ReadProvisionedThroughputSettings", "GlobalSecondaryIndexes.WriteProvisionedThroughputSettings",

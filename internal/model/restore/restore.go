@@ -18,8 +18,8 @@ import (
 // the difference.
 const SummaryDiffers = "the revert does not restore everything"
 
-// HasChanged is the text with which the detail of one error ends. A run returns that error if a value from outside the stack, such as an
-// export, has changed since the plan was approved.
+// HasChanged is the end of an error message. A deploy fails with that message if a value from outside the stack, such as an export, has
+// changed since the plan was approved.
 const HasChanged = " has another value than in the plan"
 
 // Snapshot describes one stack or nested stack after a successful deploy. It contains no secrets.
@@ -32,7 +32,7 @@ type Snapshot struct {
 	References map[string][]state.Resolved `json:"references,omitempty"`
 }
 
-// Take returns the snapshot of a state. gen may be nil.
+// Take returns a Snapshot of the stack whose state is rec. gen is Slipway's metadata about that version of the state, and may be nil.
 func Take(rec *state.Record, gen *state.Generation) Snapshot {
 	s := Snapshot{IDs: map[string]string{}, Outside: OutsideOf(gen), References: map[string][]state.Resolved{}}
 	for id, r := range rec.Resources {
@@ -81,7 +81,8 @@ func OutsideOf(gen *state.Generation) Outside {
 	return values
 }
 
-// Spec is the information about earlier versions that a rollout passes to the deploy of a stack.
+// Spec tells the deploy of a stack about the resources and values that earlier deploys used, so that it can restore them. It comes from a
+// rollout (a sequence of deploys to several environments).
 type Spec struct {
 	// Revert is true if the deploy returns to an earlier version.
 	Revert bool `json:"revert,omitempty"`
@@ -91,14 +92,14 @@ type Spec struct {
 
 // Stack is the part of a Spec for one stack or nested stack.
 type Stack struct {
-	// Version is the snapshot that a revert restores. It is nil if the version was recorded by release 0.3.0.
+	// Version describes the earlier deploy that a revert restores. It is nil if Slipway 0.3.0 recorded that deploy.
 	Version *Snapshot `json:"version,omitempty"`
 	// Retained holds, by logical ID, the last state entries of resources that were removed from the stack but may still exist in AWS. A
 	// revert reuses all of these resources. Any other deploy reuses one only where it would otherwise create or replace a resource.
 	Retained map[string]*state.Resource `json:"retained,omitempty"`
 	// Arrivals are the resources that a refactor will move into the stack before the deploy. The field is set only for a plan.
 	Arrivals []Arrival `json:"arrivals,omitempty"`
-	// Departures are the logical IDs of the resources that the refactor will move out of the stack. The field is also set only for a plan.
+	// Departures are the logical IDs of the resources that a refactor will move out of the stack. The field is set only for a plan.
 	Departures []string `json:"departures,omitempty"`
 }
 
@@ -122,7 +123,7 @@ func (s *Spec) Of(stack string) Stack {
 	return s.Stacks[stack]
 }
 
-// Retain adds a resource to Stack.Retained.
+// Retain records that a resource was removed from the given stack but may still exist in AWS, so that a deploy can reuse it.
 func (s *Spec) Retain(stack, logicalID string, r *state.Resource) {
 	part := s.Stacks[stack]
 	if part.Retained == nil {
@@ -132,21 +133,21 @@ func (s *Spec) Retain(stack, logicalID string, r *state.Resource) {
 	s.Stacks[stack] = part
 }
 
-// Arrive adds to Stack.Arrivals.
+// Arrive records that a refactor will move a resource into the given stack.
 func (s *Spec) Arrive(stack string, a Arrival) {
 	part := s.Stacks[stack]
 	part.Arrivals = append(part.Arrivals, a)
 	s.Stacks[stack] = part
 }
 
-// Depart adds to Stack.Departures.
+// Depart records that a refactor will move a resource out of the given stack.
 func (s *Spec) Depart(stack, logicalID string) {
 	part := s.Stacks[stack]
 	part.Departures = append(part.Departures, logicalID)
 	s.Stacks[stack] = part
 }
 
-// Below returns the spec for a nested stack and its descendants. s may be nil.
+// Below returns a copy of s that covers only the given stack and the stacks nested in it. s may be nil.
 func (s *Spec) Below(stack string) *Spec {
 	if s == nil {
 		return nil

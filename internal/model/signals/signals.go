@@ -26,7 +26,7 @@ type Use struct {
 	Init bool `json:"init,omitempty"`
 	// Signal is true if the user data calls cfn-signal.
 	Signal bool `json:"signal,omitempty"`
-	// Unsigned is true if one of those calls passes no credentials.
+	// Unsigned is true if a cfn-init or cfn-signal call in the user data passes no credentials.
 	Unsigned bool `json:"unsigned,omitempty"`
 }
 
@@ -70,12 +70,13 @@ func Uses(t *template.Template, conditions map[string]bool) map[string]Use {
 	return uses
 }
 
-// Receives reports whether the signal receiver stack supports resources of the given type.
+// Receives reports whether Slipway can receive cfn-init and cfn-signal calls for resources of the given type.
 func Receives(typeName string) bool {
 	return resourcetype.Of(typeName).Policies.ReceivesSignals
 }
 
-// script returns the text of user data, with a placeholder for each value that is computed.
+// script returns the text of an instance's UserData. It follows Fn::Base64, Fn::Sub and Fn::Join, and writes "?" for any other intrinsic
+// function.
 func script(v any) string {
 	if text, ok := v.(string); ok {
 		return text
@@ -122,7 +123,8 @@ func GrantReceiver(t *template.Template) (*template.Template, error) {
 	return template.Parse(body)
 }
 
-// rewriteStatements rewrites the cfn-init and cfn-signal policy statements inside v, and reports whether it found any.
+// rewriteStatements finds the IAM policy statements inside v that allow the calls of cfn-init or cfn-signal. It points them at the
+// CloudFormation stack that Slipway creates to receive those calls, and reports whether it changed any.
 func rewriteStatements(v any) (found bool) {
 	switch v := v.(type) {
 	case []any:

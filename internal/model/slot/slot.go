@@ -16,20 +16,24 @@ import (
 	"github.com/slipway-cdk/slipway/internal/model/resourcetype"
 )
 
-// Slot is a setting that a resource occupies on another resource, such as the policy of a specific queue.
+// Slot is a setting of one resource that a template declares as a separate resource. An example is the policy of a specific queue, which an
+// AWS::SQS::QueuePolicy sets.
 type Slot struct {
 	// Key identifies the slot within one account.
 	Key string
 	// Kind is the kind of setting, such as a queue policy. Slots of the same Kind differ only in their Parts.
 	Kind string
-	// Parts are the values that identify the slot, starting with the target resource. Parts is empty for an account-level setting.
+	// Parts are the values that identify the setting. The first names the resource that has the setting, such as the queue of a queue
+	// policy. Parts is empty for a setting of the whole account.
 	Parts []string
-	// Shared is true if several resources may occupy the slot.
+	// Shared is true if several resources may manage this same setting. For example, the CDK adds the same security group rule to every
+	// stack that needs it.
 	Shared bool
-	// Pending is true if one of the Parts is a Placeholder for a value that is not known until the deploy. The Key then matches only slots
-	// that have the same placeholders.
+	// Pending is true if a value that identifies the setting, such as the URL of a new queue, is not known until the deploy. Key then
+	// contains a Placeholder for that value, and equals only keys with the same placeholders.
 	Pending bool
-	// Secret is true if a part is redacted. The Key then does not identify the slot.
+	// Secret is true if a value that identifies the setting is a NoEcho value, which the state stores as "***". Different settings can then
+	// have the same Key.
 	Secret bool
 
 	// list is the name of the list property that contains Parts[0], such as the Queues of a queue policy. It is "" if Parts[0] does not
@@ -43,11 +47,11 @@ type Placeholder string
 // redacted is the text that the state stores instead of a NoEcho value.
 const redacted = "***"
 
-// Occupies reports whether resources of a type occupy slots.
+// Occupies reports whether resources of the given type are really settings of another resource, as an AWS::SQS::QueuePolicy is of a queue.
 func Occupies(typeName string) bool { return resourcetype.Of(typeName).Slots != nil }
 
-// Of returns the slots of a resource in a region. It leaves out a slot if a property that identifies it is missing, or is neither a
-// scalar nor a Placeholder.
+// Of returns the slots of a resource: the settings of other resources that it manages. For example, a queue policy has one slot for each of
+// its queues. A slot is left out if a property that identifies it is missing, or is neither a scalar nor a Placeholder.
 func Of(region, typeName string, properties map[string]any) []Slot {
 	var slots []Slot
 	for _, r := range resourcetype.Of(typeName).Slots {
@@ -75,7 +79,8 @@ func Of(region, typeName string, properties map[string]any) []Slot {
 // Same reports whether two slots have the same key.
 func (s Slot) Same(other Slot) bool { return s.Key == other.Key }
 
-// MayBe reports whether s, which has placeholders for values that are not known yet, could turn out to be the same slot as known.
+// MayBe reports whether s could turn out to be the same setting as the argument known. Some of the values that identify s are not known
+// until the deploy, so only the others are compared.
 func (s Slot) MayBe(known Slot) bool {
 	return s.Kind == known.Kind && !slices.ContainsFunc(s.Parts, func(part string) bool { return !slices.Contains(known.Parts, part) })
 }
@@ -156,8 +161,8 @@ func canonical(typeName, property, value string, properties map[string]any) stri
 	return value
 }
 
-// Inline returns the slots that a resource fills with its own properties, such as the Policies of a role or the rules of a security
-// group.
+// Inline returns the slots (settings that a separate resource could also manage) that a resource sets through its own properties. Examples
+// are the Policies of a role and the rules of a security group.
 func Inline(region, typeName, physicalID string, properties map[string]any) []Slot {
 	var slots []Slot
 	for _, r := range resourcetype.Of(typeName).InlineSlots {
@@ -173,8 +178,9 @@ func Inline(region, typeName, physicalID string, properties map[string]any) []Sl
 	return slots
 }
 
-// Without returns a copy of a resource's properties in which the resource no longer fills the given slots. For example, it removes a queue
-// from the Queues of a queue policy. The result ok is false if one of the slots does not come from such a list property.
+// Without returns a copy of a resource's properties, edited so that the resource no longer manages the given slots (settings of other
+// resources). For example, it removes one queue from the Queues list of a queue policy. The result ok is false if one of the slots does not
+// come from such a list.
 func Without(properties map[string]any, slots []Slot) (rest map[string]any, ok bool) {
 	rest = maps.Clone(properties)
 	for _, s := range slots {

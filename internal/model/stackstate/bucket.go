@@ -51,14 +51,14 @@ func (b Bucket) Account() string { return b.shared.Account }
 // Prefix returns the state prefix of the shared keys, which are the object keys that cdkd uses too.
 func (b Bucket) Prefix() string { return b.shared.OwnPrefix() }
 
-// Through returns the same bucket with its object store wrapped.
+// Through returns a copy of the bucket that sends its requests through wrap(store), where store is the bucket's current object store.
 func (b Bucket) Through(wrap func(objectstore.Store) objectstore.Store) Bucket {
 	store := *b.shared
 	store.Objects = wrap(store.Objects)
 	return New(&store, b.runs)
 }
 
-// Of returns the files at an address.
+// Of returns a Files value, which reads and writes the state, lock and history of the stack at the given address.
 func (b Bucket) Of(at runlog.StateAddress) Files {
 	store := b.shared
 	if at.AccountPrefix {
@@ -88,7 +88,7 @@ func (b Bucket) Search(ctx context.Context, account, name string) ([]runlog.Stat
 	return b.list(ctx, account, name, layout.State.Name(), b.shared.List)
 }
 
-// ListJournals is like List, but returns the stacks that have a rollback journal.
+// ListJournals is like List, but returns the stacks that have a rollback journal (a list of changes that a failed deploy left to revert).
 func (b Bucket) ListJournals(ctx context.Context) ([]runlog.StateAddress, error) {
 	return b.list(ctx, "", "", layout.RollbackJournal.Name(), b.shared.ListJournals)
 }
