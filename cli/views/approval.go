@@ -34,7 +34,8 @@ func (r Risks) losses() (names []string) {
 	return names
 }
 
-// namedLosses is the maximum number of resources that lossWarning lists. The printed plan marks every such resource.
+// namedLosses is the maximum number of resource names in the warning that stateful resources will be deleted. The limit hides nothing,
+// because the printed plan marks each of those deletions.
 const namedLosses = 5
 
 // lossWarning returns a sentence that lists the stateful resources to be deleted, or "" if there are none.

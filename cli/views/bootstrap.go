@@ -7,8 +7,9 @@ type BootstrapIntent struct {
 	Account, Region, StateBucket string
 	// NewBucket is true if the state bucket does not exist yet.
 	NewBucket bool
-	// Parts lists the control plane's resources by type. Monthly is its idle cost in US dollars per month.
-	Parts   []BootstrapPart
+	// Parts lists the control plane's resources by resource type.
+	Parts []BootstrapPart
+	// Monthly is the cost of the idle control plane, in US dollars per month.
 	Monthly float64
 }
 

@@ -11,7 +11,7 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/secret"
 )
 
-// previewWidth is the maximum width of a value in a list of keys.
+// previewWidth is the maximum width of the shortened value that the JSON browser shows next to each key.
 const previewWidth = 100
 
 // Browse prints the value at a path in a JSON document. On a terminal, the user can then navigate and search the document.
@@ -73,7 +73,8 @@ func childPaths(v any) (members []secret.Path) {
 	return members
 }
 
-// searchPaths returns the outermost paths whose key or scalar value contains text, ignoring case. text must be in lower case.
+// searchPaths searches the JSON value v for keys and scalar values that contain text, and returns their paths. It does not search below a
+// key that matches. The search is case-insensitive, but text must be passed in lower case.
 func searchPaths(at secret.Path, v any, text string) (found []secret.Path) {
 	for _, name := range childPaths(v) {
 		member, _ := secret.At(v, name)

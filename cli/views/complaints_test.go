@@ -73,7 +73,8 @@ func database(t runlog.EventType, second float64) runlog.Event {
 	return resource(t, second, "Db", "AWS::RDS::DBInstance", "update")
 }
 
-// waitForDatabase shows a run that has no events for the given number of seconds.
+// waitForDatabase renders the progress of a deploy in which a database update starts, and then nothing happens for the given number of
+// seconds.
 func waitForDatabase(t *testing.T, s *Streams, seconds int) {
 	synctest.Test(t, func(*testing.T) {
 		change := diff.Change{LogicalID: "Db", Type: "AWS::RDS::DBInstance", Action: diff.ActionUpdate}

@@ -32,10 +32,12 @@ func (r *Report) Comment(values bool) string {
 // includes property values.
 type style struct{ comment, values bool }
 
-// hidesValues reports whether the text must leave out the details that may quote a value.
+// hidesValues reports whether to leave out text that may quote a resource's property value. That is so for a pull request comment, unless
+// the user asked for values.
 func (s style) hidesValues() bool { return s.comment && !s.values }
 
-// previewLine describes the preview, if there is one.
+// previewLine returns an HTML paragraph with the name and expiry time of the preview (a group of temporary stacks). It returns "" if the
+// command does not work on a preview.
 func (r *Report) previewLine() string {
 	switch {
 	case r.Preview == "":

@@ -40,8 +40,8 @@ type testCase struct {
 	Skipped *verdict `xml:"skipped"`
 }
 
-// verdict stores its message both as an XML attribute and as element text, because some JUnit viewers show the attribute and others show
-// the text.
+// verdict is the JUnit element that says why a test case did not pass. It holds the message twice, because some JUnit viewers show the XML
+// attribute and others show the element's text.
 type verdict struct {
 	Message string `xml:"message,attr"`
 	Text    string `xml:",chardata"`

@@ -32,7 +32,8 @@ type Report struct {
 	Run runlog.Header
 	// Stacks has the result of each stack.
 	Stacks []views.Outcome
-	// Waited is the time from the start of the command to the end of the run. It is 0 if another command started the run.
+	// Waited is the time from the start of this CLI command to the end of its run. It is 0 if the command only watched a run that was
+	// started elsewhere.
 	Waited time.Duration
 	// Problems are the errors and warnings other than failed operations.
 	Problems diag.Diagnostics
@@ -125,7 +126,8 @@ func (r *Report) step(e runlog.Event) *step {
 func (s *step) failed() bool  { return s.Type == runlog.OpFail || s.Type == runlog.AssetFailed }
 func (s *step) skipped() bool { return s.Type == runlog.OpSkip || s.Type == runlog.AssetSkipped }
 
-// name returns a name that is stable across runs and unique in the stack, such as "create Jobs" or "delete Jobs (rollback)".
+// name returns the operation's display name, such as "create Jobs" or "delete Jobs (rollback)". The name is unique within the stack, and is
+// the same in every deploy.
 func (s *step) name() string {
 	name := s.Action + " " + s.Label(s.LogicalID)
 	role := plan.RoleOf(s.Subject())
@@ -146,7 +148,7 @@ func messageOf(e runlog.Event) string {
 	return views.Clean(e.Message)
 }
 
-// run holds a run's header and its operations.
+// run describes one execution of a command such as deploy: its summary (the Header) and its resource operations (steps).
 type run struct {
 	runlog.Header
 	steps []*step
@@ -154,7 +156,7 @@ type run struct {
 	label string
 }
 
-// runs returns the run that the command followed, and then the runs of its stacks.
+// runs returns the command's top-level run first, followed by the child run of each stack.
 func (r *Report) runs() []run {
 	if r.Run.RunID == "" {
 		return nil

@@ -87,8 +87,9 @@ func (r *Report) markdown(room int, as style) string {
 	return s.String()
 }
 
-// changeRows returns the table rows for the planned changes. losses has the replacements and deletions, and others has the rest. In a pull
-// request comment, replacements come before deletions, and each stack's rows are sorted by construct path.
+// changeRows returns the table rows for the planned changes. The result losses has the rows for replacements and deletions, and the result
+// others has all remaining rows. In a pull request comment, replacements come before deletions, and each stack's rows are sorted by
+// construct path.
 func (r *Report) changeRows(as style) (losses, others []string) {
 	var replacements []string
 	names := r.stacks()

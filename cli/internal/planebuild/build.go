@@ -36,8 +36,8 @@ type Builder struct {
 	Progress func(format string, args ...any)
 }
 
-// Assembly returns the directory of the assembly, and builds it first if the cache does not have it.
-// It is safe to call from several processes at once, and an interrupted build leaves no partial assembly.
+// Assembly returns the directory of the control plane's cloud assembly. It builds the assembly first if the cache does not have it. It is
+// safe to call from several processes at once, and an interrupted build leaves no partial assembly.
 func (b Builder) Assembly(ctx context.Context) (string, error) {
 	if err := b.checkProgram(); err != nil {
 		return "", err

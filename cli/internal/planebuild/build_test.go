@@ -90,8 +90,8 @@ func (w *world) commitAll() string {
 	return w.git("rev-parse", "HEAD")
 }
 
-// publish adds the clone's working tree to the module proxy as version v, and makes the proxy resolve the commit to that version. It
-// returns the checksum.
+// publish adds the files of the test's Git clone to the fake Go module proxy, as version v. The proxy then resolves w.commit to v, and
+// reports origin as that version's commit hash. publish returns the module's checksum.
 func (w *world) publish(v, origin string) string {
 	w.Helper()
 	dir := filepath.Join(w.proxy, version.Module, "@v")

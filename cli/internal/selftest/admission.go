@@ -12,8 +12,8 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/runlog"
 )
 
-// admitted checks that the admission policy allows all of the self-test's runs without approval. If the policy does not, the result shows
-// the rule to add.
+// admitted checks that the admission policy (the rules for who may deploy which stacks) allows every deploy and destroy of the self-test
+// without an approval. If it does not, the result shows the rule to add.
 func (t *Test) admitted(ctx context.Context, submitted, uploaded string) finding.Check {
 	c := finding.Check{Name: checkName + ": admission", Verdict: finding.Failed}
 	policy, err := admission.ReadPolicy(ctx, t.State)
@@ -43,8 +43,9 @@ func (t *Test) ref(stack string) runlog.StackRef {
 	return runlog.StackRef{Account: t.Descriptor.Account, Region: t.Descriptor.Region, Name: stack}
 }
 
-// rule returns, as JSON, the rule that the user must add to the admission policy to allow the self-test. As its execution role, the rule
-// reuses the policy's first role in the control plane's account. That role's external ID is replaced by a placeholder.
+// rule returns, as JSON, the rule that the user must add to the admission policy to allow the self-test. The new rule needs an IAM role to
+// deploy with, so it copies the first role in the policy that belongs to the control plane's account. A placeholder replaces that role's
+// external ID.
 func (t *Test) rule(policy admission.Policy) string {
 	rule := admission.Rule{
 		Name: checkName, Principals: []string{t.Principal}, Inboxes: []string{Inbox}, Stacks: []string{StackPrefix + "*"},

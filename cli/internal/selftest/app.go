@@ -17,15 +17,16 @@ import (
 const (
 	created = `{"First": {"Type": "AWS::SQS::Queue", "Properties": {"DelaySeconds": 1}}, "Second": {"Type": "AWS::SQS::Queue"}}`
 	changed = `{"First": {"Type": "AWS::SQS::Queue", "Properties": {"DelaySeconds": 2}}, "Second": {"Type": "AWS::SQS::Queue"}}`
-	// failing is the version that must be rolled back. First is updated and Third is created, and then Clash fails because it reuses
-	// Third's name. That name is not known until Third exists, so the planner can't reject this version in advance.
+	// failing is a version of the stack whose deploy fails and must be rolled back. The deploy updates the queue "First" and creates the
+	// queue "Third". Creating the queue "Clash" then fails, because it reuses the name of "Third". That name is not known until "Third"
+	// exists, so the conflict can't be detected before the deploy starts.
 	failing = `{"First": {"Type": "AWS::SQS::Queue", "Properties": {"DelaySeconds": 3}}, "Second": {"Type": "AWS::SQS::Queue"},
 		"Third": {"Type": "AWS::SQS::Queue", "DependsOn": "First"},
 		"Clash": {"Type": "AWS::SQS::Queue", "Properties": {"DelaySeconds": 4, "QueueName": {"Fn::GetAtt": ["Third", "QueueName"]}}}}`
 )
 
-// writeApp writes a cloud assembly with one stack into a new directory. It stores commit in the assembly's options file. If the assembly is
-// uploaded, the self-test uses that value to recognize the run that the upload has started.
+// writeApp writes a cloud assembly with one stack into a new directory. It stores the commit argument in the assembly's options file. When
+// the self-test starts a deploy by uploading the assembly, it finds that deploy by searching for the same commit value.
 func (t *Test) writeApp(stack, resources, commit string) (*assembly.Assembly, error) {
 	dir, err := os.MkdirTemp(t.dir, "")
 	if err != nil {

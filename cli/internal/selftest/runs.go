@@ -27,7 +27,8 @@ func (t *Test) deploy(ctx context.Context, stack, resources string) (string, err
 	return t.submit(ctx, runlog.CommandDeploy, stack, resources)
 }
 
-// submit starts a run. It ignores interrupts, so that the caller always learns the ID of a run that was started.
+// submit asks the control plane to deploy or destroy a stack, and returns the run's ID. It ignores the cancellation of ctx, so that the
+// caller always learns the ID of a run that was started.
 func (t *Test) submit(ctx context.Context, command runlog.Command, stack, resources string) (string, error) {
 	asm, err := t.writeApp(stack, resources, "")
 	if err != nil {
@@ -38,7 +39,8 @@ func (t *Test) submit(ctx context.Context, command runlog.Command, stack, resour
 	return t.Plane.Submit(ctx, asm, asm.Stacks, run.Submission{Command: command, Caller: t.Caller, Options: run.Options{WaitForLock: int(runTimeout.Seconds())}})
 }
 
-// upload puts an app into the inbox, and waits until the upload has started a run. Like submit, it ignores interrupts.
+// upload puts a zipped cloud assembly into the inbox (an S3 prefix where each upload starts a deploy). It waits until the deploy has
+// started, and returns its run ID. It ignores the cancellation of ctx, so that the caller always learns that ID.
 func (t *Test) upload(ctx context.Context, stack, resources string) (string, error) {
 	ctx = context.WithoutCancel(ctx)
 	commit := randomHex()
@@ -68,8 +70,8 @@ func (t *Test) upload(ctx context.Context, stack, resources string) (string, err
 	return "", fmt.Errorf("the upload to %s was not admitted as a run within %.0f minutes", uploadKey(), deliveryTimeout.Minutes())
 }
 
-// await waits for a run to end and returns its header. After a timeout or an interrupt, it cancels the run. Otherwise the run could
-// recreate the stack after the self-test has destroyed it.
+// await waits for a run to end and returns its summary. After a timeout or Ctrl-C, await cancels the run, because a run that kept going
+// could recreate the stack after the self-test has destroyed it.
 func (t *Test) await(ctx context.Context, runID string) (runlog.Header, error) {
 	waiting, stop := context.WithTimeout(ctx, runTimeout)
 	defer stop()
@@ -85,7 +87,8 @@ func (t *Test) await(ctx context.Context, runID string) (runlog.Header, error) {
 	return h, fmt.Errorf("waiting for run %s: %w", runID, err)
 }
 
-// verify waits for the run that a self-test step has started, and returns a description of how long the run took.
+// verify waits for the run that a self-test step has started, and checks that it had the expected result. It returns a text that says how
+// long the run took.
 func (t *Test) verify(ctx context.Context, runID string, s step, began time.Time) (string, error) {
 	h, err := t.await(ctx, runID)
 	if err != nil {
@@ -115,7 +118,7 @@ func unexpected(h runlog.Header) error {
 	return fmt.Errorf("run %s ended as %s: %s", h.RunID, h.Result, diag.Diagnostic{Summary: h.Failure.Summary, Detail: h.Failure.Detail}.Error())
 }
 
-// stackEvents returns the events of a deployment's only stack.
+// stackEvents returns the events of the single stack that a run has deployed. Those events belong to a child run, which it looks up first.
 func (t *Test) stackEvents(ctx context.Context, runID string) ([]runlog.Event, error) {
 	events, err := t.Plane.Log().Events(ctx, runID, "")
 	for _, e := range events {

@@ -28,7 +28,8 @@ const (
 	checkName = "self-test"
 	// runTimeout is how long one run may take.
 	runTimeout = 10 * time.Minute
-	// sweepTimeout is slightly longer than the interval at which the janitor function runs. That function recovers interrupted runs.
+	// sweepTimeout is slightly longer than the time between two invocations of the janitor, a scheduled Lambda function that recovers
+	// interrupted runs.
 	sweepTimeout = 6 * time.Minute
 )
 
@@ -37,9 +38,9 @@ type Test struct {
 	Plane      plane.Plane
 	Descriptor descriptor.Descriptor
 	Delivery   delivery.Plane
-	// State and Uploads are the control plane's buckets.
+	// State is the control plane's S3 bucket for the state of stacks, and Uploads is its bucket for uploaded cloud assemblies.
 	State, Uploads *s3.Store
-	// Principal is the caller's aws:userid, and Caller is user@host.
+	// Principal and Caller both identify the person who runs the self-test. Principal is the aws:userid, and Caller has the form user@host.
 	Principal, Caller string
 	// Tags are applied to the SQS queues that the self-test creates.
 	Tags     map[string]string
@@ -50,13 +51,13 @@ type Test struct {
 	checks []finding.Check
 }
 
-// step describes one run and its expected result.
+// step describes one deploy that the self-test makes, and its expected result.
 type step struct {
 	name      string
 	resources string
 	want      runlog.Counts
-	// model is the time in seconds that the control plane itself is expected to add to this step, if its Lambda functions are warm. The
-	// number comes from the most similar scenario in docs/performance.md. It is 0 if there is no such scenario.
+	// model is the expected overhead of the control plane for this step, in seconds, assuming warm Lambda functions. The number comes from
+	// the most similar scenario in docs/performance.md. It is 0 if no scenario there is similar.
 	model int
 }
 
@@ -70,7 +71,7 @@ func steps() []step {
 	}
 }
 
-// route is a way to start a deploy: submitting it as the CLI does, or uploading it to an inbox.
+// route is one of two ways to start a deploy: submitting it as the CLI does, or uploading the cloud assembly to a watched S3 prefix.
 type route struct {
 	name, stack string
 	start       func(ctx context.Context, stack, resources string) (runID string, err error)

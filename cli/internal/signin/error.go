@@ -6,7 +6,8 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/diag"
 )
 
-// Error reports that there are no valid credentials. It is a smithy.APIError, so that the engine knows that the request had no effect.
+// Error reports that there are no valid credentials. It implements smithy.APIError, so that the deploy engine treats the request as
+// rejected by AWS, and therefore as having had no effect.
 type Error struct {
 	profile string
 	expired bool

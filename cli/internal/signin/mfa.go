@@ -25,7 +25,8 @@ type mfaClient struct {
 
 	// withMFA is an STS client that uses the credentials from GetSessionToken. It is nil until AWS has accepted the MFA code there.
 	withMFA *sts.Client
-	// only is set instead if the code was passed to AssumeRole. It holds that response, because the call can't be repeated.
+	// only caches the response of AssumeRole if the MFA code was passed directly to that call, instead of to GetSessionToken. The call
+	// can't be repeated, because an MFA code works only once.
 	only *sts.AssumeRoleOutput
 }
 
@@ -59,8 +60,8 @@ func (m *mfaClient) AssumeRole(ctx context.Context, in *sts.AssumeRoleInput, opt
 	return m.only, nil
 }
 
-// startSession returns an STS client that uses an MFA session. It returns nil if it can't get a session that is suitable for the
-// AssumeRole request.
+// startSession exchanges the MFA code for temporary credentials with GetSessionToken, and returns an STS client that uses them. It returns
+// nil if that call fails, or if the AssumeRole request asks for more than an hour.
 func (m *mfaClient) startSession(ctx context.Context, in *sts.AssumeRoleInput, code string) *sts.Client {
 	if time.Duration(aws.ToInt32(in.DurationSeconds))*time.Second > time.Hour {
 		return nil

@@ -20,8 +20,8 @@ import (
 const (
 	// requestMargin is how long credentials should still be valid when they sign a request.
 	requestMargin = 5 * time.Minute
-	// urlMargin is how long they should still be valid when they sign a presigned URL. A custom resource's handler may use its response URL
-	// for up to an hour, which is its longest timeout.
+	// urlMargin is how long credentials should still be valid when they sign a presigned URL. A custom resource's handler may use its
+	// presigned response URL for up to an hour, which is the longest timeout of a custom resource.
 	urlMargin = time.Hour
 	// renewalPause is the minimum time between attempts to renew credentials that are still valid.
 	renewalPause = time.Minute
@@ -37,7 +37,7 @@ type session struct {
 	profile string
 	ended   func(error)
 
-	// accepted is set once a request with the session's credentials has succeeded.
+	// accepted becomes true once AWS has accepted a request that was signed with this profile's credentials.
 	accepted atomic.Bool
 	renewal  singleflight.Group
 

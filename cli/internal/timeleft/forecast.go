@@ -16,7 +16,8 @@ const (
 	historyDelay = 2 * time.Second
 	// editOperations is the number of operations up to which a run counts as small. A small run usually ends before an estimate is useful.
 	editOperations = 5
-	// editDelay replaces historyDelay for a small run.
+	// editDelay is how long a small run (at most editOperations operations) waits before it reads the timings of earlier runs. Larger runs
+	// wait for historyDelay.
 	editDelay = 10 * time.Second
 	// leeway is added to the threshold for a slow operation. An operation is slow once it has taken 25% longer than in an earlier run, plus
 	// leeway. For example, one that took 20 seconds before is slow after 30 seconds.
@@ -40,7 +41,8 @@ type Forecast struct {
 	left map[Operation]time.Time
 	// ended is the set of finished operations.
 	ended map[Operation]bool
-	// planUnknown is true if some or all of the plan is unknown. offPlan is true once a failure has made the run deviate from its plan.
+	// planUnknown is true if the planned changes of at least one stack are unknown. offPlan is true once an operation has failed, so that
+	// the run no longer follows its plan.
 	planUnknown, offPlan bool
 
 	since time.Time
@@ -52,7 +54,8 @@ type Forecast struct {
 	earlier   timings
 }
 
-// New returns the forecast for a run that executes the plans. Without plans, the forecast covers only the stacks that have started.
+// New returns a Forecast for a run that will make the changes in plans. If plans is empty, the estimate covers only the stacks whose deploy
+// has started. The timings of earlier runs are read from log.
 func New(log Log, plans []plan.StackView) *Forecast {
 	f := &Forecast{
 		log: log, planUnknown: len(plans) == 0,
@@ -69,7 +72,7 @@ func New(log Log, plans []plan.StackView) *Forecast {
 	return f
 }
 
-// await records an unfinished operation and its stack.
+// await adds op to the unfinished operations, and notes that the timings of its stack's earlier runs are needed. It does not block.
 func (f *Forecast) await(op Operation, began time.Time) {
 	f.left[op] = began
 	if _, known := f.requested[op.stack()]; !known {
@@ -106,7 +109,7 @@ func (f *Forecast) Events(list []runlog.Event) {
 	}
 }
 
-// expect adds the operations that a stack's run has announced.
+// expect adds a stack's planned operations to the remaining work, unless they are already known. The argument op identifies the stack.
 func (f *Forecast) expect(op Operation, planned []runlog.PlannedOp) {
 	for _, p := range planned {
 		op.LogicalID = p.LogicalID
@@ -118,7 +121,7 @@ func (f *Forecast) expect(op Operation, planned []runlog.PlannedOp) {
 	}
 }
 
-// Tick reads history in the background, one stack at a time.
+// Tick is called periodically. It reads the timings of earlier runs in the background, one stack at a time.
 func (f *Forecast) Tick(now time.Time) {
 	if f.since.IsZero() {
 		f.since = now
@@ -150,7 +153,7 @@ func (f *Forecast) Tick(now time.Time) {
 	}
 }
 
-// Finish stops the background read and waits for it. The log may be closed afterwards.
+// Finish cancels any background read of earlier runs, and waits until it has stopped. The Log that was passed to New may then be closed.
 func (f *Forecast) Finish() {
 	if f.reading != nil {
 		f.stop()
@@ -189,7 +192,8 @@ func (f *Forecast) Estimate(now time.Time) Estimate {
 		t, known := f.earlier[op]
 		if !known {
 			t, known = f.earlier[op.kind()]
-			// This operation has no timing of its own. Another resource of its type may show how long it takes, but not when it will start.
+			// No earlier run has a timing for this resource. The timing of another resource of the same type can predict how long the
+			// operation takes, but not when it starts. If it has not started, or no such timing exists, the estimate is only a lower bound.
 			e.AtLeast = e.AtLeast || !known || began.IsZero()
 		}
 		switch took, elapsed := t.end.Sub(t.start), now.Sub(began); {

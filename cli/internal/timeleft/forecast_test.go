@@ -32,7 +32,7 @@ func parseEvents(text string, shift int) (list []runlog.Event) {
 	return list
 }
 
-// earlier is a run log of past runs, newest first, in the notation of parseEvents.
+// earlier is a fake store of past runs, newest first. Each string describes one run in the notation of parseEvents, such as "A:0-10".
 type earlier []string
 
 func (e earlier) ListRuns(context.Context, runlog.Filter) (list []runlog.Header, _ error) {

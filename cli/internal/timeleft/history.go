@@ -15,7 +15,7 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/runlog"
 )
 
-// Log is the part of a run log that history is read from.
+// Log reads earlier runs and their events. It is a subset of the run log, which stores the status and events of every run.
 type Log interface {
 	ListRuns(ctx context.Context, f runlog.Filter) ([]runlog.Header, error)
 	Events(ctx context.Context, runID, after string) ([]runlog.Event, error)
@@ -49,8 +49,8 @@ func (o Operation) kind() Operation {
 // actually started, and end is when it succeeded.
 type timing struct{ free, start, end time.Time }
 
-// timings maps operations to their timestamps in an earlier run. It also has entries without a logical ID (see Operation.kind). Such an
-// entry is the fallback for other resources of the same type and action.
+// timings maps operations to their timestamps in an earlier run. Some keys have no logical ID, and mean for example "create any queue in
+// this stack" (see Operation.kind). They are the fallback for a resource that has no entry of its own.
 type timings map[Operation]timing
 
 // timingsOf extracts the timings from the events of one run.
