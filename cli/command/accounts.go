@@ -17,7 +17,8 @@ import (
 
 const accountVariable = "SLIPWAY_ACCOUNT"
 
-// roleFlag is the value of --role-arn. It reports its type as "string", as the flag did in earlier releases.
+// roleFlag is the pflag.Value of --role-arn, which can be given several times. Its Type method still returns "string", as in earlier
+// releases.
 type roleFlag struct{ g *globalFlags }
 
 func (f roleFlag) Type() string   { return "string" }
@@ -109,8 +110,8 @@ func addStateAccountFlag(root *cobra.Command, global *globalFlags) {
 // scopeOf returns the account and region that a command's flags select.
 func scopeOf(cmd *cobra.Command, g *globalFlags) scope {
 	s := scope{account: g.Account, region: explicitRegion(cmd, g), stateAccount: g.StateAccount}
-	// A control plane of release 0.2.0 rejects requests that set a state account. So --account sets a default for --state-account only with
-	// --local or --direct, which use no control plane.
+	// A control plane of release 0.2.0 rejects requests that carry --state-account. So --account serves as the default for --state-account
+	// only with --local or --direct, which use no control plane.
 	implied := slices.Contains(stateAccountImplied, commandName(cmd)) && (g.Local || g.Direct)
 	if implied && cmd.Flags().Changed("account") {
 		s.stateAccount = cmp.Or(s.stateAccount, g.Account)
@@ -118,7 +119,8 @@ func scopeOf(cmd *cobra.Command, g *globalFlags) scope {
 	return s
 }
 
-// onlyOwnAccount refuses --account for a command that can work only in the account of the credentials.
+// onlyOwnAccount returns an error if --account differs from the account of the user's credentials. It is for commands that can't work in
+// any other account.
 func onlyOwnAccount(command, asked, own string) error {
 	if asked == "" || asked == own {
 		return nil

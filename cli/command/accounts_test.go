@@ -153,8 +153,8 @@ func TestDirectTakesRolesAndProfilesFromCdkJSON(t *testing.T) {
 	}
 	o.hasResourcesIn()
 
-	// The -r flag must override the misspelled profile that cdk.json gives for staging. For production, the detached process must use the
-	// profile from cdk.json.
+	// cdk.json names a misspelled profile for the staging account, and the role given with -r must override it. For the production account,
+	// the background process that --detach starts must use the profile from cdk.json.
 	o.configure(`{"` + staging + `": {"profile": "typo"}, "` + production + `": {"profile": "prod"}}`)
 	started := o.run(exitDone, "deploy --all --yes --direct --detach -r "+stagingRole)
 	o.run(exitDone, "runs watch --direct "+regexp.MustCompile(`Started run (\S+)\.`).FindStringSubmatch(started.text)[1]).has(production + "/web/Tracker")
@@ -190,7 +190,8 @@ func (o *organization) killFirstDeploy(t *testing.T) func() int {
 	if err := deploy.Start(); err != nil {
 		t.Fatal(err)
 	}
-	for began := time.Now(); streams() == 0; time.Sleep(10 * time.Millisecond) { // the deploy runs in another process, which uses the real clock
+	// Poll with real sleeps. The deploy runs in another process, where the test can't replace the clock.
+	for began := time.Now(); streams() == 0; time.Sleep(10 * time.Millisecond) {
 		if time.Since(began) > time.Minute {
 			t.Fatal("the deploy has not created the stream")
 		}

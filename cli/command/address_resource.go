@@ -18,8 +18,8 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/state"
 )
 
-// This file converts resource addresses, such as construct paths, to the logical IDs that the engine expects. An address that matches no
-// resource is passed on unchanged, and the engine reports the error.
+// This file converts resource addresses, such as construct paths, to the logical IDs that the deploy engine expects. An address that
+// matches no resource is passed on unchanged, and the deploy engine reports the error.
 
 // declaredResources lists the resources in the templates of stacks and their nested stacks. It skips a template that it can't read.
 func (env *environment) declaredResources(asm *assembly.Assembly, stacks []*assembly.Stack) (list []addrs.Resource) {
@@ -29,7 +29,7 @@ func (env *environment) declaredResources(asm *assembly.Assembly, stacks []*asse
 			var t struct {
 				Resources map[string]struct{ Metadata map[string]any }
 			}
-			_ = json.Unmarshal(body, &t) // the run reports a malformed template
+			_ = json.Unmarshal(body, &t) // a malformed template is reported later, when the command runs
 			for _, id := range slices.Sorted(maps.Keys(t.Resources)) {
 				path, _ := t.Resources[id].Metadata["aws:cdk:path"].(string)
 				list = append(list, addrs.Resource{Stack: ref, StackPath: s.DisplayName, LogicalID: id, Path: cmp.Or(path, tree.Of(id).ConstructPath)})
@@ -59,9 +59,9 @@ type deployedResources struct {
 	// unused holds the logical and physical IDs of retained resources (orphans), and of replaced resources that await deletion. An address
 	// that equals one of these IDs is passed to the run unchanged, even if a construct has the same name.
 	unused map[string]bool
-	// complete is true if the unused map has been filled completely. It is false if the command uses a control plane, because the CLI then
-	// can't read the file that lists such resources (the stack's sidecar file). While it is false, an address without "/" or "." might be
-	// one of the missing IDs, so it is never treated as a construct path.
+	// complete is true if the unused field lists every retained or replaced resource. It is false if the command uses a control plane,
+	// because the CLI then can't read the file that lists those resources (the stack's sidecar file). In that case, a name without "/" or
+	// "." might be the ID of a resource that is missing from the list, so it is never treated as a construct path.
 	complete bool
 }
 
@@ -140,13 +140,14 @@ func (d *deployedResources) keepCleanup(ctx context.Context, plane Plane, within
 	}
 }
 
-// isLiteral reports whether an address must be passed to the run unchanged.
+// isLiteral reports whether a resource name from the command line must be used as it is, instead of being looked up as a construct path.
+// That is so if it is, or might be, the ID of a retained or replaced resource.
 func (d *deployedResources) isLiteral(address string) bool {
 	return d.unused[address] || !d.complete && mayBeID(address)
 }
 
-// logicalIDs converts resource addresses to logical IDs within the stack that has the given name. That stack is either the top-level stack
-// (the outermost argument) or one of its nested stacks.
+// logicalIDs converts resource addresses, such as construct paths, to logical IDs. It searches only the stack that the name argument
+// identifies. That is either the top-level stack, given in outermost, or one of its nested stacks.
 func (env *environment) logicalIDs(ctx context.Context, plane Plane, outermost *assembly.Stack, name string, addresses []string) ([]string, error) {
 	d := env.readResources(ctx, plane, []*assembly.Stack{outermost}, addresses)
 	own := slices.DeleteFunc(d.list, func(r addrs.Resource) bool { return r.Stack.Name != name })

@@ -17,10 +17,11 @@ import (
 
 // This file resolves stack addresses for the commands that work on deployed stacks and otherwise need no app.
 
-// lookUpStack resolves an address to a stack name. It also returns the command's scope, narrowed to the address's account and region.
+// lookUpStack converts an address (a stack's name or construct path) to a stack name. It also returns the account and region in which to
+// look for the stack.
 //
 // If the address is the name of a known stack, the app is not run. Any other address is looked up in the app, because only the app can map
-// a construct path to a stack name. A path that is not found falls back to the CDK's default stack name.
+// a construct path to a stack name. If the app has no such path, the result is the name that the CDK would give the stack by default.
 func (env *environment) lookUpStack(ctx context.Context, plane Plane, address string) (scope, string, error) {
 	a := addrs.ParseStack(address)
 	ref := runlog.StackRef{Account: a.Account, Region: a.Region, Name: a.DefaultName()}
@@ -78,7 +79,8 @@ func isKnownStack(ctx context.Context, plane Plane, name string) bool {
 	return err != nil || len(found) > 0
 }
 
-// withStack is like withPlane, for a command on one deployed stack. It narrows the command's scope to the address.
+// withStack is like withPlane, for a command that works on one deployed stack. It converts address (a stack's name or construct path) to
+// the stack name that f receives. It also limits the command to that stack's account and region.
 func (env *environment) withStack(ctx context.Context, global *globalFlags, address string, f func(plane Plane, name string) error) error {
 	return env.withPlane(ctx, global, func(plane Plane) error {
 		within, name, err := env.lookUpStack(ctx, plane, address)
@@ -131,7 +133,8 @@ func byRunOrStack[T any](ctx context.Context, env *environment, plane Plane, wor
 	return find(within, name)
 }
 
-// addressedApp has the app's stacks and resources, for resolving addresses. It is empty if there is no app.
+// addressedApp holds the CDK app's stacks and resources, so that a name or construct path on the command line can be looked up among them.
+// It is empty if there is no app.
 type addressedApp struct {
 	stacks    []*assembly.Stack
 	resources []addrs.Resource

@@ -37,7 +37,8 @@ func (env *environment) advise(root runlog.Header, outcomes []views.Outcome) {
 func cancellationAdvice(root runlog.Header, stacks []runlog.Header, home diagnosis.Home) []string {
 	ways := []string{"To continue, run the same `slipway " + string(root.Command) + "` again. It skips the completed changes."}
 	changed := func(c runlog.Counts) bool { return c.Created+c.Updated+c.Replaced > 0 }
-	// Stacks that need the same flags share one suggested rollback command.
+	// The advice suggests one rollback command for all stacks that need the same flags. This map holds the stack names for each set of
+	// flags.
 	names := map[string]string{}
 	whole := false
 	several := addrs.OfRuns(stacks)

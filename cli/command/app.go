@@ -18,8 +18,8 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/synth"
 )
 
-// synthesize runs the CDK app, or reads the cloud assembly given by --app. If plane is not nil, the app's default account and region come
-// from it.
+// synthesize runs the CDK app, or reads the cloud assembly given by --app. The plane argument (the backend that executes the command)
+// supplies the app's default account and region. It may be nil.
 func (env *environment) synthesize(ctx context.Context, plane Plane, a appFlags, g globalFlags) (*assembly.Assembly, error) {
 	opts, err := env.synthOptions(ctx, plane, a, g)
 	if err != nil {
@@ -72,7 +72,8 @@ func (env *environment) withDefaultEnvironment(opts assembly.SelectOptions) asse
 	return opts
 }
 
-// awaitSetupChecks waits for the Plane's setup checks, which run in the background during synthesis, and prints their diagnostics.
+// awaitSetupChecks waits for the checks that started in the background when the Plane (the backend that executes the command) was opened.
+// They run while the app synthesizes. It prints their warnings and errors.
 func (env *environment) awaitSetupChecks(ctx context.Context, plane Plane) error {
 	wait := plane.Capabilities().Ready
 	if wait == nil {
@@ -89,7 +90,8 @@ func (env *environment) awaitSetupChecks(ctx context.Context, plane Plane) error
 func (env *environment) chooseStacks(ctx context.Context, plane Plane, asm *assembly.Assembly, patterns []string, opts assembly.SelectOptions) ([]*assembly.Stack, error) {
 	asm.AssignAccount(env.scope.account)
 	opts = env.withDefaultEnvironment(opts)
-	everywhere, _, _ := assembly.Select(asm, patterns, opts) // Ignore the error, because the second call of Select below reports it.
+	// Ignore the error, because the second call of Select below returns it too.
+	everywhere, _, _ := assembly.Select(asm, patterns, opts)
 	opts.Account = env.scope.account
 	opts.Unambiguous = true
 	if plane != nil {

@@ -12,7 +12,7 @@ import (
 // synthesisFlags control which parts of the synthesis the app may skip. The zero value skips nothing.
 type synthesisFlags struct {
 	Validation, NoValidation bool
-	// flags is the flag set with --validation and --no-validation, or nil if they were not registered.
+	// flags is the pflag.FlagSet that contains --validation and --no-validation. It is nil if the command does not have those flags.
 	flags *pflag.FlagSet
 	// noFindings turns off the CDK's built-in validator, unless the user turns it on with a flag or CDK_VALIDATION.
 	noFindings bool
@@ -83,8 +83,8 @@ func (env *environment) forSelection(plane Plane, patterns []string, a appFlags,
 	return a
 }
 
-// forDeploy returns the synthesis flags for the deploy and watch commands, which may skip parts of the synthesis. The plan and rehearse
-// commands set looksAhead, and then nothing is skipped, because a later deploy uses their cloud assembly.
+// forDeploy returns the synthesis flags for the deploy and watch commands, which may skip parts of the synthesis. Nothing is skipped if
+// looksAhead is true. The plan and rehearse commands pass true, because a later deploy uses their cloud assembly.
 func (env *environment) forDeploy(plane Plane, patterns []string, a appFlags, selection selectionFlags, looksAhead bool) appFlags {
 	if looksAhead {
 		return a

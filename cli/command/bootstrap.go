@@ -151,10 +151,11 @@ type installation struct {
 	newBucket       bool   // true if the state bucket did not exist when the command began
 	prefix          string // the value of --state-prefix
 	parameters      map[string]string
-	installed       bootstrap.Installed // the control plane as it was when the command began
+	installed       bootstrap.Installed // the release and permissions boundary of the control plane when the command began
 	before          installed.Stack     // the control plane's stack as it was when the command began
 	standby         *installed.Standby  // the control plane given by --standby
-	// checkRolePolicies checks the execution role's policies for missing permissions. It is nil in the sandbox. Its results are stored in the role field.
+	// checkRolePolicies checks the execution role's policies for missing permissions. It is nil in the sandbox. The caller stores the
+	// results in the role field below.
 	checkRolePolicies func(ctx context.Context) []doctor.Check
 	role              []doctor.Check
 }
@@ -279,8 +280,8 @@ func (env *environment) bootstrap(ctx context.Context, g globalFlags, f *bootstr
 	}
 	g.Direct = true
 	g.StateBucket = in.bucket.Name
-	// This run does not go through the control plane, which therefore has no record of it. Any command that is suggested to the user needs
-	// --direct too.
+	// The bootstrap deploys directly, so the control plane has no record of this run. Slipway's messages suggest follow-up commands, and
+	// those need --direct too in order to find the run.
 	env.mode = env.mode.with("direct", " --direct")
 	return env.withPlane(ctx, &g, func(plane Plane) error {
 		assets := bootstrap.AssetBucket(account, in.region)

@@ -107,8 +107,8 @@ func (in *installation) findStandby(ctx context.Context, cfg aws.Config) (err er
 	return err
 }
 
-// chooseStandby returns the standby control plane given by --standby. Without that flag, it returns the standby that the execution role
-// already trusts.
+// chooseStandby returns the standby (a second control plane in another region) that --standby names. Without that flag, it returns the
+// standby that the execution role already trusts.
 func (in *installation) chooseStandby(ctx context.Context, states *state.Store) (*installed.Standby, error) {
 	if in.f.Standby != "" {
 		return in.standby, nil

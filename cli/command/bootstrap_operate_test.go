@@ -72,7 +72,7 @@ func (o operator) release(name string) string {
 	return dir
 }
 
-// shownResource is a resource as state show prints it.
+// shownResource is a resource as `slipway state show` prints it.
 type shownResource struct {
 	ResourceType, PhysicalID, ProvisionedBy string
 	Properties, Attributes                  map[string]any

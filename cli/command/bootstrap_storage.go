@@ -55,8 +55,8 @@ func (env *environment) prepareStorage(ctx context.Context, cfg aws.Config, obje
 	return err
 }
 
-// getsOwnStorage reports whether the control plane defaults to Slipway's own asset storage. That is the case for a new installation if the
-// user has not chosen the storage.
+// getsOwnStorage reports whether the control plane should publish assets to Slipway's own bucket and image repository by default. It should
+// if it is being installed for the first time, and the user has not chosen where assets are stored.
 func (in *installation) getsOwnStorage() (bool, error) {
 	if _, chosen := in.parameters[assetStorageParameter]; chosen || in.f.BucketOnly {
 		return false, nil

@@ -67,7 +67,7 @@ type bootstrapStep struct {
 	wantOutput string
 }
 
-// bootstraps runs a sequence of bootstraps in one sandbox.
+// bootstraps runs `slipway bootstrap` once for each step, all in the same simulated AWS account, and checks each step's output.
 func bootstraps(t *testing.T, steps []bootstrapStep) {
 	t.Helper()
 	dir, simulated := planeAssembly(t), t.TempDir()

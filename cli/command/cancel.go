@@ -72,9 +72,9 @@ func (env *environment) cancel(ctx context.Context, plane Plane, h runlog.Header
 	return nil
 }
 
-// recoverIfNoRun recovers interrupted runs if err says that the stack has no run. A process may have died after starting a deployment but
-// before starting the stack's run. Without this recovery, that deployment would stay open. recoverIfNoRun returns err, unless the recovery
-// fails.
+// recoverIfNoRun recovers interrupted runs if err says that the stack has no run. A deploy has one parent run, which starts a child run for
+// each stack. If the process died before it started this stack's run, the parent would otherwise stay unfinished. recoverIfNoRun returns
+// err, unless the recovery fails.
 func recoverIfNoRun(ctx context.Context, plane Plane, err error) error {
 	recoverDead := plane.Capabilities().SettleDead
 	if recoverDead == nil || !errors.Is(err, errNoRun) {

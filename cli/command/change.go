@@ -25,7 +25,8 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/state"
 )
 
-// defaultConcurrency is the default number of resource operations that run in parallel in one wave.
+// defaultConcurrency is the default number of resource operations that run in parallel in one wave (a batch of operations that start
+// together because their dependencies are complete).
 const defaultConcurrency = 40
 
 // changeFlags are the flags that deploy, destroy and rollback share.
@@ -76,8 +77,8 @@ type change struct {
 	parameters map[string]map[string]string
 	// role holds the results of checking the execution role's permissions. Only the bootstrap command sets it.
 	role []finding.Check
-	// saved is true if the plan will be written to a file for a later deploy. The run that computes the plan is then stored in the run log,
-	// instead of being discarded.
+	// saved is true if the plan will be written to a file for a later deploy. The run that computes the plan is normally discarded, but is
+	// then kept in the history of runs.
 	saved bool
 	// ignoresDeleteRetained is true if the user has passed --delete-retained against real AWS. The flag has no effect there, except in a
 	// preview (a group of temporary stacks), so the command may print a warning.
@@ -86,8 +87,8 @@ type change struct {
 	checkSavedPlan func([]plan.StackView) error
 }
 
-// words returns three texts for the command's messages: the title of the progress display, the past participle for the result, and the
-// confirmation question.
+// words returns three texts for the command's messages. For a deploy, they are the progress title "Deploying", the word "deployed" for the
+// result, and the question "Deploy these changes?".
 func (c change) words() (going, done, question string) {
 	switch c.command {
 	case runlog.CommandDestroy:
@@ -98,8 +99,8 @@ func (c change) words() (going, done, question string) {
 	return "Deploying", "deployed", "Deploy these changes?"
 }
 
-// change plans a command, asks for approval, runs it with progress output and prints the result. It returns an exitError for a failure that
-// it has already reported. The caller must print any other error.
+// change carries out a deploy, destroy or rollback. It computes the plan, asks for approval, shows the progress and prints the result. It
+// returns an exitError for a failure that it has already printed. The caller must print any other error.
 func (env *environment) change(ctx context.Context, plane Plane, asm *assembly.Assembly, stacks []*assembly.Stack, f changeFlags, c change) error {
 	if f.Concurrency < 1 {
 		return usage("--concurrency must be at least 1", "")
@@ -142,7 +143,7 @@ func (env *environment) executeChange(ctx context.Context, plane Plane, asm *ass
 	if err != nil {
 		return err
 	}
-	defer events.close() //nolint:errcheck // env.follow closes the file and reports any error; until then the file is empty
+	defer events.close() //nolint:errcheck // the file stays empty until env.follow, which closes it and reports any error
 
 	sub := run.Submission{Command: c.command, Options: c.options, Parameters: c.parameters, Detach: f.Detach, Caller: caller(env.getenv)}
 	commit := make(chan string, 1)
@@ -192,8 +193,9 @@ func (env *environment) executeChange(ctx context.Context, plane Plane, asm *ass
 	}
 	runID := p.runID
 	if !submitted {
-		// Setting PlanRun makes the run check that its changes match the plan. Skip that check if the user passed both --yes and
-		// --wait-for-lock: the process that holds the lock is likely to change the stack, which would make the plan stale.
+		// Setting PlanRun makes the run check that its changes match the plan that was just computed. Skip that check if the user passed
+		// both --yes and --wait-for-lock. The process that holds the stack's lock is likely to change the stack, which would make the plan
+		// stale.
 		if !f.Yes || f.WaitForLock == 0 || c.checkSavedPlan != nil || f.keepsStateful != "" {
 			sub.PlanRun = p.runID
 		}
@@ -276,7 +278,7 @@ func (env *environment) chooseFormat(c *change) error {
 	}
 	version, err := state.ParseFormat(env.getenv(state.FormatVariable))
 	c.options.StateFormat = cmp.Or(c.options.StateFormat, version)
-	return err //nolint:wrapcheck // the error is a diagnostic that needs no further context
+	return err //nolint:wrapcheck // the error is already a complete message for the user
 }
 
 // planned is the result of a plan run.
@@ -341,7 +343,8 @@ func planDiagnostics(h runlog.Header) diag.Diagnostics {
 	return list
 }
 
-// headerDiagnostics returns a run's diagnostics. If none of them is an error, it adds the run's failure.
+// headerDiagnostics returns the errors and warnings in a run's header (its status record). If the run failed but that list has no error,
+// the function adds the reason for the failure to the list.
 func headerDiagnostics(h runlog.Header) diag.Diagnostics {
 	list := h.Diagnostics.InStack(h.Stack.Name)
 	if !list.HasErrors() && h.Failure != nil && h.Failure.Summary != "" {
@@ -354,7 +357,7 @@ func headerDiagnostics(h runlog.Header) diag.Diagnostics {
 	return list
 }
 
-// inAccount sets the account of the diagnostics that have none.
+// inAccount fills in the AWS account ID of each error or warning in list that does not have one yet.
 func inAccount(list diag.Diagnostics, account string) diag.Diagnostics {
 	for i, d := range list {
 		list[i].Account = cmp.Or(d.Account, account)
@@ -362,7 +365,7 @@ func inAccount(list diag.Diagnostics, account string) diag.Diagnostics {
 	return list
 }
 
-// expectation counts the operations in each stack's plan.
+// expectation counts the planned operations of each stack, so that the progress display knows how many to expect.
 func expectation(list []plan.StackView) views.Expectation {
 	e := views.Expectation{}
 	names := planaddrs.Set(list)

@@ -14,8 +14,8 @@ func chooseRoutes(o *run.Options, cloudControl, cloudFormation []string) error {
 	return chooseTypes(&o.CloudFormation, "--cloudformation", cloudFormation, "cloudFormation", synth.CloudFormation)
 }
 
-// chooseTypes fills *types with resource type patterns. It keeps a list that a saved plan has already set. Otherwise it uses given, which
-// holds the values of the named flag. If there are none, it calls read to get the list under key in cdk.json.
+// chooseTypes fills *types with patterns that match CloudFormation resource types. It uses the first of these lists that is set: the list
+// already in *types (from a saved plan), the flag's values in given, or the list under key in cdk.json, which read extracts.
 func chooseTypes(types *provider.TypePatterns, flag string, given []string, key string, read func(map[string]any) ([]string, error)) error {
 	source := flag
 	if *types == nil {

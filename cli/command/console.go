@@ -81,7 +81,7 @@ func (env *environment) announceConsole(link string, open bool) error {
 	}
 	fmt.Fprintln(env.streams.Out, link)
 	env.streams.Notice("The link works once. Press Ctrl-C to stop the console.")
-	// Over SSH, a browser would open on the remote machine or inside this terminal.
+	// Don't open a browser in an SSH session, because it would open on the remote machine or inside this terminal.
 	if open && env.streams.Out.Terminal && env.getenv("SSH_CONNECTION") == "" {
 		browser.Stdout = io.Discard
 		browser.Stderr = io.Discard

@@ -130,7 +130,8 @@ the Stages of pipelines, and "**" includes them.`,
 				return usage("--stack-concurrency must be at least 1", "")
 			}
 			if f.Stacks == request.StacksAtOnce {
-				f.Stacks = 0 // Zero leaves the option out of the request, because an older control plane does not know it.
+				// The default is sent as zero, which omits the option from the request. An older control plane does not know the option.
+				f.Stacks = 0
 			}
 			wait, err := f.wait()
 			if err != nil {
