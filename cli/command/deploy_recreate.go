@@ -5,8 +5,8 @@ import (
 	"github.com/slipway-cdk/slipway/internal/util/collections"
 )
 
-// resourcesToRecreate converts the addresses given with --recreate to the format of request.Options.Recreate. Addresses in that format
-// don't include a stack name.
+// resourcesToRecreate converts the resource names or construct paths given with --recreate to the format of request.Options.Recreate. That
+// format identifies a resource without naming its stack.
 func (env *environment) resourcesToRecreate(d desired, addresses []string) ([]string, error) {
 	if len(addresses) == 0 {
 		return nil, nil

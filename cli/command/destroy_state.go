@@ -200,7 +200,8 @@ func orderByState(ctx context.Context, plane Plane, stacks []*assembly.Stack) (o
 				continue
 			}
 			visit(source)
-			if slices.Contains(ordered, source) { // visit has added source to ordered, unless the stacks form a dependency cycle.
+			// After visit, source is in ordered unless the stacks form a dependency cycle. Leave out a dependency that would close a cycle.
+			if slices.Contains(ordered, source) {
 				s.DependsOn = append(s.DependsOn, source.Name)
 			}
 		}

@@ -49,7 +49,8 @@ func detachedRunner(dir string, where ...string) inprocess.Carrier {
 	}
 }
 
-// newRunsExecute returns the internal command that executes a detached run or rollout.
+// newRunsExecute returns the hidden command `slipway runs carry`. The background process that --detach starts uses it to execute a run or a
+// rollout.
 func newRunsExecute(env *environment, global *globalFlags) *cobra.Command {
 	return &cobra.Command{
 		Use:    "carry RUN",

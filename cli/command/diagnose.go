@@ -73,8 +73,8 @@ func optionalRun(cmd *cobra.Command, args []string) error {
 	return oneArgument("a RUN")(cmd, args)
 }
 
-// diagnosisReader returns the user's settings that a diagnosis needs, such as the profile and the mode flags. The diagnosis repeats these
-// flags in the commands that it suggests.
+// diagnosisReader returns the user's settings that a diagnosis needs, such as the AWS profile and flags like --local or --direct. The
+// diagnosis repeats these flags in the commands that it suggests.
 func (env *environment) diagnosisReader(cmd *cobra.Command, global *globalFlags) diagnosis.Reader {
 	r := diagnosis.Reader{Home: env.home, Profile: global.Profile, Simulated: global.Local, Checkout: os.DirFS(".")}
 	r.WithRequest = env.requests.completeCommand
@@ -95,11 +95,12 @@ func (env *environment) diagnosisReader(cmd *cobra.Command, global *globalFlags)
 	return r
 }
 
-// executionOfRun matches the run ID at the end of an execution's name; see execution.Name.
+// executionOfRun matches the run ID at the end of the name of a Step Functions execution. The function execution.Name builds those names.
 var executionOfRun = regexp.MustCompile(`-(\d{8}T\d{9}Z-[0-9a-f]+)$`)
 
-// deploying lists the commands that change resources. If `slipway diagnose` is given no run ID, it may pick any run of these commands. It
-// skips successful runs of other commands, because users often run those while they investigate a failure.
+// deploying lists the commands that change resources. Without a run ID, `slipway diagnose` picks the latest run that either belongs to one
+// of these commands or has failed. It skips successful runs of other commands, because users often run those while they investigate a
+// failure.
 var deploying = []runlog.Command{runlog.CommandDeploy, runlog.CommandDestroy, runlog.CommandRollback}
 
 // runToDiagnose resolves the optional argument of the diagnose or console command to a run ID.
@@ -110,8 +111,8 @@ func (env *environment) runToDiagnose(ctx context.Context, p Plane, args []strin
 	return byRunOrStack(ctx, env, p, args[0], func(s scope, word string) (string, error) { return s.runToDiagnose(ctx, p.Log(), []string{word}) })
 }
 
-// runToDiagnose returns the ID of the run to diagnose. Unlike resolveRun, it also finds deployments that were rejected before any of their
-// stacks had a run.
+// runToDiagnose returns the ID of the run to diagnose. A deploy has one parent run and a child run for each stack. Unlike resolveRun, this
+// method also finds a parent run that was rejected before any child run started.
 func (s scope) runToDiagnose(ctx context.Context, log runlog.Store, args []string) (string, error) {
 	latest, err := log.ListRuns(ctx, runlog.Filter{Limit: 100})
 	if err != nil {
@@ -144,13 +145,14 @@ func (s scope) runToDiagnose(ctx context.Context, log runlog.Store, args []strin
 	}
 	h, err := s.resolveRun(ctx, log, word)
 	if h.Failure.NotBegun() {
-		return h.Root, err // This stack never started because of another stack. Diagnose the run that covers all the stacks instead.
+		// This stack's deploy never started, because of a problem in another stack. Diagnose the parent run, which covers all the stacks.
+		return h.Root, err
 	}
 	return h.RunID, err
 }
 
-// wasRejectedIn reports whether h was rejected because of an error in a stack that may be in the scope's account and region. It returns
-// false for the run of a single stack, and is meant for runs that cover several stacks.
+// wasRejectedIn reports whether the run h has an error about a stack that may be in the account and region of s. It applies only to parent
+// runs, which cover several stacks. For the run of a single stack, it returns false.
 func (s scope) wasRejectedIn(h runlog.Header) bool {
 	return h.Stack.Name == "" && slices.ContainsFunc(h.Diagnostics, func(d diag.Diagnostic) bool { return s.isErrorFor(d, d.Stack) })
 }

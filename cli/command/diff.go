@@ -34,7 +34,7 @@ func (f *diffFlags) failLevels(fs *pflag.FlagSet) ([]string, error) {
 	levels := slices.Clone(f.FailOn)
 	switch {
 	case slices.Contains(levels, ""):
-		// An unset variable in a pipeline must not turn the check off.
+		// An empty value may come from an unset variable in a CI pipeline. Reject it, so that it does not silently turn --fail-on off.
 		return nil, usage("--fail-on needs a value", "Choose any-change, broadening, destructive or never.")
 	case len(levels) > 0 && fs.Changed("fail"):
 		return nil, usage("--fail and --fail-on exclude each other", "Leave out --fail. It is short for --fail-on any-change.")

@@ -160,8 +160,8 @@ func (env *environment) drift(ctx context.Context, plane Plane, stacks []*assemb
 	return exitError{exitFailed}
 }
 
-// recordable returns a fingerprint for each value that the drift check could not compare, and that --accept would store. Later drift checks
-// then treat the stored values as the expected ones.
+// recordable returns a fingerprint for each value that the drift check could not compare and that --accept would store. Once --accept has
+// stored a value, later drift checks treat it as the expected one.
 func recordable(r tasks.DriftReport) (fingerprints []string) {
 	for _, stack := range r.Stacks {
 		for _, n := range stack.NotCompared {

@@ -16,8 +16,8 @@ type duration struct {
 	value *time.Duration
 	// bareDays makes the flag accept "30" as well as "30d". --older-than needs this for backward compatibility.
 	bareDays bool
-	// inDays is true for a flag that was an integer number of days in earlier releases. The help still shows such a flag as a number, and
-	// so does its Type method.
+	// inDays is true for a flag that was an integer number of days in earlier releases. The help and the Type method still describe the
+	// flag as a number.
 	inDays bool
 }
 

@@ -103,7 +103,8 @@ plane must allow the command "events".`,
 	return cmd
 }
 
-// findRun returns the run with runID. If runID is empty, it returns the stack's latest run and a few others, newest first.
+// findRun returns the run whose ID is runID. If runID is empty, it returns the stack's latest run, and also a short list of the stack's
+// other runs, newest first.
 func (s scope) findRun(ctx context.Context, log runlog.Store, stack, runID string) (runlog.Header, []runlog.Header, error) {
 	runs, err := log.ListRuns(ctx, runlog.Filter{Stack: s.filter(stack), Limit: listedRuns})
 	if err != nil {
@@ -152,8 +153,8 @@ func (s scope) findRun(ctx context.Context, log runlog.Store, stack, runID strin
 	return changes[at], others[:min(len(others), maxOtherRuns)], nil
 }
 
-// rejectedPlan returns the latest plan run that failed because of the given stack. If the stack was never deployed, such a run is the only
-// history that it has.
+// rejectedPlan returns the latest run that tried to compute a plan and failed with an error in the given stack. For a stack that was never
+// deployed, those failed plans are the only history.
 func (s scope) rejectedPlan(ctx context.Context, log runlog.Store, stack string) (runlog.Header, error) {
 	runs, err := log.ListRuns(ctx, runlog.Filter{Limit: listedRuns})
 	if err != nil {
@@ -169,7 +170,7 @@ func (s scope) rejectedPlan(ctx context.Context, log runlog.Store, stack string)
 	return runlog.Header{}, nil
 }
 
-// isErrorFor reports whether a diagnostic is an error about the given stack within the scope.
+// isErrorFor reports whether d is an error (not a warning) about the given stack, in an account that s includes.
 func (s scope) isErrorFor(d diag.Diagnostic, stack string) bool {
 	return d.Severity == diag.Error && d.Stack == stack && s.has(runlog.StackRef{Account: d.Account})
 }

@@ -74,8 +74,8 @@ func (f *pruneFlags) check(keeps bool) error {
 	return nil
 }
 
-// yieldToStack lets `slipway events prune` show the events of a stack named "prune". If the arguments are valid for `slipway events`
-// itself, it removes the "prune" subcommand from the command tree.
+// yieldToStack handles an ambiguity: in `slipway events prune`, "prune" can be a subcommand or the name of a stack. If the arguments are
+// valid for `slipway events` itself, the stack takes precedence, and yieldToStack removes the subcommand from the command tree.
 func yieldToStack(root *cobra.Command, args []string) {
 	prune, rest, err := root.Find(args)
 	if err != nil || prune.CommandPath() != "slipway events prune" {

@@ -25,7 +25,7 @@ import (
 
 // fakePlane returns scripted responses, so that commands can be tested without the engine.
 type fakePlane struct {
-	// Plan is the header that every plan run returns.
+	// Plan is the header (the status record) of every run that only computes a plan.
 	Plan runlog.Header `json:"plan"`
 	// Views holds the stacks' plans that every plan run produces.
 	Views []plan.StackView `json:"views"`
@@ -37,7 +37,7 @@ type fakePlane struct {
 	// Objects are the files of the state store.
 	Objects map[string]string  `json:"objects"`
 	Sandbox []sandbox.Resource `json:"sandbox"`
-	// SubmitError, if set, is returned for every submission.
+	// SubmitError, if set, is returned for every attempt to start a run.
 	SubmitError *diag.Diagnostic `json:"submitError"`
 
 	mu sync.Mutex // guards Runs and the following fields
@@ -60,7 +60,7 @@ type submission struct {
 	Options run.Options    `json:"options"`
 	PlanRun string         `json:"planRun,omitempty"`
 	Stacks  []string       `json:"stacks"`
-	// Parameters are recorded without their values.
+	// Parameters holds the names of the template parameters, without their values.
 	Parameters map[string][]string `json:"parameters,omitempty"`
 }
 
@@ -174,7 +174,7 @@ func (f *fakePlane) Capabilities() plane.Capabilities {
 
 func (f *fakePlane) Close() error { f.closed = true; return nil }
 
-// fakeLog is the part of a run log that commands read.
+// fakeLog is a fake of the store of runs and their events. It implements only the methods that the commands call.
 type fakeLog struct {
 	runlog.Store
 	plane *fakePlane

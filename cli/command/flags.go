@@ -20,7 +20,7 @@ type globalFlags struct {
 	StateBucket string
 	StatePrefix string
 	Profile     string
-	// CDKStorage makes --direct publish assets to the CDK's bootstrap storage.
+	// CDKStorage makes --direct publish assets to the bucket and image repository that `cdk bootstrap` creates.
 	CDKStorage bool
 	// RoleARN is the value of the first --role-arn flag.
 	RoleARN string
@@ -39,8 +39,8 @@ type globalFlags struct {
 	// PlaneRegion is the control plane's region. It defaults to Region.
 	PlaneRegion string
 	Verbose     bool
-	// deploys is true for a command that runs the CDK app before it needs the results of the Plane's setup checks. Those checks can then
-	// run in the background while the app synthesizes.
+	// deploys is true for a command that begins by running the CDK app. The checks that are made on connecting to AWS or to a control plane
+	// can then run in the background while the app synthesizes.
 	deploys bool
 	// login caches the command's credentials. It may be nil.
 	login *login
@@ -175,7 +175,7 @@ func (a *appFlags) register(fs *pflag.FlagSet) {
 type selectionFlags struct {
 	All         bool
 	Exclusively bool
-	// otherAccounts stops --account from removing the stacks of other accounts from the selection. The scrub command sets it.
+	// otherAccounts keeps the stacks of all accounts selected, even if --account names one account. The scrub command sets it.
 	otherAccounts bool
 }
 

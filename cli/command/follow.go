@@ -45,7 +45,7 @@ func (env *environment) follow(ctx context.Context, plane Plane, stacks []*assem
 	}
 	var unstored error
 	if plane.Capabilities().Remembers {
-		// The follower got the run's result from this process's memory, possibly before it was saved. Wait until it has been saved.
+		// The result that was just shown came from this process's memory, and may not have been stored yet. Wait until it has been stored.
 		_, unstored = plane.Wait(ctx, runID)
 	}
 	outcomes, err := completeOutcomes(ctx, plane, stacks, root, follower.Runs(), early.result())
@@ -129,8 +129,8 @@ func (env *environment) report(ctx context.Context, plane Plane, root runlog.Hea
 	return exitOf(root.Result)
 }
 
-// unreportedFailures returns the errors that were not already shown as a failed operation, such as a rejected plan or a failure of the
-// engine.
+// unreportedFailures returns the errors that the user has not yet seen as a failed resource operation. Examples are a rejected plan and a
+// failure of the deploy engine itself.
 func unreportedFailures(root runlog.Header, outcomes []views.Outcome, reported map[string]bool) diag.Diagnostics {
 	var list diag.Diagnostics
 	names := views.StacksOf(outcomes)
@@ -183,7 +183,8 @@ func watch(ctx context.Context, plane Plane, follower *views.Follower, runID str
 		}
 	}
 	stop(nil)
-	<-ended // Wait must return before the caller closes the Plane.
+	// Wait for the goroutine that calls plane.Wait, because that call must return before the caller closes the Plane.
+	<-ended
 	return header, err
 }
 
@@ -192,7 +193,8 @@ func (env *environment) outcomes(ctx context.Context, plane Plane, stacks []*ass
 	return completeOutcomes(ctx, plane, stacks, root, runs, nil)
 }
 
-// completeOutcomes is like the outcomes method, for a caller that has already read some of the results.
+// completeOutcomes reads the result of each stack's run, as environment.outcomes does. The known map holds the results that the caller has
+// already read, by run ID.
 func completeOutcomes(ctx context.Context, plane Plane, stacks []*assembly.Stack, root runlog.Header, runs []string, known map[string]views.Outcome) ([]views.Outcome, error) {
 	runs = slices.DeleteFunc(slices.Clone(runs), func(id string) bool { return id == root.RunID && root.Kind != runlog.KindStack })
 	list, err := readOutcomes(ctx, plane, stacks, runs, known)

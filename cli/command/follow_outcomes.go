@@ -26,8 +26,9 @@ type earlyOutcomes struct {
 	read    []views.Outcome
 }
 
-// newEarlyOutcomes returns an earlyOutcomes. If the command uses a control plane, it also makes the follower read events through the new
-// value. With --local and --direct there is nothing to prefetch, because the results are already in memory.
+// newEarlyOutcomes returns an earlyOutcomes, which prefetches each stack's result. If the command uses a control plane, the earlyOutcomes
+// also becomes follower's source of events. With --local and --direct there is nothing to prefetch, because the results are already in
+// memory.
 func newEarlyOutcomes(plane Plane, stacks []*assembly.Stack, follower *views.Follower) *earlyOutcomes {
 	e := &earlyOutcomes{Plane: plane, RunSource: follower.Log, stacks: stacks, runs: map[string]bool{}}
 	if plane.Capabilities().Reports != nil {
@@ -49,7 +50,7 @@ func (e *earlyOutcomes) Events(ctx context.Context, runID, after string) ([]runl
 	return events, err
 }
 
-// Wait implements Plane. It starts reading the outcomes when the run ends, and must be called only once.
+// Wait implements Plane. When the run ends, Wait starts to read each stack's result in the background. It must be called only once.
 func (e *earlyOutcomes) Wait(ctx context.Context, runID string) (runlog.Header, error) {
 	h, err := e.Plane.Wait(ctx, runID)
 	if err != nil || h.Status != runlog.StatusClosed {
@@ -65,7 +66,7 @@ func (e *earlyOutcomes) Wait(ctx context.Context, runID string) (runlog.Header, 
 	return h, nil
 }
 
-// result waits for the reads, and returns the outcomes by run ID. Any of them may be missing.
+// result waits until the background reads have finished, and returns each stack's result by run ID. The map may be incomplete.
 func (e *earlyOutcomes) result() map[string]views.Outcome {
 	e.reading.Wait()
 	byRun := map[string]views.Outcome{}

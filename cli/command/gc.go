@@ -76,7 +76,7 @@ type gcFlags struct {
 	JSON      bool
 }
 
-// collect finds unused assets, old runs or expired previews, and deletes them with --delete.
+// collect finds unused assets, old runs or expired previews (groups of temporary stacks). It deletes them only if --delete is given.
 func (env *environment) collect(ctx context.Context, plane Plane, f gcFlags) error {
 	if f.Previews {
 		return env.collectPreviews(ctx, plane, f)

@@ -10,7 +10,7 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/unused"
 )
 
-// collectRuns finds the data of old runs, and deletes it with --delete.
+// collectRuns finds the stored data of old runs. It deletes that data only if --delete is given.
 func (env *environment) collectRuns(ctx context.Context, plane Plane, f gcFlags) error {
 	if f.OlderThan < retention.MinAge {
 		return usage("--older-than must be at least 2 days with --runs", "Recent runs prevent their uploads from being deployed twice.")

@@ -72,7 +72,7 @@ func (a assetApp) deploy(assets string, resources ...string) {
 	a.expectRun("deploy --yes --app @", exitDone)
 }
 
-// collectLater runs gc with the clock advanced by 40 days. It checks the remaining assets against the sorted list in want.
+// collectLater runs gc with the clock advanced by 40 days, and checks which assets remain. want lists them, sorted and separated by spaces.
 func (a assetApp) collectLater(want string, says ...string) {
 	a.Helper()
 	a.runInteractive(40, "", "gc --delete --yes", append(says, "assets deleted")...)
@@ -124,8 +124,8 @@ func TestGCKeepsTheAssetsOfRetainedResources(t *testing.T) {
 	a.deploy("added destroyed replacement", userOf("Added", "added", ""), userOf("Destroyed", "destroyed", retain), renamed)
 	a.collectLater("added destroyed removed replaced replacement")
 	a.expectRun("destroy --yes --delete-retained=false --app @", exitDone)
-	// The resource "Replaced" was retained when it was replaced. Assets are recorded by logical ID, which the old resource and its
-	// replacement share, so gc keeps the assets of both.
+	// The resource with the logical ID "Replaced" was replaced, and the old resource was retained. Assets are recorded by logical ID, which
+	// the old resource and its replacement share, so gc keeps the assets of both.
 	a.collectLater("destroyed removed replaced replacement")
 }
 

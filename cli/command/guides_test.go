@@ -23,7 +23,8 @@ func TestTheGuidesShowWhatTheirCommandsPrint(t *testing.T) {
 	}
 	for _, page := range guidetest.SandboxPages {
 		t.Run(filepath.Base(page), func(t *testing.T) {
-			if !golden.Update() { // in parallel, two guides could record the same assembly at the same time
+			// Don't run in parallel while updating the recordings, because two guides could write the same cloud assembly at the same time.
+			if !golden.Update() {
 				t.Parallel()
 			}
 			r := guidetest.NewReader(t, guidetest.Sandbox, exe)

@@ -21,7 +21,8 @@ type modeFlags []modeFlag
 
 func modeFlagsOf(cmd *cobra.Command) (flags modeFlags) {
 	if cmd.Name() == "onboard" {
-		return nil // Add no flags to the commands that onboard suggests. The user must run those with credentials for a different account.
+		// Add no flags to the commands that `slipway onboard` suggests. The user must run those with credentials for a different account.
+		return nil
 	}
 	for _, name := range []string{"local", "local-dir", "direct", "plane", "plane-region", "profile", "account", "region", "role-arn", "state-bucket", "state-prefix"} {
 		switch f := cmd.Flags().Lookup(name); {
@@ -47,7 +48,8 @@ func (flags modeFlags) with(name, text string) modeFlags {
 
 var suggestedCommand = regexp.MustCompile("`slipway [a-z][^`\n]*`")
 
-// complete adds the flags to each slipway command that is quoted in the message. It skips flags that the quoted command already has.
+// complete adds the flags, such as --local, to each slipway command that the message suggests in backquotes. It skips flags that the
+// suggested command already has.
 func (flags modeFlags) complete(message string) string {
 	return suggestedCommand.ReplaceAllStringFunc(message, func(quoted string) string {
 		command := strings.Trim(quoted, "`")
@@ -61,7 +63,8 @@ func (flags modeFlags) complete(message string) string {
 	})
 }
 
-// takesFlag reports whether the named mode flag should be added to a suggested command line, which is split into words.
+// takesFlag reports whether the named flag, such as "local" or "region", should be added to a command that Slipway suggests. words holds
+// the words of that command after "slipway".
 func takesFlag(words []string, name string) bool {
 	has := func(name string) bool { return hasFlag(words, name) }
 	switch {
@@ -92,7 +95,7 @@ type appRequest struct {
 	Flags []string `json:"flags,omitempty"`
 }
 
-// Every appRequest records these flags.
+// These flags of the user's command are always remembered (in an appRequest), so that the commands that Slipway suggests can repeat them.
 var (
 	stackFlags   = []string{"all", "exclusively"}
 	requestFlags = []string{"app", "context", "parameters", "parameters-file", "group", "preview", "expires"}
@@ -100,7 +103,8 @@ var (
 
 func commandName(cmd *cobra.Command) string { return strings.TrimPrefix(cmd.CommandPath(), "slipway ") }
 
-// requestOf returns the appRequest for a command. The remaining arguments are the names of additional flags to include.
+// requestOf collects the stack arguments and app flags of cmd, so that a suggested command can repeat them. The more argument names
+// additional flags to collect.
 func requestOf(cmd *cobra.Command, more ...string) appRequest {
 	r := appRequest{Command: commandName(cmd)}
 	for _, stack := range cmd.Flags().Args() {
@@ -119,7 +123,8 @@ func requestOf(cmd *cobra.Command, more ...string) appRequest {
 		for _, value := range flagValues(f) {
 			if name == "parameters" {
 				key, _, _ := strings.Cut(value, "=")
-				r.Flags = append(r.Flags, "--parameters="+forShell(key)+"=<value>") // The value may be a secret.
+				// Keep only the parameter's name, because its value may be a secret.
+				r.Flags = append(r.Flags, "--parameters="+forShell(key)+"=<value>")
 			} else {
 				r.Flags = append(r.Flags, "--"+name+"="+forShell(value))
 			}
@@ -128,15 +133,15 @@ func requestOf(cmd *cobra.Command, more ...string) appRequest {
 	return r
 }
 
-// complete adds the request's stacks and flags to each command that is quoted in a message.
+// complete adds the stack arguments and flags of the user's original command to each command that a message suggests in backquotes.
 func (r appRequest) complete(root *cobra.Command, message string) string {
 	return suggestedCommand.ReplaceAllStringFunc(message, func(quoted string) string {
 		return "`" + r.completeCommand(root, strings.Trim(quoted, "`")) + "`"
 	})
 }
 
-// completeCommand adds the request's stacks and flags to a command line. It skips any that the command does not accept or already
-// specifies.
+// completeCommand adds the stack arguments and flags of the user's original command to line, which is a command that Slipway suggests. It
+// skips those that the suggested command does not accept or already has.
 func (r appRequest) completeCommand(root *cobra.Command, line string) string {
 	target, rest, err := root.Find(strings.Fields(line)[1:])
 	// A saved plan already specifies its app.
