@@ -23,7 +23,7 @@ import (
 	"github.com/slipway-cdk/slipway/internal/tools/figures"
 )
 
-// A mode says how a deploy is carried out.
+// A mode says where a measured deploy runs: on the control plane's Lambda functions (warm or cold), or in the CLI's own process.
 type mode string
 
 const (
@@ -48,7 +48,8 @@ func main() {
 	if err != nil {
 		benchrun.Exit("benchplane", err)
 	}
-	// Only package testing provides virtual time, so the benchmark runs as a test. It exits before that package can print a test result.
+	// Only the testing package provides virtual time, so the benchmark runs as a test. The benchmark exits the process when it is done, so
+	// no PASS or FAIL line is printed.
 	os.Args = os.Args[:1]
 	testing.Main(regexp.MatchString, []testing.InternalTest{{Name: "benchplane", F: func(t *testing.T) {
 		benchrun.Main("benchplane", o.rounds, func(dir string) error {

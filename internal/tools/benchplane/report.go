@@ -31,8 +31,8 @@ type row struct {
 	// After is the time from the end of the last resource operation to the end of the deploy.
 	After float64 `json:"afterS"`
 
-	// The next four fields divide Time among the components that were busy. If several are busy at once, only the one that is declared first
-	// gets the time.
+	// The next four fields split the deploy's total time by the component that was busy. Time in which several components were busy counts
+	// only for the first of their fields. For example, InWorkers takes precedence over InPlanner.
 	InWorkers       float64 `json:"inWorkersS"`
 	InPlanner       float64 `json:"inPlannerS"`
 	InStepFunctions float64 `json:"inStepFunctionsS"`
@@ -42,10 +42,11 @@ type row struct {
 	Transitions        int `json:"transitions"`
 	PlannerInvocations int `json:"plannerInvocations"`
 	OtherInvocations   int `json:"otherInvocations"`
-	// S3 and DynamoDB count the engine's requests to each service. With --direct, the engine runs in the CLI's process.
+	// S3 and DynamoDB count the deploy engine's requests to each service. They include the CLI's requests only with --direct, where the
+	// engine runs inside the CLI.
 	S3       int `json:"s3Requests"`
 	DynamoDB int `json:"dynamoDBRequests"`
-	// TransactionItems counts the items in the engine's DynamoDB transactions.
+	// TransactionItems is the total number of items in the DynamoDB transactions that the deploy engine sent.
 	TransactionItems int     `json:"transactionItems"`
 	PerResource      float64 `json:"storeRequestsPerResource"`
 	// CallerRequests counts the S3 and DynamoDB requests that the CLI itself sends when it deploys through a control plane.

@@ -14,7 +14,8 @@ func TestEachMomentCountsForOneActor(t *testing.T) {
 	}
 	d := deployed{began: began, ended: began.Add(20 * time.Second), spans: []span{
 		at(0, 1, caller, "s3"),
-		at(2, 30, stepFunctions, spanExecution), // this execution outlasts the command
+		// this Step Functions execution ends at 30 s, after the deploy command has ended at 20 s
+		at(2, 30, stepFunctions, spanExecution),
 		at(3, 8, "planner#1", spanHandler),
 		at(4, 5, "planner#1", "dynamodb"),
 		at(6, 12, "provisioner#1", spanHandler),

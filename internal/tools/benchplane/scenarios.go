@@ -27,13 +27,14 @@ const (
 	manyResources    = 40
 )
 
-// scenario is one deploy.
+// scenario is one deploy that the benchmark measures.
 type scenario struct {
 	name, dir string
 	flags     []string
 	// operations is how many resources the deploy must change.
 	operations int
-	// goal computes the deploy's time limit from its ideal time. The function is nil if the scenario has no goal.
+	// goal returns the longest time that the deploy should take, given the time that it would take without overhead. goal is nil if the
+	// scenario has no such limit.
 	goal func(ideal time.Duration) time.Duration
 }
 

@@ -30,7 +30,8 @@ const (
 	accountConcurrency = 1000
 )
 
-// world is an in-memory AWS account with a control plane. It must be created and used inside one synctest bubble.
+// world is an in-memory AWS account in which Slipway's deploy service (the control plane) is installed. It uses the virtual clock of
+// testing/synctest, so it must be created and used inside one synctest bubble.
 type world struct {
 	mode     mode
 	distance time.Duration
@@ -135,7 +136,7 @@ func (w *world) transition(_ context.Context, execution, state, kind string) {
 	w.trace.add(s)
 }
 
-// providers returns the sandbox's providers for one process.
+// providers returns resource providers that send their requests to the sandbox (Slipway's simulated AWS) through the given transport.
 func providers(transport http.RoundTripper) *provider.Registry {
 	return sandboxproviders.Registry("http://sandbox.invalid", &http.Client{Transport: transport}, clock.Real{}, nil)
 }

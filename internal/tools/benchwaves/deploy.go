@@ -32,7 +32,7 @@ type measured struct {
 // used holds the billable AWS usage of a deploy.
 type used struct {
 	transitions, invocations int
-	// seconds is the running time of each function, by name.
+	// seconds is the total running time of each Lambda function, by function name.
 	seconds map[string]float64
 }
 
@@ -78,7 +78,7 @@ func deploy(ctx context.Context, dir string, options run.Submission, speed float
 	return m, m.compare(ctx, p, id, asm.Stacks[0], speed)
 }
 
-// compare compares the actual schedule of the stack's run with the ideal one.
+// compare fills m with the actual duration of the stack's deploy, and with the duration that it would have had without any overhead.
 func (m *measured) compare(ctx context.Context, p *local.Plane, root string, stack *assembly.Stack, speed float64) error {
 	runs, err := p.Engine.Log.ListRuns(ctx, runlog.Filter{Root: root})
 	if err != nil {

@@ -33,8 +33,9 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/runlog"
 )
 
-// These constants are the benchmark's goals. The goal for the ratio of actual to ideal duration applies to the published scenarios. The
-// goal for the number of state transitions applies to all scenarios.
+// These constants are the benchmark's goals. maxRatio limits a deploy's actual duration divided by its duration without overhead. It
+// applies only to the scenarios published by cdkd, another CDK deploy tool. The other two limit the number of Step Functions state
+// transitions in every scenario.
 const (
 	maxRatio               = 1.03
 	transitionsPerResource = 3
@@ -67,7 +68,7 @@ func main() {
 type scenario struct {
 	gen.Spec
 	wait provider.WaitMode
-	// goal is the highest acceptable ratio of actual to ideal duration. 0 means no goal.
+	// goal is the highest acceptable ratio of the deploy's actual duration to its duration without overhead. 0 means no goal.
 	goal float64
 	// faster speeds up the simulated AWS for this scenario, on top of the -speed flag.
 	faster float64
@@ -91,7 +92,7 @@ func scenarios(dir, only string) ([]scenario, error) {
 		}
 		all = append(all, s)
 	}
-	// These scenarios have no goal, because their resources deploy so fast that the engine's overhead dominates.
+	// These scenarios have no limit on their duration. Their resources deploy so fast that Slipway's own overhead is most of the time.
 	for _, name := range []string{"services-200", "lattice", "chain-60"} {
 		spec, err := gen.Variant(filepath.Join(dir, name), name, 1)
 		if err != nil {
@@ -112,7 +113,8 @@ func scenarios(dir, only string) ([]scenario, error) {
 	return all, nil
 }
 
-// row holds the results of a scenario, taken from the round with the median ratio of actual to ideal duration. Times are in seconds.
+// row holds the results of one scenario. Times are in seconds. A scenario is deployed several times, and the row describes the deploy with
+// the median ratio of actual duration to duration without overhead.
 type row struct {
 	Scenario    string  `json:"scenario"`
 	Resources   int     `json:"resources"`
@@ -183,8 +185,8 @@ func (r row) maxTransitions() int {
 // memory is the memory size of each function in GB, as in infra/functions.go.
 var memory = map[string]float64{"slipway-planner": 1769.0 / 1024, "slipway-provisioner": 0.5, "slipway-publisher": 1}
 
-// dollars returns the price of the state transitions and the functions. It leaves out requests to S3 and DynamoDB, which infra/cost
-// covers.
+// dollars returns the cost of a deploy's Step Functions state transitions and Lambda invocations. It leaves out requests to S3 and
+// DynamoDB, because the package infra/cost calculates those.
 func (u used) dollars() float64 {
 	table := prices.Table()
 	sum := float64(u.transitions)*table[prices.Transition].Each + float64(u.invocations)*table[prices.Invocation].Each

@@ -11,7 +11,8 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/sandbox"
 )
 
-// maxRehearsalError is the largest relative error that a rehearsal should have for a deploy with typical latencies.
+// maxRehearsalError is how far the duration that `slipway rehearse` predicts may differ from the measured one, as a fraction. It applies to
+// deploys in which every resource takes its typical time.
 const maxRehearsalError = 0.05
 
 // estimateDuration returns the duration in seconds that `slipway rehearse` estimates for a deploy.

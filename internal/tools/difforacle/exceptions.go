@@ -45,7 +45,7 @@ func exceptions(file string) ([]exception, error) {
 
 func code(cell string) string { return strings.Trim(cell, "` ") }
 
-// covers reports whether a path is the exception's path or lies below it.
+// covers reports whether a property path is e.path or is nested in it. For example, "Tags" covers "Tags/*/Key".
 func (e exception) covers(path string) bool {
 	return path == e.path || strings.HasPrefix(path, e.path+"/")
 }

@@ -90,8 +90,9 @@ func TestVerdicts(t *testing.T) {
 	}
 }
 
-// runComparison runs the comparison on a change to a queue's tags, with the given verdicts from the two oracles, and returns any error. It pads
-// the input with 5,000 changes on which all verdicts agree, so that the sample is large enough to be accepted.
+// runComparison calls compare for a change to a queue's tags, and returns its error. cfndiff and registry are the verdicts (such as
+// "replace") of cloudformation-diff and of the registry schema. compare rejects small samples, so the input is padded with 5,000 changes on
+// which all verdicts agree.
 func runComparison(t *testing.T, page string, cfndiff, registry string, row bool) error {
 	t.Helper()
 	dir := t.TempDir()

@@ -18,8 +18,8 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/template"
 )
 
-// writePairs writes the changes to test for every resource in the generated assemblies and in the optional corpus. It then does the same
-// for one synthesized resource of each type, which has all of its properties set.
+// writePairs writes the property changes to test, as one line of JSON per resource. The resources come from generated cloud assemblies and
+// from the templates in the optional directory corpus. It also makes up one resource of each resource type, with all properties set.
 func writePairs(w io.Writer, corpus string) error {
 	encoder := json.NewEncoder(w)
 	encoder.SetEscapeHTML(false)
@@ -137,7 +137,7 @@ func verdictOf(typ string, before, after map[string]any) (string, error) {
 		return "", err
 	}
 	record := &state.Record{Resources: map[string]*state.Resource{"R": {ResourceType: typ, PhysicalID: "r", Properties: before}}}
-	// Diagnostics are ignored. If a custom name prevents a replacement, Compute reports an error but still returns a verdict.
+	// The errors are ignored. Compute reports one if a resource with a custom name would be replaced, but it still returns the change.
 	result, _ := diff.Compute(diff.Input{Record: record, Template: t})
 	if result.Desired["R"] == nil {
 		return "", fmt.Errorf("%s can't be resolved", typ)

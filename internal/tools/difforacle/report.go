@@ -11,7 +11,8 @@ import (
 	"text/tabwriter"
 )
 
-// verdicts are ordered from the mildest to the strictest. An oracle that does not know a property returns "unknown" instead.
+// verdicts lists what a property change can do to a resource, from the mildest to the most disruptive. "maybe" means a possible
+// replacement. A tool that Slipway is compared with returns "unknown" instead if it does not know the property.
 var verdicts = [...]string{"none", "update", "maybe", "replace"}
 
 const unknown = "unknown"
@@ -44,7 +45,7 @@ func (m matrix) print(w io.Writer, title string) {
 		}
 		fmt.Fprintln(table)
 	}
-	_ = table.Flush() // an error is ignored, because the reader will see that the report is incomplete
+	_ = table.Flush() // the error is ignored, because a failed write shows as a table that is cut short
 }
 
 func percent(part, all int) float64 {
@@ -77,7 +78,8 @@ type report struct {
 	reordered matrix
 	kinds     map[string]int
 	differ    map[disagreement]int
-	// lax counts the changes that Slipway treats as an update or as no change, although an independent source says that they replace.
+	// lax counts the property changes that replace the resource according to cloudformation-diff or the registry schema, but that Slipway
+	// treats as an in-place update or as no change.
 	lax        map[disagreement]int
 	subjects   map[string]int
 	allowed    []exception
@@ -138,7 +140,7 @@ func (r *report) read(files []string) error {
 func (r *report) add(s subject, p pair, cfndiff, registry string) {
 	r.kinds[p.Kind]++
 	if p.Kind == "reorder" {
-		// cloudformation-diff treats every list as ordered, so only the registry is compared.
+		// cloudformation-diff sees every reordered list as a change, so Slipway's verdict is compared only with the registry schema's.
 		r.reordered[[2]string{p.Ours, registry}]++
 		return
 	}

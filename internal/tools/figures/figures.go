@@ -20,7 +20,8 @@ import (
 	"github.com/slipway-cdk/slipway/internal/testsupport/golden"
 )
 
-// dir has one file of recorded figures for each make target. The tools run in the root of the repository.
+// dir is the directory of the baseline measurements, with one file per make target. The path is relative to the root of the repository,
+// where the tools run.
 const dir = "internal/tools/figures/recorded"
 
 // Figure is one measurement from a benchmark or from mutation testing.

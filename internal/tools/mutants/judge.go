@@ -22,22 +22,22 @@ type verdict string
 
 const (
 	killed  verdict = "killed"  // a test fails
-	endless verdict = "endless" // a test reaches its limit on processor time
+	endless verdict = "endless" // a test uses up its processor time, as in an endless loop
 	// stalled means that a test hangs. The mutant does not count as caught, because tests also time out on a busy machine.
 	stalled   verdict = "stalled"
 	lived     verdict = "lived"     // all tests pass
-	unreached verdict = "unreached" // the mutant changes no value in any test
+	unreached verdict = "unreached" // the mutated operator never gives a different result in any test
 	unbuilt   verdict = "unbuilt"   // the mutant does not compile
 )
 
 // provisional reports whether the verdict is provisional, meaning that another test may still catch the mutant.
 func (v verdict) provisional() bool { return v == lived || v == unreached }
 
-// mutationRun is a package and its subpackages, instrumented and ready for testing mutants.
+// mutationRun holds the data for mutation testing of one package and its subpackages: their sources, their mutants and the tests to run.
 type mutationRun struct {
 	root, report     string
 	sources, planted map[string][]byte
-	// faults is the highest fault number.
+	// faults is the highest number given to a fault. A fault is a wrong operator that can be enabled by its number at run time.
 	faults    int
 	mutants   []*mutant
 	packages  []testPackage
@@ -45,8 +45,8 @@ type mutationRun struct {
 	compiling sync.Mutex
 }
 
-// prepare inserts switchable faults (mutants) into the packages under root, and lists the tests. It samples about one mutant in every
-// stride. For example, a stride of 4 keeps a quarter of them.
+// prepare inserts mutants (wrong operators that can be switched on at run time) into the packages under root, and lists the tests. It keeps
+// only a sample of the mutants. For example, a stride of 4 keeps about a quarter of them.
 func prepare(root, report string, stride uint64) (*mutationRun, error) {
 	loaded, err := packages.Load(&packages.Config{Dir: root, Mode: packages.LoadSyntax}, "./...")
 	if err != nil {
@@ -79,8 +79,8 @@ func prepare(root, report string, stride uint64) (*mutationRun, error) {
 	return t, err
 }
 
-// testMutants assigns a verdict to each mutant. Packages outside the root directory have the slowest tests, so those tests run only on the
-// mutants that survived all other tests.
+// testMutants runs the tests on each mutant and records whether they catch it. The tests outside the mutated directory (t.root) are the
+// slowest, so they run last, and only on the mutants that no test has caught yet.
 func (t *mutationRun) testMutants(mutants []*mutant) error {
 	switched, constants := partition(mutants, func(m *mutant) bool { return m.number > 0 })
 	var workers errgroup.Group

@@ -87,8 +87,9 @@ func setting(name string, otherwise int) int {
 	return otherwise
 }
 
-// testAllMutants gives a verdict to a sample of the mutants, about one in every stride. A mutant keeps its verdict from the previous report
-// file if the keeps function returns true. The other mutants are tested. The report file is rewritten as results come in.
+// testAllMutants runs the tests on a sample of the mutants. For example, a stride of 4 samples about a quarter. The file named by report
+// has the results of the previous run, and is rewritten as new results come in. A mutant is not tested again if keeps returns true for its
+// previous result.
 func testAllMutants(root, report string, stride uint64, keeps func(*mutant, verdict) bool) ([]*mutant, error) {
 	root, err := filepath.Abs(root)
 	if err != nil {
@@ -110,7 +111,8 @@ func testAllMutants(root, report string, stride uint64, keeps func(*mutant, verd
 		if m.verdict == "" {
 			m.verdict = unreached
 			if last[m.key] == lived && os.Getenv("MUTANT_TESTS") != "" {
-				// A test reached the mutant in the previous run. MUTANT_TESTS may exclude that test now, so don't report the mutant as unreached.
+				// The last time this tool ran, a test executed the mutant without failing. MUTANT_TESTS may exclude that test now, so keep
+				// the verdict "lived" instead of "unreached".
 				m.verdict = lived
 			}
 			open = append(open, m)
@@ -121,7 +123,7 @@ func testAllMutants(root, report string, stride uint64, keeps func(*mutant, verd
 
 // verdictsIn returns the verdicts in a report, by mutant key.
 func verdictsIn(report string) map[string]verdict {
-	text, _ := os.ReadFile(report) // without a report, all mutants are tested
+	text, _ := os.ReadFile(report) // the error is ignored: if there are no earlier results to read, all mutants are tested
 	verdicts := map[string]verdict{}
 	for line := range strings.Lines(string(text)) {
 		if words := strings.Fields(line); len(words) > 1 {

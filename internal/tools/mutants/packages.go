@@ -60,7 +60,8 @@ func testPackages(root string, only *regexp.Regexp) ([]testPackage, error) {
 	return all, nil
 }
 
-// These constants rank a package by its position relative to the root directory under test. Packages of a lower rank are tested first.
+// These constants say whether a package is below the directory that is being mutated, is that directory, or is outside it. The packages are
+// tested in this order.
 const (
 	belowRoot = iota
 	atRoot

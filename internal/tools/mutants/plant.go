@@ -51,13 +51,13 @@ type planter struct {
 	edits  []edit
 }
 
-// edit is a text replacement in a source file. The drop field is the number of bytes to remove at the offset.
+// edit is a text replacement in a source file.
 type edit struct {
 	at, drop int
 	text     string
 }
 
-// plant returns the instrumented source of a file. Line numbers do not change.
+// plant returns a file's source, rewritten so that its operators can be switched to wrong ones at run time. Line numbers do not change.
 func (p *planter) plant(files *token.FileSet, info *types.Info, file *ast.File, source []byte) []byte {
 	p.files = files
 	p.info = info
@@ -142,8 +142,8 @@ func (p *planter) switchable(x ast.Expr, around []ast.Node) bool {
 	return !constant && (of.Type == types.Typ[types.Int] || of.Type.String() == "time.Duration" && strings.Contains(p.text(x), "time."))
 }
 
-// add records one mutant for each wrong operator that can replace op. It returns the number that turns on the first of them at run time, or
-// 0 if switched is false.
+// add records one mutant for each wrong operator that can replace op. If switched is true, each mutant gets a number by which it can be
+// enabled at run time, and add returns the first number. Otherwise add returns 0.
 func (p *planter) add(at token.Pos, op token.Token, switched bool) (first int) {
 	for _, to := range operatorMutations[op] {
 		m := &mutant{at: p.files.Position(at), from: op, to: to, decl: p.decl}

@@ -16,7 +16,7 @@ var errUnusable = errors.New("it fails without a mutant")
 // longestTest limits the processor time of a test while no mutant is enabled.
 const longestTest = 10 * time.Minute
 
-// scoreboard guards the verdicts of mutants while several suites run.
+// scoreboard is the mutex that protects the mutants' results while several test binaries run concurrently.
 type scoreboard struct{ sync.Mutex }
 
 // undecided returns the mutants that have passed every test so far.
@@ -49,7 +49,7 @@ type search struct {
 	measured bool
 }
 
-// among runs the search on the given mutants, and records a verdict for each mutant that the test reaches.
+// among finds out which of the given mutants the test s.test catches. It records a result for each mutant that changes a value in the test.
 func (s *search) among(mutants []*mutant) error {
 	mutants = s.board.undecided(mutants)
 	if len(mutants) == 0 {
@@ -104,8 +104,8 @@ func (s *search) blame(suspects []*mutant, v verdict) error {
 	return s.among(suspects[half:])
 }
 
-// confirm checks that a mutant caused a test failure, and not the load on the machine. It reruns the test twice. The test must pass without
-// the mutant, and must then fail in the same way with only that mutant.
+// confirm checks that a test failed because of the mutant m, and not because the machine was busy. It reruns the test twice. The test must
+// pass with no mutant enabled, and must then fail in the same way with only m enabled.
 func (s *search) confirm(m *mutant, v verdict) error {
 	if _, err := s.measure(nil); err != nil {
 		return err
@@ -122,7 +122,8 @@ func (s *search) confirm(m *mutant, v verdict) error {
 	return nil
 }
 
-// measure runs the test without mutants, and derives s.limit from the processor time used. It returns the mutants that the test reaches.
+// measure runs the test with no mutant enabled, and derives s.limit from the processor time used. It returns the mutants that could affect
+// the test, because they would have changed a value while it ran.
 func (s *search) measure(mutants []*mutant) ([]*mutant, error) {
 	o, err := s.run(patternOf(s.test), nil, longestTest)
 	if err != nil {
@@ -137,7 +138,8 @@ func (s *search) measure(mutants []*mutant) ([]*mutant, error) {
 	return reached, nil
 }
 
-// inSubtest speeds up the search by running only the subtest that failed. It reports whether any mutant received a final verdict.
+// inSubtest looks for the mutants that caused a failure by rerunning only the failed subtest, which is faster than the whole test. It
+// reports whether this decided the result for any of the suspects.
 func (s *search) inSubtest(o outcome, suspects []*mutant) (bool, error) {
 	_, rest, ok := strings.Cut(o.output, "--- FAIL: "+s.test+"/")
 	if !ok {

@@ -1,4 +1,5 @@
-// Package fault has the functions that replace operators in an instrumented test binary.
+// Package fault supports mutation testing. In a test binary, calls to its functions take the place of operators such as < and +. Each call
+// can be switched at run time to use a wrong operator (a fault).
 package fault
 
 import (
