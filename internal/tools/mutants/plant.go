@@ -53,6 +53,7 @@ type planter struct {
 
 // edit is a text replacement in a source file.
 type edit struct {
+	// at is the byte offset of the edit, and drop is the number of bytes to remove there.
 	at, drop int
 	text     string
 }
