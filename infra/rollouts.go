@@ -23,16 +23,16 @@ func (p parameters) rolloutExecutionsARN() string {
 // function requests deploys and reads state, but it can't itself change a stack or the admission policy (who may deploy which stack).
 func newRolloutFunction(s settings, storage stores, undelivered awssqs.CfnQueue, found archives) function {
 	fn := newFunction(s, storage, found, functionSpec{
-		// The function runs a rollout's program in a child process. The memory size (1769 MB) allows for that process, which may use almost
-		// 1 GB before it is killed. In one invocation, the program may start new calls for three minutes. The timeout leaves five more
-		// minutes for the last call to finish.
+		// This Lambda function runs the script that defines a rollout (a sequence of deploys) in a child process. The memory size (1769 MB)
+		// allows for that process, which may use almost 1 GB before it is killed. In one invocation, the script may start new calls for
+		// three minutes. The timeout leaves five more minutes for the last call to finish.
 		"Rollout", "rollout", "Admits rollouts and decisions, and advances rollouts by replay", 1769, maxTimeout, 0,
 	}, []condition{s.stateKeyUse(), s.tableKeyUse(), s.uploadsKeyUse("kms:Decrypt", "kms:GenerateDataKey")},
 		runLogAccess(storage, []string{"dynamodb:GetItem", "dynamodb:PutItem", "dynamodb:Query"}), secretsKeyUse(storage, "kms:GenerateDataKey", "kms:Decrypt"),
 		s.assumeExecutionRoles(), s.notify(), sendDeadLetters(undelivered),
-		// A rollout's bake step watches alarms after a deploy. It uses the function's own permissions if the admission policy's rule names
-		// no execution role to assume. The resource is "*", because CloudWatch otherwise returns no composite alarms
-		// (https://docs.aws.amazon.com/AmazonCloudWatch/latest/APIReference/API_DescribeAlarms.html).
+		// A rollout can watch CloudWatch alarms for a while after a deploy. It reads them with this Lambda function's own permissions,
+		// unless the admission policy (who may deploy which stack) names a role to assume. The resource is "*", because CloudWatch
+		// otherwise returns no composite alarms (https://docs.aws.amazon.com/AmazonCloudWatch/latest/APIReference/API_DescribeAlarms.html).
 		statement{Sid: "Alarms", Action: []string{"cloudwatch:DescribeAlarms", "cloudwatch:DescribeAlarmHistory"}, Resource: []any{"*"}},
 		statement{Sid: "Carry", Action: []string{"states:StartExecution"}, Resource: []any{s.rolloutMachineARN()}},
 		statement{Sid: "DescribeRollouts", Action: []string{"states:DescribeExecution"}, Resource: []any{s.rolloutExecutionsARN()}},
@@ -41,8 +41,9 @@ func newRolloutFunction(s settings, storage stores, undelivered awssqs.CfnQueue,
 	return fn
 }
 
-// newRolloutMachine adds the state machine that executes rollouts. It starts two kinds of executions and waits for them: executions of the
-// run state machine, which perform the rollout's deploys, and further executions of itself, which continue the rollout.
+// newRolloutMachine adds the state machine that executes rollouts, which deploy one app to several environments. For each deploy, it starts
+// an execution of the state machine in the run argument and waits for it. It also starts new executions of itself to continue a rollout,
+// and waits for those too.
 func newRolloutMachine(s settings, fn function, run awsstepfunctions.CfnStateMachine) awsstepfunctions.CfnStateMachine {
 	return newMachine(s, "RolloutMachine", "rollout", statemachine.Rollout,
 		map[string]any{statemachine.RolloutFunction: fn.AttrArn(), statemachine.RunStateMachine: run.AttrArn()},
@@ -52,9 +53,9 @@ func newRolloutMachine(s settings, fn function, run awsstepfunctions.CfnStateMac
 		managedRule())
 }
 
-// newRolloutRules adds two EventBridge rules that close a rollout whose Step Functions execution ended early. One rule reacts at once to an
-// execution that was stopped or timed out. The other runs on a schedule, and also covers failed executions. Reacting to a failure at once
-// could cause an endless loop, because the new execution could fail in the same way.
+// newRolloutRules adds two EventBridge rules that close a rollout (a sequence of deploys) whose Step Functions execution ended early. One
+// rule fires as soon as an execution is stopped or times out. The other rule runs on a schedule, and also covers failed executions.
+// Failures wait for the schedule to avoid an endless loop: the new execution that closes the rollout could fail in the same way.
 func newRolloutRules(s settings, fn function, machine awsstepfunctions.CfnStateMachine, queue *string) []awsevents.CfnRule {
 	newFailureTarget(s, fn, queue, 5*60)
 	return []awsevents.CfnRule{

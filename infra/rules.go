@@ -18,7 +18,7 @@ func newUndelivered(s settings) awssqs.CfnQueue {
 	})
 }
 
-// newRules adds the EventBridge rules.
+// newRules adds the control plane's EventBridge rules. They start deploys for uploads, recover interrupted runs and schedule maintenance.
 func newRules(s settings, storage stores, fns functions, m machines, undelivered awssqs.CfnQueue) {
 	queue := undelivered.AttrArn()
 	sweep := newSweepRule(s, "Sweep", fns.janitor, queue, &awsevents.CfnRuleProps{
@@ -90,16 +90,18 @@ func executionEndPattern(machine awsstepfunctions.CfnStateMachine, statuses ...a
 	}
 }
 
-// sweepSchedule sets how often the functions search for interrupted executions whose EventBridge event never arrived. Step Functions
-// delivers those events on a best-effort basis (https://docs.aws.amazon.com/step-functions/latest/dg/eventbridge-integration.html).
+// sweepSchedule sets how often the control plane searches for interrupted Step Functions executions. The search is needed because the
+// EventBridge event for the end of an execution may never arrive. Step Functions delivers those events on a best-effort basis
+// (https://docs.aws.amazon.com/step-functions/latest/dg/eventbridge-integration.html).
 const sweepSchedule = "rate(5 minutes)"
 
-// newSweepRule adds a rule that invokes a function with the action "sweep", which makes the function search for interrupted executions.
+// newSweepRule adds an EventBridge rule that invokes the Lambda function fn with the action "sweep". That action makes fn search for Step
+// Functions executions that were interrupted.
 func newSweepRule(s settings, id string, fn function, queue *string, when *awsevents.CfnRuleProps) awsevents.CfnRule {
 	return newActionRule(s, id, "sweep", fn, queue, when)
 }
 
-// newActionRule adds a rule that invokes a function with the given action.
+// newActionRule adds an EventBridge rule that invokes a Lambda function. The rule's input tells the function which action to perform.
 func newActionRule(s settings, id, action string, fn function, queue *string, when *awsevents.CfnRuleProps) awsevents.CfnRule {
 	when.Targets = []any{&awsevents.CfnRule_TargetProperty{
 		Id: jsii.String(action), Arn: fn.AttrArn(), Input: jsii.String(`{"action":"` + action + `"}`),
@@ -136,8 +138,9 @@ func newInboxRule(s settings, storage stores, trigger function, queue *string) a
 	return rule
 }
 
-// mayInvoke lets a rule invoke a function. It omits SourceAccount, because the rule's ARN already contains the account and AWS advises
-// against that property (https://docs.aws.amazon.com/eventbridge/latest/userguide/eb-troubleshooting.html).
+// mayInvoke adds the permission for an EventBridge rule to invoke a Lambda function. It omits SourceAccount, because the rule's ARN already
+// contains the account and AWS advises against that property
+// (https://docs.aws.amazon.com/eventbridge/latest/userguide/eb-troubleshooting.html).
 func mayInvoke(s settings, id string, fn function, rule awsevents.CfnRule) {
 	awslambda.NewCfnPermission(s.stack, jsii.String(id), &awslambda.CfnPermissionProps{
 		Action: jsii.String("lambda:InvokeFunction"), FunctionName: fn.Ref(),

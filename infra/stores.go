@@ -24,8 +24,9 @@ func newStores(s settings) stores {
 	return stores{uploads: newUploads(s), table: newTable(s), secretsKey: newSecretsKey(s)}
 }
 
-// newUploads adds the bucket to which callers upload cloud assemblies. It is versioned, because an upload to an inbox prefix starts a
-// deployment, and the object's version ID identifies that deployment. Old versions expire after replacedUploadDays.
+// newUploads adds the bucket to which callers upload cloud assemblies. An upload under certain key prefixes (the inboxes) starts a
+// deployment. The bucket is versioned, because the object's version ID identifies that deployment. Old versions expire after
+// replacedUploadDays.
 func newUploads(s settings) awss3.CfnBucket {
 	bucket := awss3.NewCfnBucket(s.stack, jsii.String("Uploads"), &awss3.CfnBucketProps{
 		// Bucket names are global. A name generated from the stack name and logical ID could collide with another account's.
@@ -40,7 +41,7 @@ func newUploads(s settings) awss3.CfnBucket {
 				BucketKeyEnabled: true,
 			}},
 		},
-		// The inbox rule needs the bucket's events in EventBridge.
+		// Send the bucket's events to EventBridge, where a rule starts a deploy for each upload under the inbox/ prefix.
 		NotificationConfiguration: &awss3.CfnBucket_NotificationConfigurationProperty{
 			EventBridgeConfiguration: &awss3.CfnBucket_EventBridgeConfigurationProperty{EventBridgeEnabled: true},
 		},
@@ -65,9 +66,9 @@ func newUploads(s settings) awss3.CfnBucket {
 	return bucket
 }
 
-// replacedUploadDays is how many days S3 keeps an uploaded object version after it was overwritten or has expired. A run reads the exact
-// version that was submitted, possibly two weeks later: it may wait one week for an earlier upload to be approved, and another week for its
-// own approval.
+// replacedUploadDays is how many days S3 keeps an old version of an uploaded object after the object was overwritten or has expired. A
+// deploy reads the exact version that was submitted, and may do so two weeks after the upload. It can wait one week for the approval of an
+// earlier deploy, and another week for its own approval.
 const replacedUploadDays = 15
 
 // uploadsLifecycle returns the lifecycle rules of the uploads bucket. Package layout lists the key prefixes whose objects expire.
@@ -133,8 +134,8 @@ func newTable(s settings) awsdynamodb.CfnTable {
 	return table
 }
 
-// newSecretsKey adds the KMS key that encrypts the secrets of runs. A deploy detects a changed NoEcho value by comparing digests, which
-// requires this key. If the key is lost, the next deploy treats every NoEcho value as changed.
+// newSecretsKey adds the KMS key that encrypts the secrets that deploys need. A deploy also uses the key to compute a digest of each NoEcho
+// value, and compares digests to detect a changed value. If the key is lost, the next deploy treats every NoEcho value as changed.
 func newSecretsKey(s settings) awskms.CfnKey {
 	key := awskms.NewCfnKey(s.stack, jsii.String("Vault"), &awskms.CfnKeyProps{
 		Description:       jsii.String("Slipway: secrets of runs"),

@@ -10,8 +10,8 @@ import (
 
 const daily = "rate(1 day)"
 
-// newMaintenanceRules adds two scheduled rules that invoke the janitor Lambda function. One checks for drift, and the other deletes old
-// runs.
+// newMaintenanceRules adds two scheduled EventBridge rules that invoke the janitor, the control plane's housekeeping Lambda function. One
+// rule starts drift checks, and the other deletes the data of old runs.
 func newMaintenanceRules(s settings, janitor function, queue *string) []awsevents.CfnRule {
 	schedule := awscdk.NewCfnParameter(s.stack, jsii.String("DriftSchedule"), &awscdk.CfnParameterProps{
 		Type: jsii.String("String"), Default: daily, AllowedPattern: jsii.String(`^(off|rate\([1-9][0-9]* (hour|day)s?\)|cron\(.+\))$`),
@@ -31,7 +31,7 @@ func newMaintenanceRules(s settings, janitor function, queue *string) []awsevent
 	}
 }
 
-// deleteRuns lets a function delete from the run log.
+// deleteRuns returns the IAM statement that allows deleting items from the DynamoDB table that stores the status and events of runs.
 func deleteRuns(storage stores) statement {
 	return statement{Sid: "ForgetRuns", Action: []string{"dynamodb:DeleteItem"}, Resource: []any{storage.table.AttrArn()}}
 }

@@ -31,7 +31,7 @@ func Presigning(ctx context.Context) context.Context {
 	return context.WithValue(ctx, presigningKey{}, true)
 }
 
-// IsPresigning reports whether the context was marked by Presigning.
+// IsPresigning reports whether ctx came from Presigning, which means that the credentials will be used to presign a URL.
 func IsPresigning(ctx context.Context) bool { return ctx.Value(presigningKey{}) != nil }
 
 // Status returns the HTTP status of a failed call, or 0 if there was no response.

@@ -1,5 +1,6 @@
-// Package cfn operates on CloudFormation stacks. Migrations and package lastresort use it. It can read a stack, update a stack with a
-// change set that must not remove or replace any resource, and delete a stack while retaining the resources.
+// Package cfn operates on CloudFormation stacks. It is used to migrate stacks between CloudFormation and Slipway, and by the fallback
+// provider (package lastresort). It can read a stack, update a stack with a change set that must not remove or replace any resource, and
+// delete a stack while retaining the resources.
 //
 // Nothing in this package waits. Each method of Driver reads the current state, takes one step and returns. The caller repeats the call,
 // possibly from another process, until the method reports that it is done.
@@ -36,7 +37,7 @@ type Service interface {
 	Publish(ctx context.Context, bucket, key string, body []byte) error
 }
 
-// Connector gives access to CloudFormation. It is implemented only where Slipway runs with access to that service.
+// Connector creates CloudFormation clients. It is implemented only where Slipway runs with access to CloudFormation.
 type Connector interface {
 	// CloudFormation returns the service for the account and region of the stack in ctx. The keep callback stores a template that is too large
 	// to send inline.
@@ -102,7 +103,7 @@ type Import struct {
 	Identifier      map[string]string
 }
 
-// Proposal is a change set.
+// Proposal describes a CloudFormation change set that has been created: its status, and the resources that it affects.
 type Proposal struct {
 	// Status and Execution are the change set's Status and ExecutionStatus. Both are empty if it no longer exists.
 	Status, Execution, Reason string

@@ -12,18 +12,19 @@ import (
 // is not executed.
 const WouldReplace = "CloudFormation would remove or replace resources"
 
-// Driver applies changes to stacks, one step for each call.
+// Driver applies changes to CloudFormation stacks without waiting for them. Each method call takes one step, such as creating a change set,
+// and the caller repeats the call until it reports that it is done.
 type Driver struct {
 	Service
 	// Attempt is the prefix of the change sets' names. To retry a failed change, use a driver with a different Attempt.
 	Attempt string
-	// Begun records the steps that have been started under this Attempt. For example, it maps the names of change sets to their IDs. The
-	// caller stores the map between calls.
+	// Begun records which steps have been started, so that a later call does not start them again. For example, it maps the name of each
+	// change set that was created to its ID. The caller stores the map between calls.
 	Begun map[string]string
 }
 
-// Apply does the next thing that a change needs, without waiting: it creates, checks or executes the change set, or reads the result. The
-// change set is named "<Attempt>-<step>", so each change under one Attempt needs a different step argument.
+// Apply takes the next step of the change c, without waiting: it creates, checks or executes the change set, or reads the result. The
+// change set is named "<d.Attempt>-<step>". Two changes that use the same d.Attempt therefore need different step arguments.
 func (d Driver) Apply(ctx context.Context, step string, c Change) (done bool, err error) {
 	name := d.Attempt + "-" + step
 	if d.Begun[name] == "" {

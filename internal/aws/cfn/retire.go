@@ -19,7 +19,7 @@ func (d Driver) Retain(ctx context.Context, step, stack string) (done bool, err 
 	return d.SetPolicy(ctx, step, stack, "Retain")
 }
 
-// SetPolicy is like Retain, for any DeletionPolicy.
+// SetPolicy takes one step towards setting the DeletionPolicy of every resource of a stack to policy. Otherwise it works like Retain.
 func (d Driver) SetPolicy(ctx context.Context, step, stack, policy string) (done bool, err error) {
 	s, err := d.Stack(ctx, stack)
 	if err != nil || s == nil || s.Busy() {

@@ -21,7 +21,8 @@ func Shared(client aws.HTTPClient) aws.HTTPClient {
 	}
 	buildable, ok := client.(*awshttp.BuildableClient)
 	if !ok {
-		return client // the SDK does not copy a custom client, so it is already shared
+		// The SDK does not copy a custom HTTP client, so all AWS clients already share its connections.
+		return client
 	}
 	return buildable.WithTransportOptions(func(t *http.Transport) {
 		t.MaxIdleConnsPerHost = idlePerHost

@@ -28,7 +28,7 @@ func page(region, path string) string {
 	return "https://" + region + "." + host + "/" + path
 }
 
-// escape leaves only letters, digits and "-_.~" as they are.
+// escape percent-encodes text for use in a URL. Only letters, digits and "-_.~" stay as they are.
 func escape(text string) string { return strings.ReplaceAll(url.QueryEscape(text), "+", "%20") }
 
 // Resource returns the link to a resource's console page. If no page is known for the type, it returns a link that makes the console look
@@ -46,7 +46,7 @@ func Resource(region, resourceType, physicalID, resourceARN string) string {
 	return ""
 }
 
-// Logs returns a CloudWatch Logs Insights query over some log groups and a period.
+// Logs returns a console link that opens a CloudWatch Logs Insights query for the given log groups and time range.
 func Logs(region string, groups []string, query string, from, to time.Time) string {
 	// The console expects JSURL (https://github.com/Sage/jsurl), which escapes most characters in a string as "*" followed by two hex digits.
 	quote := func(text string) string {

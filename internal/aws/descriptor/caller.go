@@ -6,17 +6,22 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/runlog/dynamo"
 )
 
-// CallerScope names the resources of a control plane that its callers need IAM access to. It is the input of CallerPolicy. Its values may
+// CallerScope names the AWS resources of a control plane that its users need IAM access to. It is the input of CallerPolicy. Its values may
 // contain variables that a CloudFormation template substitutes later.
 type CallerScope struct {
 	// Plane is the name of the control plane.
 	Plane                      string
 	Partition, Region, Account string
-	StateMachine               string // the ARN of the run state machine
-	RolloutStateMachine        string // the ARN of the rollout state machine, or "" if there is none
-	Table                      string // the name of the run log's table
-	UploadsBucket              string // the name of the bucket that receives assemblies
-	VaultKey                   string // the ARN of the KMS key that encrypts the secrets of runs, or "" if there is none
+	// StateMachine is the ARN of the state machine that executes commands such as deploy and import.
+	StateMachine string
+	// RolloutStateMachine is the ARN of the state machine that deploys an app to a sequence of environments, or "" if there is none.
+	RolloutStateMachine string
+	// Table is the name of the DynamoDB table that stores the status, operations and events of each run.
+	Table string
+	// UploadsBucket is the name of the bucket to which callers upload cloud assemblies.
+	UploadsBucket string
+	// VaultKey is the ARN of the KMS key that encrypts secrets such as the values of NoEcho parameters, or "" if there is none.
+	VaultKey string
 	// UploadsKey is the ARN of the uploads bucket's KMS key, or "" if S3 manages the key.
 	UploadsKey string
 	// TableKey is the ARN of the table's KMS key, or "" if DynamoDB manages the key.
@@ -55,7 +60,8 @@ func CallerPolicy(s CallerScope) iampolicy.Document {
 		return "arn:" + s.Partition + ":" + service + ":" + s.Region + ":" + s.Account + ":" + resource
 	}
 	bucket := "arn:" + s.Partition + ":s3:::" + s.UploadsBucket
-	upload := layout.UploadsBucket.Grants(layout.Caller)[0] // This grant lets each caller upload only under that caller's own key prefix.
+	// This grant lets a caller upload only under an S3 key prefix that contains the caller's own user ID.
+	upload := layout.UploadsBucket.Grants(layout.Caller)[0]
 	table := arn("dynamodb", "table/"+s.Table)
 	readable := []string{dynamo.RunPartitions + "*", dynamo.StackPartitions + "*"}
 	statements := []iampolicy.Statement{
@@ -65,8 +71,9 @@ func CallerPolicy(s CallerScope) iampolicy.Document {
 		// fill in that header.
 		iampolicy.Allow("UploadEncryption", []string{"s3:GetEncryptionConfiguration"}, bucket),
 		iampolicy.Allow("StartRuns", []string{"states:StartExecution"}, s.StateMachine),
-		// The condition lets callers read only each run's header (its summary) and events. The table also has an item for each resource
-		// operation. Those items contain resource properties, so they have partition keys that the condition does not match.
+		// The condition lets callers read only the summary and the events of each run. The same DynamoDB table also has an item for each
+		// resource operation. Callers must not read those items, because they contain resource properties. Their partition keys therefore
+		// don't match the condition.
 		iampolicy.Allow("FollowRuns", []string{"dynamodb:GetItem", "dynamodb:BatchGetItem", "dynamodb:Query"}, table).
 			If("ForAllValues:StringLike", "dynamodb:LeadingKeys", readable...),
 		iampolicy.Allow("ListRuns", []string{"dynamodb:Query"}, table+"/index/"+dynamo.RunsIndex, table+"/index/"+dynamo.OpenIndex).

@@ -21,7 +21,7 @@ import (
 )
 
 const (
-	// Version is the version of descriptors that this release writes, and the newest that it reads.
+	// Version is the format version of the Descriptor JSON that this release writes. The release can't read a newer version.
 	Version = 1
 	// DefaultName is the default name of a control plane. The names of its resources begin with it.
 	DefaultName = "slipway"
@@ -36,13 +36,14 @@ type Descriptor struct {
 	Version int `json:"version"`
 	// Release is the release of Slipway whose template the control plane was deployed from.
 	Release string `json:"release"`
-	// StateMachine is the ARN of the state machine that executes runs.
+	// StateMachine is the ARN of the Step Functions state machine that executes commands such as deploy and import.
 	StateMachine string `json:"stateMachineArn"`
-	// RolloutStateMachine is the ARN of the state machine that executes rollouts, or "" if there is none.
+	// RolloutStateMachine is the ARN of the state machine that executes rollouts, or "" if there is none. A rollout deploys one app to a
+	// sequence of environments.
 	RolloutStateMachine string `json:"rolloutStateMachineArn,omitempty"`
-	// Table is the name of the run log's table.
+	// Table is the name of the DynamoDB table that stores the status, operations and events of each run.
 	Table string `json:"table"`
-	// UploadsBucket is the name of the bucket that receives assemblies, below uploads/ and inbox/.
+	// UploadsBucket is the name of the bucket to which callers upload cloud assemblies, under the key prefixes uploads/ and inbox/.
 	UploadsBucket string `json:"uploadsBucket"`
 	Region        string `json:"region"`
 	Account       string `json:"account"`
@@ -50,14 +51,15 @@ type Descriptor struct {
 	StateBucket string `json:"stateBucket"`
 	// StateBucketRegion is the region of the state bucket. "" means Region.
 	StateBucketRegion string `json:"stateBucketRegion,omitempty"`
-	// VaultKey is the ARN of the KMS key that the secrets of runs are encrypted with.
+	// VaultKey is the ARN of the KMS key that encrypts the secrets that a deploy needs, such as the values of NoEcho parameters.
 	VaultKey string `json:"vaultKey"`
-	// Janitor is the ARN of the function that recovers interrupted runs.
+	// Janitor is the ARN of the Lambda function that cleans up after interrupted deploys and other commands.
 	Janitor string `json:"janitor"`
 	// AssetStorage says where the control plane publishes assets: to Slipway's own storage ("slipway"), or to the storage that `cdk
 	// bootstrap` created ("cdk" or "").
 	AssetStorage string `json:"assetStorage,omitempty"`
-	// Protocol is the version of the submission format that the control plane understands. It is 0 in release 0.2.0 and earlier.
+	// Protocol is the version of the format in which the control plane accepts requests, such as deploys. It is 0 in release 0.2.0 and
+	// earlier.
 	Protocol int `json:"protocol,omitempty"`
 	// AccountConcurrency and ConcurrencyLimit are the values of the stack parameters with the same names. They are 0 in release 0.2.0 and
 	// earlier.
@@ -66,18 +68,19 @@ type Descriptor struct {
 }
 
 // Protocol is the version of the format in which callers submit requests to a control plane. This release writes it to Descriptor.Protocol.
-// Version 1 added commits, approvals and queries. The constants below describe the later versions.
+// Version 1 added git commits, approvals and queries. RolloutSettings and Groups describe the later versions.
 const Protocol = Groups
 
-// Groups is the first protocol version in which a request to a control plane can include a group (a named set of stacks), a preview (a
-// group that expires) and a digest of the CDK context.
+// Groups is the first version of the control plane's request format that supports three features: named sets of stacks (groups), groups
+// that expire (previews), and a digest of the CDK context.
 const Groups = 3
 
 // RolloutSettings is the first protocol version in which a rollout can include the cdk.json settings and the commit's subject line.
 const RolloutSettings = 2
 
-// Limit returns how many operations the control plane runs at once, or 0 if it has no limit. The limit is ConcurrencyLimit if that is set,
-// and otherwise half of the account's Lambda concurrency. The other half remains for planners, recovery and the account's other functions.
+// Limit returns how many resource operations the control plane runs at once, or 0 if it has no limit. The limit is ConcurrencyLimit if that
+// is set. Otherwise it is half of the account's Lambda concurrency, which leaves the other half for planning, recovery and the account's
+// own Lambda functions.
 func (d Descriptor) Limit() int {
 	if d.AccountConcurrency == 0 && d.ConcurrencyLimit == 0 {
 		return 0
@@ -124,7 +127,8 @@ func Read(ctx context.Context, client ParameterReader, plane string) (Descriptor
 	return d, nil
 }
 
-// Parse parses and validates a descriptor. It rejects a version that is newer than this release knows.
+// Parse parses and validates the JSON that describes a control plane. It returns an error if the JSON has a format version that is newer
+// than this release of Slipway supports.
 func Parse(b []byte) (Descriptor, error) {
 	var d Descriptor
 	if err := json.Unmarshal(b, &d); err != nil {

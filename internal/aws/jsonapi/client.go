@@ -55,9 +55,9 @@ func (c *Client) Takes(operation, member string) bool {
 	return c.model.Shapes[c.model.Operations[operation].Input].named(member) != ""
 }
 
-// Call sends one request. It matches field names case-insensitively and converts scalars to the model's types. If the input has a field
-// that the operation does not accept, it sends nothing and returns a *smithy.SerializationError. The response is returned as the service
-// sent it, with json.Number for numbers.
+// Call sends one request. It matches field names case-insensitively and converts scalars to the types in the service's API model. If the
+// input has a field that the operation does not accept, it sends nothing and returns a *smithy.SerializationError. The response is returned
+// as the service sent it, with json.Number for numbers.
 func (c *Client) Call(ctx context.Context, operation string, in Doc) (Doc, error) {
 	out, err := c.call(ctx, operation, in)
 	if err != nil {

@@ -21,7 +21,7 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/format"
 )
 
-// Tags are encoded in the form that the operation expects: a map, or a list of keys and values.
+// Tags holds AWS tags by key. The client sends them in the form that the operation expects: a map, or a list of keys and values.
 type Tags map[string]string
 
 func (t Tags) as(s shape) any {
