@@ -11,8 +11,8 @@ const kindAssetStorage = "missing-asset-storage"
 var (
 	// missingStorage matches the message of an asset.MissingTargetError. The message ends with advice on how to create the storage.
 	missingStorage = regexp.MustCompile(`the asset (?:bucket|repository) \S+ does not exist in account \d+, region [\w-]+(?:\. (.+))?`)
-	// storageNotFound matches the errors that S3 and ECR return for missing storage, and the corresponding messages that earlier releases
-	// recorded.
+	// storageNotFound matches the errors that S3 and ECR return when an asset bucket or repository does not exist. It also matches the
+	// wording in which earlier Slipway releases recorded these errors.
 	storageNotFound = regexp.MustCompile(`finding the region of bucket .*StatusCode: 404|asset .*NoSuchBucket|refuses image .*(?:NAME_UNKNOWN|404)`)
 	quotedCommand   = regexp.MustCompile("`(slipway (?:bootstrap|onboard) [a-z0-9 -]+)`")
 )
@@ -29,8 +29,8 @@ func assetStorage(message string) (finding, bool) {
 	return f, storageNotFound.MatchString(message)
 }
 
-// commandsIn extracts the command that an advice message quotes, and returns it unchanged as a list of one item. It returns nil if the
-// message quotes no command, or says that the command needs other credentials.
+// commandsIn finds the Slipway command that an advice message quotes in backticks, such as `slipway bootstrap …`, and returns it as a list
+// of one item. It returns nil if the message quotes no command, or says that the command needs different AWS credentials.
 func commandsIn(advice string) []string {
 	m := quotedCommand.FindStringSubmatch(advice)
 	if m == nil || strings.Contains(advice, "with credentials of") {

@@ -10,7 +10,8 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/state"
 )
 
-// byRollout extracts the rollout ID from a run's owner string, which contains "by rollout ID" if a rollout started the run.
+// byRollout extracts a rollout's ID from the text that says who started a run (Header.Owner). If a rollout (a deploy to several
+// environments in sequence) started the run, the text contains, for example, " by rollout 42".
 var byRollout = regexp.MustCompile(` by rollout (\d+)`)
 
 // retryCommand returns the command that retries or continues a run.
@@ -25,8 +26,8 @@ func (rd Reader) retryCommand(h runlog.Header, flags ...string) string {
 	case h.Command == runlog.CommandPlan, h.Command == runlog.CommandDeploy && stack == "":
 		return rd.onApp("diff", h)
 	case stack == "", h.Command != runlog.CommandDeploy && stack != h.Stack.Name:
-		// The run may be the destroy of a nested stack that a deploy removed. Repeating that command would destroy the parent stack, so
-		// suggest only looking at the run.
+		// This run may have destroyed a nested stack because a deploy removed it from the parent's template. Suggesting `slipway destroy`
+		// would destroy the whole parent stack, so only suggest showing the run.
 		return rd.slipway("runs", "show", h.Root)
 	case h.Command == runlog.CommandDeploy, h.Command == runlog.CommandDestroy:
 		return rd.onApp(string(h.Command), h, flags...)
@@ -38,7 +39,8 @@ func (rd Reader) retryCommand(h runlog.Header, flags ...string) string {
 
 func (rd Reader) slipway(args ...string) string { return rd.command(args, nil) }
 
-// onApp builds the command line for a Slipway command that needs the CDK app, such as deploy. The line selects the run's stacks.
+// onApp builds the command line for a Slipway command that needs the CDK app, such as deploy. The line names the stacks of the run that h
+// describes.
 func (rd Reader) onApp(command string, h runlog.Header, flags ...string) string {
 	line := func(stack string) string {
 		return rd.command(slices.Concat([]string{command}, strings.Fields(stack), flags), rd.Home.AppFlags(h.Stack, &rd.stacks))
@@ -58,7 +60,8 @@ func (rd Reader) onState(command string, stack runlog.StackRef, flags ...string)
 	return rd.command(append([]string{command, state.OutermostStack(stack.Name)}, flags...), rd.Home.StateFlags(stack, &rd.stacks))
 }
 
-// command builds a command line with Reader.Flags added. A flag in stackFlags overrides the flag of the same name in Reader.Flags.
+// command builds a `slipway` command line from args, the user's general flags (Reader.Flags) and the flags for one stack (stackFlags). If
+// both lists have a flag of the same name, such as --region, the one in stackFlags is used.
 func (rd Reader) command(args, stackFlags []string) string {
 	kept := slices.DeleteFunc(slices.Clone(rd.Flags), func(flag string) bool {
 		name, _, _ := strings.Cut(flag, "=")

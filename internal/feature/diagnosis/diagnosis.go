@@ -46,7 +46,7 @@ type Cause struct {
 	LogicalID string `json:"logicalId,omitempty"`
 	Type      string `json:"type,omitempty"`
 	construct.Origin
-	// Property is the path of the template property that the planner rejected.
+	// Property is the path of the resource property in the template that Slipway rejected while it planned the deploy.
 	Property string `json:"property,omitempty"`
 	// ServiceError is the error that AWS or a custom resource's handler returned on the last attempt.
 	ServiceError *runlog.OpError `json:"said,omitempty"`
@@ -75,7 +75,8 @@ func (c Cause) rank() int {
 
 // Reader describes the user who reads a report, so that the suggested commands and source locations work for that user.
 type Reader struct {
-	// Flags are the command-line flags that select the mode: --local, --direct or a control plane.
+	// Flags are the command-line flags that say where the user's commands run: in the simulated AWS (--local), from the user's own machine
+	// (--direct), or through a control plane.
 	Flags []string
 	// Profile is the user's AWS profile.
 	Profile string
@@ -85,8 +86,8 @@ type Reader struct {
 	Checkout fs.FS
 	// Home is the default account and region of the user's commands.
 	Home Home
-	// WithRequest adds to a suggested command line the arguments that the given run was started with: the app, the CDK context and the
-	// parameters. If the line selects no stacks, it also adds that run's stacks. It returns false if these arguments are not known.
+	// WithRequest completes a suggested command line. It adds the app, the CDK context and the parameters that the run runID was started
+	// with. If the line selects no stacks, it also adds the stacks of that run. It returns false if the run's arguments are not known.
 	// WithRequest may be nil.
 	WithRequest func(runID, line string) (string, bool)
 	// Fetch fetches evidence with the user's own credentials. It may be nil.
@@ -96,18 +97,19 @@ type Reader struct {
 	stacks addrs.Set
 }
 
-// Diagnose returns the report for a run.
+// Diagnose explains why a run failed, based on the run's timeline of events.
 func (rd Reader) Diagnose(c *timeline.Timeline) Report {
 	top := c.Runs[0]
 	rd.stacks = *c.Stacks()
 	report := Report{RunID: top.RunID, Command: top.Command, Status: top.DisplayStatus(), Causes: []Cause{}}
-	// A stack fails when one of its nested stacks fails, and only the nested stack's failure is a cause. The loop therefore visits child
-	// runs first. explained has the IDs of the runs whose failure already has a cause.
+	// Each nested stack is deployed by a child run. If it fails, its parent stack fails too, but only the nested stack's failure should be
+	// reported as a cause. The loop therefore visits child runs first. explained has the IDs of the runs for which a cause has been found.
 	explained := map[string]bool{}
 	for _, r := range slices.Backward(c.Runs) {
 		found := rd.diagnosed(r)
 		for _, op := range r.Ops {
-			// If the run was interrupted while an operation was waiting for a retry, that operation did not cause the run to end.
+			// An operation that was still waiting for a retry when the run was interrupted has an error too. That error is not why the run
+			// ended, so it is not reported as a cause.
 			cutShort := op.Status == timeline.Unfinished || op.End == 0 && r.Abandoned
 			if op.Error != nil && !cutShort && !explained[op.Child] {
 				found = append(found, rd.failure(top, r, op))
@@ -136,7 +138,8 @@ func (rd Reader) Diagnose(c *timeline.Timeline) Report {
 	return report
 }
 
-// Source returns the source location of a construct, resolved in the user's checkout if there is one.
+// Source returns the file and line that define a CDK construct. If the user has the app's source files locally, the file's path is resolved
+// against them.
 func (rd Reader) Source(o construct.Origin) string {
 	if rd.Checkout == nil {
 		return o.Source
@@ -172,7 +175,8 @@ func (rd Reader) failure(top, r *timeline.Run, op *timeline.Op) Cause {
 	}
 }
 
-// diagnosed returns the errors that Slipway itself found, as opposed to those that AWS returned.
+// diagnosed returns a Cause for each error that Slipway itself detected in a run, such as an invalid template. Errors that AWS returned are
+// not included.
 func (rd Reader) diagnosed(r *timeline.Run) (found []Cause) {
 	for _, d := range r.Diagnostics {
 		if d.Severity != diag.Error || r.Cancelled() {
@@ -244,15 +248,17 @@ func leftBehind(r *timeline.Run) string {
 	return strings.Join(lines[:min(len(lines), 10)], "\n")
 }
 
-// aftermath describes what an unsuccessful run left behind. It returns "" if there is nothing to report.
+// aftermath describes what happened in a stack after its run failed, such as which operations were skipped or rolled back. It returns "" if
+// there is nothing to report.
 func aftermath(r *timeline.Run, stack string) string {
 	if r.Result == "" || r.Result == runlog.ResultSucceeded {
 		return ""
 	}
 	var skipped []string
 	var done, undos, undone int
-	// If a replacement or a stack's deploy does not succeed, the cleanup that would delete the old resources is skipped. partOfUnfinished
-	// has the IDs of these cleanup operations, so that they are not listed as skipped.
+	// A replacement is followed by a cleanup operation that deletes the old resource. A stack's deploy is likewise followed by a cleanup.
+	// If the replacement or deploy fails, its cleanup is skipped, which is not worth reporting. partOfUnfinished has the IDs of those
+	// cleanups.
 	partOfUnfinished := map[string]bool{}
 	for _, op := range r.Ops {
 		if op.Status != timeline.Succeeded && (op.Action == string(plan.ActionReplace) || r.Kind == runlog.KindDeployment) {

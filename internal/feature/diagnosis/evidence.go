@@ -38,21 +38,24 @@ type Lead struct {
 	Encoded string
 }
 
-// Fetcher fetches the evidence that a Lead points to. It reports its own failures as Evidence.Problem.
+// Fetcher fetches details of a failure from AWS, such as a function's log. The Lead argument says where to look. If fetching fails, the
+// Fetcher puts the reason in Evidence.Problem.
 type Fetcher func(context.Context, Lead) []Evidence
 
 var (
 	functionARN    = regexp.MustCompile(`^arn:[\w-]+:lambda:[\w-]+:(\d+):function:([\w-]+)`)
 	serviceARN     = regexp.MustCompile(`^arn:[\w-]+:ecs:[\w-]+:\d+:service/([\w-]+)/([\w-]+)$`)
 	encodedMessage = regexp.MustCompile(`Encoded authorization failure message: ([\w-]+)`)
-	// When a custom resource's handler fails a Delete, the operation does not fail. It is skipped with a message that matches this pattern.
+	// If a custom resource's handler reports that a Delete failed, Slipway marks the operation as skipped instead of failed.
+	// skippedByHandler extracts the handler from the end of that operation's message.
 	skippedByHandler = regexp.MustCompile(`\(handler: (\S+)\)$`)
 )
 
 // HasLead reports whether AWS may have more details about an error, such as logs or an authorization message that can be decoded.
 func HasLead(e runlog.OpError) bool { return e.Source != "" || encodedMessage.MatchString(e.Message) }
 
-// leadOf returns where to look for evidence about an operation that has ended, or nil if there is nowhere to look.
+// leadOf returns where in AWS to find details about an operation that has ended, such as the log of a custom resource's handler. It returns
+// nil if there is nowhere to look.
 func leadOf(r *timeline.Run, op *timeline.Op) *Lead {
 	e := cmp.Or(op.Error, &runlog.OpError{})
 	source := e.Source
@@ -97,10 +100,11 @@ func (rd Reader) evidenceCommand(lead *Lead) []string {
 }
 
 const (
-	// maxLeads is the maximum number of failures for which logs or other details are fetched. It keeps the report from being delayed for
-	// long.
+	// maxLeads is the maximum number of failures for which logs or decoded error messages are fetched from AWS. The limit keeps the user
+	// from waiting long for the diagnosis.
 	maxLeads = 3
-	// fetchTimeout limits the time spent fetching those details, for the same reason.
+	// fetchTimeout limits the time spent fetching logs and decoded error messages from AWS, so that the user does not wait long for the
+	// diagnosis.
 	fetchTimeout = 15 * time.Second
 )
 

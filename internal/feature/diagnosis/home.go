@@ -16,12 +16,11 @@ type Home struct {
 	PlaneRegion string
 }
 
-// AppFlags returns the flags that select a stack's account and region in a suggested command that reads the CDK app, such as deploy. among
-// holds all stacks of the same run.
+// AppFlags returns the flags that select a stack's account and region in a suggested command that reads the CDK app, such as deploy. The
+// parameter "among" holds all stacks of the run that is being diagnosed.
 //
-// The result has --region if all those stacks are in the same non-default region, because the user may have passed that flag. If the run
-// had only this one stack, the result also has --exclusively. Otherwise --region could redirect the stack's dependencies to that region
-// too.
+// If all those stacks are in the same non-default region, the user may have passed --region, so the result has that flag. If the run had
+// only this one stack, --exclusively is added to --region. Without it, --region could also move the stack's dependencies to that region.
 func (h Home) AppFlags(stack runlog.StackRef, among *addrs.Set) []string {
 	flags := h.accountFlags(stack, among)
 	all := addrs.All(among)

@@ -12,8 +12,8 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/runlog"
 )
 
-// finding explains an error and gives advice. It may be based on matching the text of the error message, which the deploy engine must not
-// do. A wrong match is harmless here, because a finding is only advice and is shown next to the original message.
+// finding explains an error and gives advice. A finding may be chosen by matching the text of the error message. The deploy engine must
+// never rely on such a match, but a wrong match is harmless here: the user sees the advice next to the original message.
 type finding struct {
 	kind, why, advice string
 	commands          []string

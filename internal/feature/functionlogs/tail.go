@@ -19,8 +19,8 @@ const (
 	// requestEvery is the minimum time between any two requests. It stays within the lowest FilterLogEvents quota, five requests a second
 	// (https://docs.aws.amazon.com/AmazonCloudWatch/latest/logs/cloudwatch_limits_cwl.html).
 	requestEvery = 200 * time.Millisecond
-	// maxEventDelay is how late an event may arrive and still be shown. A function's instances deliver their events
-	// independently.
+	// maxEventDelay is how late a log event may reach CloudWatch Logs and still be shown. Events can arrive out of order, because each
+	// instance of a Lambda function delivers its events independently.
 	maxEventDelay = 30 * time.Second
 )
 
@@ -86,7 +86,8 @@ func (t *Tail) Set(stack runlog.StackRef, labels map[string]string, read Reader,
 		g.read = read
 		g.denied = false
 		if g.stack != stack {
-			g.label = name // functions of several stacks write to this group
+			// Functions of several stacks write to this log group, so label it with its own name instead of a function's name.
+			g.label = name
 		}
 	}
 }

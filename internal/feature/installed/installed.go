@@ -42,8 +42,8 @@ func Read(ctx context.Context, states *state.Store, name, region string) (Stack,
 	return s, err
 }
 
-// Tags returns the tags that the user gave a control plane's stack. It reads them from one resource, PlannerRole, because that role has the
-// stack's tags and no others.
+// Tags returns the stack-level tags that the user set when installing the control plane. It reads them from the IAM role with the logical
+// ID PlannerRole, which inherits the stack's tags and has none of its own.
 func (s Stack) Tags() map[string]string {
 	tags := map[string]string{}
 	if role := s.Resources["PlannerRole"]; role != nil {

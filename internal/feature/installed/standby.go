@@ -27,7 +27,7 @@ type Standby struct {
 	Roles []string `json:"roles"`
 }
 
-// FindStandby looks up a control plane in the region of cfg.
+// FindStandby looks up the named control plane in the region of cfg, and returns what an execution role needs to trust it as a standby.
 func FindStandby(ctx context.Context, cfg aws.Config, name string) (*Standby, error) {
 	d, err := descriptor.Read(ctx, ssm.NewFromConfig(cfg), name)
 	if err != nil {

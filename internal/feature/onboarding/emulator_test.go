@@ -26,7 +26,7 @@ import (
 type emulated struct {
 	*testing.T
 	cfg aws.Config
-	// bare is a request without any role settings. full is a request with enough settings to create the role.
+	// bare is an onboarding request that has no settings for the execution role. full has enough settings to create that role.
 	bare, full Request
 	storage    assetstore.Storage
 }

@@ -57,14 +57,15 @@ type Request struct {
 	// PlaneRoles are name patterns for the IAM roles of the control plane's Lambda functions. They replace the default patterns in the
 	// trust policy.
 	PlaneRoles []string
-	// Standbys has the names of additional control planes in PlaneAccount that the role trusts. The value None removes all standbys.
+	// Standbys has the names of standby control planes (for disaster recovery) that the execution role also trusts. They are in
+	// PlaneAccount too. The value "none" removes all standbys from the trust policy.
 	Standbys []string
-	// RolePath is the IAM path of the control planes' roles.
+	// RolePath is the IAM path of the Lambda roles of the trusted control planes. It is not the path of the execution role.
 	RolePath string
 	// Tags are applied to the role and to newly created buckets and repositories.
 	Tags map[string]string
-	// Local describes the control plane if it is installed in the account being onboarded. The role's policy then denies changes to the
-	// control plane's own resources.
+	// Local is set if the control plane is installed in the same account that is being onboarded, and describes that installation. The
+	// execution role's policy then denies changes to the control plane's own resources.
 	Local *bootstrap.Installation
 	// ExternalID is the external ID that the control plane must send to assume the role. If neither the request nor the role has an external
 	// ID, a random ID is generated.
@@ -76,11 +77,13 @@ type Request struct {
 	// Boundary is the ARN of the role's permissions boundary.
 	Boundary string
 
-	// Destroy removes what onboarding created. Storage that contains assets stays unless DeleteAssets is set.
+	// Destroy deletes the execution role and the asset storage that onboarding created. A bucket or repository that still contains assets
+	// is deleted only if DeleteAssets is set too.
 	Destroy, DeleteAssets bool
 }
 
-// DefaultRoleName returns a role name that matches the default value of the control plane's ExecutionRoleNames parameter.
+// DefaultRoleName returns the default name of the execution role for the named control plane: "slipway-execution-" followed by that name.
+// The control plane's ExecutionRoleNames parameter allows this name by default.
 func DefaultRoleName(plane string) string { return RoleNamePrefix + plane }
 
 // RoleNamePrefix is the required prefix of an execution role's name, unless the control plane's ExecutionRoleNames parameter was changed.

@@ -25,22 +25,24 @@ type Trust struct {
 	// PlaneRoles are name patterns that match the IAM roles of the control plane's Lambda functions.
 	PlaneRoles []string
 	ExternalID string
-	// SourceIdentity says that the control plane may set the source identity of its sessions.
+	// SourceIdentity is true if the trust policy lets the control plane call sts:SetSourceIdentity when it assumes the role.
 	SourceIdentity bool
-	// Principals are the ARNs of the roles and users that use the role with --direct.
+	// Principals are the ARNs of the IAM roles and users that may assume the execution role themselves, to deploy without a control plane
+	// (--direct).
 	Principals []string
 }
 
-// These are the Sids of the trust policy's statements. Later commands use them to read the settings back from the policy.
+// These are the Sids of the trust policy's statements. When `slipway onboard` runs again, it finds the statements by their Sids to read the
+// role's current settings.
 const (
 	sidPlane      = "ControlPlane"
 	sidIdentity   = "ControlPlaneSourceIdentity"
 	sidPrincipals = "Direct"
 )
 
-// functionRoles returns name patterns for the IAM roles of those Lambda functions of a control plane that assume execution roles. Patterns
-// are needed because each name ends in a generated suffix that is unknown here. The control plane's other roles (for the trigger function,
-// the state machines and custom resource responses) never assume an execution role.
+// functionRoles returns name patterns for the IAM roles of a control plane's Lambda functions. Patterns are needed because each name ends
+// in a generated suffix that is unknown here. Only the roles that assume execution roles are included. The roles for the trigger function,
+// the state machines and custom resource responses never do that.
 func functionRoles(plane string) []string {
 	var patterns []string
 	for _, id := range []string{"PlannerRole", "ProvisionerRole", "PublisherRole", "JanitorRole", "RolloutRole"} {
@@ -102,8 +104,8 @@ func (t Trust) document(partition string) iampolicy.Document {
 	return t.documentWith(partition, []string{prefix + "*"})
 }
 
-// documentWith returns the trust policy. The last argument has the name patterns of the roles that may set session tags and a source
-// identity.
+// documentWith returns the execution role's trust policy. Only the control plane roles whose names match a pattern in tagging may set
+// session tags and a source identity.
 func (t Trust) documentWith(partition string, tagging []string) iampolicy.Document {
 	allow := func(sid string, principals []string, actions ...string) iampolicy.Statement {
 		return iampolicy.Statement{Sid: sid, Effect: "Allow", Principal: map[string]any{"AWS": principals}, Action: actions}
@@ -223,7 +225,8 @@ func BasePolicy(partition, account string) iampolicy.Document {
 	)
 }
 
-// guardOf returns the statements of a role's inline policy that protect the control plane.
+// guardOf returns the Deny statements of an execution role's inline policy that keep the role from changing the control plane's own
+// resources.
 func guardOf(inline iampolicy.Document) []iampolicy.Statement {
 	return slices.DeleteFunc(slices.Clone(inline.Statement), func(s iampolicy.Statement) bool { return !strings.HasPrefix(s.Sid, bootstrap.GuardSid) })
 }

@@ -17,7 +17,7 @@ import (
 
 const planeAccount, prodAccount = "111122223333", "444455556666"
 
-// stored returns a policy as it is read back after it was written.
+// stored converts a policy to JSON and parses it again, as happens when the policy is written to IAM and read back.
 func stored(t *testing.T, d iampolicy.Document) iampolicy.Document {
 	t.Helper()
 	text, err := d.JSON()

@@ -174,7 +174,8 @@ func (c roleClient) sameTrust(a, b Trust) bool {
 	return samePolicy(a.document(c.partition), b.document(c.partition))
 }
 
-// principalARNs converts principals to the form in which IAM returns them.
+// principalARNs converts principals to the form in which IAM returns them: an account ID becomes "arn:aws:iam::ID:root". It drops the value
+// "none" and sorts the result.
 func (c roleClient) principalARNs(principals []string) []string {
 	var arns []string
 	for _, p := range principals {
@@ -334,7 +335,8 @@ func (c roleClient) create(ctx context.Context, nameWithPath string, want *Role)
 	}
 }
 
-// maxBackoff is the longest backoff delay while waiting for a new role. It limits the total wait to about half a minute.
+// maxBackoff is the longest pause between retries while IAM does not yet find a newly created role. The pauses double up to this value, so
+// they add up to about half a minute.
 const maxBackoff = 16 * time.Second
 
 // update updates the role. It sets a new permissions boundary before all other changes, and removes an old boundary after them. An

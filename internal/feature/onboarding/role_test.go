@@ -12,7 +12,8 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/iampolicy/attached/attachedtest"
 )
 
-// wantedRole returns the role that would result from a request. The existing role may be nil.
+// wantedRole returns the execution role as it would be after onboarding with r. The parameter "have" is the role that already exists, or
+// nil.
 func wantedRole(t *testing.T, r Request, have *existingRole) *Role {
 	t.Helper()
 	const policy = "arn:aws:iam::aws:policy/PowerUserAccess"

@@ -25,7 +25,7 @@ import (
 // found describes the current state of a bucket or repository.
 type found struct {
 	exists bool
-	// ours is true if the resource has the onboarding tag.
+	// ours is true if the bucket or repository has the tag slipway:created-by, with which `slipway onboard` marks what it creates.
 	ours bool
 	// unfinished is true if onboarding was interrupted before it had configured the resource.
 	unfinished bool

@@ -15,14 +15,15 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/run/acting"
 )
 
-// One read ends after maxEvents events or maxPages pages. A page can be empty although more events follow
-// (https://docs.aws.amazon.com/AmazonCloudWatchLogs/latest/APIReference/API_FilterLogEvents.html).
+// One call of the log reader returns after maxEvents events or maxPages pages. Pages are limited too, because a page can be empty although
+// more events follow (https://docs.aws.amazon.com/AmazonCloudWatchLogs/latest/APIReference/API_FilterLogEvents.html).
 const (
 	maxEvents = 1000
 	maxPages  = 20
 )
 
-// Reader returns a log reader that calls AWS with cfg, using the IAM role that the second argument specifies.
+// Reader returns a function that reads events from CloudWatch Logs. Its requests are made with the IAM role that the parameter "as"
+// specifies.
 func Reader(cfg aws.Config, as acting.Acting) functionlogs.Reader {
 	client := cloudwatchlogs.NewFromConfig(cfg)
 	return func(ctx context.Context, group string, since time.Time) (events []functionlogs.Event, more bool, err error) {
@@ -30,7 +31,7 @@ func Reader(cfg aws.Config, as acting.Acting) functionlogs.Reader {
 		for range maxPages {
 			page, err := client.FilterLogEvents(acting.With(ctx, as), in)
 			switch code := awscall.Code(err); {
-			case code == "ResourceNotFoundException": // Lambda creates the group when the function first runs
+			case code == "ResourceNotFoundException": // Lambda creates the log group only when the function first runs.
 				return nil, false, nil
 			case code == "AccessDeniedException":
 				return nil, false, fmt.Errorf("%w for log group %s: %w", functionlogs.ErrDenied, group, err)
