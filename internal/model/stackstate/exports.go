@@ -38,8 +38,8 @@ func (f Files) accountStores(sameRegion bool) []scopedStore {
 		return !other, err
 	}
 	if f.bucket.isOwn(f.Account) {
-		// Nearly all stacks without an account prefix belong to this account. Check a stack's account only after the stack has matched the
-		// search.
+		// Finding out a stack's account takes extra reads, and nearly all stacks without an account prefix belong to the bucket's own
+		// account. Therefore check the account only for the stacks that match the search.
 		return []scopedStore{{Store: f.bucket.shared, scope: state.Scope{Read: inRegion, Match: inAccount}}}
 	}
 	inBoth := func(ctx context.Context, ref state.Ref) (bool, error) {
@@ -87,8 +87,8 @@ func (f Files) ExportOwners(ctx context.Context, names []string) (map[string]sta
 // FindImporters returns the stacks in the account that import any of the given exports of this stack. If exportNames is empty, all of the
 // stack's exports count. The result unread lists the stacks whose imports can't be read.
 func (f Files) FindImporters(ctx context.Context, exportNames []string) (found []state.Importer, unread []state.Unread, err error) {
-	// Search the keys without an account prefix first, and the account's prefix second. Stacks move only in that direction, so the search
-	// can't miss a stack that is being moved.
+	// A stack's files can be moved from keys without an account prefix to keys with one, but never back. Search in that same order, so that
+	// the search can't miss a stack that is being moved.
 	for _, s := range slices.Backward(f.accountStores(false)) {
 		more, moreUnread, err := s.FindImportersIn(ctx, s.scope, f.Name, f.Region, exportNames)
 		if err != nil {

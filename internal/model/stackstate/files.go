@@ -16,13 +16,13 @@ type Files struct {
 	store  *state.Store
 }
 
-// Prefix returns the value of cdkd's --state-prefix for this stack.
+// Prefix returns the key prefix of the stack's state. It is the value to pass as --state-prefix to cdkd, another tool that reads the state.
 func (f Files) Prefix() string { return f.store.OwnPrefix() }
 
-// StateKey returns the key of the state.
+// StateKey returns the object key of the stack's state file.
 func (f Files) StateKey() string { return f.store.StateKey(f.Name, f.Region) }
 
-// LockKey returns the key of the lock.
+// LockKey returns the object key of the stack's lock file.
 func (f Files) LockKey() string { return f.store.LockKey(f.Name, f.Region) }
 
 // JournalKey returns the key of the rollback journal.
@@ -36,12 +36,12 @@ func (f Files) Save(ctx context.Context, rec *state.Record, etag string) (string
 	return f.store.Save(ctx, rec, etag)
 }
 
-// SaveWithSidecar writes the sidecar and then the state.
+// SaveWithSidecar writes the sidecar (Slipway's metadata file for the state) and then the state. That order is safe if the process crashes.
 func (f Files) SaveWithSidecar(ctx context.Context, save state.Save) (state.Saved, error) {
 	return f.store.SaveWithSidecar(ctx, save)
 }
 
-// SaveSidecar writes the sidecar alone.
+// SaveSidecar writes only the sidecar (Slipway's metadata file for the state), and leaves the state unchanged.
 func (f Files) SaveSidecar(ctx context.Context, sidecar *state.Sidecar, etag string) (string, error) {
 	return f.store.SaveSidecar(ctx, sidecar, etag)
 }
@@ -89,7 +89,7 @@ func (f Files) Look(ctx context.Context) (*state.Record, error) {
 	return f.store.Look(ctx, f.Name, f.Region)
 }
 
-// Stored returns the state byte for byte.
+// Stored returns the raw bytes of the stack's state file.
 func (f Files) Stored(ctx context.Context) ([]byte, error) {
 	return f.store.Stored(ctx, f.Name, f.Region)
 }
@@ -104,12 +104,12 @@ func (f Files) Delete(ctx context.Context, etag string) error {
 	return f.store.Delete(ctx, f.Name, f.Region, etag)
 }
 
-// LoadSidecar returns the sidecar and its ETag, or state.ErrNotFound.
+// LoadSidecar returns the sidecar (Slipway's metadata file for the state) and its ETag, or state.ErrNotFound.
 func (f Files) LoadSidecar(ctx context.Context) (*state.Sidecar, string, error) {
 	return f.store.LoadSidecar(ctx, f.Name, f.Region)
 }
 
-// DeleteSidecar removes the sidecar if it still has this ETag.
+// DeleteSidecar removes the sidecar (Slipway's metadata file for the state) if it still has this ETag.
 func (f Files) DeleteSidecar(ctx context.Context, etag string) error {
 	return f.store.DeleteSidecar(ctx, f.Name, f.Region, etag)
 }
@@ -135,7 +135,8 @@ func (f Files) LoadInstance(ctx context.Context) (state.InstanceFile, error) {
 	return f.store.LoadInstance(ctx, f.Name, f.Region)
 }
 
-// DeleteInstance removes the instance ID that LoadInstance returns.
+// DeleteInstance removes the file in which a first deploy saves the stack's instance ID, the ID from which generated resource names are
+// derived.
 func (f Files) DeleteInstance(ctx context.Context) error {
 	return f.store.DeleteInstance(ctx, f.Name, f.Region)
 }
@@ -150,12 +151,13 @@ func (f Files) KeepRetained(ctx context.Context, kept []state.Retained) error {
 	return f.store.KeepRetained(ctx, f.Name, f.Region, kept)
 }
 
-// PrefixOf returns the state prefix that cdkd's registry lists for the stack, or "".
+// PrefixOf returns the key prefix under which cdkd, another deploy tool, has recorded that it stores this stack. It returns "" if cdkd has
+// recorded none.
 func (f Files) PrefixOf(ctx context.Context) (string, error) {
 	return f.store.PrefixOf(ctx, f.Name, f.Region)
 }
 
-// Unregister removes the stack from cdkd's registry.
+// Unregister deletes the marker object in which cdkd, another deploy tool, has recorded the key prefix of this stack.
 func (f Files) Unregister(ctx context.Context) error {
 	return f.store.Unregister(ctx, f.Name, f.Region)
 }
@@ -165,7 +167,8 @@ func (f Files) Acquire(ctx context.Context, owner, operation string) (*state.Loc
 	return f.store.Acquire(ctx, f.Name, f.Region, owner, operation)
 }
 
-// Attach resumes using a lock that the given owner already holds, or returns state.ErrLockLost.
+// Attach returns the stack's lock if owner already holds it, so that a new process can continue a run. Otherwise it returns
+// state.ErrLockLost.
 func (f Files) Attach(ctx context.Context, owner string) (*state.Lock, error) {
 	return f.store.Attach(ctx, f.Name, f.Region, owner)
 }
@@ -200,7 +203,7 @@ func (f Files) DeploymentIDs(ctx context.Context) ([]string, error) {
 	return f.store.DeploymentIDs(ctx, f.Name, f.Region)
 }
 
-// ForgetDeployments removes a run and all earlier ones from the deployment history.
+// ForgetDeployments removes the run with the ID newest, and all earlier runs, from the stack's deployment history.
 func (f Files) ForgetDeployments(ctx context.Context, newest string) error {
 	return f.store.ForgetDeployments(ctx, f.Name, f.Region, newest)
 }
@@ -215,8 +218,8 @@ func (f Files) AheadOfWork(ctx context.Context) context.Context {
 	return f.store.AheadOfWork(ctx, f.Name, f.Region)
 }
 
-// AheadOfMore prefetches the lock and the state's ETag. A run that has cached the state needs only these to check that its copy is
-// current.
+// AheadOfMore prefetches the stack's lock file and the ETag of its state. A run that has cached the state needs only these two to check
+// that its copy is current.
 func (f Files) AheadOfMore(ctx context.Context) context.Context {
 	return f.store.AheadOfMore(ctx, f.Name, f.Region)
 }

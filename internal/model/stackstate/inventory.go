@@ -21,14 +21,15 @@ import (
 // result.
 const inventoryReads = 64
 
-// Listed holds the information about a stack that can be derived from a listing of the bucket.
+// Listed describes a stack that was found by listing the objects in the state bucket.
 type Listed struct {
 	runlog.StateAddress
 	// Object describes the state file. Its Key is "" if the stack has only a lock.
 	Object objectstore.Info
 	// Locked is true if the stack has a lock. Journal is true if the stack has a rollback journal.
 	Locked, Journal bool
-	// LastRun is the newest run in the history that Slipway shares with cdkd, or "".
+	// LastRun is the ID of the newest run in the stack's deployment history, or "" if there is none. cdkd, another deploy tool, writes to
+	// that history too.
 	LastRun string
 	// Err is set if the stack's account could not be determined. The address then has the bucket's own account.
 	Err error
@@ -80,7 +81,7 @@ func (l Listed) rank() int {
 	return 0
 }
 
-// Family returns the stack and the stacks that are nested in it, as Inventory lists them, ordered by name. It reads no file.
+// Family returns this stack and the stacks that are nested in it, ordered by name. It only lists keys, and reads no file.
 func (f Files) Family(ctx context.Context) ([]Listed, error) {
 	infos, err := f.store.Objects.List(ctx, f.Prefix()+"/"+f.Name)
 	if err != nil {
@@ -110,7 +111,8 @@ func (b Bucket) byStack(infos []objectstore.Info) (all []Listed, version1 bool) 
 			at.AccountPrefix = true
 			parts = parts[2:]
 		}
-		if len(parts) < 3 || strings.HasPrefix(parts[0], "_") { // the folders of indexes and of other locks begin with an underscore
+		// A folder whose name begins with an underscore is not a stack. Such folders hold indexes, and locks on things other than stacks.
+		if len(parts) < 3 || strings.HasPrefix(parts[0], "_") {
 			version1 = version1 || len(parts) == 2 && parts[1] == layout.LegacyState.Name()
 			continue
 		}
@@ -132,7 +134,8 @@ func (b Bucket) byStack(infos []objectstore.Info) (all []Listed, version1 bool) 
 	return slices.DeleteFunc(slices.Collect(maps.Values(found)), func(l Listed) bool { return l.Object.Key == "" && !l.Locked }), version1
 }
 
-// withVersion1 adds the stacks with version 1 state, whose region is recorded in the state file but not in its key.
+// withVersion1 adds to all the stacks whose state file has format version 1. The key of such a file has no region, so the region is read
+// from the file.
 func (b Bucket) withVersion1(ctx context.Context, all []Listed, infos []objectstore.Info) ([]Listed, error) {
 	refs, err := b.shared.List(ctx)
 	if err != nil {

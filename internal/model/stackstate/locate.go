@@ -112,7 +112,8 @@ func (f Files) Confirm(ctx context.Context, exists bool) error {
 	if f.bucket.isOwn(f.Account) || f.AccountPrefix && (exists || nested) {
 		return nil
 	}
-	assumed := f.Account // if the state records no account, assume the same account as when this address was located
+	// A state may record no account. For such a state, assume the account that makes Locate return the address that f already has.
+	assumed := f.Account
 	if f.AccountPrefix {
 		assumed = f.bucket.Account()
 	}
@@ -125,8 +126,8 @@ func (f Files) Confirm(ctx context.Context, exists bool) error {
 	case exists || f.AccountPrefix || nested:
 		return nil
 	}
-	// The stack has no state, so Locate may have taken the account from the lock's holder. That is this run itself, which proves nothing.
-	// Check the account of the nested stacks instead.
+	// The stack has no state, so Locate may have taken the account from the run that holds the lock. This run holds the lock, so that
+	// result proves nothing. Check the account of the nested stacks instead.
 	account, err := f.bucket.nestedAccount(ctx, f.Name, f.Region)
 	if err == nil && account != f.Account {
 		err = f.moved()
@@ -142,7 +143,8 @@ func (f Files) moved() diag.Diagnostics {
 	}}
 }
 
-// Occupied is the error for a run that finds another account's stack at this address and can't move it.
+// Occupied returns the error for a run that finds another account's stack stored under this stack's keys, and can't move it away. The
+// argument occupant is that other account.
 func (f Files) Occupied(occupant string) diag.Diagnostics {
 	if f.Name != state.OutermostStack(f.Name) && f.bucket.Account() == f.Account {
 		return diag.Diagnostics{{

@@ -66,7 +66,8 @@ func (m Mover) checkIdle(ctx context.Context, stack runlog.StackRef) error {
 	return nil
 }
 
-// Finish completes the moves that a run has begun, and releases their locks at the new addresses.
+// Finish completes moving the stacks that the run h has begun to move to keys with an account prefix. It then releases the locks at those
+// keys.
 func (m Mover) Finish(ctx context.Context, h runlog.Header) error {
 	for _, stack := range h.Moving {
 		if err := (move{m.Bucket, stack, h.Owner}).complete(ctx); !ended(err) {
@@ -83,7 +84,8 @@ func ended(err error) bool {
 	return err == nil || refused || errors.Is(err, state.ErrLockLost)
 }
 
-// move holds the data for moving one stack. Owner is the lock owner of the run that performs the move.
+// move describes moving one stack's files to keys with an account prefix. Owner is the name under which the run that moves them holds the
+// stack's locks.
 type move struct {
 	Bucket Bucket
 	Stack  runlog.StackRef
@@ -123,7 +125,7 @@ func (m move) complete(ctx context.Context) error {
 	return err
 }
 
-// movedFile is an object under the shared keys, and its new key.
+// movedFile is a file that is being moved from a key without an account prefix (from) to a key with one (to).
 type movedFile struct {
 	objectstore.Object
 	from, to string
@@ -135,8 +137,8 @@ func (m move) transfer(ctx context.Context) error {
 	if err != nil {
 		return err
 	}
-	// Check the account only after reading the files. Another stack may have taken over these keys, and a late retry must not move that
-	// stack's files.
+	// Check which account's stack is stored at the old keys only now, after reading the files. If this attempt is a late retry, another
+	// stack may have taken over those keys, and its files must not be moved.
 	account, _, err := m.Bucket.sharedAccount(ctx, m.Stack.Name, m.Stack.Region)
 	if err != nil || len(files) == 0 || cmp.Or(account, m.Stack.Account) != m.Stack.Account {
 		return err
@@ -171,14 +173,15 @@ func (m move) transfer(ctx context.Context) error {
 		}
 	}
 	if n := len(files); n > 1 && files[n-2].from == last[len(last)-2] {
-		// Delete the sidecar (the state's metadata file) after the state, because it records the account.
+		// The last two files are the sidecar (the state's metadata file) and the state. Swap them, so that the sidecar is deleted last,
+		// because it records the stack's account.
 		files[n-2], files[n-1] = files[n-1], files[n-2]
 	}
 	return m.delete(ctx, files)
 }
 
-// read returns the files to move for the stack and its nested stacks, excluding locks and queues. It also returns the names of these
-// stacks.
+// read returns the files to move for the stack and its nested stacks, and the names of those stacks. It leaves out the lock files, and the
+// queues of runs that wait for the locks.
 func (m move) read(ctx context.Context) (files []movedFile, stacks []string, err error) {
 	from, to := m.ends()
 	for _, key := range []func(*state.Store, string, string) string{(*state.Store).StateKey, (*state.Store).SidecarKey} {
@@ -225,7 +228,8 @@ func (m move) copy(ctx context.Context, files []movedFile) error {
 	return nil
 }
 
-// copyTimeout limits the time between the check of the lock and the write that relies on it.
+// copyTimeout limits the time between checking that the move still holds its lock and writing a copy of a file. The limit keeps a stalled
+// process from writing after it has lost the lock.
 const copyTimeout = time.Minute
 
 // copyFile writes one file, provided that the move still holds its lock.

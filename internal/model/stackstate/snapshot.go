@@ -24,7 +24,8 @@ func (f Files) Snapshot(ctx context.Context) {
 	}
 }
 
-// AheadOfFirstDeploy prefetches the listing that Occupant needs for a stack without state.
+// AheadOfFirstDeploy prefetches the list of the stack's nested stacks. If the stack has no state, Occupant needs that list to find out
+// whether another account's stack uses the same keys.
 func (f Files) AheadOfFirstDeploy(ctx context.Context) context.Context {
 	if f.AccountPrefix || f.bucket.Account() == "" {
 		return ctx
@@ -32,8 +33,8 @@ func (f Files) AheadOfFirstDeploy(ctx context.Context) context.Context {
 	return ahead.List(ctx, f.bucket.shared.Objects, keyBase(f.bucket.shared, (*state.Store).SidecarKey)+f.Name+"~")
 }
 
-// SnapshotExported prefetches the file that ExportedTo reads, and lets the store cache it as Snapshot does. Only a stack without state
-// needs this file.
+// SnapshotExported prefetches the file that says whether the stack was exported to CloudFormation (see ExportedTo). The store may cache the
+// file, as with Files.Snapshot. Only a stack without state needs this file.
 func (f Files) SnapshotExported(ctx context.Context) context.Context {
 	return ahead.Read(fresh.Snapshot(ctx), f.store.Objects, f.exportedKey())
 }

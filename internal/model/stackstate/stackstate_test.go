@@ -206,7 +206,7 @@ func TestListsNameEveryAccount(t *testing.T) {
 	if err != nil || !slices.Equal(all, want) {
 		t.Errorf("the stacks are %v, want %v: %v", all, want, err)
 	}
-	// Release 0.2.0 and cdkd list only the shared keys.
+	// Slipway 0.2.0 and cdkd, another deploy tool that uses this bucket, list only the stacks whose keys have no account prefix.
 	if refs, err := f.store.List(t.Context()); err != nil || len(refs) != 2 {
 		t.Errorf("the shared keys have %v: %v", refs, err)
 	}
@@ -274,7 +274,7 @@ func TestAMoveSurvivesACrashAtEveryCall(t *testing.T) {
 		f.check(stackstate.Mover{Bucket: f.Bucket, Log: f.log}.Finish(t.Context(), h))
 		want := moved(before)
 		if crashAt == 0 {
-			want = before // nothing moves, because the crash came before the new address was locked
+			want = before // Nothing is moved, because the process crashed before it locked the stack's new keys.
 		}
 		if got := f.contents(); !maps.Equal(got, want) {
 			t.Fatalf("crash at call %d: the bucket has %v", crashAt, slices.Sorted(maps.Keys(got)))

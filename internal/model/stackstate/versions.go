@@ -25,14 +25,16 @@ type History struct {
 
 // Snapshot is one version of the state file, together with what the sidecar (the state's metadata file) records about that version.
 type Snapshot struct {
-	// Record is nil if the version is a delete marker or if Unreadable is set.
+	// Record is the parsed content of this version of the state file. It is nil if the version is an S3 delete marker or if Unreadable is
+	// set.
 	Record *state.Record
 	// Unreadable is the error for a version that is damaged or has a newer format.
 	Unreadable error
-	// Generation is the sidecar's entry for this version. It is nil if another tool wrote the version, or if the sidecar has expired.
+	// Generation is Slipway's metadata about this version of the state, such as the parameters that produced it. It is nil if another tool
+	// wrote the version, or if the matching version of the metadata file has expired.
 	Generation *state.Generation
-	// Sidecar is the version of the sidecar file that contains Generation. If Generation is nil, it is the version that was current when
-	// the state was written. Sidecar may be nil too.
+	// Sidecar is the version of the state's metadata file in which the field Generation was found. If Generation is nil, it is the version
+	// that was current when the state was written. Sidecar may be nil too.
 	Sidecar *state.Sidecar
 }
 
@@ -68,7 +70,8 @@ func (h *History) errorDiagnostics(summary, detail, next string) diag.Diagnostic
 	return diag.Diagnostics{{Severity: diag.Error, Stack: h.files.Name, Summary: summary, Detail: detail, Next: next}}
 }
 
-// explain turns a missing permission into diagnostics, so that the request is not retried.
+// explain converts an access-denied error into a diag.Diagnostics error, which names the permissions to grant and is not retried. It
+// returns any other error unchanged.
 func (h *History) explain(err error) error {
 	denied, ok := errors.AsType[*objectstore.DeniedError](err)
 	if !ok {
@@ -141,7 +144,7 @@ func (h *History) Load(ctx context.Context, i, further int) (Snapshot, error) {
 	return snap, nil
 }
 
-// sidecar reads a version of the sidecar. It returns nil for one that is deleted, expired or unreadable.
+// sidecar reads one S3 version of the state's metadata file. It returns nil if that version is deleted, expired or unreadable.
 func (h *History) sidecar(ctx context.Context, v objectstore.Version) (*state.Sidecar, error) {
 	if sidecar, cached := h.read[v.ID]; cached || v.Deleted {
 		return sidecar, nil

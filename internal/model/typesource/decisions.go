@@ -56,7 +56,7 @@ func (m *merger) chooseReplacement(t *schema.Type, path string, registry, specif
 	return specification
 }
 
-// describes reports whether the schema knows the path.
+// describes reports whether the resource type's registry schema has a property at the given path.
 func (t *regType) describes(path []string) bool {
 	at := &t.regSchema
 	for _, segment := range path {

@@ -11,7 +11,8 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/schema"
 )
 
-// statistics counts the differences between the sources, for the developer who regenerates the index.
+// statistics counts the disagreements between the CDK's service specification and the CloudFormation registry. The counts are for the
+// developer who regenerates Slipway's embedded index of resource types.
 type statistics struct {
 	droppedPatterns, specOnlyEnums, registryOnlyEnums, mixedKinds, relaxedRequired, specOnlyVerdicts, milderVerdicts int
 }
@@ -191,8 +192,8 @@ func (m *merger) at(dotted string) *regSchema {
 	return at
 }
 
-// replacements returns, by path, the service specification's verdicts on whether a change replaces the resource. It omits verdicts that
-// the registry already implies.
+// replacements returns, for each property path, what the CDK's service specification says about whether a change replaces the resource. It
+// omits the paths for which the registry schema already implies the result.
 func (m *merger) replacements(t *schema.Type, s *specResource) map[string]schema.Replacement {
 	verdicts := map[string]schema.Replacement{}
 	note := func(path string, verdict schema.Replacement) {
@@ -234,7 +235,8 @@ func (m *merger) replacements(t *schema.Type, s *specResource) map[string]schema
 		}
 	}
 	properties("", s.Properties)
-	// A verdict is dropped if the registry already implies it, for the path or for a parent.
+	// Each entry of verdicts says whether changing a property replaces the resource. Drop the entries that the registry schema already
+	// implies, for the property itself or for one that contains it.
 	registryOnly := *t
 	registryOnly.Replacements = nil
 	for _, path := range slices.Sorted(maps.Keys(verdicts)) {

@@ -42,7 +42,8 @@ type alternative struct {
 	name string // the name of an object type, if the source gives one
 }
 
-// property merges the sources' descriptions of a property. If an object type has no name, hint is used as its name.
+// property merges a property's description in the CDK's service specification (s) with its schema in the registry (r). If the property is
+// an object whose type has no name, hint is used as that name.
 func (m *merger) property(s *specProperty, r *regSchema, hint string) *schema.Property {
 	if s == nil {
 		p := m.value(nil, r, hint)
@@ -74,7 +75,8 @@ func (m *merger) value(s *specType, r *regSchema, hint string) *schema.Property 
 	if len(all) == 0 {
 		return &schema.Property{Kind: schema.KindJSON}
 	}
-	// JSON accepts any scalar, so only the structured alternatives add information.
+	// If the property may be any JSON, it already accepts every scalar. Drop its scalar types, and keep only the object, list and map
+	// types.
 	if slices.ContainsFunc(all, func(a alternative) bool { return a.kind == schema.KindJSON }) {
 		all = slices.DeleteFunc(all, func(a alternative) bool {
 			return a.kind != schema.KindJSON && a.kind != schema.KindObject && a.kind != schema.KindList && a.kind != schema.KindMap
@@ -90,7 +92,8 @@ func (m *merger) value(s *specType, r *regSchema, hint string) *schema.Property 
 	return p
 }
 
-// match pairs the alternatives of the same kind. It keeps the unpaired ones, so that a value is valid if either source accepts it.
+// match pairs the value types that the CDK's service specification allows with those that the registry allows: a string with a string, a
+// list with a list, and so on. It keeps the unpaired types too, so that a value is valid if either source accepts it.
 func (m *merger) match(spec, reg []alternative) []alternative {
 	used := make([]bool, len(reg))
 	var all []alternative
@@ -137,7 +140,8 @@ func (m *merger) specShapes(s *specType) []alternative {
 		var all []alternative
 		for _, t := range s.Types {
 			for _, a := range m.specShapes(t) {
-				// A property's previous type often duplicates part of its current type.
+				// The CDK's service specification also lists the types that a property had earlier, and these often repeat part of its
+				// current type. Skip the duplicates.
 				if !slices.ContainsFunc(all, func(b alternative) bool { return reflect.DeepEqual(a.spec, b.spec) }) {
 					all = append(all, a)
 				}
@@ -254,7 +258,8 @@ func (m *merger) shape(a alternative, both bool, hint string) *schema.Property {
 				values = a.reg.AdditionalProperties.schema
 			}
 			if len(a.reg.PatternProperties) > 1 {
-				// each key pattern has its own value schema, which schema.Property can't express
+				// The map's values have a different schema for each key pattern. schema.Property can't express that, so drop the schemas of
+				// the values.
 				element = nil
 				values = nil
 			}
@@ -277,7 +282,8 @@ func (m *merger) limits(p *schema.Property, a alternative, both bool) {
 	if a.reg != nil {
 		reg = literals(a.reg.Enum)
 		if len(a.reg.AnyCase) > 0 {
-			// the enum is case-insensitive, so an exact comparison would be wrong
+			// The allowed values are case-insensitive, but Slipway would compare them exactly. Drop the enum, so that no valid value is
+			// rejected.
 			spec = nil
 			reg = nil
 		}
@@ -350,7 +356,7 @@ func (m *merger) setRelation(p *schema.Property, s *specProperty, r *regSchema) 
 	}
 }
 
-// define builds the definition of an object once and returns its name.
+// define builds the schema definition of an object type, unless it has been built already. It returns the name of the definition.
 func (m *merger) define(a alternative) string {
 	key := pair{reg: a.reg}
 	if a.spec != nil {

@@ -86,7 +86,8 @@ type regSchema struct {
 	} `json:"relationshipRef"`
 }
 
-// identifiers is a list of identifiers, each a list of paths; some schemas write a single path as a string.
+// identifiers is a list of a resource type's identifiers. Each identifier is a list of property paths. Some schemas write an identifier
+// that has only one path as a plain string.
 type identifiers [][]string
 
 func (i *identifiers) UnmarshalJSON(raw []byte) error {

@@ -12,7 +12,8 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/schema"
 )
 
-// Sources are the service specification and the registry's schemas of one region.
+// Sources holds two descriptions of AWS's resource types: the CDK's service specification, and the CloudFormation registry's schemas for
+// one region.
 type Sources struct {
 	Versions schema.SourceVersions
 
@@ -35,18 +36,20 @@ func Read(specFile, lintFile, region string) (*Sources, error) {
 	return &Sources{Versions: versions, spec: spec, registry: reg}, nil
 }
 
-// Names lists the types that either source has, sorted.
+// Names returns the sorted names of the resource types that are in the CDK's service specification or in the CloudFormation registry.
 func (s *Sources) Names() []string { return collections.UnionKeys(s.spec.resources, s.registry.types) }
 
-// Type merges both sources' descriptions of the named type.
+// Type builds the schema of the named resource type, by merging its descriptions in the CDK's service specification and in the
+// CloudFormation registry.
 func (s *Sources) Type(name string) *schema.Type {
 	return mergeType(name, s.spec, s.registry, &s.stats)
 }
 
-// Differences returns a summary of how the sources differed in the types merged so far.
+// Differences summarizes how the CDK's service specification and the CloudFormation registry disagreed about the resource types merged so
+// far.
 func (s *Sources) Differences() string { return s.stats.String() }
 
-// maxFollowed limits how many references are followed in a third-party schema.
+// maxFollowed limits how many $ref references are followed in the schema of a third-party resource type.
 const maxFollowed = 20_000
 
 // Parse converts a resource type schema that DescribeType has returned.
