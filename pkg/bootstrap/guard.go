@@ -63,8 +63,8 @@ func (in Installation) Guards() []iampolicy.Statement {
 	for _, prefix := range []string{layout.PolicyKey, layout.RunFolder.Prefix(), layout.RolloutFolder.Prefix(), layout.ResponsesPrefix} {
 		secrets.Resource = append(secrets.Resource, "arn:"+asset.PartitionOf(in.Region)+":s3:::"+in.StateBucket+"/"+prefix+"*")
 	}
-	// The KMS key is matched by its alias, because its ID is not known before installation. The role can't remove the alias: that requires a
-	// permission on the key, and this statement denies that permission too
+	// The KMS key is matched by its alias, because its ID is not known before installation. The execution role can't escape this Deny by
+	// removing the alias. Removing an alias requires a permission on the key, which this statement also denies
 	// (https://docs.aws.amazon.com/kms/latest/developerguide/alias-access.html).
 	key := iampolicy.Statement{Sid: GuardSid + "Key", Effect: "Deny", Action: []string{"kms:*"}, Resource: []string{in.regional("kms", "key/*")}}
 	return []iampolicy.Statement{in.Guard(), secrets, key.If("ForAnyValue:StringEquals", "kms:ResourceAliases", "alias/"+in.Plane+"-vault")}

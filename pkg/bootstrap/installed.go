@@ -42,7 +42,8 @@ func ReadInstalled(ctx context.Context, states *state.Store, plane, region strin
 // may be escaped, because a template embeds the descriptor in a JSON string.
 var releaseField = lazy.Regexp(`\\?"release\\?":\s*\\?"([^"\\]+)`)
 
-// ReleaseIn extracts the release version from a control plane's descriptor or template. It returns "" if there is none.
+// ReleaseIn returns the Slipway release of a control plane, or "" if the text names none. The text is either the JSON document that
+// describes the installation (its descriptor), or the CloudFormation template that embeds that document.
 func ReleaseIn(text []byte) string {
 	if m := releaseField().FindSubmatch(text); m != nil {
 		return string(m[1])

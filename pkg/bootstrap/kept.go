@@ -11,8 +11,8 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/state"
 )
 
-// retainedStore returns the store that lists the resources left in AWS when a control plane was removed. The next installation needs the
-// list to reuse them. It could not create them again, because their custom names are taken.
+// retainedStore returns the store that lists the resources left in AWS when a control plane was removed. A later installation reads the
+// list and reuses those resources. It could not create new ones, because the retained resources still have the same custom names.
 func retainedStore(states *state.Store) *state.Store {
 	return &state.Store{Objects: states.Objects, Clock: states.Clock, Prefix: layout.RemovedPlanePrefix}
 }
@@ -58,8 +58,8 @@ func Retained(ctx context.Context, states *state.Store, stack, region string) ([
 	return note.Orphans, nil
 }
 
-// Recall lets a reinstalled stack reuse the resources that it retained when it was deleted. If the stack has no state, Recall creates
-// state that lists the resources recorded by [Remember] as orphans (retained resources). The next deploy then adopts them.
+// Recall lets a reinstalled stack reuse the resources that it retained when it was deleted. It does nothing if the stack has state.
+// Otherwise it creates a state file that lists the retained resources, as saved by [Remember]. The next deploy then adopts those resources.
 func Recall(ctx context.Context, states *state.Store, stack, region string) error {
 	if _, _, err := states.Load(ctx, stack, region); !state.IsNotFound(err) {
 		return err

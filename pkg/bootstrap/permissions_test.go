@@ -58,8 +58,8 @@ func (b *unconfiguredS3) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 	}
 }
 
-// TestCreatingTheStateBucketNeedsTheDocumentedPermissions checks the calls of `bootstrap --bucket-only` against the policy. It covers accounts
-// with no state bucket, an unconfigured one, and a legacy one.
+// TestCreatingTheStateBucketNeedsTheDocumentedPermissions compares the AWS calls of `bootstrap --bucket-only` with the IAM policy from
+// BucketPermissions. The account starts with no state bucket, with an unconfigured one, with one that has the legacy name, or with both.
 func TestCreatingTheStateBucketNeedsTheDocumentedPermissions(t *testing.T) {
 	const account, region, key = "111122223333", "eu-west-1", "AKIAEXAMPLE"
 	name := statebucket.DefaultName(account)

@@ -27,8 +27,8 @@ const roleStackName = descriptor.RoleStack
 // RoleStackName returns the name of the stack that contains the execution role for the control plane's own account.
 func RoleStackName(plane string) string { return named(roleStackName, plane) }
 
-// RoleName returns the name of the execution role, the IAM role under which a control plane deploys. The name matches ExecutionRoleNames in
-// the control plane's template, which limits the roles that its Lambda functions may assume.
+// RoleName returns the name of the execution role, the IAM role under which a control plane deploys. The control plane's Lambda functions
+// may assume only roles whose names match ExecutionRoleNames in the control plane's template, so this name has to match.
 func RoleName(plane, region string) string { return "slipway-execution-" + plane + "-" + region }
 
 // PoliciesParameter is the name of the stack parameter that lists the ARNs of the execution role's policies.
@@ -65,12 +65,12 @@ type ExecutionRole struct {
 	Boundary string
 	// Path is the role's IAM path, or "".
 	Path string
-	// Standby is a second control plane, or nil. The role trusts that control plane too, and is not allowed to modify it.
+	// Standby is a second control plane that may also assume this role, or nil. The role is not allowed to modify that control plane.
 	Standby *installed.Standby
 }
 
-// Stack returns the role's stack. The role trusts the roles of the control plane's Lambda functions. The argument is the name of the
-// control plane's stack.
+// Stack returns the stack that creates the execution role. The role trusts the IAM roles of the control plane's Lambda functions. It reads
+// their ARNs from the outputs of the control plane's stack, whose name is planeStack.
 func (r ExecutionRole) Stack(planeStack string) (*assembly.Stack, error) {
 	var trusted []any
 	for _, output := range []string{"PlannerRoleArn", "ProvisionerRoleArn", "PublisherRoleArn", "JanitorRoleArn", "RolloutRoleArn"} {
@@ -124,8 +124,8 @@ func (r ExecutionRole) Stack(planeStack string) (*assembly.Stack, error) {
 }
 
 // WritePolicy stores the initial admission policy (the file that says who may deploy what), unless a policy already exists. The initial
-// policy lets every caller do everything under the given role. isFirst is true if the stored policy is an unedited initial policy, of
-// either this release or release 0.2.0.
+// policy allows every caller to do everything, under the given IAM role. isFirst is true if the stored policy is still the initial one,
+// exactly as this release or release 0.2.0 writes it.
 func WritePolicy(ctx context.Context, objects objectstore.Store, roleARN string) (isFirst bool, err error) {
 	first := firstPolicy(admission.Role{ARN: roleARN, SourceIdentity: true})
 	body, err := json.MarshalIndent(first, "", "  ")
@@ -157,8 +157,9 @@ func firstPolicy(role admission.Role) admission.Policy {
 	return p
 }
 
-// UnnamedCommands returns the commands that a newly installed admission policy would allow, but that no rule of p allows. A policy from an
-// earlier release lacks the commands added since, because Slipway never adds permissions to a stored policy by itself.
+// UnnamedCommands returns the commands that a newly installed admission policy (the file that says who may deploy what) would allow, but
+// that no rule of p allows. A policy that an earlier release installed lacks the commands that were added later, because Slipway never adds
+// permissions to a stored policy by itself.
 func UnnamedCommands(p admission.Policy) []string {
 	return slices.DeleteFunc(admission.Open().Rules[0].Commands, func(command string) bool {
 		if command == "plan" || command == "cancel" { // A rule that allows any command implicitly allows "plan" and "cancel".

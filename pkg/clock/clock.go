@@ -44,8 +44,10 @@ func (s Scaled) Wall(d time.Duration) time.Duration {
 	return min(d/200, 25*time.Millisecond)
 }
 
-// Span converts a duration in simulated AWS time to real time by dividing it by Speed. If Speed is 0, it returns d unchanged, unlike Wall.
-// Nothing is sped up in that mode: AWS latency is left out, and the remaining time is real processing.
+// Span converts a duration in simulated AWS time to real time, by dividing it by Speed.
+//
+// If Speed is 0 ("instant"), Span returns d unchanged, although Wall would shorten it. In that mode the simulation leaves out AWS's latency
+// altogether. Any time that still passes is real processing time, which is not sped up.
 func (s Scaled) Span(d time.Duration) time.Duration {
 	if s.Speed > 0 {
 		return s.Wall(d)

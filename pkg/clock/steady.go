@@ -29,8 +29,8 @@ func (s *Steady) Now() time.Time {
 	// Sub uses the monotonic clock, so it returns the elapsed time even if the wall clock was changed.
 	passed := max(now.Sub(s.read), 0)
 	s.read = now
-	// Round(0) strips Go's monotonic clock reading. A stored timestamp has none, so comparisons then give the same result before and after
-	// the time is stored.
+	// Round(0) strips Go's monotonic clock reading. A timestamp loses that reading anyway when it is stored. Stripping it here makes two
+	// times compare the same way before and after they are stored.
 	if wall := now.Round(0); s.lastReturned.IsZero() || wall.After(s.lastReturned.Add(passed)) {
 		s.lastReturned = wall
 	} else {

@@ -13,7 +13,8 @@ func Wall(c Clock) func(pause time.Duration) time.Duration {
 	return func(pause time.Duration) time.Duration { return pause }
 }
 
-// Span returns a function that converts a simulated AWS duration to the time that elapses on c. See Scaled.Span.
+// Span returns a function that converts a duration in simulated AWS time to real time. If c runs ten times as fast, ten seconds become one.
+// For a clock that is not sped up, the function returns the duration unchanged. See Scaled.Span.
 func Span(c Clock) func(time.Duration) time.Duration {
 	if scaled, ok := c.(interface {
 		Span(time.Duration) time.Duration

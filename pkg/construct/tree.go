@@ -2,13 +2,13 @@ package construct
 
 import "strings"
 
-// Tree has the origins of a stack's resources, and of those in its nested stacks. A nil Tree is empty.
+// Tree holds the construct path and source line of each resource in a stack and in its nested stacks. A nil Tree is empty.
 type Tree struct {
 	Resources map[string]Origin `json:"resources,omitempty"` // by logical id
 	Nested    map[string]*Tree  `json:"nested,omitempty"`    // by the logical id of the nested stack
 }
 
-// Of returns the origin of the resource with the given logical ID.
+// Of returns where the CDK app defines the resource with the given logical ID: its construct path and source line.
 func (t *Tree) Of(logicalID string) Origin {
 	if t == nil {
 		return Origin{}
@@ -16,7 +16,7 @@ func (t *Tree) Of(logicalID string) Origin {
 	return t.Resources[logicalID]
 }
 
-// In returns the tree of the nested stack with the given logical ID.
+// In returns the part of the Tree that describes the resources of one nested stack, given that stack's logical ID.
 func (t *Tree) In(logicalID string) *Tree {
 	if t == nil {
 		return nil
@@ -61,7 +61,8 @@ func NewTree(notes []Note) *Tree {
 
 func emptyTree() *Tree { return &Tree{Resources: map[string]Origin{}, Nested: map[string]*Tree{}} }
 
-// nearest returns the value for path or its nearest ancestor, or fallback.
+// nearest looks up a construct path in the map. If the path is missing, it tries each ancestor: "A/B/C", then "A/B", then "A". It returns
+// fallback if none is found.
 func nearest[T any](at map[string]T, path string, fallback T) T {
 	// The loop hashes every prefix of the path, which takes quadratic time. Truncate a very long path first.
 	path = path[:min(len(path), 8*longest)]

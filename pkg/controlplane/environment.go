@@ -20,7 +20,7 @@ const (
 	StateBucketVariable = "STATE_BUCKET"
 	// StateBucketRegionVariable is the state bucket's region. It defaults to the function's region.
 	StateBucketRegionVariable = "STATE_BUCKET_REGION"
-	// TableNameVariable holds the name of the DynamoDB table that stores the run log.
+	// TableNameVariable holds the name of the DynamoDB table that stores the status, operations and events of every run, such as a deploy.
 	TableNameVariable = "TABLE_NAME"
 	// RunStateMachineVariable holds the ARN of the state machine that executes runs. The functions take the control plane's account ID from
 	// it.
@@ -32,7 +32,8 @@ const (
 	JournalDaysVariable = "JOURNAL_DAYS"
 	// VaultKeyVariable identifies the KMS key that encrypts a run's secrets. If it is not set, stacks with NoEcho values are rejected.
 	VaultKeyVariable = "VAULT_KEY_ID"
-	// UploadsBucketVariable holds the name of the bucket to which callers upload assemblies. The inboxes are in the same bucket.
+	// UploadsBucketVariable holds the name of the bucket to which users upload cloud assemblies. That bucket also holds the inboxes, which
+	// are S3 prefixes where every upload starts a deploy.
 	UploadsBucketVariable = "UPLOADS_BUCKET"
 	// EventBusVariable holds the name of the EventBridge bus that receives events about runs. If it is not set, no events are sent.
 	EventBusVariable = "EVENT_BUS"
@@ -45,7 +46,8 @@ const (
 	AssetStorageVariable = "ASSET_STORAGE"
 	// AccountConcurrencyVariable holds the stack parameter AccountConcurrency, the account's Lambda concurrency.
 	AccountConcurrencyVariable = "ACCOUNT_CONCURRENCY"
-	// ConcurrencyLimitVariable holds the stack parameter ConcurrencyLimit. If neither variable is set, concurrency is unlimited.
+	// ConcurrencyLimitVariable holds the ConcurrencyLimit parameter of the control plane's stack. If neither this variable nor
+	// AccountConcurrencyVariable is set, any number of operations may run at once.
 	ConcurrencyLimitVariable = "CONCURRENCY_LIMIT"
 	// StateFormatVariable is the state format version for new stacks, unless a deploy specifies one.
 	StateFormatVariable = state.FormatVariable
@@ -53,24 +55,27 @@ const (
 
 const defaultRunLogDays = 90
 
-// Environment is the configuration that a function receives from its control plane.
+// Environment is the configuration of one of the control plane's Lambda functions. It is read from environment variables.
 type Environment struct {
 	StateBucket       string
 	StateBucketRegion string // "" means the function's region
 	TableName         string
 	VaultKey          string // the KMS key that encrypts secrets, or "" if there is none
-	UploadsBucket     string // if empty, all uploads are rejected
-	EventBus          string // optional
-	RunStateMachine   arn.ARN
-	// RolloutStateMachine is set only for the rollout function.
+	// UploadsBucket is the bucket to which users upload cloud assemblies. If it is empty, all uploads are rejected.
+	UploadsBucket   string
+	EventBus        string // optional
+	RunStateMachine arn.ARN
+	// RolloutStateMachine is the ARN of the state machine that executes rollouts (staged deploys to several environments). Only the Lambda
+	// function that handles rollouts receives it.
 	RolloutStateMachine string
 	// ResponsesRole is the role that presigns the response URLs of custom resources. "" means the function's own role.
 	ResponsesRole string
-	// JournalRetention is how long the run log keeps a closed run's events and operations. 0 means forever.
+	// JournalRetention is how long DynamoDB keeps the events and operations of a finished run, such as a deploy. 0 means forever.
 	JournalRetention time.Duration
 	// StateFormat is the state format version for new stacks. 0 selects the newest suitable version.
 	StateFormat int
-	// OwnStorage makes runs publish assets to Slipway's own asset storage instead of the CDK bootstrap's, wherever that storage exists.
+	// OwnStorage makes deploys publish assets to Slipway's own bucket and repository, wherever those exist, instead of to the ones from
+	// `cdk bootstrap`.
 	OwnStorage bool
 	// Limit is how many operations the control plane runs at once; 0 is no limit.
 	Limit int

@@ -10,7 +10,7 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/iampolicy"
 )
 
-// Only this control plane may assume the role in examples/execution-role, and only to deploy the role's intended stacks.
+// The role in examples/execution-role trusts only the control plane, and only when it deploys the stacks that the role is meant for.
 func TestTheExampleRoleTrustsTheControlPlaneForItsStacks(t *testing.T) {
 	b, err := os.ReadFile("../../examples/execution-role/template.json")
 	if err != nil {

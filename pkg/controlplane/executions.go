@@ -14,7 +14,7 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/run"
 )
 
-// executions manages the executions of runs in Step Functions.
+// executions starts, inspects and wakes the Step Functions executions that carry out Slipway's commands, such as a deploy.
 type executions struct {
 	client *sfn.Client
 	env    Environment
@@ -66,8 +66,9 @@ func (e executions) Start(ctx context.Context, name string, input []byte) error 
 	return nil
 }
 
-// HolderAlive implements run.Executions. It reports whether the process that has claimed an operation is still running. Lambda offers no
-// way to find out, so it always returns true. Recovery therefore waits until the claim (a lease) expires.
+// HolderAlive implements run.Executions. It is meant to report whether the process that is working on an operation is still running. Lambda
+// offers no way to find out, so it always returns true. Another process can therefore take over the operation only after the first one's
+// lease (its time-limited claim) has expired.
 func (executions) HolderAlive(context.Context, string) bool { return true }
 
 // Wake completes the Step Functions task that waits for the given task token. If the task is no longer waiting, Wake still returns nil.

@@ -77,7 +77,7 @@ func (f *Function) Invoke(ctx context.Context, payload []byte) (out []byte, err 
 	defer func() {
 		failure := messages.InvokeResponse_Error{}
 		if r := recover(); r != nil {
-			// Log only the type and the stack trace, because the panic value may contain secrets.
+			// Log only the Go type of the panic value and the stack trace, because the value itself may contain secrets.
 			logger.Error("panic", "kind", fmt.Sprintf("%T", r), "stack", string(debug.Stack()))
 			failure.Type = errorPanic
 			failure.Message = "the function panicked: its log says where"
@@ -107,7 +107,8 @@ func (f *Function) Invoke(ctx context.Context, payload []byte) (out []byte, err 
 	return f.Handle(plane, ctx, payload)
 }
 
-// open creates the Plane on first use and caches it. If that fails, the next invocation tries again.
+// open creates the Plane (the deployment engine with its AWS clients) on first use, and caches it. If creating it fails, the next Lambda
+// invocation tries again.
 func (f *Function) open(ctx context.Context) (*Plane, error) {
 	f.mu.Lock()
 	defer f.mu.Unlock()

@@ -171,7 +171,8 @@ func (r *runtimeAPI) ServeHTTP(w http.ResponseWriter, q *http.Request) {
 	var failure struct {
 		ErrorType string `json:"errorType"`
 	}
-	_ = json.Unmarshal(body, &failure) // an error is ignored, because only the body of a failed invocation has an error type
+	// Ignore the error. Only a failed invocation sends a body with an errorType field, and a successful one may send anything.
+	_ = json.Unmarshal(body, &failure)
 	w.WriteHeader(http.StatusAccepted)
 	r.outcome <- outcome{path: q.URL.Path, errorType: failure.ErrorType, body: string(body)}
 }

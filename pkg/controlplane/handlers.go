@@ -9,7 +9,8 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/run"
 )
 
-// Planner is the Lambda handler that starts a run, chooses which operations to start next (a wave), and finishes the run.
+// Planner is the Lambda handler that steers a run, such as a deploy. It starts the run, repeatedly chooses the resource operations that can
+// start next, and finishes the run.
 func (p *Plane) Planner(ctx context.Context, payload []byte) ([]byte, error) {
 	answer, err := p.expire(ctx, p.Engine.HandlePlanner, payload)
 	if err != nil {
@@ -18,7 +19,7 @@ func (p *Plane) Planner(ctx context.Context, payload []byte) ([]byte, error) {
 	return p.withDrift(ctx, payload, answer)
 }
 
-// Provisioner carries out one operation on one resource.
+// Provisioner is the Lambda handler that carries out one operation, such as a create or a delete, on one AWS resource.
 func (p *Plane) Provisioner(ctx context.Context, payload []byte) ([]byte, error) {
 	return p.Engine.HandleProvisioner(ctx, payload)
 }
@@ -28,8 +29,8 @@ func (p *Plane) Publisher(ctx context.Context, payload []byte) ([]byte, error) {
 	return p.Engine.HandlePublisher(ctx, payload)
 }
 
-// Janitor is the maintenance handler. Depending on the payload, it recovers one run whose execution has died, finds and recovers all such
-// runs (a sweep), or performs a scheduled action.
+// Janitor is the Lambda handler for maintenance. The payload selects one of three jobs: recover one run (such as a deploy) whose Step
+// Functions execution has died, find and recover all runs in that state, or start a scheduled action such as a drift check.
 func (p *Plane) Janitor(ctx context.Context, payload []byte) ([]byte, error) {
 	switch logFieldsOf(payload).Action {
 	case run.ActionSweep:
@@ -42,8 +43,9 @@ func (p *Plane) Janitor(ctx context.Context, payload []byte) ([]byte, error) {
 	return p.expire(ctx, p.Engine.HandleJanitor, payload)
 }
 
-// expire calls the given handler. For each run that the handler has ended, it then sets a TTL on the run's events and operations in
-// DynamoDB. A failure to set the TTL is only logged. The run has already released its lock, so the only cost is a little storage.
+// expire calls the given handler, whose response may report that runs (commands such as a deploy) have ended. It then sets a TTL on the
+// DynamoDB items for those runs' events and operations. If setting the TTL fails, expire only logs the error, because the items merely take
+// up a little storage.
 func (p *Plane) expire(ctx context.Context, handle func(context.Context, []byte) ([]byte, error), payload []byte) ([]byte, error) {
 	ctx, wait := sendInBackground(ctx)
 	defer wait()

@@ -26,7 +26,7 @@ func (tr *planeFixture) including() string {
 		"Fn::Transform":{"Name":"AWS::Include","Parameters":{"Location":"s3://%s/%s"}}}}}}`, strings.Repeat("x", macro.MaxInline), tr.plane.env.StateBucket, snippetKey)
 }
 
-// includes probes whether the emulator supports the macro that includes template snippets.
+// includes returns a probe that checks whether the AWS emulator runs the AWS::Include transform in a change set.
 func includes(client *cloudformation.Client, body string) emulators.Capability {
 	return emulators.Capability{
 		Name: "CloudFormation: a change set runs AWS::Include", Cases: []string{"a snippet"},

@@ -21,10 +21,11 @@ const (
 
 	// RunsMetric counts finished runs. A deploy of several stacks counts once as a whole, and once more for each stack.
 	RunsMetric        = "Runs"
-	RunDurationMetric = "RunDuration"      // from the submission of a run to its end, in seconds
-	OperationsMetric  = "Operations"       // finished operations on resources and assets
-	SettledMetric     = "Settled"          // interrupted runs that were recovered
-	DriftedMetric     = "DriftedResources" // the number of drifted resources in a stack, emitted at each scheduled drift check
+	RunDurationMetric = "RunDuration" // from the submission of a run to its end, in seconds
+	OperationsMetric  = "Operations"  // finished operations on resources and assets
+	// SettledMetric counts the runs, such as deploys, that were interrupted and then recovered.
+	SettledMetric = "Settled"
+	DriftedMetric = "DriftedResources" // the number of drifted resources in a stack, emitted at each scheduled drift check
 
 	ThrottledMetric = "ThrottledOperations" // operation attempts that AWS throttled in a stack's account
 	// QueuedMetric is the number of runs that wait in the control plane's queue. The scheduled maintenance job emits it.
@@ -43,11 +44,13 @@ type metrics struct {
 type metric struct {
 	name, unit string
 	value      float64
-	dimension  string // "" if PlaneDimension is the only dimension
-	of         string // the dimension's value
+	// dimension is the name of the metric's second dimension, if it has one. The first is always the control plane's name.
+	dimension string
+	of        string // the dimension's value
 }
 
-// write emits one log line for each metric. The IDs in the given map are written as plain properties, not as dimensions.
+// write emits one log line for each metric. It adds the entries of the "about" map to each line as plain JSON fields, not as CloudWatch
+// dimensions.
 func (m *metrics) write(found []metric, about map[string]string) {
 	if m == nil || m.out == nil {
 		return
@@ -79,7 +82,8 @@ func (m *metrics) write(found []metric, about map[string]string) {
 	}
 }
 
-// metricsOf derives metrics from a function's response. A retried invocation is counted twice, which the alarms and graphs tolerate.
+// metricsOf derives CloudWatch metrics from the payload and the response of one Lambda invocation. If an invocation is retried, it is
+// counted twice. That is accurate enough for the alarms and graphs.
 func metricsOf(payload, response []byte, now time.Time) []metric {
 	var input struct {
 		Action string `json:"action"`
@@ -123,8 +127,8 @@ func metricsOf(payload, response []byte, now time.Time) []metric {
 		out = append(out, metric{name: OperationsMetric, unit: "Count", value: output.Before, dimension: StatusDimension, of: string(runlog.OpSucceeded)})
 	}
 	for _, status := range output.Ended {
-		// The "ended" field holds the statuses of operations. In the response of the scheduled maintenance job, it holds run IDs instead, which
-		// must not be counted.
+		// The response's "ended" field usually holds the statuses of operations. The scheduled maintenance job puts run IDs in the same
+		// field. This check skips those IDs, so that they are not counted as operations.
 		if status.Ended() {
 			out = append(out, metric{name: OperationsMetric, unit: "Count", value: 1, dimension: StatusDimension, of: string(status)})
 		}

@@ -32,9 +32,9 @@ var noticeTypes = map[runlog.EventType]string{
 	runlog.RunStarted: "Run Started", runlog.ApprovalRequested: "Approval Requested", runlog.RunFinished: "Run Finished",
 }
 
-// notifyingRunLog wraps the DynamoDB store of run events, and also notifies EventBridge when a run starts or ends. If an invocation crashes
-// before it has marked the run as finished, its retry appends the final event again. A notification can therefore be sent twice, but is
-// never lost.
+// notifyingRunLog wraps the DynamoDB store of run events, and also notifies EventBridge when a run starts or ends. If a Lambda invocation
+// crashes before it has marked the run as finished, the retry stores the run's final event again. EventBridge may therefore be notified
+// twice, but a crash never loses a notification.
 type notifyingRunLog struct {
 	*dynamo.Store
 	bus bus
@@ -54,8 +54,8 @@ func (n notifyingRunLog) Append(ctx context.Context, events ...runlog.Event) err
 	return nil
 }
 
-// UpdateHeader implements runlog.Store. It updates the run's status, but first waits until this invocation's EventBridge notifications have
-// been sent. The order matters: once the status is updated, a retry after a crash would not send them again.
+// UpdateHeader implements runlog.Store. It stores a run's status, but first waits until this Lambda invocation has sent its EventBridge
+// events. If it stored the status first and then crashed, the retry would see the new status and would never send the events.
 func (n notifyingRunLog) UpdateHeader(ctx context.Context, h runlog.Header) (runlog.Header, error) {
 	if sent, ok := ctx.Value(notificationQueueKey{}).(*notificationQueue); ok {
 		sent.wait()
@@ -106,8 +106,8 @@ func (s *notificationQueue) wait() {
 // bus is an EventBridge event bus.
 type bus struct {
 	put func(context.Context, *eventbridge.PutEventsInput, ...func(*eventbridge.Options)) (*eventbridge.PutEventsOutput, error)
-	// name is the name of the bus. machine is the ARN of the state machine that executes runs. It is sent with each event, so that
-	// EventBridge rules can tell control planes apart.
+	// name is the name of the event bus. machine is the ARN of the control plane's Step Functions state machine. Each event includes that
+	// ARN, so that an EventBridge rule can tell which control plane sent the event.
 	name, machine string
 	logger        *slog.Logger
 }
@@ -124,8 +124,8 @@ func (p *Plane) bus(cfg aws.Config) bus {
 	return bus{eventbridge.NewFromConfig(cfg).PutEvents, p.env.EventBus, p.env.RunStateMachine.String(), p.Engine.Logger}
 }
 
-// AnnounceApproval sends an "Approval Requested" event to EventBridge for an approval that no run waits for, such as a manual approval step
-// of a rollout (a staged deploy). It does nothing if no event bus is configured. It logs errors instead of returning them.
+// AnnounceApproval sends an "Approval Requested" event to EventBridge. Use it for an approval that is not part of a single deploy, such as
+// a manual step between the deploys of a rollout. It does nothing if no event bus is configured. It logs errors instead of returning them.
 func (p *Plane) AnnounceApproval(ctx context.Context, cfg aws.Config, detail any) {
 	if p.env.EventBus == "" {
 		return
@@ -136,8 +136,8 @@ func (p *Plane) AnnounceApproval(ctx context.Context, cfg aws.Config, detail any
 	}
 }
 
-// notify forwards a run's first event, last event and approval requests to EventBridge. It skips read-only runs. It does not return
-// errors, so that an unavailable bus never prevents the release of a lock.
+// notify forwards some of a run's events to EventBridge: its start, its end and its approval requests. It skips read-only commands such as
+// plan. It logs errors instead of returning them, so that a run still releases its stack's lock if the event bus is unavailable.
 func (b bus) notify(ctx context.Context, events []runlog.Event) {
 	for _, e := range events {
 		if noticeTypes[e.Type] == "" || e.Command == runlog.CommandPlan || e.Command == tasks.StateList || e.Command == tasks.StackView || e.Command == tasks.Audit {
