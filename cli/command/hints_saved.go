@@ -93,7 +93,8 @@ func (s savedRequests) savePlan(file planfile.File) {
 	s.save(planID(file), names...)
 }
 
-// checkFresh is like File.CheckFresh. If the plan was saved on this machine, the error includes the command to regenerate the plan.
+// checkFresh returns an error if a saved plan is out of date, as planfile.File.CheckFresh does. If the plan was saved on this machine, the
+// error also includes the command that regenerates the plan.
 func (s savedRequests) checkFresh(file planfile.File, now []plan.StackView) error {
 	stale := diag.From(file.CheckFresh(now))
 	if len(stale) == 0 {

@@ -90,7 +90,8 @@ func (f *importFlags) call(ctx context.Context) (t taskCall, question string, er
 	return taskCall{command: tasks.Import, input: tasks.ImportInput{Resources: resources, Tags: tags, ByName: f.Auto || !selects}}, "Import these?", nil
 }
 
-// resolveImports changes the keys of a mapping to logical IDs.
+// resolveImports converts the keys of resources to logical IDs. The keys name the resources to import, and the user may have written them
+// as construct paths.
 func resolveImports(declared []addrs.Resource, resources map[string]tasks.Selector) error {
 	for _, address := range slices.Sorted(maps.Keys(resources)) {
 		r, ok, err := addrs.Find(declared, address)

@@ -15,8 +15,8 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/synth"
 )
 
-// These timeouts limit how long a command may take to find the app's default account, if the command has no Plane to ask. The timeout for
-// EC2 instance role credentials is short, because outside EC2 the metadata service may never respond.
+// These timeouts limit how long a command may take to find the app's default account from the user's AWS credentials. The timeout for EC2
+// instance role credentials is short, because outside EC2 the metadata service may never respond.
 const (
 	identityTimeout = 10 * time.Second
 	instanceTimeout = time.Second

@@ -51,7 +51,7 @@ type environment struct {
 	getenv  func(string) string
 	clock   clock.Clock
 	open    func(context.Context, globalFlags) (Plane, error)
-	// evidence fetches the logs of failures. It may be nil.
+	// evidence returns a function that fetches the AWS logs that explain a failure. It may be nil.
 	evidence func(globalFlags) diagnosis.Fetcher
 	// json is true if the command prints a JSON document.
 	json bool
@@ -70,11 +70,12 @@ type environment struct {
 	settings appliedSettings
 	// global holds the global flags. They are needed to run the CDK app when a construct path must be resolved to a stack or a resource.
 	global *globalFlags
-	// app holds the app's flags, for the same purpose.
+	// app holds the flags, such as --app and --context, for running the CDK app when a construct path must be resolved.
 	app appFlags
-	// addressed caches the stacks and resources that were found by running the app.
+	// addressed caches the CDK app's stacks and resources, after the app was run to look up a name or a construct path.
 	addressed *addressedApp
-	// ownOutput detects the files that the app itself writes. It is set only while the watch command runs an app.
+	// ownOutput detects files that the CDK app itself writes, so that they don't trigger another deploy. It is set only while the watch
+	// command runs an app.
 	ownOutput *ownOutput
 	// atPrompt is true if the process leads its own process group, which indicates an interactive shell instead of a script.
 	atPrompt bool
@@ -87,7 +88,7 @@ type environment struct {
 	interrupts *interrupts
 	// stop cancels the command.
 	stop context.CancelCauseFunc
-	// unfinished is the advice to print if the credentials expire while the command is following a run.
+	// unfinished is the advice to print if the credentials expire while the command is showing a run's progress.
 	unfinished string
 }
 

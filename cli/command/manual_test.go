@@ -47,7 +47,7 @@ func TestTheManualListsCommandsAndFlags(t *testing.T) {
 	}
 }
 
-// manualFlag is a flag in the manual, together with the commands in which the flag has the same meaning.
+// manualFlag is a command-line flag as the user manual lists it, with the commands in which the flag has the same meaning.
 type manualFlag struct {
 	flag     *pflag.Flag
 	commands []string
@@ -87,7 +87,8 @@ func unlistedTable(root *cobra.Command) string {
 		}
 		cmd.LocalNonPersistentFlags().VisitAll(func(f *pflag.Flag) {
 			for _, why := range f.Annotations[unlisted] {
-				if f.Name == "state-account" { // This flag means the same in every command, so its row names no command.
+				// This flag means the same in every command, so its row in the manual's table does not name a command.
+				if f.Name == "state-account" {
 					rows = append(rows, fmt.Sprintf("|`--%s`|%s|\n", f.Name, why))
 				} else {
 					rows = append(rows, fmt.Sprintf("|`%s --%s`|%s|\n", name, f.Name, why))
@@ -165,7 +166,7 @@ func TestAdviceNamesCommandsThatExist(t *testing.T) {
 	check := func(where, text string) {
 		for _, m := range advised.FindAllStringSubmatch(text, -1) {
 			if m[1] == "command" || m[1] == "itself" {
-				continue // the match is prose, not a command
+				continue // these words follow "slipway" in ordinary sentences, and are not subcommands
 			}
 			seen++
 			cmd, _, err := root.Find([]string{m[1]})

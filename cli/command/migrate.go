@@ -62,7 +62,7 @@ CloudFormation stack or a glob; the default is every stack in the region. It exi
 	return cmd
 }
 
-// migration returns the task that migrates a stack from CloudFormation, and its confirmation question.
+// migration returns the request to migrate a stack from CloudFormation to Slipway, and the question that the user must confirm first.
 func migration(in tasks.HandoverInput) (_ taskCall, question string) {
 	if in.Abort {
 		return taskCall{command: tasks.Migrate, input: in}, "Leave these with CloudFormation?"

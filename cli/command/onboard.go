@@ -190,7 +190,8 @@ func projectQualifier() (string, error) {
 	return qualifier, err
 }
 
-// onboard shows the plan, asks for confirmation, applies the plan, and prints the admission rule.
+// onboard prepares an account for deploys. It shows the plan, asks for confirmation and applies the plan. It then prints the rule to add to
+// the admission policy (the file that says who may deploy which stacks).
 func (env *environment) onboard(ctx context.Context, cfg aws.Config, f *onboardFlags) error {
 	plan, err := onboarding.NewPlan(ctx, cfg, env.clock, f.Request)
 	if err != nil {

@@ -67,8 +67,8 @@ func (env *environment) withPlane(ctx context.Context, g *globalFlags, f func(Pl
 	return f(plane)
 }
 
-// withOptionalPlane is for commands that can work without a Plane. With --local or --direct, it opens the Plane to get the app's default
-// account. Otherwise it passes nil to f.
+// withOptionalPlane is for commands that can work without a Plane (the backend that executes commands). With --local or --direct, it still
+// opens the Plane, to get the app's default account. Otherwise it passes nil to f.
 func (env *environment) withOptionalPlane(ctx context.Context, g *globalFlags, f func(Plane) error) error {
 	if !g.Local && !g.Direct {
 		return f(nil)

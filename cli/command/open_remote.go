@@ -59,8 +59,8 @@ func prepareInstallation(cmd *cobra.Command, g *globalFlags) error {
 	case given("plane-region") && g.Region != g.PlaneRegion:
 		return usage(name+" works in one region, but --region and --plane-region differ", "Leave out one of them.")
 	}
-	// Unless --account is on the command line, the doctor command ignores g.Account. The value then comes from an environment variable that
-	// is meant for deploys, and doctor checks all accounts without changing anything.
+	// The doctor command ignores g.Account if the value comes from the environment instead of from --account. That environment variable is
+	// meant for deploys, whereas doctor checks all accounts and changes nothing.
 	if g.Account == "" || name == "doctor" && !given("account") {
 		return nil
 	}
@@ -68,7 +68,8 @@ func prepareInstallation(cmd *cobra.Command, g *globalFlags) error {
 	if err != nil {
 		return err
 	}
-	cfg.Region = cmp.Or(cfg.Region, localRegion) // any region works for STS
+	// A region is required, but any region works for the STS call that returns the account ID.
+	cfg.Region = cmp.Or(cfg.Region, localRegion)
 	own, err := direct.Account(cmd.Context(), cfg)
 	if err != nil {
 		return err

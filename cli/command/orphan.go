@@ -47,8 +47,8 @@ RESOURCE is a logical ID, NESTED/ID in a nested stack, or a construct path.`,
 // that construct.
 func (env *environment) resolveOrphans(ctx context.Context, plane Plane, d desired, addresses []string) (ids []string, err error) {
 	declared := env.declaredResources(d.asm, d.stacks)
-	// Logical IDs and full construct paths are passed on unchanged, because the run can resolve them itself. The state is read only for
-	// other addresses, so only those require permission to read it.
+	// Logical IDs and full construct paths are passed on unchanged, because the deploy engine can resolve them itself. The CLI reads the
+	// stack's state only if a resource is named in some other way. Only then does the user need permission to read the state.
 	hasPaths := bytes.Contains(d.stacks[0].Template, []byte(`"aws:cdk:path"`))
 	isPlain := func(address string) bool {
 		path := strings.TrimSuffix(address, "/") + "/"

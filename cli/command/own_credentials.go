@@ -63,7 +63,8 @@ func (env *environment) checkStacks(ctx context.Context, g globalFlags, patterns
 	return migratecheck.Run(ctx, clients, in, patterns, func(stack string) { env.streams.Working("Checking " + stack) })
 }
 
-// ownEvidence returns a fetcher of failure logs that uses the user's credentials. The credentials are loaded on first use.
+// ownEvidence returns a function that fetches the AWS logs that explain a failure. It uses the user's own credentials, and loads them on
+// first use.
 func ownEvidence(g globalFlags) diagnosis.Fetcher {
 	return func(ctx context.Context, lead diagnosis.Lead) []diagnosis.Evidence {
 		there := g

@@ -27,10 +27,12 @@ func (f *ownershipFlags) register(cmd *cobra.Command) {
 	cmd.ValidArgsFunction = cobra.NoFileCompletions
 }
 
-// resolver converts the resource addresses in a task's input to the form that the run expects.
+// resolver converts the construct paths in the input of a command, such as import or refactor, to the logical IDs that the deploy engine
+// expects.
 type resolver func(Plane, desired) error
 
-// changeOwners runs a command that changes which stack owns a resource, such as import or refactor. resolve may be nil.
+// changeOwners runs a command that changes which stack owns a resource, such as import or refactor. The resolve callback converts the
+// construct paths in the command's input to logical IDs. It may be nil.
 func (env *environment) changeOwners(ctx context.Context, global *globalFlags, stacks []string, f ownershipFlags, t taskCall, question string, resolve resolver) error {
 	return env.withPlane(ctx, global, func(plane Plane) error {
 		several := t.command == tasks.Refactor

@@ -9,9 +9,9 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/runlog"
 )
 
-// needsNoPlanRun reports whether a deploy can start without a separate run that computes the plan first. That is possible if the deploy
-// needs no approval. The command then shows the plan that the deploy itself computes. Stacks with container images are always planned
-// first, because submitting the deploy builds the images.
+// needsNoPlanRun reports whether a deploy can start at once, without first computing its plan in a separate run. That is possible if the
+// deploy needs no approval. The command then shows the plan that the deploy computes for itself. Stacks with container images are always
+// planned first, because starting the deploy builds the images.
 func needsNoPlanRun(plane Plane, stacks []*assembly.Stack, f changeFlags, c change) bool {
 	decided := f.Yes && !f.DryRun && f.keepsStateful == "" && c.checkSavedPlan == nil
 	hasImages := slices.ContainsFunc(stacks, func(s *assembly.Stack) bool {

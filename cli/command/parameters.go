@@ -80,7 +80,7 @@ func (f parameterFlags) resolve(ctx context.Context, stacks []*assembly.Stack) (
 	return values, tags, err
 }
 
-// assign distributes the given values to the stacks that declare their parameters.
+// assign gives each parameter value in list to the stacks whose templates declare that parameter.
 func assign(list []given, stacks []*assembly.Stack) (map[string]map[string]string, error) {
 	declared := make(map[string][]string, len(stacks))
 	for _, s := range stacks {
@@ -125,7 +125,7 @@ func assign(list []given, stacks []*assembly.Stack) (map[string]map[string]strin
 	return out, diags.Err()
 }
 
-// stacks returns the stacks that the value applies to.
+// stacks returns the stacks that this parameter value applies to.
 func (g given) stacks(all []*assembly.Stack) ([]*assembly.Stack, *diag.Diagnostic) {
 	if g.stack == "" {
 		return all, nil
@@ -262,7 +262,8 @@ func parseParameters(body []byte) (list []given, problem string) {
 		}
 		for i, e := range entries {
 			if e.UsePreviousValue && e.ParameterValue == nil {
-				continue // Skip the entry. A parameter without a value keeps its previous value anyway.
+				// Skip an entry that has only UsePreviousValue. A parameter that is given no value keeps its previous value anyway.
+				continue
 			}
 			value, ok := scalar.Text(e.ParameterValue)
 			if e.ParameterKey == "" || !ok {

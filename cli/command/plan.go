@@ -20,9 +20,9 @@ import (
 // running it.
 type deployInspector func(ctx context.Context, plane Plane, d desired, c change) error
 
-// beforeDeploy sets up cmd as a command that inspects a deploy without running it, such as plan. cmd gets the arguments of the deploy
-// command, and those of its flags that determine what is deployed. When cmd runs, it prepares the deploy and passes it to the callback
-// named instead.
+// beforeDeploy sets up cmd as a command that inspects a deploy without running it, such as `slipway plan`. cmd accepts the same arguments
+// as `slipway deploy`, and the flags that determine what is deployed. When cmd runs, it prepares the deploy and then calls the last
+// argument of beforeDeploy in place of deploying.
 func beforeDeploy(env *environment, global *globalFlags, cmd *cobra.Command, instead deployInspector) {
 	deploy, f := deployCommand(env, global)
 	f.change.inspect = instead
@@ -40,7 +40,8 @@ func beforeDeploy(env *environment, global *globalFlags, cmd *cobra.Command, ins
 	cmd.ValidArgsFunction = deploy.ValidArgsFunction
 }
 
-// isRunOnlyFlag reports whether a flag of deploy only affects how the run is started and displayed.
+// isRunOnlyFlag reports whether a flag of `slipway deploy` affects only how the deploy is started and displayed, and not what is deployed.
+// Examples are --yes and --detach.
 func isRunOnlyFlag(flag *pflag.Flag) bool {
 	return slices.Contains(flag.Annotations[flagGroup], groupOutput) ||
 		slices.Contains([]string{"yes", "dry-run", "wait-for-lock", "detach", "require-approval", "on-drift"}, flag.Name)

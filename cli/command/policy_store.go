@@ -152,7 +152,7 @@ func (p *storedPolicy) replace(ctx context.Context, body []byte) error {
 		}}
 	}
 	if now, err := p.objects.Get(ctx, admission.PolicyKey); err == nil && bytes.Equal(now.Body, body) {
-		return nil // an earlier attempt succeeded, but its response was lost
+		return nil // an earlier attempt to store this policy succeeded, but its response was lost
 	}
 	return diag.Diagnostics{{
 		Severity: diag.Error, Summary: "nothing was stored", Detail: "somebody else has changed " + p.location + " since the command read it",

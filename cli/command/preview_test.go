@@ -39,7 +39,7 @@ func templateWith(resources ...string) string {
 	return `{"Resources": {` + strings.Join(resources, ",") + `}}`
 }
 
-// logTo creates a log group outside any stack, as Lambda does.
+// logTo creates a log group that belongs to no stack, as Lambda does when a function first writes logs.
 func (w groupWorld) logTo(name string) {
 	w.Helper()
 	p, _, err := w.plane.Engine.Providers.For(resourcetype.LogGroup, "", nil)
@@ -92,7 +92,7 @@ func TestAPreviewKeepsWhatItHasNotCreated(t *testing.T) {
 	w.synth("App", templateWith(guardedTable("own"), loggingFunction))
 	w.expect(0, deployPreview)
 
-	// Another tool imports the table.
+	// Edit the stack's state so that it looks as if another tool had imported the table.
 	rec, etag, err := w.plane.States().Load(t.Context(), "App", localRegion)
 	if err != nil {
 		t.Fatal(err)
@@ -149,8 +149,8 @@ func TestOnlyAnExpiredPreviewIsCollected(t *testing.T) {
 		w.synth(name, oneQueue)
 		w.expect(0, "deploy --yes --expires 2d --preview "+name)
 	}
-	// Remove the state of the preview's stack, and then deploy a permanent stack with the same name. The preview's own list of stacks still
-	// has that name.
+	// Remove the state of the stack "reused", and then deploy a permanent stack with the same name. The preview (a group of temporary
+	// stacks) that owned the old stack still lists that name.
 	w.expect(0, "state rm reused --yes")
 	w.expect(0, "deploy --yes")
 

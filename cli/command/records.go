@@ -42,8 +42,8 @@ func stackOutputs(ctx context.Context, files stackstate.Files, template []byte) 
 	outputs := map[string]any{}
 	for name, v := range rec.Outputs {
 		_, written := declared.Outputs[name]
-		// An output that Fn::ForEach generates does not appear by name in the template. So also keep every name that is known not to be an
-		// export name.
+		// Keep the outputs that the template declares by name. An output that Fn::ForEach generates is not declared by name, so also keep
+		// every name that the state does not list as an export name.
 		made := rec.ExportNames != nil && !slices.Contains(rec.ExportNames, name)
 		if written || made {
 			outputs[name] = diff.OutputText(v)

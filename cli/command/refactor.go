@@ -70,7 +70,8 @@ func checkMove(pair string) error {
 	return nil
 }
 
-// resolveMoves changes both sides of each move to "Stack.LogicalID". The source is looked up in the state, and the target in the app.
+// resolveMoves rewrites the source and the target of each resource move in the form "Stack.LogicalID". It looks up the source among the
+// deployed resources, and the target in the CDK app.
 func (env *environment) resolveMoves(ctx context.Context, plane Plane, d desired, moves []tasks.Move) error {
 	isPlain := func(address string) bool {
 		stack, _, ok := strings.Cut(address, ".")

@@ -84,7 +84,8 @@ Use rehearse before a large or first deploy. To see the changes property by prop
 	return cmd
 }
 
-// resolveFailAt converts the address given with --fail-at to the form that the rehearsal expects.
+// resolveFailAt looks up the resource that --fail-at names, for example by its construct path. It returns the resource's name in the form
+// that `slipway rehearse` uses to simulate the failure.
 func resolveFailAt(plans []plan.StackView, d desired, address string) (string, error) {
 	var changed []addrs.Resource
 	for _, v := range plans {
@@ -138,7 +139,8 @@ func (env *environment) compareRehearsal(ctx context.Context, plane Plane, runID
 	if err != nil || (format.Document{Member: "version", Newest: rehearsal.Version}).Decode(path, body, &r) != nil {
 		return
 	}
-	_ = os.Remove(path) // Each rehearsal is compared with only one deploy.
+	// Delete the saved estimate of `slipway rehearse`, so that it is compared with only one deploy.
+	_ = os.Remove(path)
 	runs, err := plane.Log().ListRuns(ctx, runlog.Filter{Root: runID})
 	if err != nil {
 		return

@@ -67,9 +67,9 @@ func TestReleasedInterfacesStayCompatible(t *testing.T) {
 	}
 }
 
-// nowGlobal reports whether a flag that one command had in an earlier release is now a global flag with the same type and default. line
-// describes the flag in that release, as in "flag slipway deploy --NAME …", and now has the lines for the current code. Whether the command
-// still exists is checked separately, because the command has a line of its own.
+// nowGlobal reports whether a flag that belonged to one command in an earlier release is now a global flag with the same type and default.
+// The line argument describes the old flag, as in "flag slipway deploy --NAME …". The now argument lists the current commands and flags in
+// the same format. A separate line covers the command itself, so nowGlobal does not check that the command still exists.
 func nowGlobal(line string, now []string) bool {
 	command, flag, _ := strings.Cut(line, " --")
 	return strings.HasPrefix(command, "flag ") && slices.Contains(now, "flag slipway --"+flag)
@@ -182,7 +182,7 @@ var documents = map[string]struct {
 	commands []string
 }{
 	"result":    {views.ResultDocument{}, []string{"deploy", "watch", "destroy", "rollback", "bootstrap", "runs watch"}},
-	"started":   {views.StartedDocument{}, nil}, // printed with --detach
+	"started":   {views.StartedDocument{}, nil}, // a command prints this document if it is run with --detach
 	"failure":   {views.FailureDocument{}, nil},
 	"event":     {runlog.Event{}, nil}, // one line of the file that --json-into writes
 	"diff":      {views.DiffDocument{}, []string{"diff"}},
@@ -199,7 +199,7 @@ var documents = map[string]struct {
 	"reviewed":  {views.ReviewDocument{}, []string{"runs approve", "runs reject"}},
 	"cancelled": {views.CancelDocument{}, []string{"cancel", "runs cancel"}},
 	"records":   {[]views.StateEntry{}, []string{"state list"}},
-	"record":    {json.RawMessage{}, []string{"state show", "state pull", "state browse"}}, // the stored state format; see docs/compatibility.md
+	"record":    {json.RawMessage{}, []string{"state show", "state pull", "state browse"}}, // these commands print the state file as it is stored; see docs/compatibility.md
 	"drift":     {views.TaskDocument[tasks.DriftReport]{}, []string{"drift"}},
 	"edits":     {views.TaskDocument[tasks.EditReport]{}, []string{"import", "migrate", "orphan", "export", "refactor", "state mv", "state rm", "state push", "state restore", "scrub"}},
 	"versions":  {views.TaskDocument[tasks.VersionsReport]{}, []string{"state versions"}},
@@ -218,7 +218,7 @@ var documents = map[string]struct {
 	"rollouts":  {[]eventlog.Summary{}, []string{"rollout list"}},
 	"rollout": {views.RolloutDocument{}, []string{"rollout run", "rollout show", "rollout watch", "rollout approve", "rollout reject", "rollout cancel", "rollout retry", "rollout revert",
 		"runs show", "runs watch", "runs approve", "runs reject", "cancel"}},
-	"deployed": {[]versions.Deployed{}, []string{"rollout list"}}, // printed with --versions
+	"deployed": {[]versions.Deployed{}, []string{"rollout list"}}, // `rollout list --versions` prints this document
 	"alarm":    {views.AlarmDocument{}, []string{"sandbox set-alarm"}},
 	"schemas":  {[]views.SchemaEntry{}, []string{"schema"}},
 	"outputs":  {map[string]map[string]any{}, []string{"outputs"}}, // also the format of --outputs-file
@@ -319,8 +319,8 @@ func targetLines(t *testing.T) []string {
 	return lines
 }
 
-// withoutUnpromisedTargets filters the lines that describe features added since the last release. It removes a line such as "make TARGET"
-// unless the README mentions that target.
+// withoutUnpromisedTargets filters added, which has one line for each feature that is new since the last release. It removes the lines for
+// Makefile targets ("make TARGET") that the README does not mention, because only documented targets have to stay compatible.
 func withoutUnpromisedTargets(added []string, readme string) []string {
 	var promised []string
 	for _, m := range regexp.MustCompile("(?m)(?:^ *|`|\\$ )(make [a-z-]+)").FindAllStringSubmatch(readme, -1) {

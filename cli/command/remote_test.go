@@ -23,7 +23,7 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/state"
 )
 
-// reportingFake is a fake control plane, whose state the caller can't read.
+// reportingFake is a fake control plane. As with a real one, the CLI can't read the stacks' state directly.
 type reportingFake struct {
 	*fakePlane
 	outputs map[string]map[string]any
