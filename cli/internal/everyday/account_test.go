@@ -102,8 +102,8 @@ func (a *account) s3() *s3.Client {
 	return s3.NewFromConfig(a.plain, func(o *s3.Options) { o.UsePathStyle = true })
 }
 
-// client returns an AWS configuration whose calls pass through the same checks and delays as Slipway's calls. These calls don't advance
-// the account's clock.
+// client returns an AWS configuration for the test's own calls. They pass through the same invariant checks and simulated delays as
+// Slipway's calls, but they don't advance the simulated account's clock.
 func (a *account) client() aws.Config {
 	cfg := a.plain.Copy()
 	cfg.BaseEndpoint = &a.url
@@ -138,7 +138,7 @@ func (a *account) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 // Listener, Certificates has only "the default certificate for the listener".
 var moreCertificates = regexp.MustCompile(`(?s)(<Certificates>\s*<member>.*?</member>).*?(</Certificates>)`)
 
-// serve handles all calls except those that access the state or the assets.
+// serve handles Slipway's AWS calls, except those that access the stacks' state files or the CDK assets.
 func (a *account) serve(answer *httptest.ResponseRecorder, r *http.Request, c slow.Call) {
 	a.census.begin(a, c.Service)
 	if !a.standIns.serve(answer, r, c) {

@@ -42,7 +42,7 @@ func compareAssets(t *testing.T, term terminal) {
 	}
 }
 
-// writeAssets writes an assembly with comparedAssets.
+// writeAssets writes a cloud assembly into dir. The assembly has one asset for each name in comparedAssets, to be published to bucket.
 func writeAssets(dir, bucket string) error {
 	folder := filepath.Join(dir, zippedAsset)
 	errs := []error{os.MkdirAll(filepath.Join(folder, "lib", "empty"), 0o755), syscall.Mkfifo(filepath.Join(folder, "pipe"), 0o644)}

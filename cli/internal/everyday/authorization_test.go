@@ -49,7 +49,7 @@ var reference = sync.OnceValue(func() map[string]serviceReference {
 	return decode[map[string]serviceReference](pythonFile("cfnlint/data/AdditionalSpecs/Policies.json"))
 })
 
-// readOnlyAccess is moto's copy of AWS's managed policy.
+// readOnlyAccess returns the AWS managed policy ReadOnlyAccess, as copied into the source of the emulator moto.
 var readOnlyAccess = sync.OnceValue(func() iampolicy.Document {
 	all := bytes.Split(pythonFile("moto/iam/aws_managed_policies.py"), []byte(`"""`))[1]
 	_, entry, _ := bytes.Cut(all, []byte(`"ReadOnlyAccess":`))

@@ -12,8 +12,8 @@ import (
 	"strings"
 )
 
-// listing describes an API call that lists resources. Neither emulator checks signatures, so these calls need no SDK clients and share no
-// code with the providers.
+// listing describes an API call that lists resources. The test sends it as a plain HTTP request, which works because the AWS emulators
+// don't check signatures. The test therefore shares no code with the resource providers that it checks.
 type listing struct {
 	service string
 	// request has one of three forms, depending on the service's protocol: a URL path, a form-encoded query, or the X-Amz-Target of a JSON
@@ -100,7 +100,7 @@ func (c initialInventory) begin(a *account, service string) {
 	}
 }
 
-// added returns the resources that did not exist before.
+// added returns the resources that exist now but were not in the initial inventory.
 func (c initialInventory) added(a *account) []string {
 	var out []string
 	for service, before := range c {

@@ -105,8 +105,8 @@ func (o outcome) checked(t *testing.T) tasks.CheckedStack {
 
 const differencesFile = "testdata/differences.txt"
 
-// mustBeExplained fails the test unless the finding is a known one. Known findings are listed in differencesFile, as regular expressions on
-// indented lines.
+// mustBeExplained fails the test unless a finding of `migrate --check` is listed in differencesFile. Each indented line of that file is a
+// regular expression that matches an expected finding.
 func mustBeExplained(t *testing.T, finding string) {
 	t.Helper()
 	t.Log(finding)
@@ -182,7 +182,7 @@ func checkStack(t *testing.T, a *account, name, dir string) {
 	}
 }
 
-// In markedTemplate, every name and value that a user can choose has the word "marker" or the number 777.
+// markedTemplate is a template in which every user-chosen name and value contains "marker" or 777, so a test can search output for them.
 const markedTemplate = `{
 	"Parameters": {"MarkerWord": {"Type": "String", "NoEcho": true}},
 	"Resources": {
@@ -261,8 +261,9 @@ func TestTheCheckOfALargeStack(t *testing.T) {
 	if err := a.createStack("large", string(must(json.Marshal(object{"Resources": resources})))); err != nil {
 		t.Fatal(err)
 	}
-	// Count the calls that had to run one after another, because that number does not depend on the machine's load. Each call gets a depth,
-	// which is one more than that of the deepest call that had ended when it started.
+	// Measure the longest sequence of calls that ran one after another. Unlike elapsed time, its length does not depend on the machine's
+	// load. A call's depth is its position in such a sequence: one more than the highest depth among the calls that ended before it
+	// started.
 	var mu sync.Mutex
 	var deepest int
 	began := time.Now()

@@ -57,7 +57,8 @@ func (o outcome) mustSucceed(t *testing.T) outcome {
 	return o
 }
 
-// TestWithTheCDK uses real constructs, and compares Slipway with the CDK CLI. Its parts share one synthesis and one emulator.
+// TestWithTheCDK deploys apps that are built from real CDK constructs, and compares Slipway with the CDK CLI. Its subtests share the
+// synthesized apps and one AWS emulator.
 func TestWithTheCDK(t *testing.T) {
 	term := terminal{newAccount(t, newEmulators(t).url(t, "ministack"))}
 	node := exec.CommandContext(t.Context(), "node", "--import", "tsx", "../everyday/constructs.ts", term.account.dir)

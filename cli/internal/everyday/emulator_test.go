@@ -58,7 +58,8 @@ func (e *emulators) url(t *testing.T, name string) string {
 	e.t.Cleanup(func() {
 		_ = server.Process.Kill() // the server may already have exited
 		<-ended
-		if found, _ := os.ReadFile(violations); len(found) > 0 { // the file does not exist unless there was a violation
+		// The emulator creates the violations file only if a request has violated an AWS API model.
+		if found, _ := os.ReadFile(violations); len(found) > 0 {
 			e.t.Errorf("these requests to %s violate the API models; docs/testing.md#api-constraints says what to do:\n%s", name, found)
 		}
 	})
@@ -76,7 +77,7 @@ func (e *emulators) url(t *testing.T, name string) string {
 	}
 }
 
-// logs is the directory with the output of the emulators, and with the commands and calls of each app.
+// logs returns the directory for this package's log files. They hold the emulators' output, and each app's commands and AWS calls.
 func logs(t *testing.T) string {
 	t.Helper()
 	dir := must(filepath.Abs("../../../pkg/emulators/logs/everyday"))

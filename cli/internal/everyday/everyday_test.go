@@ -33,7 +33,8 @@ const (
 
 // result is the outcome of an app's lifecycle test.
 type result struct {
-	// Emulator is chosen by hand: "ministack", which is faster, or "moto".
+	// Emulator is the AWS emulator that the app is tested on: "ministack" (the faster one) or "moto". It is set by editing the results
+	// file.
 	Emulator string `json:"emulator"`
 	// Resources is the number of resources in the app's first version, not counting nested stacks' resources.
 	Resources int `json:"resources"`
@@ -52,7 +53,7 @@ func readResults(t *testing.T) (results map[string]result) {
 	return results
 }
 
-// TestApps deploys, updates and destroys each app in the sample, and compares the results with those checked into the repository.
+// TestApps deploys, updates and destroys a sample of the apps in examples/everyday. It compares the results with the checked-in ones.
 func TestApps(t *testing.T) {
 	results := readResults(t)
 	all := slices.Sorted(maps.Keys(results))
@@ -215,7 +216,8 @@ func (l *lifecycleTest) countOpenEgressGroups(version string) int {
 	return bytes.Count(template, []byte("Allow all outbound traffic by default"))
 }
 
-// fail deploys the version whose update fails, and checks that it fails for the intended reason. The next step checks the rollback.
+// fail deploys the app version named "failing", and checks that the update fails for the intended reason. The test's next step checks the
+// rollback.
 func (l *lifecycleTest) fail() error {
 	o, err := l.run(deploy, "failing", 1)
 	if err != nil {

@@ -44,8 +44,8 @@ func (a *account) createForeign() {
 	must(a.s3().PutObject(ctx, &s3.PutObjectInput{Bucket: &bucket, Key: new("queue.json"), Body: strings.NewReader(queueTemplate)}))
 }
 
-// foreign returns a list of facts about the resources that the apps don't own. An app may add a fact, for example by attaching a policy to
-// the role, but all existing facts must remain true.
+// foreign describes the existing resources that the apps use but don't own, with one string for each fact, such as "ROLE has POLICY". A
+// deploy may add facts, for example by attaching another policy, but it must not remove any.
 func (a *account) foreign() []string {
 	ctx, identities := a.t.Context(), iam.NewFromConfig(a.plain)
 	var facts []string

@@ -31,7 +31,8 @@ const (
 	invariantForeign = "changes a resource that somebody else owns"
 )
 
-// invariants checks the invariants of an account. It reads the account with plain SDK calls, independently of the providers.
+// invariants checks the rules that a deploy must never break, such as "don't delete a resource that is still in use". It reads the account
+// with plain SDK calls, and not through Slipway's resource providers.
 type invariants struct {
 	*account
 	foreignFacts []string
@@ -113,8 +114,8 @@ var deletes = map[string]string{
 	"sqs DeleteQueue": "QueueUrl", "ssm DeleteParameter": "Name",
 }
 
-// deletedBy returns the name or ID of the resource that a call deletes, without anything up to the last "/". It returns "" for other calls.
-// Deleting a bucket's policy counts as deleting the bucket.
+// deletedBy returns the name or ID of the resource that a call deletes. For an ARN or URL, it returns the part after the last "/". It
+// returns "" if the call is not a delete. Deleting a bucket's policy counts as deleting the bucket.
 func deletedBy(c slow.Call) string {
 	if field, ok := deletes[c.String()]; ok {
 		return path.Base(c.Field(field))
@@ -135,7 +136,7 @@ func (l *invariants) observe(c slow.Call, owner string, now []string) {
 	l.grants[owner] = now
 }
 
-// access returns all grants that are in force.
+// access returns the set of IAM permissions and security group rules that currently apply. Each starts with its role or security group.
 func (l *invariants) access() map[string]bool {
 	all := map[string]bool{}
 	for owner, grants := range l.grants {
@@ -146,8 +147,8 @@ func (l *invariants) access() map[string]bool {
 	return all
 }
 
-// watchAccess starts a check that no IAM permission or security group rule is temporarily removed. The returned function ends the check. It
-// reports a violation for each grant that existed at the start and exists at the end, but was missing in between.
+// watchAccess starts a check that no IAM permission or security group rule is temporarily removed. Call the returned function to end the
+// check. That function records a violation for each permission or rule that exists at the start and at the end, but was missing in between.
 func (l *invariants) watchAccess() (judge func()) {
 	before := l.access()
 	clear(l.revoked)
@@ -221,7 +222,7 @@ func (l *invariants) groupGrants(id string) []string {
 	return grants
 }
 
-// openGroups counts the changed security groups that allow all outbound IPv4 traffic.
+// openGroups counts the security groups that allow all outbound IPv4 traffic. It considers only groups that Slipway's calls have changed.
 func (l *invariants) openGroups() int {
 	n := 0
 	for grant := range l.access() {

@@ -12,7 +12,7 @@ import (
 type knownFailure struct {
 	// errorText is a substring that must appear in the error of each failing step.
 	errorText string
-	// gap reproduces the error with plain SDK calls, which proves that the emulator is at fault.
+	// gap reproduces the error with plain SDK calls, without Slipway. That proves that the cause is in the AWS emulator.
 	gap func(a *account) error
 }
 
@@ -26,7 +26,7 @@ var known = map[string]knownFailure{
 	}},
 }
 
-// explain fails the test unless the error of a step is a known one.
+// explain fails the test unless err is the app's known failure, and plain SDK calls to the emulator produce the same error.
 func (l *lifecycleTest) explain(step string, err error) {
 	k, ok := known[l.name]
 	if !ok || !strings.Contains(err.Error(), k.errorText) {

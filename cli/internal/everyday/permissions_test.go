@@ -22,18 +22,18 @@ import (
 
 const deployer = "deployer"
 
-// enforcer applies an IAM policy to the program's calls.
+// enforcer checks Slipway's AWS calls against an IAM policy, and denies those that the policy does not allow.
 type enforcer struct {
 	// policy is the policy being enforced, or nil to allow everything.
 	policy *iampolicy.Document
 	// printed holds the policy that `rehearse --print-policy` generated for each version of the app.
 	printed map[string]*iampolicy.Document
-	// denied lists the calls that the policy did not allow. creating lists the write actions that the first deploy called.
+	// denied lists the calls that the enforced IAM policy did not allow. creating lists the IAM actions of the first deploy's write calls.
 	denied, creating []string
 }
 
-// denies rejects a call if the policy does not allow it, and reports whether it did so. Calls to the state bucket are exempt, because they
-// use the caller's permissions rather than the role's.
+// denies responds with an access-denied error if the enforced IAM policy does not allow the call, and reports whether it did so. Calls to
+// the state bucket are exempt, because Slipway makes them as the user, and not as the role that deploys the resources.
 func (a *account) denies(w http.ResponseWriter, r *http.Request, c slow.Call) bool {
 	e := &a.enforcer
 	if e.policy == nil || strings.HasPrefix(r.URL.Path, "/cdkd-state-") {
@@ -47,8 +47,8 @@ func (a *account) denies(w http.ResponseWriter, r *http.Request, c slow.Call) bo
 		}
 		return false
 	}
-	// Don't count a denied ListTasks call. Slipway makes it only to explain a failure, and would use the user's own permissions instead of
-	// the role's.
+	// Don't count a denied ListTasks call as a missing permission. Slipway makes that call only to explain a failure. In real use, it makes
+	// the call as the user, and not as the role whose policy is being tested.
 	if c.String() != "ecs ListTasks" {
 		e.denied = append(e.denied, denied)
 	}

@@ -25,7 +25,7 @@ type object = map[string]any
 // standIns simulates code that these tests don't run: Cloud Control's handlers and custom resource handlers.
 type standIns struct {
 	*account
-	// types are the resource types that a stand-in has served.
+	// types is the set of resource types that these fakes have handled in place of the emulator.
 	types map[string]bool
 	// cloud is the stand-in for Cloud Control. It is opened on first use.
 	cloud *cloudcontrol.StandIn
@@ -46,7 +46,7 @@ func (s *standIns) list() []string {
 	return out
 }
 
-// serve handles the call if there is a stand-in for it, and reports whether it did.
+// serve answers the call with a fake response if this type simulates that API, and reports whether it did.
 func (s *standIns) serve(w http.ResponseWriter, r *http.Request, c slow.Call) bool {
 	switch _, function, part := c.Function(); {
 	case part == "invocations":
@@ -86,7 +86,7 @@ func (s *standIns) handle(w http.ResponseWriter, c slow.Call, function string) {
 	_, _ = w.Write([]byte("null")) // writing to a ResponseRecorder can't fail
 }
 
-// control passes a call to the stand-in for Cloud Control.
+// control passes a call to the fake Cloud Control API.
 func (s *standIns) control(w http.ResponseWriter, r *http.Request, c slow.Call) error {
 	if s.cloud == nil {
 		s.cloud = must(cloudcontrol.Open(s.t, s.plain, s.clock))

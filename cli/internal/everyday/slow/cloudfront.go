@@ -9,9 +9,9 @@ import (
 // propagationTime is how long a change of a distribution takes to reach every edge location.
 const propagationTime = 4 * time.Minute
 
-// distributions are the configurations of each distribution, oldest first. A change is InProgress until it has propagated, and the
-// edge locations use the earlier configurations until then. A distribution can be deleted only when it is disabled and Deployed
-// (the API reference of DeleteDistribution).
+// distributions maps each CloudFront distribution to its successive configurations, oldest first. A change is InProgress until it has
+// propagated, and the edge locations use the earlier configurations until then. A distribution can be deleted only when it is disabled and
+// Deployed (the API reference of DeleteDistribution).
 type distributions map[string][]configuration
 
 type configuration struct {

@@ -136,7 +136,7 @@ func (e *containers) advance(s *service, now time.Time) {
 			primary.state = completed
 			s.deployments = s.deployments[len(s.deployments)-1:]
 		case !s.breaker:
-			return // ECS keeps trying
+			return // without a circuit breaker, ECS retries a failing deployment forever
 		default:
 			primary.state = failed
 			if good := s.deployments[0]; s.rollback && good.state == completed {
@@ -184,8 +184,9 @@ func (e *containers) serving(now time.Time) []Revision {
 			if s.gone(now) || strings.Contains(d.text, FailsLate) {
 				continue
 			}
-			// This deployment was superseded before it completed, so ECS will never roll back to it. Its task definition may therefore be
-			// deleted, and is removed from the text. Its tasks still use their other resources.
+			// A newer deployment replaced this one before it completed, so ECS will never roll back to it. Its task definition may
+			// therefore be deleted. Remove the definition from d.text, which names the resources in use. The deployment's tasks still use
+			// the rest of them.
 			if d.state == inProgress && i < len(s.deployments)-1 {
 				d.text = strings.Replace(d.text, d.definition, "", 1)
 			}

@@ -15,7 +15,7 @@ const iamDelay = 8 * time.Second
 // or inline policy (the API reference of DeleteRole and DeletePolicy).
 type identities struct {
 	attached map[attachment]bool
-	granted  map[string]time.Time // when a role was last given a policy
+	granted  map[string]time.Time // maps each role to the time when it was last given a policy
 }
 
 // attachment pairs an identity, such as "Role/name", with the ARN of a managed policy or the name of an inline policy.

@@ -11,7 +11,7 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/eventual"
 )
 
-// provisioningTime is how long a new function in a VPC is Pending.
+// provisioningTime is how long a new Lambda function stays in the Pending state if it is attached to a VPC.
 const provisioningTime = 90 * time.Second
 
 // functions tracks the Lambda functions by name. A new function is Pending while Lambda creates its network interfaces, and can't be

@@ -7,7 +7,7 @@ import (
 	"time"
 )
 
-// creation describes a type whose create returns before the resource is ready.
+// creation describes an AWS resource type whose create call returns before the resource is ready, such as a DynamoDB table.
 type creation struct {
 	create, read string
 	// id returns the name or ID of the new resource.
@@ -15,7 +15,7 @@ type creation struct {
 	time time.Duration
 	// ready matches the text in a response that says that the resource is ready.
 	ready *regexp.Regexp
-	// pending replaces that text until the resource is ready.
+	// pending is the status text that responses contain until the resource is ready. It replaces the text that the pattern "ready" matches.
 	pending string
 	// blockedCalls lists the calls that fail until the resource is ready.
 	blockedCalls []string
@@ -24,7 +24,7 @@ type creation struct {
 }
 
 var creations = []creation{
-	// The API reference of CreateTable: "CreateTable is an asynchronous operation".
+	// A new DynamoDB table takes time to become ACTIVE. The API reference says: "CreateTable is an asynchronous operation".
 	{
 		create: "dynamodb CreateTable", read: "dynamodb DescribeTable", time: 10 * time.Second,
 		id:    func(c Call, _ *response) string { return c.Field("TableName") },
@@ -32,13 +32,15 @@ var creations = []creation{
 		blockedCalls:  []string{"dynamodb UpdateTable", "dynamodb UpdateTimeToLive", "dynamodb DeleteTable"},
 		notReadyError: apiError{400, "ResourceInUseException", "Attempt to change a resource which is still in use: Table is being created"},
 	},
-	// The API reference of NatGateway: a pending gateway "is being created and is not ready to process traffic".
+	// A new NAT gateway starts as pending. The API reference of NatGateway says that it "is being created and is not ready to process
+	// traffic".
 	{
 		create: "ec2 CreateNatGateway", read: "ec2 DescribeNatGateways", time: 2 * time.Minute,
 		id:    func(_ Call, r *response) string { return element(r.body, "natGatewayId") },
 		ready: regexp.MustCompile(`<state>available<`), pending: "<state>pending<",
 	},
-	// The API reference of ModifyDBInstance, on InvalidDBInstanceState: "The DB instance isn't in a valid state".
+	// A new RDS instance can't be modified until it is available. The API reference of ModifyDBInstance lists the error
+	// InvalidDBInstanceState: "The DB instance isn't in a valid state".
 	{
 		create: "rds CreateDBInstance", read: "rds DescribeDBInstances", time: 5 * time.Minute,
 		id:    func(c Call, _ *response) string { return c.Field("DBInstanceIdentifier") },

@@ -21,8 +21,8 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/emulators/faultproxy"
 )
 
-// FailsLate makes a resource fail after AWS has accepted it. Tests put this text into an ECS task definition, or into the configuration of
-// a Lambda function in a VPC.
+// FailsLate is a marker text that makes a resource fail some time after its API call has succeeded. Tests put it into an ECS task
+// definition, or into the configuration of a Lambda function that is attached to a VPC.
 const FailsLate = "fails-late"
 
 // Account is one account and region behind a fault proxy. It serves one request at a time.
@@ -38,7 +38,7 @@ type Account struct {
 	rules         []rule
 }
 
-// rule is the behaviour of one service.
+// rule simulates the delays and errors of one AWS service.
 type rule interface {
 	// refuse returns the error that AWS would return for the call at the given time, or nil.
 	refuse(c Call, now time.Time) *apiError
@@ -101,7 +101,8 @@ type Revision struct {
 	Text string
 }
 
-// Serving returns the revisions that are live or draining now.
+// Serving returns the configurations of ECS services and CloudFront distributions that serve traffic now, including those that are
+// draining.
 func (a *Account) Serving() []Revision {
 	a.mu.Lock()
 	defer a.mu.Unlock()
@@ -109,7 +110,7 @@ func (a *Account) Serving() []Revision {
 	return append(a.containers.serving(now), a.distributions.serving(now)...)
 }
 
-// AwaitsPolicy reports whether a function's role has a new policy that has not propagated yet.
+// AwaitsPolicy reports whether a Lambda function's IAM role has a new policy that has not propagated yet.
 func (a *Account) AwaitsPolicy(function string) bool {
 	a.mu.Lock()
 	defer a.mu.Unlock()
