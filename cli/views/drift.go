@@ -17,7 +17,7 @@ import (
 // driftValueWidth is how many columns of a value are shown without --verbose.
 const driftValueWidth = 200
 
-// driftNames is the maximum number of resource names listed for each group without --verbose.
+// driftNames is the maximum number of resource names on one line of the drift output. The limit does not apply with --verbose.
 const driftNames = 3
 
 // Drift prints how the live resources differ from the properties that Slipway expects them to have (their baselines). It also lists the
@@ -128,7 +128,7 @@ func (s *Streams) printNotCompared(w io.Writer, entries []tasks.NotCompared) {
 	}
 }
 
-// DriftAdvice says what to do about the findings of a report.
+// DriftAdvice prints the commands and flags with which the user can resolve the drift that was found.
 func (s *Streams) DriftAdvice(r tasks.DriftReport) {
 	var modified, recordable bool
 	for _, stack := range r.Stacks {

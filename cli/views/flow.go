@@ -7,8 +7,8 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/rollout"
 )
 
-// FlowDocument is the JSON output of `slipway rollout validate`. Each item in Problems has the format used in rollout events. Problem is a
-// copy of the first item.
+// FlowDocument is the JSON output of `slipway rollout validate`, which checks a flow (a file that lists a rollout's steps). Problems lists
+// the errors, in the same format as a rollout's events. The field Problem repeats the first of them.
 type FlowDocument struct {
 	Valid    bool           `json:"valid"`
 	Problem  *rollout.Data  `json:"problem,omitempty"`
@@ -20,7 +20,7 @@ type ProgramDocument struct {
 	Program string `json:"program"`
 }
 
-// Flow prints the result of validating the flow definition in a file.
+// Flow prints the result of validating a flow (a file that lists a rollout's steps).
 func (s *Streams) Flow(file string, problems []rollout.Data, asJSON bool) error {
 	switch {
 	case asJSON && len(problems) == 0:
@@ -50,8 +50,8 @@ func (s *Streams) flowFailure(what string, d rollout.Data) {
 func (s *Streams) flowDiagnostic(what string, d rollout.Data) diag.Diagnostic {
 	problem := diag.Diagnostic{Severity: diag.Error, Summary: what + ": " + d.Error, Path: d.Path()}
 	if code := d.Reason; code != "" {
-		// Shorten a built-in reason code by removing its prefix. A code from a driver (a module that adds step types) keeps its prefix,
-		// which shows which driver failed.
+		// Shorten a built-in reason code by removing a prefix such as "com.slipway.reason.". A code from a driver (a plug-in that adds step
+		// types) has a different prefix. That prefix stays, because it shows which driver failed.
 		if !s.Verbose {
 			code = strings.TrimPrefix(strings.TrimPrefix(code, "com.gitlab.cd.reason."), "com.slipway.reason.")
 		}

@@ -39,7 +39,8 @@ const (
 	followPerRun = 4 * time.Millisecond
 	// fullReadLimit is the number of events up to which every poll rereads all of a run's events.
 	fullReadLimit = 256
-	// followSweep is the minimum number of polls between two full reads of a larger run.
+	// followSweep is the minimum number of polls between two rereads of all of a run's events. It applies to runs that have more than
+	// fullReadLimit events.
 	followSweep = 16
 	// followRetryTimeout is how long the follower keeps retrying when reads of the run log fail.
 	followRetryTimeout = 30 * time.Second
@@ -47,15 +48,16 @@ const (
 	followConcurrency = 16
 )
 
-// Follower polls the run log for the events of a deployment, and passes them to its renderers. A deployment has a parent run, and a child
-// run for each stack. The Follower stops when the parent run has ended.
+// Follower polls for the events of a deployment, and passes them to its renderers. A deployment consists of a parent run and one child run
+// for each stack. The Follower stops when the parent run has ended.
 type Follower struct {
 	Log       RunSource
 	Clock     clock.Clock
 	Renderers []Renderer
 	// Notices optionally delivers extra lines to show between the events.
 	Notices <-chan string
-	// Every is the optional minimum time between polls. Set it for a remote store; the runs are then read concurrently.
+	// Every is the optional minimum time between polls. Set it if Log reads over the network. Setting it also makes the Follower read
+	// several runs concurrently.
 	Every time.Duration
 	// Ended is an optional channel that delivers the run's header once its status is CLOSED. The follower then reads the remaining events
 	// without waiting for the next poll.
@@ -65,7 +67,8 @@ type Follower struct {
 	known map[string]bool
 }
 
-// incrementalSource is a RunSource that can return just the new events of some runs, because it knows the order in which they arrived.
+// incrementalSource is implemented by a RunSource that knows the order in which a run's events arrived. It can return just the new events,
+// so that the Follower need not reread old ones. News returns ok == false for a run for which it can't do that.
 type incrementalSource interface {
 	News(runID string, known int) (list []runlog.Event, ok bool)
 }
@@ -82,14 +85,14 @@ type followedRun struct {
 	id   string
 	seen map[string]bool
 	wave int
-	// sweep is the number of polls until the next full read.
+	// sweep is the number of polls until all of the run's events are read again.
 	sweep int
 	// received counts the events that have been reported.
 	received int
 	closed   bool
 }
 
-// after returns the event ID after which the next poll reads, or "" for a full read.
+// after returns the event ID after which the next poll starts reading. It returns "" if the poll must read all of the run's events.
 func (r *followedRun) after() string {
 	if r.sweep--; len(r.seen) <= fullReadLimit || r.sweep <= 0 || r.wave <= 1 {
 		r.sweep = max(followSweep, len(r.seen)/followSweep)
@@ -98,8 +101,8 @@ func (r *followedRun) after() string {
 	return fmt.Sprintf("%05d", r.wave-1)
 }
 
-// Follow shows a run's events. It returns when the run is CLOSED and all its events have been shown, or when ctx ends. Failed reads of the
-// run log are retried for a while. Follow never affects the run itself.
+// Follow shows a run's events as they arrive. It returns when the run has ended (status CLOSED) and all its events have been shown, or when
+// ctx ends. It retries failed reads for up to followRetryTimeout. Follow never affects the run itself.
 func (f *Follower) Follow(ctx context.Context, runID string) (runlog.Header, error) {
 	defer func() {
 		for _, r := range f.Renderers {
@@ -192,9 +195,9 @@ func (f *Follower) open() int {
 	return n
 }
 
-// poll reads and shows the new events of every followed run. It reads the root run's header before the events. If that header says that the
-// run has ended, the events read afterwards are therefore complete. If closed is not nil, poll uses it as the header instead of reading
-// one.
+// poll reads and shows the new events of every followed run. It first reads the header (the status summary) of the top-level run, and then
+// the events. With that order, no event can be missing if the header says that the run has ended. If closed is not nil, poll uses it as the
+// header instead of reading one.
 func (f *Follower) poll(ctx context.Context, root string, closed *runlog.Header) (header runlog.Header, err error) {
 	if closed != nil {
 		header = *closed

@@ -60,7 +60,7 @@ func (l *Live) Events(list []runlog.Event) {
 	}
 }
 
-// Notice prints a permanent line above the redrawn block.
+// Notice prints a line that stays on the screen, above the progress rows that each frame redraws.
 func (l *Live) Notice(text string) { l.pending = append(l.pending, l.palette.bold(Clean(text))) }
 
 // Tick implements Renderer: it draws one frame.
@@ -74,7 +74,8 @@ func (l *Live) Tick(now time.Time) {
 	l.draw(l.block(width, height), width)
 }
 
-// Finish implements Renderer. It erases the block and leaves the finished lines.
+// Finish implements Renderer. It erases the rows that show operations in progress, and leaves the lines of finished operations on the
+// screen.
 func (l *Live) Finish() {
 	width, _ := l.to.size()
 	l.draw(nil, width)
@@ -83,7 +84,7 @@ func (l *Live) Finish() {
 // Failures are the failed operations so far, in the order in which they failed.
 func (l *Live) Failures() []runlog.Event { return l.p.failures }
 
-// finished formats a permanent line, which is printed above the block.
+// finished formats a line that is printed once and never redrawn, such as the result of an operation.
 func (l *Live) finished(ln line) string {
 	mark, paint := l.style(ln.tone)
 	parts := []string{paint(mark + " " + pad(ln.verb, verbWidth)), cmp.Or(ln.path, ln.name)}

@@ -9,7 +9,7 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/plan"
 )
 
-// nestedPlan has a nested stack of every kind.
+// nestedPlan returns a plan with four nested stacks: one unchanged, one updated, one deleted, and one whose changes are unknown.
 func nestedPlan() []plan.StackView {
 	view := func(stack string, nested *plan.NestedView, changes ...diff.Change) plan.StackView {
 		return plan.StackView{Stack: stack, Region: "eu-west-1", Account: "111111111111", Changes: changes, Nested: nested}

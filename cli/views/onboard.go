@@ -15,8 +15,8 @@ type OnboardDocument struct {
 	Resources []OnboardResource `json:"resources"`
 	// RoleARN is the ARN of the execution role.
 	RoleARN string `json:"roleArn,omitempty"`
-	// Rule is the rule to add to the control plane's admission policy. It is absent if the role trusts no control plane, and in
-	// a dry run that would change the role.
+	// Rule is the rule to add to the control plane's admission policy, so that deploys can use the execution role. It is absent if the
+	// role's trust policy names no control plane. It is also absent in a dry run that would change the role.
 	Rule *admission.Rule `json:"rule,omitempty"`
 	// ExecutionRole lists the permissions that are missing from the role's policies or its permissions boundary.
 	ExecutionRole []finding.Check `json:"executionRole,omitempty"`

@@ -36,8 +36,9 @@ func (o *pipeWriter) Write(p []byte) (int, error) {
 	return n, err
 }
 
-// KeepAlive prints a line whenever a log has been silent for longer than maxHeartbeat, until stop is called. CI systems end a job after ten
-// silent minutes, and a command may wait that long for an app, a build or an approval.
+// KeepAlive prints a "still running" line whenever the command has written nothing to a CI log or pipe for longer than maxHeartbeat. It
+// does so until stop is called. CI systems end a job after ten silent minutes, and a command may wait that long for an app, a build or an
+// approval.
 func (s *Streams) KeepAlive(clk clock.Clock) (stop func()) {
 	if s.log == nil {
 		return func() {}

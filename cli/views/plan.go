@@ -69,7 +69,7 @@ type planPrinter struct {
 	width   int
 	style   PlanStyle
 	verbose bool
-	// preview is true while printing a plan that destroys a preview.
+	// preview is true if the plan being printed destroys a preview (a group of temporary stacks).
 	preview bool
 }
 
@@ -119,7 +119,8 @@ func (p planPrinter) stack(v plan.StackView) {
 	p.line("")
 }
 
-// entry prints a change from a failed deploy that the rollback will not revert, and the reason. It prints nothing for other changes.
+// entry prints one line of a rollback plan: a change that a failed deploy made, and why the rollback will not revert it. It prints nothing
+// if the rollback will revert the change.
 func (p planPrinter) entry(e plan.Entry) {
 	word := map[plan.Fate]string{
 		plan.EntryReverted: "skipped", plan.EntryLeft: "not reverted", plan.EntryLost: "can't be reverted",
@@ -149,7 +150,7 @@ func title(v plan.StackView) string {
 	return t
 }
 
-// symbol returns an action's mark, which is two columns wide, and the word that follows it.
+// symbol returns the sign and the word that a plan shows for an action, such as "~ " and "update". The sign is two columns wide.
 func (p planPrinter) symbol(action string) (mark, word string) {
 	switch action {
 	case "create", "add":
@@ -165,8 +166,9 @@ func (p planPrinter) symbol(action string) (mark, word string) {
 	}
 }
 
-// heading returns the cells of a change's first line. In a log, the line starts with the logical ID, because people search logs for that
-// ID. On a terminal, the line starts with the shorter construct path, and the Summary style omits the logical ID of a new resource.
+// heading returns the cells of the first line that a plan prints for a changed resource. If the output is not a terminal, the line starts
+// with the logical ID, because people search logs for that ID. On a terminal, the line starts with the shorter construct path, and the
+// Summary style omits the logical ID of a new resource.
 func (p planPrinter) heading(c diff.Change) []string {
 	action := string(c.Action)
 	mark, word := p.symbol(action)
@@ -241,7 +243,7 @@ func (p planPrinter) heading(c diff.Change) []string {
 	return []string{"  " + mark + " " + pad(word, 7), p.bold(Clean(name)), p.dim(Clean(texts.JoinNonEmpty("  ", c.Type, other))) + notes}
 }
 
-// change prints the details below a change's heading.
+// change prints the details of one resource's change: why it is replaced, if it is, and its changed properties.
 func (p planPrinter) change(c diff.Change, actions map[string]diff.Action) {
 	if c.OldType != "" && c.OldType != c.Type {
 		p.line("       " + p.cyan("replaced because the type changes") + ": " + Clean(c.OldType) + " → " + Clean(c.Type))

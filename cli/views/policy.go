@@ -15,13 +15,14 @@ type PolicyDocument struct {
 	Location string `json:"location"`
 	// Policy is the admission policy without its comments.
 	Policy json.RawMessage `json:"policy"`
-	// Changes has the lines changed by `policy put`, with a few lines of context. Stored is true if that command wrote the policy.
-	Changes  []string         `json:"changes,omitempty"`
+	// Changes has the lines of the admission policy that `policy put` changes, with a few lines of context.
+	Changes []string `json:"changes,omitempty"`
+	// Stored is true if `policy put` wrote the policy.
 	Stored   bool             `json:"stored,omitempty"`
 	Warnings diag.Diagnostics `json:"warnings,omitempty"`
 }
 
-// PolicyChanges prints the lines that differ between two policies.
+// PolicyChanges prints a diff of two admission policies, with removed lines in red and added lines in green.
 func (s *Streams) PolicyChanges(to Stream, lines []string) {
 	p := to.palette()
 	for _, line := range lines {
@@ -37,7 +38,7 @@ func (s *Streams) PolicyChanges(to Stream, lines []string) {
 
 // ExplanationDocument is the JSON output of `slipway policy explain`.
 type ExplanationDocument struct {
-	// Caller is an aws:userid, or inbox/NAME.
+	// Caller identifies who makes the request. It is an aws:userid, or "inbox/NAME" for a deploy that is started by an upload to S3.
 	Caller  string `json:"caller"`
 	Command string `json:"command"`
 	Stack   string `json:"stack"`
@@ -67,7 +68,7 @@ type ExplainedRule struct {
 	Reason string `json:"reason,omitempty"`
 }
 
-// Explanation prints a line for each rule, and the result.
+// Explanation prints whether each rule of the admission policy allows a request, and then the overall decision.
 func (s *Streams) Explanation(d ExplanationDocument) {
 	s.Text("%s of stack %s (%s, %s) by %s", d.Command, d.Stack, d.Account, d.Region, d.Caller)
 	for i, r := range d.Rules {

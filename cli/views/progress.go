@@ -15,7 +15,8 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/runlog"
 )
 
-// progress derives a deployment's status from its events. Live and Plain both use it, so they show the same information.
+// progress derives a deployment's status from its events. The terminal view (Live) and the log view (Plain) both use it, so they show the
+// same information.
 type progress struct {
 	verbosity
 	expected Expectation
@@ -23,10 +24,10 @@ type progress struct {
 	command  runlog.Command
 	runs     map[string]*runProgress
 	inFlight map[opKey]*activeOp
-	// done records the attempts that have ended, so that a start event that arrives after its end event can be ignored.
+	// done records which attempts at each operation have ended. If an attempt's start event arrives after its end event, it is ignored.
 	done     map[opKey]int
 	failures []runlog.Event
-	// stacks holds the number of operations that the displayed plan expects for each stack that has not started yet.
+	// stacks maps each stack that has not started yet to its number of operations, according to the plan that the user was shown.
 	stacks map[string]int
 	names  *addrs.Set
 }
@@ -51,8 +52,8 @@ type activeOp struct {
 	since   time.Time
 }
 
-// Expectation has the number of planned operations for each stack. A stack's key is the result of addrs.Set.Key, for the set of all stacks
-// in the plan.
+// Expectation maps each stack to its number of planned operations. To compute a stack's key, build an addrs.Set of all stacks in the plan,
+// and call its Key method.
 type Expectation map[string]int
 
 func newProgress(expect Expectation) *progress {
@@ -132,7 +133,8 @@ func (p *progress) take(e runlog.Event) (l line, ok bool) {
 		return p.opLine(e, toneBad, "FAILED "+cmp.Or(e.Action, "publish")), true
 	case runlog.OpSkip, runlog.AssetSkipped:
 		p.end(e)
-		// The skipped operation was the deletion of a replaced resource. The replacement itself has its own line.
+		// The skipped operation would have deleted the old resource after a replacement. The replacement itself is printed on a separate
+		// line.
 		if plan.RoleOf(e.Subject()).Old {
 			return p.opLine(e, toneQuiet, "skipped cleanup"), true
 		}
@@ -151,7 +153,8 @@ func (p *progress) take(e runlog.Event) (l line, ok bool) {
 		return line{at: e.Time, tone: toneWarn, verb: "warning", name: p.name(e), detail: Clean(e.Message)}, true
 	case runlog.StackFinished:
 		if p.runs[e.ChildRun] != nil {
-			return line{}, false // The stack has a run of its own, and that run's RUN_FINISHED event prints the stack's result.
+			// Print nothing here. The stack's own child run emits a RUN_FINISHED event, and the stack's result is printed for that event.
+			return line{}, false
 		}
 		return p.finished(e), true
 	case runlog.RunFinished:
@@ -182,7 +185,7 @@ func (p *progress) end(e runlog.Event) {
 	p.done[k] = max(p.done[k], e.Attempt+1)
 }
 
-// drop removes the operations that a finished run has left in flight.
+// drop forgets the operations of a finished run that still count as in progress.
 func (p *progress) drop(runID string) {
 	maps.DeleteFunc(p.inFlight, func(k opKey, _ *activeOp) bool { return k.run == runID })
 }
@@ -291,8 +294,8 @@ func (p *progress) finished(e runlog.Event) line {
 	if e.Counts != nil {
 		l.detail = CountsLine(*e.Counts)
 		if *e.Counts == (runlog.Counts{}) && p.run(e).ended > 0 && e.Command == runlog.CommandDeploy {
-			// This is the stack's second run, which only deletes the old resources of replacements. Its counts are zero, because the first
-			// run already counted those replacements.
+			// A stack can get a second run that only deletes the old resources that were replaced. Its counts are zero, because the first
+			// run has already counted those replacements.
 			l.detail = "cleaned up"
 		}
 	}
@@ -302,8 +305,8 @@ func (p *progress) finished(e runlog.Event) line {
 	return l
 }
 
-// neverStartedMillis is the duration that a run's final event reports if the run never started. The computed duration overflows in that
-// case, and becomes the largest time.Duration. This constant is that value in milliseconds.
+// neverStartedMillis is the duration in the final event of a run that never started. Such a run has no start time, so computing its
+// duration overflows to the largest time.Duration. This constant is that value in milliseconds.
 const neverStartedMillis = math.MaxInt64 / int64(time.Millisecond)
 
 func (p *progress) stackName(e runlog.Event) string {
@@ -330,7 +333,7 @@ func ErrorText(err *runlog.OpError) string {
 	return Clean(fmt.Sprintf("%s: %s", code, err.Message))
 }
 
-// tone selects a line's colour and mark. The line's verb always conveys the same status.
+// tone selects the colour and symbol of a progress line. Colour is never the only signal: a word such as "FAILED" also gives the status.
 type tone int
 
 const (

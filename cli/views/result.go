@@ -54,10 +54,11 @@ type ResultDocument struct {
 	SynthesisMs int64 `json:"synthesisMs,omitempty"`
 	// Plan is set for a dry run, and when the command stopped because it needed approval.
 	Plan []plan.StackView `json:"plan,omitempty"`
-	// Error and Diagnostics are set if the deployment failed outside of any stack's run.
+	// Error and Diagnostics are set if the deployment as a whole failed, and not the deploy of one particular stack.
 	Error       *ErrorDocument   `json:"error,omitempty"`
 	Diagnostics diag.Diagnostics `json:"diagnostics,omitempty"`
-	// ExecutionRole is set along with Plan if the bootstrap command checked the execution role's policies.
+	// ExecutionRole has the results of checking the execution role's IAM policies. Only the bootstrap command sets it, and only together
+	// with the Plan field.
 	ExecutionRole []finding.Check `json:"executionRole,omitempty"`
 }
 
