@@ -22,7 +22,7 @@ type Division struct {
 	relays bool
 }
 
-// Divide returns a random division for a seed.
+// Divide returns a random assignment of a graph's topics to stacks and nested stacks. The same seed gives the same assignment.
 func Divide(seed uint64) Division {
 	// A topic refers only to topics at earlier positions in the graph. If the positions get their stacks in this order, the stacks never
 	// depend on each other in a cycle.
@@ -71,11 +71,11 @@ type App struct {
 	// Templates holds the template of each stack and nested stack. A parent template refers to a nested template by the name that FileName
 	// returns.
 	Templates map[string][]byte
-	// DependsOn has the dependencies of each outermost stack.
+	// DependsOn maps each top-level stack to the stacks that it depends on.
 	DependsOn map[string][]string
 }
 
-// FileName returns the name of a template in a cloud assembly.
+// FileName returns the file name that a template gets in the cloud assembly. The name is derived from a hash of the template.
 func FileName(template []byte) string { return fmt.Sprintf("%x.json", sha256.Sum256(template)) }
 
 type object = map[string]any

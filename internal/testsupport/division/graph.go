@@ -26,7 +26,8 @@ type Graph struct {
 
 type topic struct {
 	logicalID string
-	// generation is part of the topic's name, so changing it replaces the topic. revision is part of the display name.
+	// generation is a number in the topic's name, so changing it replaces the topic. revision is a number in the display name, so changing
+	// it updates the topic in place.
 	generation, revision int
 	// inName holds the positions of the topics whose names appear in this topic's name. inText holds the positions of the topics whose
 	// names appear in its display name.
@@ -49,19 +50,21 @@ func (g *Graph) next() int {
 	return g.serial
 }
 
-// create puts a new topic at a position. All references to that position then point to the new topic.
+// create puts a new topic at the given index of the graph. Topics refer to each other by index, so any references to that index then point
+// to the new topic.
 func (g *Graph) create(at int) {
 	n := g.next()
 	g.topics[at] = &topic{logicalID: fmt.Sprint("T", n), generation: n, inName: g.earlier(at, g.rng.IntN(2)), inText: g.earlier(at, g.rng.IntN(3))}
 }
 
-// earlier picks up to n random topics before a position.
+// earlier picks up to n random topics from those whose index in the graph is less than at. It returns their indexes.
 func (g *Graph) earlier(at, n int) []int {
 	positions := slices.DeleteFunc(g.rng.Perm(at), func(i int) bool { return g.topics[i] == nil })
 	return positions[:min(n, len(positions))]
 }
 
-// Edit makes the next version: it adds, renames, replaces, updates, reconnects or removes up to three topics.
+// Edit changes the graph at random, as a developer would between two deploys. It adds, renames, replaces, updates or removes up to three
+// topics, or changes which topics they refer to.
 func (g *Graph) Edit() {
 	for range 1 + g.rng.IntN(3) {
 		at := g.rng.IntN(size)
@@ -125,7 +128,8 @@ func (live Live) Dangling() string {
 	return ""
 }
 
-// Difference describes how the live topics differ from the graph, or returns "". It ignores which stack has a topic.
+// Difference describes how the deployed topics differ from the graph's topics, or returns "" if they match. It ignores which stack a topic
+// is in.
 func (g *Graph) Difference(live Live) string {
 	got := map[string]string{}
 	want := map[string]string{}

@@ -22,7 +22,7 @@ import (
 // Function is the name of one of the control plane's Lambda functions, as defined in infra/.
 type Function string
 
-// The functions that use the engine's stores.
+// These are the control plane's Lambda functions that access the state bucket, the table of runs or the stored secrets.
 const (
 	Planner     Function = "planner"
 	Provisioner Function = "provisioner"
@@ -31,14 +31,14 @@ const (
 	Rollout     Function = "rollout"
 )
 
-// These constants identify the AWS resources in policies.jsonl.
+// These are the ARNs by which the policies in policies.jsonl refer to the state bucket, the table of runs and the KMS key for secrets.
 const (
 	bucket   = "arn:aws:s3:::state-bucket"
 	table    = "arn:aws:dynamodb:us-east-1:210987654321:table/run-log"
 	vaultKey = "arn:aws:kms:us-east-1:210987654321:key/vault"
 )
 
-// Statement is one line of policies.jsonl.
+// Statement is an IAM policy statement, together with the Lambda function whose role has it. Each line of policies.jsonl holds one.
 type Statement struct {
 	Function Function
 	iampolicy.Statement
@@ -87,28 +87,29 @@ func (c call) allowed() (bool, error) {
 
 type functionKey struct{}
 
-// As returns a context whose calls are checked against the role of function f.
+// As returns a context that attributes calls to the Lambda function f. Those calls are then checked against f's IAM role.
 func As(ctx context.Context, f Function) context.Context {
 	return context.WithValue(ctx, functionKey{}, f)
 }
 
-// Invoking is like As, but takes the name that a function has in a default installation, such as "slipway-planner". Its signature matches
-// the hook inprocess.Plane.Invoking.
+// Invoking is like As, but takes the Lambda function's default name in AWS, such as "slipway-planner". It can be assigned to the hook
+// inprocess.Plane.Invoking.
 func Invoking(ctx context.Context, function string) context.Context {
 	return As(ctx, Function(strings.TrimPrefix(function, "slipway-")))
 }
 
-// Guard checks calls against the functions' policies. A denied call is reported but still executed. Returning an error instead could hide
-// the denial, because the engine tolerates some errors and retries others.
+// Guard checks calls to stores against the IAM policies of the control plane's Lambda functions. A denied call is reported to the test, but
+// is still executed. Returning an error instead could hide the denial, because the deploy engine tolerates some errors and retries others.
 type Guard struct {
 	// Errorf reports a denied call. It is usually the Errorf method of a testing.TB.
 	Errorf func(format string, args ...any)
-	// Default is the function to assume if a call's context does not specify one. If Default is empty, such calls are not checked.
+	// Default is the Lambda function whose role is checked if a call's context names no function. If Default is empty, such calls are not
+	// checked.
 	Default Function
 }
 
-// Engine adds permission checks to the stores that e currently has, and to its vault (the store for secrets). It returns e. Other engines
-// that share the same state store or vault are not affected.
+// Engine adds IAM permission checks to the stores that the deploy engine e currently has, including its store for secrets. It returns e. If
+// a second engine uses the same stores, its calls are not checked.
 func (g Guard) Engine(e *run.Engine) *run.Engine {
 	e.Objects, e.Log = g.Objects(e.Objects), g.RunLog(e.Log)
 	if e.States != nil {

@@ -21,7 +21,7 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/state"
 )
 
-// denials collects the denied calls that a Guard reports.
+// denials collects the messages about calls that the calling Lambda function's IAM role would deny.
 type denials []string
 
 func (d *denials) guard(f Function) Guard {
@@ -91,7 +91,7 @@ func (s services) Query(ctx context.Context, in *dynamodb.QueryInput, _ ...func(
 	return &dynamodb.QueryOutput{Items: []map[string]types.AttributeValue{{"sk": &types.AttributeValueMemberS{Value: "item"}}}}, nil
 }
 
-// TransactWriteItems fails every condition check.
+// TransactWriteItems checks the IAM actions that the transaction needs, and then responds as if its conditions had failed.
 func (s services) TransactWriteItems(ctx context.Context, in *dynamodb.TransactWriteItemsInput, _ ...func(*dynamodb.Options)) (_ *dynamodb.TransactWriteItemsOutput, err error) {
 	for _, item := range in.TransactItems {
 		switch {

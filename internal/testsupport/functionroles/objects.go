@@ -8,8 +8,9 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/objectstore"
 )
 
-// Objects adds permission checks to a store that stands for the state bucket. The wrapper also reports every write to a key that package
-// layout does not list. It does that even if the write does not come from a Lambda function.
+// Objects adds IAM permission checks to a store that stands for the state bucket. The wrapper also reports a write to any key that is
+// missing from package layout, the list of the keys that Slipway stores. It reports that even if the write does not come from a Lambda
+// function.
 func (g Guard) Objects(s objectstore.Store) objectstore.Store { return objects{g, s} }
 
 type objects struct {

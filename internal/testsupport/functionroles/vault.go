@@ -28,7 +28,8 @@ func (s sealer) Open(ctx context.Context, sealed []byte, context string) ([]byte
 	return s.sealer.Open(ctx, sealed, context)
 }
 
-// Digest checks the permissions to create the key for keyed digests. That key is created on first use, and any call may be the first.
+// Digest checks that the caller may create the secret key with which digests are computed. That key is created on first use, and any call
+// may be the first.
 func (s sealer) Digest(ctx context.Context, context string, value []byte) (string, error) {
 	const key = "slipway/keys/digest"
 	objects{Guard: s.Guard}.read(ctx, key, objectstore.ErrNotFound)

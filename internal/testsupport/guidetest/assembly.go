@@ -43,7 +43,7 @@ func (r *Reader) unpackAssembly(contextFlags string) {
 	}
 }
 
-// recordAssembly runs the real app, and keeps the files that a deploy reads.
+// recordAssembly synthesizes the example CDK app. It returns an archive of those files of the cloud assembly that a deploy reads.
 func (r *Reader) recordAssembly(contextFlags string) *txtar.Archive {
 	modules := filepath.Join(Root(r.t), exampleApp, "node_modules")
 	if r.shell("ln -sfn "+quote(modules)+" node_modules && slipway synth --local -o real"+contextFlags) != 0 {

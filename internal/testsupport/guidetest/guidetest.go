@@ -36,7 +36,7 @@ type Target int
 const (
 	// Sandbox is the simulated AWS of --local.
 	Sandbox Target = iota
-	// AWS is an emulator of AWS.
+	// AWS means that the commands deploy to an AWS emulator.
 	AWS
 )
 
@@ -46,7 +46,7 @@ var SandboxPages = []string{
 	"docs/recovery.md", "docs/rollouts.md", "docs/pipelines.md", "docs/previews.md",
 }
 
-// AWSPages are the pages with steps that need AWS.
+// AWSPages lists the manual pages that have steps which must run against an AWS emulator.
 var AWSPages = []string{"docs/direct.md", "docs/from-cloudformation.md", "docs/accounts.md", "docs/self-hosting.md", "docs/pipelines.md"}
 
 // commandTimeout is how long a command may run before it is considered hung and is stopped.
@@ -70,10 +70,11 @@ type Reader struct {
 	Env []string
 	// Directives implement the steps that a page describes only in prose. A page calls one by name, with <!-- NAME: ARGUMENT -->.
 	Directives map[string]func(argument string)
-	// Record makes the Reader run the real CDK app if the test data lacks an assembly, and save the result. Run `npm ci` in examples/orders
-	// first.
+	// Record tells the Reader what to do if the test data lacks a cloud assembly that it needs. If it is true, the Reader runs the real CDK
+	// app and saves the assembly. Run `npm ci` in examples/orders first.
 	Record bool
-	// Block is the text of the latest code block that was neither run nor saved. Output is the output of the latest command.
+	// Block is the text of the page's most recent code block that the test has neither run nor saved as a file. Output is the output of the
+	// most recent command.
 	Block, Output string
 
 	t        testing.TB
@@ -141,7 +142,7 @@ func (r *Reader) Install(name string, program ...string) {
 
 func quote(word string) string { return "'" + strings.ReplaceAll(word, "'", `'\''`) + "'" }
 
-// Save writes a file in the reader's directory.
+// Save writes a file to r.Dir, the directory in which the manual's commands run.
 func (r *Reader) Save(name, text string) {
 	path := filepath.Join(r.Dir, name)
 	if err := errors.Join(os.MkdirAll(filepath.Dir(path), 0o700), os.WriteFile(path, []byte(text), 0o600)); err != nil {
@@ -154,7 +155,8 @@ func (r *Reader) file(name string) string { return read(r.t, filepath.Join(r.Dir
 // step is one action in a manual page: a code block, or a directive in an HTML comment.
 type step struct {
 	directive, argument string
-	// saveAs is the name of the file that the block is saved in.
+	// saveAs is the file name under which the page tells the reader to save the code block. language and body are the block's language tag
+	// and text.
 	saveAs, language, body string
 }
 
@@ -172,7 +174,7 @@ func (s step) commands() []string {
 	return strings.Split("\n"+strings.ReplaceAll(strings.TrimSpace(s.body), "\\\n", ""), "\n$ ")[1:]
 }
 
-// target returns the environment in which a console block's commands run.
+// target returns where the commands of a console code block run: in the sandbox (the simulated AWS of --local) or against an AWS emulator.
 func (s step) target() Target {
 	first, _, _ := strings.Cut(s.commands()[0], "\n")
 	if strings.Contains(first, " --local") || strings.HasPrefix(first, "slipway sandbox") {
@@ -227,7 +229,7 @@ func (r *Reader) Follow(page string) {
 	}
 }
 
-// edit applies a diff of one removed and one added line to app.ts.
+// edit applies a diff from a manual page to app.ts. The diff must remove exactly one line and add exactly one line.
 func (r *Reader) edit(diff string) {
 	before, after, ok := strings.Cut(strings.TrimPrefix(strings.TrimSpace(diff), "-"), "\n+")
 	source := r.file("app.ts")
@@ -287,7 +289,8 @@ func (r *Reader) expect(command string, code int) {
 	}
 }
 
-// Try runs a command and returns its exit code. The command gets a recorded assembly instead of running the CDK app.
+// Try runs a command and returns its exit code. If the command needs a cloud assembly, it gets one from the test data instead of running
+// the CDK app.
 func (r *Reader) Try(command string) int {
 	withContext := strings.ReplaceAll(command, " --preview ", " -c slipway:preview=")
 	r.unpackAssembly(strings.Join(contextFlag.FindAllString(withContext, -1), ""))

@@ -10,13 +10,14 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/runlog"
 )
 
-// Call is one call of a store.
+// Call describes one intercepted method call on an object store or on the run log (the store of each run's status and events).
 type Call struct {
-	// Name is the store's method, such as "put op". Of says what the call works on: an object key, or a text such as "Queue SUCCEEDED #1".
-	// Run is the ID of the run that the run log entry belongs to.
+	// Name is the method that was called, such as "put op". Of says what the call works on: an object key, or a text such as "Queue
+	// SUCCEEDED #1". Run is the ID of the run whose log the call reads or writes.
 	Name, Of, Run string
 	Writes        bool
-	// Entry is the value that the call writes: a header, an operation, a list of events, or the body of an object.
+	// Entry is the value that the call writes: a run's summary (runlog.Header), one of its operations, a list of its events, or the body of
+	// an object.
 	Entry any
 	// RetryError is the error that a second attempt of this call would get if the first attempt had taken effect. It is nil for an
 	// idempotent call.
@@ -127,7 +128,7 @@ func (f RunLog) Ops(ctx context.Context, runID string) ([]runlog.Op, error) {
 	return invoke(f, Call{Name: "ops", Run: runID}, func(s runlog.Store) ([]runlog.Op, error) { return s.Ops(ctx, runID) })
 }
 
-// Some reads the operations with the given IDs, as runlog.Some does.
+// Some returns those of a run's resource operations that have the given IDs. It makes one intercepted call to runlog.Some.
 func (f RunLog) Some(ctx context.Context, runID string, ids []string) ([]runlog.Op, error) {
 	return invoke(f, Call{Name: "some ops", Run: runID}, func(s runlog.Store) ([]runlog.Op, error) { return runlog.Some(ctx, s, runID, ids) })
 }

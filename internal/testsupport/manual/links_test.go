@@ -95,7 +95,7 @@ func check(t *testing.T, from, target, anchor string) {
 	}
 }
 
-// anchors are the anchors of a page's headings, as GitHub makes them.
+// anchors returns the URL fragments that GitHub generates for a page's headings, such as "getting-started" for "Getting started".
 func anchors(text string) map[string]bool {
 	found := map[string]bool{}
 	for line := range strings.Lines(fences.ReplaceAllString(text, "")) {

@@ -18,9 +18,9 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/objectstore"
 )
 
-// Objects is an objectstore.Store.
+// Objects is an objectstore.Store that keeps its objects in memory.
 type Objects struct {
-	// Now returns the time of a write. The default is time.Now.
+	// Now is the clock from which each written object gets its timestamp. The default is time.Now.
 	Now     func() time.Time
 	mu      sync.Mutex
 	objects map[string]objectstore.Object

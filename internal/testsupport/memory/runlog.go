@@ -12,21 +12,22 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/runlog"
 )
 
-// RunLog is a runlog.Store.
+// RunLog is a runlog.Store that keeps each run's status, operations and events in memory.
 type RunLog struct {
 	mu    sync.Mutex
 	runs  map[string]*entries
 	heads map[runlog.StackRef]string
 }
 
-// entries are the stored data of one run. Operations and events are encoded, as in the other stores.
+// entries holds the stored data of one run. Its operations and events are kept in encoded form, as the real implementations of runlog.Store
+// keep them.
 type entries struct {
 	header      runlog.Header // header.Version is 0 until the run is created.
 	ops, events map[string][]byte
 	versions    map[string]int64 // versions holds the version number of each operation, by operation ID.
 }
 
-// of returns the entries of a run. It creates empty ones for an unknown run.
+// of returns the stored data of the run with the given ID. It creates an empty entry if the run is unknown.
 func (m *RunLog) of(runID string) *entries {
 	if m.runs == nil {
 		m.runs = map[string]*entries{}
@@ -49,7 +50,8 @@ func (m *RunLog) Clone() *RunLog {
 	return out
 }
 
-// cloneHeader copies a header, so that a caller can't change the stored one. Encoding it instead would slow the simulation down.
+// cloneHeader copies a run's summary, so that a caller can't change the stored one. Copying it by encoding and decoding would slow down the
+// simulation tests.
 func cloneHeader(h runlog.Header) runlog.Header {
 	h.Diagnostics = slices.Clone(h.Diagnostics)
 	if h.Failure != nil {
@@ -224,7 +226,7 @@ func (m *RunLog) Events(_ context.Context, runID, after string) ([]runlog.Event,
 	return decoded[runlog.Event](m.of(runID).events, after)
 }
 
-// decoded returns the entries whose ID is greater than the given ID, ordered by ID.
+// decoded decodes the values of bodies whose key is greater than after. It returns them in the order of their keys.
 func decoded[T any](bodies map[string][]byte, after string) ([]T, error) {
 	var out []T
 	for _, id := range slices.Sorted(maps.Keys(bodies)) {

@@ -13,7 +13,7 @@ import (
 // Versioned adds versioning to a store. It records a version for every write that goes through this wrapper.
 type Versioned struct {
 	objectstore.Store
-	// Now returns the time of a write.
+	// Now is the clock from which each new version gets its timestamp.
 	Now func() time.Time
 
 	mu       sync.Mutex

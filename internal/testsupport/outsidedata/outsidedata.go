@@ -9,10 +9,11 @@ import (
 	"testing"
 )
 
-// variable is the environment variable with the absolute path of the data's folder.
+// variable is the name of the environment variable that holds the absolute path of the folder with test data from other projects.
 const variable = "SLIPWAY_TEST_DATA"
 
-// Corpus returns the folder of real assemblies and templates. It fails the test if either kind is missing.
+// Corpus returns the folder of cloud assemblies and templates from other projects. It fails the test if the assemblies or the templates are
+// missing.
 func Corpus(t testing.TB) string {
 	t.Helper()
 	folder(t, "corpus/assemblies")

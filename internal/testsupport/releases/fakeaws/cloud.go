@@ -19,7 +19,7 @@ import (
 	"sync"
 )
 
-// The account, the region and the identity of the caller.
+// These constants identify the default caller of the fake AWS: its account, its region and its IAM user ID.
 const (
 	Account = "123456789012"
 	Region  = "us-east-1"

@@ -23,7 +23,7 @@ func (i Item) key() string { return i["pk"].String() + " " + i["sk"].String() }
 
 type cancellationReason struct{ Code string }
 
-// dynamoRequest is a request, or one action of a transaction.
+// dynamoRequest is the body of a DynamoDB request, or one action (such as a Put) inside a TransactWriteItems request.
 type dynamoRequest struct {
 	Key, Item        Item
 	IndexName        string

@@ -40,7 +40,7 @@ func (o Object) Version() string { return fmt.Sprintf("%.16x", sha256.Sum256(o.B
 
 func (o Object) etag() string { return `"` + o.Version() + `"` }
 
-// s3 serves a path-style request.
+// s3 serves an S3 request whose URL path has the form /bucket/key.
 func (c *Contents) s3(w http.ResponseWriter, r *http.Request, body []byte) {
 	fail := func(status int, code string) {
 		w.WriteHeader(status)
