@@ -31,25 +31,27 @@ import (
 // forgotten submission years later.
 const submissionTTL = 24 * time.Hour
 
-// maxAuditedStacks limits how many stacks the audit record of a multi-stack run lists. The record must fit in the run's one DynamoDB item,
-// which callers can read. No stack goes unrecorded, because each stack also has a run of its own.
+// maxAuditedStacks limits how many stacks are named in the audit record of a command that covers several stacks. The record must fit in one
+// DynamoDB item, together with the command's status, which callers can read. No stack goes unrecorded, because the work on each stack is
+// also logged as a separate run.
 const maxAuditedStacks = 500
 
-// Desk admits or rejects the requests that callers upload to one S3 bucket. It checks each upload against the admission policy, which says
-// who may deploy what. It turns a permitted upload into a run.
+// Desk decides whether to carry out the commands, such as a deploy, that callers upload to one S3 bucket. It checks each upload against the
+// admission policy, which says who may deploy what. It converts a permitted upload into a request for the deploy engine.
 type Desk struct {
 	Engine *run.Engine
 	Bucket upload.ObjectAPI
-	// Name is the bucket's name. Account and Region are those of the control plane, which owns the bucket.
+	// Name is the bucket's name.
 	Name    string
 	Account string
 	Region  string
 	// Limits are the limits on uploaded archives. The zero value means upload.DefaultLimits.
 	Limits upload.Limits
-	// OwnStorage makes runs publish assets to Slipway's own asset storage instead of the CDK bootstrap's. It applies only in the accounts and
-	// regions where that storage exists.
+	// OwnStorage makes deploys publish their assets to storage that Slipway manages, instead of the storage that `cdk bootstrap` creates.
+	// It applies only in the accounts and regions where Slipway's storage exists.
 	OwnStorage bool
-	// Reports writes the responses to queries (commands such as listing stacks) to S3 for the caller. The Answer method requires it.
+	// Reports writes results to S3, where the caller can read them. The Answer method needs it to respond to commands such as listing
+	// stacks.
 	Reports *Reports
 }
 
@@ -90,7 +92,8 @@ func (d *Desk) Request(ctx context.Context, runID string, command runlog.Command
 	return req, nil
 }
 
-// uploadAdmission holds the data for turning one upload into a request.
+// uploadAdmission holds the data needed to check one uploaded command against the admission policy (the rules on who may deploy what), and
+// to convert the command into a request for the deploy engine.
 type uploadAdmission struct {
 	admitter  *Desk
 	policy    Policy
@@ -100,18 +103,21 @@ type uploadAdmission struct {
 	command   runlog.Command
 	// account is the target account for environment-agnostic stacks. "" means the control plane's account.
 	account string
-	// uploader is the principal who uploaded the archive. "" means the caller.
+	// uploader is the principal who uploaded the cloud assembly's zip file. "" means the same principal who sent this request.
 	uploader string
-	// audit is nil until the upload has been read. The S3 key names the uploader, but proves nothing until an object is found at that key.
+	// audit describes the request for the audit trail. It is nil until the uploaded object has been read. Anyone can cite an S3 key with
+	// somebody else's name in it, so the name counts only once an object is found at that key.
 	audit *runlog.Audit
 }
 
-// startAudit starts the audit record. name is the caller's self-reported name.
+// startAudit initializes a.audit, which records who requested the command and with which options. name is the name that the caller claims
+// to have. It is not verified.
 func (a *uploadAdmission) startAudit(name string, sub run.Submission) {
 	a.audit = &runlog.Audit{Principal: a.uploadKey.who.String(), Name: clip(name), Commit: audit.Commit(sub.Commit), Options: audit.OptionNames(sub.Options)}
 }
 
-// caller returns the text that names the caller in locks and logs: "NAME as ID". NAME is self-reported, and ID is the verified identity.
+// caller returns the text that names the caller in locks and logs, in the form "NAME as ID". NAME is the name that the caller claims to
+// have. ID is the identity that the upload's S3 key proves. If name is empty, the result is only the ID.
 func (a *uploadAdmission) caller(name string) string {
 	who := a.uploadKey.who.String()
 	if name = clip(state.Printable(name)); name == "" {
@@ -120,7 +126,8 @@ func (a *uploadAdmission) caller(name string) string {
 	return name + " as " + who
 }
 
-// read reads the uploaded submission, and checks that it belongs to this run.
+// read reads the JSON document in which the caller describes its command. It rejects a document that was written for a different run ID or
+// command.
 func (a *uploadAdmission) read(ctx context.Context) (Submission, error) {
 	var s Submission
 	if a.ref.Key != SubmissionKey(a.uploadKey.who.Principal, a.runID) {
@@ -180,7 +187,8 @@ func (a *uploadAdmission) submission(ctx context.Context) (run.Request, error) {
 	return req, err
 }
 
-// submitted builds the engine's request for the stacks that s names. For a deploy, it reads them from the uploaded cloud assembly.
+// submitted builds the deploy engine's request for the stacks that the caller selected in s. For a deploy, it reads those stacks from the
+// cloud assembly that the caller uploaded.
 func (a *uploadAdmission) submitted(ctx context.Context, s Submission, sub run.Submission) (run.Request, error) {
 	if !sub.Deploys() {
 		return a.request(ctx, nil, s.describedStacks(), sub, s.Region, s.Role)
@@ -204,7 +212,7 @@ func (a *uploadAdmission) submitted(ctx context.Context, s Submission, sub run.S
 	return a.deploy(ctx, arch, asm, stacks, sub, s.Images, s.Region, s.Role)
 }
 
-// uploaded opens the archive that has the given digest, and reads its assembly.
+// uploaded opens the uploaded zip file that has the given SHA-256 digest, and reads the cloud assembly in it.
 func (a *uploadAdmission) uploaded(ctx context.Context, digest string) (*archive, *assembly.Assembly, error) {
 	if b, err := hex.DecodeString(digest); err != nil || len(b) != sha256.Size {
 		return nil, nil, rejection("the submission has no assembly", "it has no assembly digest", "")
@@ -220,7 +228,8 @@ func (a *uploadAdmission) uploaded(ctx context.Context, digest string) (*archive
 	return arch, asm, err
 }
 
-// describedStacks builds the stacks from the submission alone, for commands that deploy nothing and so have no assembly.
+// describedStacks builds the stacks from the names, accounts and regions that the caller listed in s. It is for commands such as destroy,
+// for which the caller uploads no cloud assembly.
 func (s Submission) describedStacks() []*assembly.Stack {
 	var out []*assembly.Stack
 	for _, d := range s.Stacks {
@@ -251,7 +260,8 @@ func (s Submission) stacksIn(asm *assembly.Assembly) ([]*assembly.Stack, error) 
 	return out, nil
 }
 
-// unseal decrypts the NoEcho parameters of a submission, and returns them together with its other parameters.
+// unseal decrypts the NoEcho stack parameters in a caller's uploaded request. It returns them merged with the plaintext parameters, by
+// stack ID and then by parameter name.
 func (a *uploadAdmission) unseal(ctx context.Context, s Submission) (map[string]map[string]string, error) {
 	if a.admitter.Engine.Vault == nil {
 		return nil, rejection("sealed parameters can't be opened", "this control plane has no vault key", "")
@@ -299,7 +309,8 @@ func rejectPlaintextSecrets(stacks []*assembly.Stack, parameters map[string]map[
 	return nil
 }
 
-// deploy builds the request for stacks from an archive, after checking that their assets were uploaded.
+// deploy builds the deploy engine's request for stacks from an uploaded cloud assembly. It first checks that the stacks' assets were
+// uploaded too.
 func (a *uploadAdmission) deploy(ctx context.Context, arch *archive, asm *assembly.Assembly, stacks []*assembly.Stack, sub run.Submission, images map[string]string, region, role string) (run.Request, error) {
 	a.audit.Assembly = arch.reader.Digest()
 	if sub.Command == runlog.CommandDeploy && !sub.Options.SkipAssets {
@@ -316,7 +327,8 @@ func (a *uploadAdmission) deploy(ctx context.Context, arch *archive, asm *assemb
 	return req, nil
 }
 
-// request checks every stack against the policy and builds the request.
+// request checks that the admission policy lets the caller run the command on every stack. It then builds the request for the deploy
+// engine.
 func (a *uploadAdmission) request(ctx context.Context, asm *assembly.Assembly, stacks []*assembly.Stack, sub run.Submission, region, role string) (run.Request, error) {
 	d := a.admitter
 	region = cmp.Or(region, d.Region)

@@ -11,8 +11,8 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/run/request"
 )
 
-// These are the valid values of Approval.When. A destructive plan deletes or replaces resources, or puts data at risk. A broadening plan
-// has IAM or security group changes that may grant more access.
+// These are the valid values of Approval.When, which selects the deploys that need approval. "destructive" selects those that delete or
+// replace resources, or put data at risk. "broadening" selects those with IAM or security group changes that may grant more access.
 const (
 	WhenDestructive = "destructive"
 	WhenBroadening  = "broadening"

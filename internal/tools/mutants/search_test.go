@@ -65,7 +65,8 @@ func TestOnlyAMutantThatFailsATestByItselfIsBlamed(t *testing.T) {
 func TestAPeriodOfLoadKillsNoMutant(t *testing.T) {
 	for first := 1; first < 10; first++ {
 		for last := first; last < 10; last++ {
-			// The test also fails when both mutants are enabled, so that the search goes on to try each one separately.
+			// The fake test fails in the runs numbered first to last, as if the machine were busy. It also fails if several mutants are
+			// enabled, so that the search goes on to try each mutant separately.
 			got, _, err := searchWith(func(n int, on []int) verdict { return failsIf(len(on) > 1 || first <= n && n <= last, killed) })
 			if slices.Contains(got, killed) || err != nil && !errors.Is(err, errUnusable) {
 				t.Errorf("runs %d to %d fail: got %v, %v, want no kill", first, last, got, err)

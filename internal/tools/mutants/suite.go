@@ -18,19 +18,21 @@ import (
 // buildTags includes the "mutants" tag, which adds complete simulated deployments to the tests of pkg/run.
 const buildTags = "-tags=mutants,lambda.norpc"
 
-// suite is the test binary of a package. It runs one test at a time, because all runs share the files that enable faults. Those files are
-// in the binary's directory.
+// suite is the compiled test binary of one package. It must run only one test at a time, because a file in the binary's directory selects
+// the enabled mutants, and concurrent tests would share that file.
 type suite struct {
 	dir, program string
-	// faults is the highest fault number.
+	// faults is the highest number given to a fault. A fault is a wrong operator that can be enabled by its number at run time.
 	faults int
-	// sweepStride is the value of SLIPWAY_TEST_SAMPLE. A value of N makes exhaustive tests run only every Nth case.
+	// sweepStride is passed to the tests as SLIPWAY_TEST_SAMPLE, to shorten them. If it is N, a test that normally tries every possible
+	// input tries only every Nth.
 	sweepStride int
 }
 
 // outcome is the result of one run of a test.
 type outcome struct {
-	// verdict is "lived" if the test passed. Otherwise it is "killed", "endless" or "stalled".
+	// verdict is "lived" if the test passed, and "killed" if it failed. It is "endless" if the test used up its processor time, and
+	// "stalled" if it hung.
 	verdict verdict
 	output  string
 	cpu     time.Duration
@@ -49,7 +51,8 @@ func compile(work, dir string, files map[string][]byte) (suite, error) {
 		}
 	}
 	overlay := filepath.Join(work, "overlay.json")
-	text, _ := json.Marshal(map[string]any{"Replace": replace}) // strings can always be encoded
+	// the error is ignored, because a map of strings can always be encoded
+	text, _ := json.Marshal(map[string]any{"Replace": replace})
 	if err := os.WriteFile(overlay, text, 0o600); err != nil {
 		return suite{}, err
 	}

@@ -55,7 +55,7 @@ func ideal(g graph, takes map[string]time.Duration, width int) time.Duration {
 	return now
 }
 
-// entry is a resource with its sort key.
+// entry is an item of the priority queue. id is a resource's logical ID, and the queue is sorted by at.
 type entry struct {
 	id string
 	at time.Duration

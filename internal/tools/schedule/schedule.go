@@ -15,7 +15,7 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/template"
 )
 
-// Comparison describes the operations of one deploy of a stack.
+// Comparison compares the timing of one deploy of a stack with an ideal schedule, in which Slipway adds no overhead.
 type Comparison struct {
 	// Resources is the number of resources in the template. Operations is the number of resources that the deploy changed.
 	Resources, Operations int
@@ -36,7 +36,8 @@ type Lost struct {
 	Calls, Unnoticed, Held time.Duration
 }
 
-// Compare reads the operations of a deploy's runs, which must have deployed only the given stack.
+// Compare compares the timing of a finished deploy with an ideal schedule, in which Slipway adds no overhead. runs identifies the deploy's
+// entries in the log. The deploy must have included only the given stack.
 func Compare(ctx context.Context, log runlog.Store, runs []runlog.Header, target *sandbox.Sandbox, stack *assembly.Stack) (Comparison, error) {
 	g, err := graphOf(stack)
 	if err != nil {
@@ -103,7 +104,8 @@ func graphOf(s *assembly.Stack) (graph, error) {
 	return g, nil
 }
 
-// done is a deployed resource. Op has its times as the engine saw them, and Taken has its times as the simulated AWS saw them.
+// done holds the start and end times of one deployed resource. Op has the times that the deploy engine recorded. Taken has the times that
+// the simulated AWS recorded.
 type done struct {
 	runlog.Op
 	sandbox.Taken

@@ -37,9 +37,9 @@ func readChanges(text string) ([]changingAttribute, error) {
 	return out, nil
 }
 
-// changedBy maps each attribute of a type to the properties whose update changes that attribute. "*" means any property. It leaves out the
-// primary identifier, which never changes. It also ignores the rules for all types if the resource is a fixed version, such as
-// AWS::Lambda::Version, whose version number never changes.
+// changedBy maps each attribute of a resource type to the properties whose update changes that attribute. "*" means any property. It leaves
+// out the primary identifier, which never changes. Some entries of the list apply to every resource type. They are ignored for resource
+// types that can't be updated, and for versions such as AWS::Lambda::Version, whose version number never changes.
 func changedBy(all []changingAttribute, t *schema.Type) map[string][]string {
 	out := map[string][]string{}
 	for _, c := range all {

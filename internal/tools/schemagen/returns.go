@@ -11,15 +11,17 @@ import (
 //go:embed returns.tsv
 var returnsFile string
 
-// refValue describes the value of Ref for a type, according to the documentation.
+// refValue describes what Ref returns for a resource type, according to AWS's documentation.
 type refValue struct {
 	// ref says what Ref returns. It is one property ("ApiId"), several joined by "|" ("AppId|Id"), or a template
 	// ("${ClusterName}/${FargateProfileName}").
 	ref string
-	// page is the source for ref: a documentation page, "recorded" for a recorded AWS response, or "" if there is no source.
+	// page says where the value of the ref field comes from. It is a page of AWS's documentation, or "recorded" for a response recorded
+	// from AWS, or "" if there is no evidence.
 	page string
-	// vague is true if AWS's documentation of Ref can't be mapped to a property or attribute. Either none holds the documented value, or the
-	// page does not say which part of the identifier it means. ref is then the resource's identifier.
+	// vague is true if AWS's documentation does not make clear which property or attribute Ref returns. Either the documented value is in
+	// no property or attribute, or the page does not say which part of a composite identifier it means. In both situations, the ref field
+	// names the resource's identifier.
 	vague bool
 }
 
@@ -46,7 +48,8 @@ func readReturns(text string) (map[string]refValue, error) {
 	return out, nil
 }
 
-// apply stores in t what Ref returns for the type. Depending on the form of r.ref, it sets RefTemplate, RefIdentifier or RefProperty.
+// apply records in the schema t what Ref returns for that resource type. A template such as "${A}/${B}" goes into RefTemplate, a list such
+// as "A|B" into RefIdentifier, and a single name into RefProperty.
 func (r refValue) apply(t *schema.Type) {
 	t.RefProperty = ""
 	t.RefIdentifier = nil

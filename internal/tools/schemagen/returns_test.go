@@ -8,8 +8,8 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/schema"
 )
 
-// The embedded schema index must match the .tsv tables from which it is generated. The tables must cover every type that has a composite
-// identifier.
+// The embedded resource schemas must agree with the .tsv files from which they are generated. returns.tsv must list every resource type
+// whose identifier consists of several properties.
 func TestTheIndexReturnsWhatTheTablesSay(t *testing.T) {
 	returns, err := readReturns(returnsFile)
 	if err != nil {
@@ -65,7 +65,7 @@ func TestAttributesThatFollowAnUpdate(t *testing.T) {
 		{"AWS::DynamoDB::Table", "StreamArn", "StreamSpecification"},
 		{"AWS::RDS::DBCluster", "Endpoint.Port", "Port DBPort"},
 		{"AWS::StepFunctions::StateMachine", "Arn", ""},
-		// A resource that represents a version never changes its version number.
+		// The Version attribute of a published Lambda version never changes, whichever property is updated.
 		{"AWS::Lambda::Version", "Version", ""},
 	} {
 		typ, known := schema.Lookup(fact.name)

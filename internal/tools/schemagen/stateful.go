@@ -33,8 +33,9 @@ func readStateful(text string) (statefulTable, error) {
 	return table, nil
 }
 
-// apply sets t.Stateful. It fails if the type is missing from the table, or if the table contradicts one of AWS's sources. The check is
-// strict because a resource that is wrongly treated as stateless would be replaced without the user's consent.
+// apply sets t.Stateful, which says whether resources of type t store data. It fails if stateful.tsv does not list the resource type, or
+// lists it as stateless although AWS's data says that it is stateful. The check is strict because a resource that is wrongly treated as
+// stateless would be replaced without the user's consent.
 func (s statefulTable) apply(t *schema.Type) error {
 	stateful, decided := s[t.Name]
 	switch {

@@ -46,7 +46,8 @@ func eachFile(t *testing.T, mode parser.Mode, visit func(path string, positions 
 // layers lists the directories of the architecture's layers, from lowest to highest.
 var layers = []string{"internal/util/", "internal/model/", "internal/aws/", "internal/core/", "pkg/run/", "internal/feature/", "cli/"}
 
-// sharedTypes lists the packages under pkg/run that only declare the types that the engine exchanges with other layers.
+// sharedTypes lists the packages under pkg/run that contain only declarations of Go types. The deploy engine uses those types to exchange
+// data with the rest of the code.
 var sharedTypes = []string{"pkg/run/acting", "pkg/run/execution", "pkg/run/request"}
 
 func layerOf(path string) int {

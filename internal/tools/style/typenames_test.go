@@ -11,8 +11,8 @@ import (
 	"testing"
 )
 
-// mayNameTypes lists the directories and files that may mention specific resource types, grouped by the reason for the exemption. Tests
-// are also exempt.
+// mayNameTypes lists the directories and files whose code may name a specific resource type, such as AWS::S3::Bucket. Each map key is the
+// reason why its paths may do so. Test files may always name resource types.
 var mayNameTypes = map[string][]string{
 	"it is the type table or a provider": {"internal/model/resourcetype/", "pkg/provider/"},
 	"it writes a template": {
@@ -29,7 +29,7 @@ var (
 	// otherName matches strings that look like resource type names but are parameter types or Metadata keys, such as
 	// AWS::CloudFormation::Init.
 	otherName = regexp.MustCompile(`AWS(::\w+){3}|^"::Id"$|AWS::CloudFormation::(Init|Authentication)`)
-	// endOfName matches code that checks a type name for a word, such as strings.HasSuffix(r.Type, "Policy").
+	// endOfName matches code that looks for a word in the name of a resource type, such as strings.HasSuffix(r.Type, "Policy").
 	endOfName = regexp.MustCompile(`^strings\.\w+\(.*\b(typ|typeName|Type|Type\.Name|[rR]esourceType), "[A-Z]\w+"\)$`)
 )
 
@@ -109,8 +109,8 @@ func typeConstants(t *testing.T) map[string]bool {
 	return constants
 }
 
-// namedTypes returns the expressions that name a specific resource type. It skips a constant that is only passed as an argument or assigned
-// to a field, because such code does not treat the type specially.
+// namedTypes returns the Go expressions below root that name a specific AWS resource type. It skips a named constant that is only passed as
+// an argument or assigned to a field, because such code does not branch on the resource type.
 func namedTypes(root ast.Node, constants map[string]bool) (found []ast.Expr) {
 	supplied := map[ast.Expr]bool{}
 	for node := range ast.Preorder(root) {

@@ -9,7 +9,7 @@ import (
 )
 
 const (
-	// SilentFor is how long a build may run without printing anything.
+	// SilentFor is how long a build command may run without printing anything before it is stopped.
 	SilentFor = 30 * time.Minute
 	// grace is how long a command has to exit after it was asked to stop.
 	grace = 3 * time.Second
@@ -18,7 +18,7 @@ const (
 // ErrSilent is the error of a command that was stopped because it printed nothing for too long.
 var ErrSilent = errors.New("it was abandoned")
 
-// Command is a build command.
+// Command is an external program for Slipway to run, such as an image builder. It is stopped if it prints nothing for too long.
 type Command struct {
 	// Env holds environment variables for the command, in addition to those inherited from the current process.
 	Line, Env []string

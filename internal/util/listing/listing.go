@@ -17,8 +17,8 @@ import (
 type Bounds struct {
 	// Folders lists key prefixes to exclude. Skipping a prefix costs at most one page of S3 results, no matter how many keys have that prefix.
 	Folders []string
-	// Delimiter, if set, excludes the keys that contain it after the prefix. For example, "/" excludes the contents of subfolders. S3 still
-	// returns one entry (a common prefix) per subfolder, which counts towards the page size.
+	// Delimiter, if set, excludes the keys in which it occurs after the listed prefix. For example, listing "a/" with the delimiter "/"
+	// returns "a/x" but not "a/b/x". S3 still returns one entry per subfolder, such as "a/b/", which counts towards the page size.
 	Delimiter string
 	// After excludes all keys that sort before or equal to this value.
 	After string
@@ -43,7 +43,8 @@ func List(ctx context.Context, store objectstore.Store, prefix string, b Bounds)
 	return infos, nil
 }
 
-// BoundsOf returns the bounds that [List] has stored in ctx. An object store calls it from its own List method.
+// BoundsOf returns the filters for an object listing that [List] has stored in ctx. An object store calls BoundsOf in its own List method,
+// so that it can skip the unwanted keys.
 func BoundsOf(ctx context.Context) Bounds {
 	b, _ := ctx.Value(boundsKey{}).(Bounds)
 	return b

@@ -19,8 +19,8 @@ func Older(a, b string) bool {
 // versions in that form.
 var gitDescribeSuffix = lazy.Regexp(`(-[0-9]+-g[0-9a-f]+)?(-dirty)?$`)
 
-// untagged maps the versions that builds of 0.1.0 and 0.2.0 report if they were made without a Git tag, such as a commit hash, to the
-// release number.
+// untagged maps a version string, such as a commit hash, to the release that it stands for. Builds of Slipway 0.1.0 and 0.2.0 report these
+// strings if they were made without a Git tag.
 var untagged = map[string]string{"2baf932": "0.1.0", "f579eef": "0.2.0", "dev": "0.2.0"}
 
 // numberOf returns the semantic version in the name of a release, or "".
