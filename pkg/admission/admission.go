@@ -42,7 +42,8 @@ type Desk struct {
 	Engine *run.Engine
 	Bucket upload.ObjectAPI
 	// Name is the bucket's name.
-	Name    string
+	Name string
+	// Account and Region are where the control plane (the service that runs deploys for a team) is installed. It owns the bucket.
 	Account string
 	Region  string
 	// Limits are the limits on uploaded archives. The zero value means upload.DefaultLimits.
