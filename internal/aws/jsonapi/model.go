@@ -36,15 +36,16 @@ type shape struct {
 	Type     string
 	Members  map[string]member
 	Required []string
-	// Payload is the name of the member whose value is sent as the entire request body.
+	// Payload is the name of the field whose value is sent as the entire request body.
 	Payload string
-	// Item is the shape of a list's items or a map's values.
+	// Item names the API model's type for the items of a list, or for the values of a map.
 	Item string
 }
 
 type member struct{ Shape, Location, LocationName string }
 
-// named returns the model's spelling of a member's name, or "" if there is no such member.
+// named looks up a field of an API structure, ignoring case. It returns the field's name as the API model spells it, or "" if there is no
+// such field.
 func (s shape) named(name string) string {
 	for own := range s.Members {
 		if strings.EqualFold(own, name) {
@@ -63,7 +64,8 @@ var models = sync.OnceValue(func() map[string]func() *model {
 			raw, err := files.ReadFile("models/" + entry.Name())
 			m := new(model)
 			if err = cmp.Or(err, json.Unmarshal(raw, m)); err != nil {
-				panic(fmt.Sprintf("the model %s: %v", entry.Name(), err)) // the models are embedded, so this is a bug
+				// The API models are embedded in the binary, so a model that can't be parsed is a bug.
+				panic(fmt.Sprintf("the model %s: %v", entry.Name(), err))
 			}
 			return m
 		})
@@ -71,7 +73,7 @@ var models = sync.OnceValue(func() map[string]func() *model {
 	return all
 })
 
-// modelOf returns the model of a service; an unknown one has no operations.
+// modelOf returns the API model of an AWS service. For an unknown service it returns a model without operations.
 func modelOf(service string) *model {
 	if read := models()[service]; read != nil {
 		return read()

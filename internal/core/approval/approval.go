@@ -18,21 +18,25 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/runlog"
 )
 
-// Request is a run's approval request, stored at slipway/runs/{id}/approval.json. Only its reviews change after it is stored.
+// Request asks reviewers to approve a run, such as a deploy. It is stored at slipway/runs/{id}/approval.json. After it is stored, only its
+// Reviews field changes.
 type Request struct {
-	// Stacks lists the stacks that need approval. It is empty if no change in the plan needs approval under the admission rules.
+	// Stacks lists the stacks that need approval. It is empty if the control plane's policy requires approval for none of the planned
+	// changes.
 	Stacks  []runlog.StackRef `json:"stacks"`
 	Expires time.Time         `json:"expires"`
 	// Plans holds the plans of a deploy, destroy or rollback, with secrets redacted.
 	Plans []plan.StackView `json:"plans,omitempty"`
-	// Task holds the result of a dry run. It takes the place of Plans for all other commands.
+	// Task holds the result of a dry run, for the reviewer to see. It is set instead of Plans if the command is not a deploy, destroy or
+	// rollback.
 	Task    request.TaskReport `json:"task,omitzero"`
 	Reviews []runlog.Review    `json:"reviews,omitempty"`
-	// Digest identifies the stacks and plans that a reviewer is shown. It is set only in the copy that is sent to a reviewer.
+	// Digest is a hash of the stacks and plans that a reviewer is shown. It is set only in the copy of the request that is sent to a
+	// reviewer.
 	Digest string `json:"digest,omitempty"`
 }
 
-// The values of Decision.Verdict.
+// These constants are the values of Decision.Verdict, which says what a reviewer has decided about a run that needs approval.
 const (
 	Approve = "approve"
 	Reject  = "reject"
@@ -42,8 +46,8 @@ const (
 type Decision struct {
 	Verdict string `json:"verdict,omitempty"`
 	Comment string `json:"comment,omitempty"`
-	// Digest, if set, is the Request.Digest that the reviewer has seen. The control plane refuses the approval if the current request has a
-	// different digest.
+	// Digest, if set, is the hash of the plans that the reviewer has seen (Request.Digest). The control plane refuses the approval if the
+	// current approval request has a different hash.
 	Digest string `json:"digest,omitempty"`
 }
 
@@ -62,7 +66,7 @@ func (r Request) Rejection() *runlog.Review {
 	return nil
 }
 
-// Unreviewed returns the stacks that nobody has reviewed yet.
+// Unreviewed returns the stacks that need approval and that nobody has reviewed yet.
 func (r Request) Unreviewed() []runlog.StackRef {
 	return slices.DeleteFunc(slices.Clone(r.Stacks), func(s runlog.StackRef) bool {
 		return slices.ContainsFunc(r.Reviews, func(v runlog.Review) bool { return slices.Contains(v.Stacks, s) })
@@ -92,7 +96,7 @@ func read(ctx context.Context, objects objectstore.Store, runID string) (r Reque
 	return r, obj.ETag, err
 }
 
-// Create stores a request unless the run already has one. In both cases it returns the stored request.
+// Create stores r as the run's approval request, unless the run already has one. In both cases it returns the stored request.
 func Create(ctx context.Context, objects objectstore.Store, runID string, r Request) (Request, error) {
 	err := write(ctx, objects, runID, r, objectstore.Condition{IfNoneMatch: true})
 	if errors.Is(err, objectstore.ErrPrecondition) {
@@ -101,8 +105,8 @@ func Create(ctx context.Context, objects objectstore.Store, runID string, r Requ
 	return r, err
 }
 
-// Update stores the reviews returned by the add callback, and returns the updated request. If another review was stored concurrently, it
-// runs the callback again.
+// Update adds reviews to a run's approval request, and returns the updated request. The add callback supplies the reviews. If another
+// review was stored concurrently, Update reads the request again and repeats the callback.
 func Update(ctx context.Context, objects objectstore.Store, runID string, add func(Request) ([]runlog.Review, error)) (Request, error) {
 	for {
 		r, etag, err := read(ctx, objects, runID)

@@ -51,7 +51,7 @@ const (
 
 var document = format.Document{Member: "version", Newest: 1}
 
-// Write stores the record of a finished run. It is idempotent.
+// Write stores the audit record of a finished run. It is idempotent.
 func Write(ctx context.Context, objects objectstore.Store, h runlog.Header) error {
 	h.Status = runlog.StatusClosed
 	h.Diagnostics = nil
@@ -95,8 +95,8 @@ func Search(ctx context.Context, objects objectstore.Store, f Filter, now time.T
 	return found, nil
 }
 
-// list returns the records under one date prefix (folder) that may match the filter, newest first. Records of read-only commands are stored
-// separately, and are skipped if the filter excludes all such commands.
+// list returns the S3 objects of the audit records that may match the filter, newest first. It searches under one date prefix, given in
+// folder. Records of read-only commands have a separate location, which list skips if the filter excludes every read-only command.
 func (f Filter) list(ctx context.Context, objects objectstore.Store, folder string) ([]objectstore.Info, error) {
 	files := []*layout.Entry{layout.Audit}
 	if slices.ContainsFunc(reads, func(c runlog.Command) bool { return !slices.Contains(f.Except, c) }) {

@@ -18,8 +18,10 @@ func OptionNames(o request.Options) []string {
 		names = append(names, "dryRun")
 	}
 	o.Task = nil
-	o.Outline = false // Omit this option, because the CLI sets it automatically.
-	o.Context = ""    // Omit this option, because the CLI always sends it.
+	// Don't list Outline among the options that the user set, because the CLI sets it automatically.
+	o.Outline = false
+	// Don't list Context among the options that the user set, because the CLI always sends it.
+	o.Context = ""
 	if o.Group.Preview {
 		names = append(names, "preview")
 	}
@@ -27,7 +29,8 @@ func OptionNames(o request.Options) []string {
 		names = append(names, "prune")
 	}
 	if o.Concurrency == plan.MapWidth {
-		o.Concurrency = 0 // Omit the default value, which the CLI sends even if the user did not set the option.
+		// Don't list Concurrency if it has the default value, because the CLI sends that value even if the user did not set the option.
+		o.Concurrency = 0
 	}
 	if o.Stacks == request.StacksAtOnce {
 		o.Stacks = 0

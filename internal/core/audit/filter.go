@@ -61,7 +61,8 @@ var firstRecord = time.Date(2026, time.January, 1, 0, 0, 0, 0, time.UTC)
 // folders returns the date-based key prefixes under which matching records may be stored, newest first.
 func (f Filter) folders(now time.Time) (list []string) {
 	if f.RunID != "" {
-		// Records are stored by admission time, which is within a day of the timestamp in the run ID. Search the adjacent days too.
+		// Audit records are stored under the date on which the run was accepted. That time is within a day of the timestamp in the run ID,
+		// so search the day before and the day after too.
 		day, err := time.Parse("20060102", f.RunID[:min(len(f.RunID), 8)])
 		if err != nil {
 			return nil
@@ -83,7 +84,8 @@ func (f Filter) folders(now time.Time) (list []string) {
 	}
 }
 
-// matchesKey reports whether a record may match the filter, judging by its key alone. This avoids reading records that can't match.
+// matchesKey reports whether an audit record may match the filter, judging only by its S3 key. This avoids reading records that can't
+// match.
 func (f Filter) matchesKey(file *layout.Entry, key string) bool {
 	stamp := file.Value(key, "time")
 	runID := file.Value(key, "run")

@@ -26,16 +26,16 @@ func (s Subject) Accepted(live map[string]any, properties []string) *state.Resou
 	return &accepted
 }
 
-// Completed returns a copy of the resource whose baseline (the values that drift detection expects) is marked complete. Each gap is a
-// property that could not be compared. If a gap is Recordable, the property's live value is added to the baseline. Drifted values are not
-// copied.
+// Completed returns a copy of the resource with its baseline (the values that drift detection expects) marked as complete. From then on, an
+// unexpected property in AWS counts as drift. gaps lists the properties that could not be compared. The live value of each Recordable one
+// is added to the baseline. Drifted values are not added.
 func (s Subject) Completed(live map[string]any, gaps []Gap) *state.Resource {
 	completed := *s.Resource
 	baseline := map[string]any{}
 	complete, _ := s.Baseline()
 	for name, was := range s.ObservedProperties {
-		// Drop a property that another tool recorded in the baseline but that Slipway does not read. Once the baseline is marked complete, drift
-		// detection would otherwise report the property as removed.
+		// Drop a property that another tool recorded as an expected value, but that Slipway does not read. This function marks the expected
+		// values as complete, so drift detection would otherwise report the property as removed.
 		_, returned := live[name]
 		foreign := !complete && !returned && s.Properties[name] == nil && s.Unread[name] == "" && !s.knownUnset(name)
 		if !foreign || off(s.shape().normalize([]string{name}, was)) {

@@ -86,7 +86,8 @@ func createdBy(item any, r *state.Resource) bool {
 	shared := 0
 	for name, field := range fields {
 		switch {
-		case name == "PolicyDocument" && r.Properties[name] != nil, text(field) == text(r.Properties[name]): // The policy documents need not match: a changed document is reported as drift of r, the policy resource.
+		// The policy documents need not be equal. If the document has changed, that is reported as drift of the policy resource r.
+		case name == "PolicyDocument" && r.Properties[name] != nil, text(field) == text(r.Properties[name]):
 			shared++
 		case field != "" && !strings.HasSuffix(name, "OwnerId"):
 			return false

@@ -77,8 +77,9 @@ func AfterUpdate(before, after *state.Resource, drifted, unread []string) {
 		return
 	}
 	u := update{Subject: Subject{Resource: before}, sentBefore: before.ResolvedProperties(), sent: after.ResolvedProperties()}
-	// An update can move a resource between Cloud Control and a provider that calls the service's own API. Cloud Control reads more
-	// properties. After such a move, a property that is missing from the old baseline may therefore have been unread rather than unset.
+	// An update can switch a resource from Cloud Control to a provider that calls the service's own API, or back. Cloud Control reads more
+	// properties than such a provider. After a switch, a property that is missing from the previously recorded values may therefore have
+	// been unread rather than unset.
 	sameReader := u.byCloudControl() == Subject{Resource: after}.byCloudControl()
 	t := u.shape()
 	baseline := maps.Clone(live)
@@ -102,7 +103,8 @@ func AfterUpdate(before, after *state.Resource, drifted, unread []string) {
 	after.SetBaseline(baseline, true, stillUnread)
 }
 
-// update holds a resource as it was before an update, with the previously sent and the newly sent properties.
+// update describes an update of a resource. Subject is the resource before the update. sentBefore has the properties that were sent to AWS
+// earlier, and sent has those that the update sent.
 type update struct {
 	Subject
 	sentBefore, sent map[string]any
@@ -115,7 +117,8 @@ func (u update) baselineOf(name string, was, now any) any {
 	written := text(u.sentBefore[name]) != text(sent) || slices.Contains(u.UnsettledProperties, name)
 	switch {
 	case was != nil && redacted(now) && !redacted(was):
-		return now // Use the redacted live value, because the old baseline may contain the secret in plain text.
+		// Expect the redacted live value from now on, because the previously expected value may contain the secret in plain text.
+		return now
 	case t.isTags([]string{name}) && u.ObservedProperties != nil:
 		return u.mergeTags(name, was, now)
 	case written && slices.Contains(itemLists, name):
@@ -199,8 +202,8 @@ func (u update) mergeItems(name string, was, now any) any {
 	}
 	for _, want := range sent {
 		if (len(old) == 0 || !among(sentBefore, want)) && !slices.ContainsFunc(live, func(item any) bool { return t.satisfies(path, want, item) }) {
-			// No live item matches an item that the update added, so AWS has reformatted it. It can't be told apart from an item that was
-			// added outside of Slipway, so the whole live list becomes the baseline.
+			// The update added this item, but no live item matches it, so AWS must have reformatted it. The reformatted item can't be told
+			// apart from an item that was added outside of Slipway. Drift detection therefore expects the whole live list from now on.
 			return now
 		}
 	}

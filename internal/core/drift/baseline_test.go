@@ -7,7 +7,7 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/state"
 )
 
-// created returns a Subject for a newly created resource, with the state entry that a deploy would store.
+// created returns a newly created resource to check for drift, with the state entry that a deploy would store.
 func created(t *testing.T, typeName, sent, observed string, unread ...string) Subject {
 	s := Subject{Resource: subject(t, typeName, sent, observed).Resource}
 	s.PhysicalID = "the-id"

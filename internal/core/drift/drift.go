@@ -27,7 +27,7 @@ import (
 type Difference struct {
 	// Path is a dot-separated path that begins with the property's name. A tag is identified by its key.
 	Path string `json:"path"`
-	// Expected is the value of the baseline. It is absent if the value was added.
+	// Expected is the value that was recorded earlier, or the template's value. It is absent if the drift consists of an added value.
 	Expected any `json:"expected,omitempty"`
 	// Actual is the live value. It is absent if the value was removed.
 	Actual any `json:"actual,omitempty"`
@@ -49,8 +49,7 @@ type Subject struct {
 	// Dependents has the resources of the same stack that depend on this resource, and the resources of other stacks that are attached to it
 	// (see AttachedTo). Changes that they make to this resource are not drift.
 	Dependents []*state.Resource
-	// Unread explains why properties are wholly or partly missing from the live model. The key is the property name, and the value is the
-	// reason.
+	// Unread lists the properties that were not fully read from AWS. It maps each property's name to the reason.
 	Unread map[string]string
 }
 
@@ -58,16 +57,18 @@ type Subject struct {
 type Gap struct {
 	Property string `json:"property"`
 	Reason   string `json:"reason"`
-	// Recordable is true if `drift --accept` adds the property to the baseline, so that it is compared from then on.
+	// Recordable is true if `drift --accept` would record the property's live value as its expected value. Later drift checks can then
+	// compare the property.
 	Recordable bool `json:"recordable,omitempty"`
 	// Actual is the property's live value. It is set only if Recordable is true.
 	Actual any `json:"actual,omitempty"`
 }
 
-// NotRead is the Gap.Reason for a property that the provider does not read.
+// NotRead is the reason that is shown when a property was not checked for drift because the resource's provider did not read it.
 const NotRead = "not read unless the template sets it"
 
-// NotReturned is the Gap.Reason for a property that the provider tried to read but that is missing from the live model.
+// NotReturned is the reason that is shown when a property was not checked for drift because AWS left it out of the response, although the
+// provider tried to read it.
 const NotReturned = "not returned by AWS"
 
 func (s Subject) shape() shape {
@@ -75,7 +76,8 @@ func (s Subject) shape() shape {
 	return shape{cmp.Or(t, &schema.Type{})}
 }
 
-// Compare returns the differences from the baseline, sorted by path, and the properties that could not be compared.
+// Compare compares the resource's live properties with their expected values. It returns the differences, sorted by path, and the
+// properties that could not be compared.
 func (s Subject) Compare(live map[string]any) (found []Difference, gaps []Gap) {
 	_, unrecorded := s.Baseline()
 	names := slices.Concat(collections.UnionKeys(live, s.ObservedProperties), unrecorded, collections.UnionKeys(s.Properties, s.Unread))
@@ -96,7 +98,7 @@ func (s Subject) Compare(live map[string]any) (found []Difference, gaps []Gap) {
 	return found, gaps
 }
 
-// compare compares one property. If the comparison was possible, the returned Gap has an empty Reason.
+// compare checks one property for drift. If the property can't be compared, the returned Gap has the reason. Otherwise its Reason is empty.
 func (s Subject) compare(name string, live map[string]any) ([]Difference, Gap) {
 	t := s.shape()
 	path := []string{name}
@@ -151,7 +153,8 @@ func (s Subject) added(name string, now any) ([]Difference, Gap) {
 		return nil, Gap{Reason: "may be set by " + by}
 	}
 	if s.ObservedProperties == nil && !s.knownUnset(name) && redacted(s.Properties) {
-		return nil, Gap{Reason: "secret values"} // The live value might contain one of the resource's secrets. Without a baseline, there is no way to tell.
+		// The live value might contain one of the resource's secrets. No values were recorded after the deploy, so there is no way to tell.
+		return nil, Gap{Reason: "secret values"}
 	}
 	if !s.knownUnset(name) {
 		return nil, Gap{Reason: "not in the baseline", Recordable: true, Actual: now}
@@ -159,8 +162,8 @@ func (s Subject) added(name string, now any) ([]Difference, Gap) {
 	return []Difference{{Path: name, Actual: now}}, Gap{}
 }
 
-// removed checks a property that was recorded earlier (in the baseline), but is now in neither the template nor the response from AWS. Its
-// absence is drift only if the provider is known to read the property. Otherwise there are harmless explanations: providers skip some
+// removed checks for drift in a property that was recorded earlier, but is now in neither the template nor the response from AWS. The
+// missing property is drift only if the provider is known to read it. Otherwise there may be a harmless cause: providers skip some
 // properties that the template does not set, and other tools record properties that Slipway does not read.
 func (s Subject) removed(name string, was any) ([]Difference, Gap) {
 	switch complete, _ := s.Baseline(); {

@@ -21,8 +21,8 @@ var managed = lazy.Regexp(`^(Creat(ion|ed?)(Date|Time|Timestamp|At)|Last(Modifie
 // identifier matches an ARN or an EC2-style ID, such as sg-0123abcd.
 var identifier = lazy.Regexp(`^(arn:|[a-z]+-[0-9a-f]{8,17}$)`)
 
-// foreignTag matches the keys of the tags that AWS, Slipway and cdkd put on resources. AmazonECSManaged is the tag that an ECS capacity
-// provider puts on its Auto Scaling group.
+// foreignTag matches the keys of the tags that users don't set themselves. AWS, Slipway and cdkd (a similar deploy tool) add them.
+// AmazonECSManaged is the tag that an ECS capacity provider puts on its Auto Scaling group.
 var foreignTag = lazy.Regexp(`^((aws|slipway|cdkd):|AmazonECSManaged$)`)
 
 // shape wraps the schema of a resource type, with methods that normalize and compare property values.
@@ -45,7 +45,8 @@ func (s shape) ignored(path []string) bool {
 		return len(s.Properties) > 0 || managed().MatchString(path[0])
 	}
 	if len(path) > 1 && s.At(path) == nil && !s.isTags(path[:1]) {
-		// A baseline written by another tool may contain fields that exist in the service's API but not in the resource schema.
+		// Another tool may have recorded the expected values. They can then contain fields that exist in the service's API but not in the
+		// resource schema.
 		if parent := s.At(path[:len(path)-1]); parent != nil && parent.Kind == schema.KindObject && path[len(path)-1] != "*" {
 			of := s.Definitions[parent.Ref]
 			return of != nil && !of.Open && len(of.Properties) > 0

@@ -24,9 +24,9 @@ func (s Subject) setBy(name string) string {
 	return ""
 }
 
-// mayBeAddedBy guesses who set a property that exists in AWS but is in neither the template nor the recorded baseline. It returns "AWS" or
-// the type of another resource. It returns "" if the property can only have been added outside of Slipway. A plausible guess is enough,
-// because "" makes the property count as drift, and a revert would then remove it.
+// mayBeAddedBy guesses who set a property that exists in AWS, but is in neither the template nor the values recorded after the deploy. It
+// returns "AWS", or the CloudFormation type of another resource. It returns "" if only somebody outside of Slipway can have added the
+// property. It accepts any plausible guess, because "" makes the property count as drift, and reverting the drift would remove it.
 func (s Subject) mayBeAddedBy(name string) string {
 	facts := resourcetype.Of(s.ResourceType)
 	objectLock := text(s.Properties["ObjectLockEnabled"]) == text(true) || s.Properties["ObjectLockConfiguration"] != nil
@@ -34,7 +34,8 @@ func (s Subject) mayBeAddedBy(name string) string {
 		return "AWS"
 	}
 	if slices.Contains(itemLists, name) || s.shape().isTags([]string{name}) {
-		// The items that other resources added to this list were filtered out earlier, so no resource explains the remaining ones.
+		// The list items that other resources have added were filtered out earlier. The remaining items therefore came from outside of
+		// Slipway.
 		return ""
 	}
 	service := s.ResourceType[:strings.LastIndex(s.ResourceType, ":")+1]
@@ -47,14 +48,16 @@ func (s Subject) mayBeAddedBy(name string) string {
 	return ""
 }
 
-// inputOf returns the properties of the custom resource r as JSON if they contain the subject's physical ID, and "" otherwise.
+// inputOf returns the properties of the custom resource r as JSON, if they mention the physical ID of the resource that is being checked
+// for drift. Otherwise it returns "".
 func (s Subject) inputOf(r *state.Resource) string {
 	if !isCustom(r) || resourcetype.Of(r.ResourceType).ContentOnly {
 		return ""
 	}
 	input := map[string]any{}
 	for name, value := range r.Properties {
-		if name != "ServiceToken" { // ServiceToken identifies the handler, not a resource that the handler changes.
+		// Skip ServiceToken. It names the custom resource's handler, and not a resource that the handler changes.
+		if name != "ServiceToken" {
 			input[name] = value
 		}
 	}

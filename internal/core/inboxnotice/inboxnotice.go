@@ -1,8 +1,8 @@
 // Package inboxnotice stores notices in the state bucket. A notice says that an app was uploaded to an inbox, an S3 prefix where each
-// upload starts a deploy. The trigger Lambda function writes the notice, and the planner function reads it. The planner can't trust the
-// input of its Step Functions execution instead, because any caller can supply that input.
+// upload starts a deploy. The Lambda function that receives the S3 event writes the notice, and the Lambda function that plans the deploy
+// reads it. The input of the Step Functions execution can't be used instead, because any caller could forge that input.
 //
-// A notice is kept until its run has ended. That lets the janitor function find an upload whose execution was never started.
+// A notice is kept until its run has ended. That lets a periodic check find an upload whose execution was never started.
 package inboxnotice
 
 import (
@@ -18,12 +18,13 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/runlog"
 )
 
-// Prefix is the S3 key prefix of the notices.
+// Prefix is the S3 key prefix of the notices, which are the files that describe uploads that start a deploy.
 var Prefix = layout.InboxNotice.Prefix()
 
-// Notice is one upload to an inbox.
+// Notice describes one upload of a CDK app to an inbox, which is an S3 prefix where each upload starts a deploy.
 type Notice struct {
-	// Plane identifies the control plane, because several can share a state bucket. It is the ARN of the state machine that executes runs.
+	// Plane identifies the control plane that received the upload, by the ARN of its state machine. It is needed because several control
+	// planes can store their files in the same bucket.
 	Plane     string           `json:"plane"`
 	Execution execution.Upload `json:"execution"`
 	Uploader  runlog.Uploader  `json:"uploader"`
@@ -33,7 +34,7 @@ var document = format.Document{Member: "version", Newest: 1}
 
 func key(runID string) string { return layout.InboxNotice.Key(runID) }
 
-// Write stores a notice. It is idempotent.
+// Write stores the description of an S3 upload that starts a deploy. It is idempotent.
 func Write(ctx context.Context, objects objectstore.Store, n Notice) error {
 	body, err := document.Encode(n)
 	if err == nil {
@@ -45,7 +46,7 @@ func Write(ctx context.Context, objects objectstore.Store, n Notice) error {
 	return nil
 }
 
-// Read returns the notice of a run, or nil if there is none.
+// Read returns the stored description of the S3 upload that started the given run, or nil if there is none.
 func Read(ctx context.Context, objects objectstore.Store, runID string) (*Notice, error) {
 	obj, err := objects.Get(ctx, key(runID))
 	if errors.Is(err, objectstore.ErrNotFound) {
@@ -61,7 +62,7 @@ func Read(ctx context.Context, objects objectstore.Store, runID string) (*Notice
 	return &n, nil
 }
 
-// Before returns the run IDs of the notices that were stored before t.
+// Before returns the IDs of the runs whose notice (the stored description of the S3 upload that starts the run) was written before t.
 func Before(ctx context.Context, objects objectstore.Store, t time.Time) (runIDs []string, err error) {
 	infos, err := objects.List(ctx, Prefix)
 	if err != nil {
@@ -75,7 +76,7 @@ func Before(ctx context.Context, objects objectstore.Store, t time.Time) (runIDs
 	return runIDs, nil
 }
 
-// Delete removes the notice of a run.
+// Delete removes the stored description of the S3 upload that started the given run.
 func Delete(ctx context.Context, objects objectstore.Store, runID string) error {
 	if err := objects.Delete(ctx, key(runID), objectstore.Condition{}); err != nil {
 		return fmt.Errorf("deleting the notice of run %s: %w", runID, err)

@@ -19,7 +19,7 @@ import (
 type Queue struct {
 	Objects objectstore.Store
 	Clock   clock.Clock
-	// Name distinguishes the control planes that share a state bucket.
+	// Name identifies the control plane that the queue belongs to. Several control planes can store their queues in the same bucket.
 	Name string
 	// Limit is the total number of concurrent Lambda invocations that the queue can grant to runs. It is at least 2.
 	Limit int
@@ -70,8 +70,8 @@ func (q Queue) Join(ctx context.Context, e Entry) (Position, error) {
 	return q.JoinUnlessServed(ctx, e, e.RunID)
 }
 
-// JoinUnlessServed is like Join, for a run that can share the capacity (the concurrent Lambda invocations) granted to another run. other is
-// that run's ID. If it already has capacity, JoinUnlessServed returns its position and adds nothing to the queue.
+// JoinUnlessServed adds the run e to the queue, unless the run with the ID other has already been granted capacity (concurrent Lambda
+// invocations). If so, e shares that capacity. JoinUnlessServed then adds nothing to the queue, and returns the position of other.
 func (q Queue) JoinUnlessServed(ctx context.Context, e Entry, other string) (Position, error) {
 	e.Wants = max(e.Wants, 1)
 	e.Slots = 0
