@@ -16,7 +16,7 @@ import (
 // These limits keep the message of a type error short. The message is stored in the run's summary (runlog.Header), which has a size limit.
 const (
 	maxMistakes        = 10
-	maxExpressionBytes = 4096 // in bytes
+	maxExpressionBytes = 4096 // A longer expression is left out of the error message.
 )
 
 // mistake is one error that typeCheck found in a policy. The correction field is the replacement for the wrong text, or "" if there is no
@@ -26,7 +26,8 @@ type mistake struct {
 	message, correction string
 }
 
-// typeError reports the mistakes of a policy. corrected is the fixed expression, if every mistake has a correction.
+// typeError is the error for a policy that fails the type check. corrected is a suggested replacement for the policy's CEL expression. It
+// is "" unless all mistakes could be fixed automatically.
 type typeError struct{ message, corrected string }
 
 func (e *typeError) Error() string { return e.message }

@@ -44,7 +44,7 @@ type change struct {
 	Properties          any                   `json:"properties"`
 }
 
-// variables returns the input of a policy as JSON values.
+// variables returns the variables that a policy's CEL expression can use, such as "changes" and "stack", as decoded JSON values.
 func variables(view plan.StackView, properties map[string]map[string]any) (values map[string]any, err error) {
 	in := input{
 		Command: view.Command, Stack: stack{Name: view.Stack, Account: view.Account, Region: view.Region},
@@ -64,7 +64,7 @@ func variables(view plan.StackView, properties map[string]map[string]any) (value
 	return values, err
 }
 
-// known returns a copy of v in which each unknown value is replaced with the placeholder.
+// known returns a copy of v in which each value that is not known until the deploy is replaced with the string "(known after deploy)".
 func known(v any) any {
 	return jsonvalue.Map(v, func(leaf any) any {
 		if _, ok := leaf.(intrinsic.Unknown); ok {

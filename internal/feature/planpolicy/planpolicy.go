@@ -18,8 +18,8 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/plan"
 )
 
-// These constants set the CEL cost limit for evaluating a policy. The limit corresponds to about a tenth of a second, plus a millisecond
-// for each change in the plan.
+// The CEL cost limit for evaluating a policy is baseCost, plus changeCost for each change in the plan. baseCost corresponds to about a
+// tenth of a second, and changeCost to about a millisecond.
 const (
 	baseCost   = 1_000_000
 	changeCost = 10_000
@@ -33,7 +33,8 @@ func Check(p plan.Policy) error {
 	return nil
 }
 
-// Judge is a plan.Judge: it evaluates the policies and returns their violations. An error in a policy blocks the plan.
+// Judge evaluates CEL policies on the plan of a stack, and returns a diagnostic for each violation. A policy that can't be evaluated is
+// reported as an error too, so it blocks the deploy. Judge implements plan.Judge.
 func Judge(ctx context.Context, policies []plan.Policy, view plan.StackView, properties map[string]map[string]any) diag.Diagnostics {
 	input, err := variables(view, properties)
 	if err != nil {
@@ -61,8 +62,8 @@ func unusable(p plan.Policy, err error) diag.Diagnostic {
 	return d
 }
 
-// compile parses and checks a policy. CEL is told only that the input's lists, such as "changes", have items of any type. It therefore
-// can't check how a policy uses those items, and typeCheck does that instead.
+// compile parses and checks a policy's CEL expression. Lists such as "changes" are declared to CEL as list(dyn), so CEL can't check how the
+// expression uses their items. typeCheck checks that instead.
 func compile(p plan.Policy, changes int) (cel.Program, error) {
 	list := cel.ListType(cel.DynType)
 	env, err := cel.NewEnv(

@@ -169,8 +169,9 @@ func (c *checker) index(e ast.Expr, of, key *valueType) *valueType {
 	return c.key(of, key, true)
 }
 
-// key checks an index expression such as c["action"]. Every string that the index can evaluate to must be the name of one of the object's
-// fields. If there is only one such string, key returns the type of that field. Otherwise it returns nil.
+// key checks an index expression such as c["action"]. The parameter "of" describes the object, and "key" describes the index. Every string
+// that the index can evaluate to must name a field of the object. The result is the field's type if the index has only one possible value,
+// and nil otherwise.
 func (c *checker) key(of, key *valueType, quoted bool) (t *valueType) {
 	if key == nil || of == nil || of.kind != kindObject {
 		return nil
@@ -229,8 +230,8 @@ func (c *checker) compare(e ast.Expr, a, b *valueType) {
 		case a.allowed != nil && !slices.Contains(a.allowed, l.text):
 			c.report(l, quote(intended(l.text, a.allowed)), "%q is not a valid %s; the values are %s", l.text, a.field, listed(a.allowed))
 		case a.field == "type":
-			// A resource type that Slipway does not know may be a new AWS type. Report it only if it differs from a known type in case
-			// alone.
+			// A resource type that Slipway does not know may be a new AWS type. Report it only if it is a known type with the wrong
+			// capitalization, such as "AWS::S3::bucket".
 			names := schema.Names()
 			if i := slices.IndexFunc(names, func(name string) bool { return strings.EqualFold(name, l.text) }); i >= 0 && !slices.Contains(names, l.text) {
 				c.report(l, quote(names[i]), "%q is not a valid resource type, because types are case-sensitive", l.text)

@@ -21,14 +21,15 @@ const (
 	kindNothing kind = "nothing"
 )
 
-// valueType is what is known about the value of an expression before it is evaluated. A nil *valueType means that nothing is known.
+// valueType describes what is known about the value of a CEL expression before the expression is evaluated. A nil *valueType means that
+// nothing is known.
 type valueType struct {
 	kind kind
-	// field is the name of the input's field that the value comes from.
+	// field is the name of the field in the policy's input that the value comes from, such as "action" for the expression c.action.
 	field string
-	// allowed lists the possible values of a string that is an enumeration.
+	// allowed lists the possible values if the value is a string from a fixed set, such as the action of a change.
 	allowed []string
-	// literals lists the string literals in the policy that the expression can evaluate to.
+	// literals lists the string literals that the expression can evaluate to. For example, the expression x ? "a" : "b" has two.
 	literals []literal
 	// item is the type of the items of a list, or of the keys of a map literal.
 	item *valueType
@@ -36,7 +37,7 @@ type valueType struct {
 	fields map[string]*valueType
 }
 
-// literal is a name or a string in the text of a policy. id is its node in the syntax tree.
+// literal is a field name or a string literal in a policy's CEL expression. id is the ID of its node in the syntax tree.
 type literal struct {
 	text string
 	id   int64
@@ -61,7 +62,7 @@ func allowedValues(field string) []string {
 	return nil
 }
 
-// typeOf describes a Go type of the input as it appears in JSON.
+// typeOf converts t, the Go type of one of a policy's input variables or fields, to the type that the policy sees after JSON encoding.
 func typeOf(t reflect.Type, field string) *valueType {
 	switch t.Kind() {
 	case reflect.Bool:

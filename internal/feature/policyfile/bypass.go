@@ -55,7 +55,7 @@ func allowedOnlyBy(a, b admission.Rule) string {
 	return ""
 }
 
-// mayDeployTo reports whether a rule's roles allow it to deploy to an account.
+// mayDeployTo reports whether an admission rule lists an execution role in the given account. It is also true if the rule lists no roles.
 func mayDeployTo(r admission.Rule, account string) bool {
 	return len(r.Roles) == 0 || slices.ContainsFunc(r.Roles, func(role admission.Role) bool { return accountOf(role.ARN) == account })
 }
@@ -81,8 +81,9 @@ func Changes(command string) bool {
 	return admission.Changes(runlog.Command(command))
 }
 
-// accountsOf returns patterns for the accounts that a rule lets callers deploy to. own is the control plane's account, or "" if it is not
-// known. A rule that lists no accounts allows own. If own is "" too, the accounts in the ARNs of the rule's roles are used.
+// accountsOf returns patterns for the accounts that an admission rule lets callers deploy to. A rule that lists no accounts allows only the
+// control plane's account, which is the parameter "own". If that account is not known, own is "", and the accounts in the rule's role ARNs
+// are used instead.
 func accountsOf(r admission.Rule, own string) []string {
 	accounts := r.Accounts
 	if len(accounts) == 0 && own != "" {

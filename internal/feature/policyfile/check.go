@@ -17,7 +17,8 @@ import (
 // Target is the control plane that a policy is for. A field that is not known is empty.
 type Target struct {
 	Account, Release string
-	// Strict makes a duplicate key an error. A control plane still accepts duplicate keys in a policy that is already stored.
+	// Strict makes Check report a duplicate JSON key in the policy file as an error. This is optional because a control plane still accepts
+	// duplicate keys in a policy that it has already stored.
 	Strict bool
 }
 

@@ -24,7 +24,8 @@ func isARN(principal string) bool { return strings.HasPrefix(principal, "arn:") 
 // account ID. It also matches wildcard patterns for such values, such as "AROA…:*".
 var principalID = regexp.MustCompile(`^(A[A-Z0-9]*|[0-9]*)($|[:*?[])`)
 
-// isName reports whether a principal is neither an ID nor a pattern for IDs. A user name is an example.
+// isName reports whether a principal in the admission policy is written as a name, such as a user name. It is false for an IAM unique ID
+// such as "AIDA…" and for a pattern such as "AROA…:*".
 func isName(principal string) bool { return !principalID.MatchString(principal) }
 
 // isRoleID reports whether a principal is the ID of a role, without a session or a wildcard.
@@ -39,7 +40,7 @@ type Directory struct {
 	Lookup func(ctx context.Context, kind, name string) (string, error)
 }
 
-// IAM returns the directory of the account that the credentials in cfg belong to.
+// IAM returns a Directory that looks up the unique IDs of roles and users in IAM. account must be the account of the credentials in cfg.
 func IAM(cfg aws.Config, account string) Directory {
 	client := iam.NewFromConfig(cfg)
 	return Directory{Account: account, Lookup: func(ctx context.Context, kind, name string) (string, error) {

@@ -12,7 +12,8 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/run"
 )
 
-// Who returns the caller that an ID, an ARN or "inbox/NAME" identifies.
+// Who identifies the caller that the admission policy would see. The argument is an IAM unique ID, the ARN of a user, role or session, or
+// "inbox/NAME" for an upload to an inbox (an S3 prefix where every upload starts a deploy).
 func (d Directory) Who(ctx context.Context, caller string) (admission.Who, error) {
 	inbox, isInbox := strings.CutPrefix(caller, layout.InboxPrefix)
 	switch {
@@ -46,8 +47,8 @@ func Options(command string, names []string) (run.Options, error) {
 	return options, nil
 }
 
-// set gives an option an arbitrary value of the right type. The option is identified by its JSON key. The value doesn't matter, because an
-// admission rule checks only whether an option is set.
+// set sets the field of options that has the given JSON key, and reports whether it succeeded. It uses an arbitrary value of the right
+// type, because an admission rule checks only whether an option is set.
 func set(options *run.Options, name string) bool {
 	for _, value := range []string{`true`, `"set"`, `["set"]`, `{"set": "set"}`} {
 		dec := json.NewDecoder(strings.NewReader(fmt.Sprintf(`{%q: %s}`, name, value)))

@@ -27,7 +27,7 @@ type Comparison struct {
 	Predicted, Took float64
 	// Furthest is the step whose duration differed most from the prediction.
 	Furthest Step
-	// FurthestTook is the actual duration of the Furthest step.
+	// FurthestTook is how many seconds the step with the largest prediction error (Furthest) really took.
 	FurthestTook float64
 }
 

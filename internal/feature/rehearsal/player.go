@@ -26,7 +26,7 @@ type simulatedStack struct {
 	outcome          string
 	done, rolledBack []*timed
 	irreversible     []plan.Irreversible
-	// start is the time at which the stack's deploy begins. The field "rollbackStart" is the time at which its rollback begins.
+	// start and rollbackStart are the times at which the stack's deploy and its rollback begin.
 	start, rollbackStart time.Duration
 }
 
@@ -50,7 +50,8 @@ func (p *simulator) deployment() []*timed {
 		for _, name := range v.Outline.After {
 			op.DependsOn = append(op.DependsOn, before[name]...)
 		}
-		// A dependency is identified by its stack name, or by "account/region/name" if several stacks have that name.
+		// A stack refers to a dependency by its name, or by "account/region/name" if several stacks have that name. The map "before"
+		// therefore gets an entry for both forms.
 		ops, before[v.Stack], before[op.ID] = append(ops, op), append(before[v.Stack], op.ID), []string{op.ID}
 	}
 	return schedule(ops, min(cmp.Or(p.Options.Stacks, request.StacksAtOnce), p.width()), func(op plan.Operation) (time.Duration, bool) {
@@ -107,7 +108,8 @@ func (p *simulator) rollBack(s *simulatedStack) time.Duration {
 		stateful[c.LogicalID] = c.Stateful
 	}
 	for _, t := range s.done {
-		// own is true if the operation failed and is not a nested stack. A nested stack that fails has already rolled itself back.
+		// own is true if the operation failed and the rollback of this stack has to clean up after it. That is not needed if the resource
+		// is a nested stack, because a nested stack that fails has already rolled itself back.
 		own := t.failed && p.nestedStack(s, t.Operation) == nil
 		outcomes[t.ID] = plan.Outcome{Succeeded: !t.failed, Touched: own, Gone: own && t.DeleteFirst, Stateful: stateful[t.LogicalID]}
 	}

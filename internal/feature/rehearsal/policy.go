@@ -21,8 +21,8 @@ import (
 // inlineLimit is IAM's limit for the inline policies of a role, in characters without white space.
 const inlineLimit = 10_240
 
-// Policy returns the IAM policy that the stacks of a rehearsal's plan need throughout their lifecycle. It also returns warnings about
-// permissions that the policy may lack and about the policy's size.
+// Policy returns the IAM policy that a role needs to create, update and delete the stacks in plans. It also returns warnings if the policy
+// may lack permissions or may be too large.
 func Policy(plans []plan.StackView) (iampolicy.Document, diag.Diagnostics) {
 	var warnings diag.Diagnostics
 	for _, v := range plans {
@@ -92,8 +92,8 @@ func merge(plans []plan.StackView, pattern func(stack, resource string) string) 
 	return iampolicy.New(statements...)
 }
 
-// storageProbe returns the s3:ListBucket permission with which a deploy checks whether the account has Slipway's own asset bucket. It
-// returns nil if the stack publishes no assets.
+// storageProbe returns the s3:ListBucket permission that a deploy needs to check whether Slipway's own asset bucket (as opposed to the CDK
+// bootstrap bucket) exists in the account. It returns nil if the stack publishes no assets.
 func storageProbe(v plan.StackView) []plan.Need {
 	publishes := func(n plan.Need) bool {
 		return n.LogicalID == "" && (slices.Contains(n.Actions, "s3:PutObject") || slices.Contains(n.Actions, "ecr:PutImage"))
@@ -108,7 +108,7 @@ func storageProbe(v plan.StackView) []plan.Need {
 	}}
 }
 
-// widest sorts patterns, and drops those that are covered by another pattern's trailing wildcard.
+// widest sorts ARN patterns and drops the redundant ones. For example, "MyStack-Queue-*" is dropped if the list also has "MyStack-*".
 func widest(patterns []string) []string {
 	all := collections.Set(patterns)
 	return slices.DeleteFunc(collections.SortUnique(patterns), func(p string) bool {

@@ -47,7 +47,7 @@ type Stack struct {
 	Steps []Step `json:"steps,omitempty"`
 	// Rollback lists the operations that would revert Steps after a failure.
 	Rollback []Step `json:"rollback,omitempty"`
-	// NotBegun are the logical IDs of the resources that are skipped.
+	// NotBegun has the logical IDs of the resources whose operations would never start because of the simulated failure.
 	NotBegun []string `json:"notBegun,omitempty"`
 	// Irreversible lists what the rollback can't restore.
 	Irreversible []plan.Irreversible `json:"irreversible,omitempty"`
@@ -70,8 +70,7 @@ type Step struct {
 	LogicalID string      `json:"logicalId"`
 	Type      string      `json:"type"`
 	Action    plan.Action `json:"action"`
-	// Wave is the length of the chain of steps that led to this one. It is one more than the Wave of the last step that this step waited
-	// for.
+	// Wave is 1 for a step that starts immediately. Otherwise it is one more than the Wave of the step that this step waited for last.
 	Wave int `json:"wave"`
 	// Start is when the step starts, and Seconds is how long it takes.
 	Start   float64 `json:"start"`
@@ -80,13 +79,14 @@ type Step struct {
 	Fails bool `json:"fails,omitempty"`
 }
 
-// Latency returns how long a CREATE, UPDATE or DELETE of a resource type takes. The route argument selects the provider.
+// Latency returns how long a CREATE, UPDATE or DELETE of a resource type takes. route says which provider performs the operation, such as
+// Cloud Control or an SDK provider.
 type Latency func(typeName, operation, route string, wait provider.WaitMode) (typical, slow time.Duration)
 
 // Input is the deploy to simulate.
 type Input struct {
-	// Plan must have an Outline, the list of planned operations, for each stack. Setting Options.Rehearse makes the planner add the
-	// outlines.
+	// Plan has the plan of each stack. Each plan must include its Outline (the list of planned operations), which the planner adds only if
+	// Options.Rehearse is set.
 	Plan    []plan.StackView
 	Options request.Options
 	Latency Latency

@@ -12,18 +12,19 @@ import (
 type timed struct {
 	plan.Operation
 	start, end time.Duration
-	// wave is the length of the chain of operations that led to this one. It equals cause.wave + 1.
+	// wave is 1 for an operation that starts immediately. Otherwise it is one more than the wave of the operation that this one waited for
+	// last.
 	wave int
 	// cause is the operation whose completion allowed this operation to start.
 	cause  *timed
 	failed bool
 }
 
-// effect returns how long an operation takes, and whether it then fails.
+// effect returns the simulated duration of an operation, and whether the operation fails at the end of it.
 type effect func(plan.Operation) (takes time.Duration, fails bool)
 
-// schedule simulates a plan in the order in which the engine executes it, with at most width operations in flight. It returns the
-// operations that start, ordered by their end. The cleanup phase runs only if everything else has succeeded.
+// schedule simulates a plan's operations in the order of a real deploy, with at most width operations in flight. It returns the operations
+// that started, ordered by their end time. Cleanup operations, which delete old resources, run only if everything else has succeeded.
 func schedule(ops []plan.Operation, width int, play effect) []*timed {
 	s := scheduler{width: width, simulate: play, last: &timed{}, inEffect: map[string]time.Duration{}}
 	for _, cleanup := range []bool{false, true} {
@@ -40,7 +41,8 @@ type scheduler struct {
 	last *timed
 	// stopped is true once no more operations may start.
 	stopped bool
-	// inEffect maps an operation's ID to the time by which the IAM policies of that operation and of its dependencies have propagated.
+	// inEffect maps an operation's ID to the time when its IAM changes have propagated. This covers the IAM policies that the operation
+	// writes and those that its dependencies write.
 	inEffect map[string]time.Duration
 }
 
@@ -57,8 +59,7 @@ func (s *scheduler) delay(t *timed, takes time.Duration) {
 	}
 }
 
-// run simulates the operations of one phase. Among the ready operations, those with the most dependents start first, as they do in the
-// engine.
+// run simulates a list of operations. If several are ready, the one that the most operations depend on starts first, as in a real deploy.
 func (s *scheduler) run(ops []plan.Operation) {
 	ops = plan.NewOrder(plan.Plan{Operations: ops}).ByRank()
 	left, waiting := dependents(ops)

@@ -23,8 +23,8 @@ const (
 	templatesEvery = 7 * 24 * time.Hour
 	// clockSkew is a safety margin for clock differences between processes.
 	clockSkew = time.Hour
-	// outliving is how long after a deployment has ended one of its runs may still be created. That happens if the deployment was closed as
-	// interrupted while a stack's run was still starting nested stacks.
+	// outliving is how long after the end of a deployment a child run may still be created for it. This happens if the deployment was
+	// marked as interrupted while one of its stacks was still starting runs for nested stacks.
 	outliving = 24 * time.Hour
 )
 
@@ -137,14 +137,15 @@ func (p *Pass) deleteRuns(ctx context.Context, c *Collection, now time.Time) err
 	return err
 }
 
-// deployments returns all runs, newest first, of the deployments that were created between since and before, and ended before cutoff. It
-// also returns leftover runs from that period, whose deployment was already deleted by an interrupted garbage collection.
+// deployments finds the deployments that were created in the period from "since" to "before" and that ended before cutoff. It returns all
+// their runs, newest first. It also returns runs from that period whose deployment an interrupted garbage collection has already deleted.
 func (c *Collection) deployments(ctx context.Context, since, before, cutoff time.Time) ([]runlog.Header, error) {
 	period, err := c.log.ListRuns(ctx, runlog.Filter{Since: since, Before: before})
 	if err != nil {
 		return nil, err
 	}
-	chosen := map[string]bool{} // keyed by the ID of the root run
+	// chosen is true for each deployment that ended before the cutoff. It is keyed by the ID of the deployment's top-level run.
+	chosen := map[string]bool{}
 	end := before
 	for _, h := range period {
 		if h.RunID == h.Root {

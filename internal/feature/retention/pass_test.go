@@ -33,7 +33,7 @@ func TestAPassInBatchesDeletesTheSameAsOneSearch(t *testing.T) {
 	random := rand.New(rand.NewPCG(1, 2))
 	template := func(n int) string { return fmt.Sprintf("slipway/templates/%064d.json", n) }
 	for n := range 2 * runsPerBatch {
-		now = now.Add(time.Duration(random.IntN(3)) * time.Hour) // the increment may be zero, so some deployments have the same start time
+		now = now.Add(time.Duration(random.IntN(3)) * time.Hour) // The step may be 0, so some start times are equal.
 		root := state.DeploymentRunID(now, uint32(2*n))
 		child := state.DeploymentRunID(now, uint32(2*n+1))
 		end := now.Add(time.Duration(random.IntN(100)) * time.Hour)
@@ -75,7 +75,8 @@ func TestAPassInBatchesDeletesTheSameAsOneSearch(t *testing.T) {
 		return do(bucket)
 	})
 	var pass Pass
-	// A failed pass may delete a deployment but leave some of its runs behind. The second pass finds those runs.
+	// A garbage collection pass that fails may delete a deployment's top-level run but not all its child runs. The second pass deletes the
+	// rest.
 	for range 2 {
 		pass = Pass{}
 		pass.Begin(now, age)

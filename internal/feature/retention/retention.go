@@ -25,8 +25,9 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/runlog"
 )
 
-// MinAge is the minimum age of anything that is deleted. The event for an uploaded run request can be redelivered for more than a day. The
-// run must stay in the run log for that long, because its entry there keeps the same request from being accepted twice.
+// MinAge is the minimum age of any run or template that is deleted. When a client uploads a run request to S3, the event for the upload can
+// be redelivered for more than a day. The run's entry in the run log must exist for that long, because it keeps the request from being
+// accepted twice.
 const MinAge = 48 * time.Hour
 
 // concurrency is how many objects are read or deleted at once.
@@ -44,25 +45,26 @@ var (
 type Found struct {
 	// Runs are the IDs of the runs, oldest first.
 	Runs []string `json:"runs"`
-	// Templates are the keys of the uploaded templates.
+	// Templates has the S3 keys of the uploaded CloudFormation templates that can be deleted.
 	Templates []string `json:"templates"`
 	// Bytes is the total size of the objects that would be deleted.
 	Bytes int64 `json:"bytes"`
 }
 
-// Collection is one garbage collection: Find creates it, and Delete deletes what it has found.
+// Collection is one garbage collection of old runs and uploaded templates. Find selects what can be deleted, and the Delete method deletes
+// it.
 type Collection struct {
 	Found
 	objects objectstore.Store
 	log     runlog.Store
-	// expired maps the ID of each run to be deleted to its header.
+	// expired maps the ID of each run to be deleted to the run's summary in the run log.
 	expired map[string]runlog.Header
 	// keys maps the ID of each run to be deleted to the S3 keys of its files.
 	keys map[string][]string
 
 	// needed is the set of run IDs and template digests that the scanned files refer to. Those runs and templates must not be deleted.
 	needed map[string]bool
-	// read has the ETag of each file that has been scanned.
+	// read maps the S3 key of each file that has already been scanned for references to the file's ETag.
 	read map[string]string
 	// listNewRuns lists the files of recent runs. Such a run may have started to use a template after the template was selected for deletion.
 	listNewRuns func(context.Context) ([]objectstore.Info, error)
@@ -132,7 +134,8 @@ func (c *Collection) chooseRuns(newestFirst []runlog.Header, before time.Time) {
 	}
 }
 
-// runOf returns the ID of the run that owns the object with the given key, or "". It applies only to objects outside the run log.
+// runOf returns the ID of the run that an S3 object belongs to, based on the object's key. It returns "" if the object belongs to no run,
+// or is part of the run log (the store of each run's status and events).
 func runOf(key string) string {
 	if r := layout.Lookup(key).Retention; r == layout.WithRun || r == layout.AfterLog {
 		return runID().FindString(key)
@@ -146,7 +149,8 @@ func (c *Collection) keepsTemplates(key string) bool {
 	return layout.Lookup(key).Keeps.Has(layout.KeepsTemplates) && c.expired[runOf(key)].RunID == ""
 }
 
-// isOldTemplate reports whether an object is an old template to which no scanned document refers.
+// isOldTemplate reports whether an S3 object is an uploaded template that was written before the given time, and that none of the files
+// scanned so far refers to.
 func (c *Collection) isOldTemplate(info objectstore.Info, before time.Time) bool {
 	return layout.Lookup(info.Key).Retention == layout.WhileReferenced && info.LastModified.Before(before) && !c.needsTemplate(info.Key)
 }
