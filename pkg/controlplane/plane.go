@@ -43,8 +43,9 @@ func ForAssets(cfg aws.Config, env Environment, logger *slog.Logger) (*Plane, er
 	return p, nil
 }
 
-// ownRoleMacros is the advice shown if a stack uses CloudFormation macros but has no execution role. The Lambda functions' own roles may
-// not run macros. That needs the permission to create a change set, which would let a template run any macro in the account.
+// ownRoleMacros is the advice shown if a stack uses CloudFormation macros but has no execution role. Such a stack is deployed with the
+// roles of Slipway's Lambda functions, which are not allowed to run macros. Running one needs the permission to create a change set, and
+// that would let any template run any macro in the account.
 const ownRoleMacros = "Name an execution role for the stack in the control plane's policy, and allow it cloudformation:CreateChangeSet, DescribeChangeSet, GetTemplate and DeleteStack on stack/cdkd-macro-expand-*, and CreateChangeSet on transform/*: the functions' own roles may not run macros."
 
 func withoutProviders(cfg aws.Config, env Environment, logger *slog.Logger) (*Plane, *Accounts) {
@@ -58,13 +59,14 @@ func withoutProviders(cfg aws.Config, env Environment, logger *slog.Logger) (*Pl
 	return p, aws
 }
 
-// Stores is a variant of New for an engine that submits runs but does not execute them. It avoids linking the resource providers into the
-// binary.
+// Stores is like New, but the engine that it returns can only submit runs, such as deploys, and can't execute them. A binary that calls
+// Stores instead of New does not include the code for the resource types.
 func Stores(cfg aws.Config, env Environment, logger *slog.Logger) *Plane {
 	return newPlane(cfg, env, logger, nil)
 }
 
-// newPlane builds an engine that is not connected to an account yet. uploads may be nil.
+// newPlane builds a deployment engine that can use the control plane's own storage, but has no clients yet for the accounts of the stacks.
+// uploads may be nil.
 func newPlane(cfg aws.Config, env Environment, logger *slog.Logger, uploads func(*run.Engine) wiring.Uploads) *Plane {
 	clk := clock.Real{}
 	bucket := s3.NewClient(cfg, env.StateBucketRegion)

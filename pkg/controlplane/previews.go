@@ -13,8 +13,9 @@ import (
 // maintenance job emits it only if the count is not zero.
 const FailedCleanupsMetric = "FailedPreviewCleanups"
 
-// withPreviews starts destroying the previews (temporary groups of stacks) that have expired. It runs after the scheduled search for
-// interrupted runs, and receives that search's response and error. It adds the number of failed cleanups to the response.
+// withPreviews starts destroying the previews (temporary groups of stacks) that have expired. It is the second step of a scheduled job,
+// whose first step recovers interrupted runs. The response and sweepErr parameters are the results of the first step. withPreviews adds the
+// number of previews that could not be destroyed to the response.
 func (p *Plane) withPreviews(ctx context.Context, response []byte, sweepErr error) ([]byte, error) {
 	_, failures := schedule.Previews{Engine: p.Engine, Announce: p.announceExpiry}.Expire(ctx)
 	if len(failures) == 0 {

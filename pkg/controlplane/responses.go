@@ -19,9 +19,10 @@ import (
 // (https://docs.aws.amazon.com/IAM/latest/UserGuide/id_roles.html#iam-term-role-chaining).
 const responseSession = time.Hour
 
-// responses returns the S3 location to which custom resource handlers send their responses, through presigned URLs. Such a URL has its
-// signer's permissions, and stops working when the signer's credentials expire. A Lambda function can't tell when its own credentials
-// expire. Each URL is therefore signed with a new session of a separate role, which can only write responses.
+// responses returns the S3 location to which custom resource handlers send their responses, through presigned URLs.
+//
+// A presigned URL has its signer's permissions, and stops working when the signer's credentials expire. A Lambda function can't tell when
+// its own credentials expire. Each URL is therefore signed with a new session of a separate IAM role, which can only write responses.
 func responses(cfg aws.Config, env Environment, client *sdk.Client) *custom.Bucket {
 	b := &custom.Bucket{Client: client, Name: env.StateBucket, Owner: env.Account()}
 	if env.ResponsesRole != "" {

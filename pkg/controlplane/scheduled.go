@@ -40,8 +40,9 @@ func (p *Plane) sweep(ctx context.Context, payload []byte) ([]byte, error) {
 	return out, errors.Join(sweepErr, err)
 }
 
-// withDrift changes the planner's response if that response ends a scheduled drift check. It adds the number of drifted resources, which is
-// then emitted as a metric. It adds nothing if a user started the check, because the user gets the result directly.
+// withDrift adds the number of drifted resources to the planner Lambda function's response, if the response reports the end of a scheduled
+// drift check. That number is later emitted as a CloudWatch metric. withDrift adds nothing if a user started the check, because the user
+// gets the result directly.
 func (p *Plane) withDrift(ctx context.Context, payload, answer []byte) ([]byte, error) {
 	var asked run.PlannerInput
 	var ended run.Ended
@@ -62,7 +63,8 @@ func (p *Plane) withDrift(ctx context.Context, payload, answer []byte) ([]byte, 
 	return json.Marshal(response)
 }
 
-// collect starts deleting the runs whose events have expired. It does not clean up the uploads bucket, because S3 lifecycle rules do that.
+// collect starts deleting old runs (past commands, such as deploys) whose events have expired. It does not clean up the bucket of uploaded
+// cloud assemblies, because S3 lifecycle rules do that.
 func (p *Plane) collect(ctx context.Context) ([]byte, error) {
 	deleted, err := schedule.Collect(ctx, p.Engine, p.env.JournalRetention)
 	if err != nil {

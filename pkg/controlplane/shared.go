@@ -29,7 +29,8 @@ const (
 	StackTag = accounts.StackTag
 	// RunTag is the session tag that holds the run's ID when a role is assumed.
 	RunTag = accounts.RunTag
-	// DescriptorVersion is the version of descriptors that this release writes, and the newest that it reads.
+	// DescriptorVersion is the format version of the descriptor, the JSON document that lists a control plane's AWS resources. This release
+	// writes that version, and can't read a newer one.
 	DescriptorVersion = descriptor.Version
 	// DefaultName is the default name of a control plane.
 	DefaultName = descriptor.DefaultName
@@ -50,8 +51,8 @@ var ErrNoPlane = descriptor.ErrNoPlane
 // DescriptorParameter returns the name of the SSM parameter that holds the descriptor of a control plane.
 func DescriptorParameter(plane string) string { return descriptor.Parameter(plane) }
 
-// ReadDescriptor reads the descriptor of a control plane ("" is DefaultName) in the client's account and region.
-// The error wraps ErrNoPlane if there is none.
+// ReadDescriptor reads the list of a control plane's AWS resources from SSM, in the client's account and region. An empty name means
+// DefaultName. If there is no such control plane, the error wraps ErrNoPlane.
 func ReadDescriptor(ctx context.Context, client ParameterReader, plane string) (Descriptor, error) {
 	return descriptor.Read(ctx, client, plane)
 }

@@ -9,8 +9,9 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/run"
 )
 
-// connectUploads returns a function that configures an engine to accept uploads, publish the uploaded assets and write reports for
-// callers. It returns nil if there is no uploads bucket. That bucket is in the control plane's own account and region.
+// connectUploads returns a function that connects the deployment engine to the bucket to which users upload cloud assemblies. The engine
+// can then accept uploads, publish their assets, and write results to the bucket for users to read. connectUploads returns nil if there is
+// no such bucket. The bucket is in the control plane's own account and region.
 func connectUploads(cfg aws.Config, env Environment, accounts *Accounts) func(*run.Engine) wiring.Uploads {
 	if env.UploadsBucket == "" {
 		return nil

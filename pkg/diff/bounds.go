@@ -13,7 +13,8 @@ import (
 // strict.
 func outOfBounds(in *Input, r *template.Resource, t *schema.Type, properties map[string]any, p schema.Problem) diag.Diagnostics {
 	value, _ := jsonvalue.At(properties, p.Path)
-	// Against the simulated AWS, Slipway makes up values for missing parameters and imports. Such a value need not satisfy the schema.
+	// When it deploys to the simulated AWS of --local, Slipway makes up values for missing parameters and imports. Don't report those
+	// values, even if they violate the schema.
 	if in.Closed && madeup.Is(value) {
 		return nil
 	}

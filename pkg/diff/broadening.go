@@ -46,9 +46,12 @@ func Broadened(changes []Change, rec *state.Record, desired map[string]map[strin
 			before = reader.read(rec.Resources[c.LogicalID].ResourceType, rec.Resources[c.LogicalID].Properties)
 		}
 		if c.Action == ActionDelete {
-			// Deleting a resource broadens access if the resource has a restriction, such as a Deny. Two cases are skipped.
-			// First, a retained resource stays in AWS, so its restrictions still apply, unless another resource overwrites it (HeldBy).
-			// Second, the old resource of an earlier replacement (Leftover) was checked back then, and the state no longer describes it.
+			// Deleting a resource broadens access if the resource has a restriction, such as a Deny. Two kinds of deletion are skipped.
+			//
+			// A retained resource stays in AWS, so its restrictions still apply. That is not so if another resource overwrites it (HeldBy).
+			//
+			// The old resource from an earlier replacement (Leftover) was already checked when it was replaced. The state no longer has its
+			// properties.
 			if c.Retain && c.HeldBy == "" || c.Leftover != "" {
 				continue
 			}
@@ -75,13 +78,16 @@ func Broadened(changes []Change, rec *state.Record, desired map[string]map[strin
 	return out
 }
 
-// unmatched returns the statements and rules that are in entries but not in others. It also returns those that are in both, but are
-// attached to more targets in entries. Every secret is masked as "***", so two masked values count as equal only if secretChanged is false.
+// unmatched returns the policy statements and security group rules that are in entries but not in others. It also returns one that is in
+// both if, in entries, it is attached to an additional target, such as another role.
+//
+// Every secret is masked as "***", so the values can't show that a secret differs. If secretChanged is true, masked values never match.
 func unmatched(entries, others []accessEntry, secretChanged bool) []Broadening {
 	comparable := func(text string) bool {
 		return !strings.Contains(text, dynamicReference) && !(secretChanged && strings.Contains(text, Mask))
 	}
-	// All statements and rules of one resource are attached to the same targets, so the targets of others[0] stand for all of them.
+	// All statements and rules of one resource are attached to the same targets, such as the same roles. It is therefore enough to collect
+	// the targets of others[0].
 	keys := map[string]bool{}
 	targets := map[string]bool{}
 	for _, e := range others {

@@ -20,12 +20,13 @@ type access struct {
 	// grants are the entries that allow access, and limits are those that restrict it, such as Deny statements. Adding a grant or removing a
 	// limit broadens access.
 	grants, limits []accessEntry
-	// boundaries are the permissions boundaries. They are kept apart from limits because deleting a role removes its boundary too, which does
-	// not broaden access.
+	// boundaries are the IAM permissions boundaries. They restrict access, but they are not stored in the limits field with Deny
+	// statements. Deleting a resource with a Deny broadens access, whereas deleting a role with a boundary does not.
 	boundaries []accessEntry
 }
 
-// accessEntry is one statement, rule, attachment or boundary.
+// accessEntry is one item that affects access: a policy statement, a security group rule, an attached managed policy or a permissions
+// boundary.
 type accessEntry struct {
 	// Broadening describes the entry to the user.
 	Broadening
@@ -92,9 +93,9 @@ func (a *access) limit(b Broadening, compared ...any) {
 	a.limits = append(a.limits, entryOf(b, compared...))
 }
 
-// walk searches v recursively for policy statements, managed policies and security group rules. v is part of the top-level property named
-// by "property", and "name" is the nearest key above v. "policy" is true if that key looks like the name of a policy, such as
-// PolicyDocument.
+// walk searches v recursively for policy statements, managed policies and security group rules. "property" is the resource's top-level
+// property that contains v. "name" is the innermost key that contains v. "policy" is true if that key suggests an access policy, as
+// PolicyDocument does.
 func (a *access) walk(property, name string, v any, policy bool) {
 	switch name {
 	case "Statement":
@@ -169,7 +170,8 @@ func (a *access) statement(property string, v any) {
 		exception = exception || s["Not"+name] != nil
 	}
 	// The CDK treats a statement with NotAction, NotPrincipal or NotResource as having the opposite effect. Slipway counts such a statement
-	// as both granting and restricting access. Adding it and removing it then both need approval, so Slipway asks whenever the CDK would.
+	// as both granting and restricting access. The user must then approve both adding it and removing it, so Slipway asks for approval in
+	// every case in which the CDK would.
 	if s["Effect"] == "Deny" {
 		a.limit(labelled("no longer denied: "), property, compared)
 		if exception {

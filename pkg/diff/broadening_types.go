@@ -58,8 +58,9 @@ func (a *access) ofType(typ string, p map[string]any) {
 	}
 }
 
-// attachmentTargets returns what a resource attaches its policy or rule to, such as "Roles: deployer". For a type named "…Policy" whose
-// target properties are not listed, it takes every property except those that contain or describe the policy itself.
+// attachmentTargets returns what a resource attaches its policy or rule to, such as "Roles: deployer". Slipway has a list of the relevant
+// properties for some resource types. For any other resource type named "…Policy", it uses every property except those that contain or
+// describe the policy itself.
 func attachmentTargets(typ string, properties map[string]any) []string {
 	names := resourcetype.Of(typ).Access.Targets
 	if names == nil && resourcetype.IsPolicy(typ) {
@@ -76,14 +77,14 @@ func attachmentTargets(typ string, properties map[string]any) []string {
 	return targets
 }
 
-// otherPolicies lists substrings that identify properties whose policies are unrelated to access, such as RedrivePolicy.
+// otherPolicies lists words that mark a "…Policy" property as unrelated to access. For example, "Redrive" matches RedrivePolicy.
 var otherPolicies = []string{
 	"Alpn", "Archive", "Browser", "Deletion", "Delivery", "FieldIndex", "Filter", "Lifecycle", "Protocol", "Redrive", "Replay", "Retention", "Retry",
 	"Routing", "Scaling", "Security", "Ssl", "Termination", "Tls",
 }
 
 // namesPolicy reports whether a property's name, such as PolicyDocument, suggests an access policy. The name is the only clue if the value
-// is unknown or has no statements. Pass "" as typ for a property that is not at the top level.
+// is not known yet or contains no statements. typ is the resource type for a top-level property, and "" for a nested one.
 func namesPolicy(typ, name string) bool {
 	if name == "Content" {
 		return resourcetype.ContentIsPolicy(typ)

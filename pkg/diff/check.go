@@ -85,14 +85,16 @@ func Check(in Input) diag.Diagnostics {
 	return diags
 }
 
-// resolution has the resolved properties of a resource, or its unresolved properties and the errors if resolving failed.
+// resolution is the result of evaluating the intrinsic functions in one resource's properties. If that fails, it holds the errors, and the
+// properties as written in the template.
 type resolution struct {
 	properties map[string]any
 	problems   diag.Diagnostics
 }
 
-// resolveAll resolves the properties of the resources to deploy. It goes in dependency order, so that the resolver can track the size of a
-// value that each resource makes longer and passes to the next. If a limit is exceeded, it stops and returns only the diagnostics.
+// resolveAll evaluates the intrinsic functions in the properties of the resources to deploy. A value can grow as each resource extends it
+// and passes it to the next. resolveAll goes in dependency order, so that the resolver can check such a value against its size limit. If a
+// limit is exceeded, resolveAll stops and returns only the diagnostics.
 func resolveAll(in Input, g *graph.Graph, resolver *intrinsic.Resolver) (resolved map[string]resolution, exceeded diag.Diagnostics) {
 	order, err := g.TopologicalOrder()
 	if err != nil {
@@ -153,7 +155,8 @@ func problem(r *template.Resource, t *schema.Type, p schema.Problem) diag.Diagno
 	return d
 }
 
-// overridden warns about properties that a template may set although the registry marks them read-only. AWS may ignore their values.
+// overridden warns if a template sets a property that the CloudFormation registry marks as read-only. Setting it is allowed, but AWS may
+// ignore the value.
 func overridden(r *template.Resource, t *schema.Type, properties map[string]any) diag.Diagnostics {
 	var diags diag.Diagnostics
 	for _, name := range t.ReadOnly {
@@ -168,7 +171,7 @@ func overridden(r *template.Resource, t *schema.Type, properties map[string]any)
 	return diags
 }
 
-// attribute checks that the referenced resource's type has the attribute.
+// attribute checks that the attribute named in an Fn::GetAtt exists in the schema of the referenced resource.
 func attribute(in Input, ref template.Reference, reader string) diag.Diagnostics {
 	target := in.Template.Resources[ref.Target]
 	if ref.Attribute == "" || target == nil {
@@ -193,7 +196,7 @@ func cycles(g *graph.Graph) diag.Diagnostics {
 	var diags diag.Diagnostics
 	for _, c := range g.Cycles() {
 		var members, reasons []string
-		// Edges lead from dependency to dependent. Reverse them, so that each arrow leads from a reference to its target.
+		// If A refers to B, the graph has an edge from B to A. Reverse the edges, so that the message reads "A → B".
 		for i := len(c.Edges) - 1; i >= 0; i-- {
 			e := c.Edges[i]
 			members = append(members, e.To)

@@ -20,7 +20,8 @@ type leaf struct {
 
 // comparer compares the properties of one resource.
 type comparer struct {
-	t *schema.Type // nil when the type is not known
+	// t is the schema of the resource's type, or nil if Slipway has no schema for it.
+	t *schema.Type
 	// secrets lists the property paths whose values derive from secrets.
 	secrets []secretPlace
 	leaves  []leaf
@@ -113,8 +114,8 @@ func (c *comparer) set(path []string, old, desired []any) {
 	c.pairs(path, old, desired, restWas, is)
 }
 
-// pairs compares the items of two lists in pairs. The "was" and "is" slices hold indexes into old and desired: the first index of one is
-// paired with the first of the other, and so on. Extra indexes in "was" are removals, and extra ones in "is" are additions.
+// pairs compares selected items of two lists: old[was[0]] with desired[is[0]], old[was[1]] with desired[is[1]], and so on. If "was" is
+// longer than "is", its remaining items count as removed. If "is" is longer, its remaining items count as added.
 func (c *comparer) pairs(path []string, old, desired []any, was, is []int) {
 	for n := range max(len(was), len(is)) {
 		switch {
@@ -145,9 +146,9 @@ func sameIdentity(a, b any) bool {
 	return false
 }
 
-// verdict decides whether a difference requires replacing the resource. For an object or a list, the most severe verdict of any value
-// inside it applies. If the new object is not known until the deploy, its create-only fields may turn out unchanged, so they yield only
-// ReplaceMaybe.
+// verdict decides whether a changed value requires replacing the resource: always, maybe or never. For an object or a list, it returns the
+// most severe result for any value inside. If the new object is not known until the deploy, its create-only fields may turn out to be
+// unchanged. Those fields then give ReplaceMaybe instead of ReplaceAlways.
 func (c *comparer) verdict(l leaf) schema.Replacement {
 	if c.t == nil {
 		return schema.ReplaceNever

@@ -63,7 +63,8 @@ type differ struct {
 	changeKinds map[string]changeKind
 	// changedAttributeRefs has the attributes that an update is certain to change, in the form "LogicalID.Attribute".
 	changedAttributeRefs map[string]bool
-	// expected is true for each resource whose update is expected to modify a property, and so may change its attributes.
+	// expected is keyed by logical ID. It is true for a resource whose update is expected to give a property a different value. Such an
+	// update may also change the resource's attributes.
 	expected map[string]bool
 	changes  map[string]Change
 	secrets  map[string][]secretPlace // the property paths that derive from secrets, by logical ID
@@ -266,8 +267,8 @@ func (d *differ) addUncertain(change *Change, r *template.Resource, was *state.R
 	}
 }
 
-// recreate forces the replacement of a resource that is listed in Input.Recreate. The value in that map says whether Cloud Control or the
-// service's own API creates the replacement. "" means the same as for the old resource.
+// recreate forces the replacement of a resource if it is a key of the Input.Recreate map. The map's value says how to create the
+// replacement: through Cloud Control or through the service's own API. "" means the same way as the old resource was created.
 func (d *differ) recreate(change *Change, was *state.Resource) {
 	via, wanted := d.in.Recreate[change.LogicalID]
 	if !wanted {
@@ -332,8 +333,9 @@ func (c *comparer) display(l leaf) PropertyChange {
 	return pc
 }
 
-// causeOf takes the references (refs) in an unknown value of the resource "reader". It returns the referenced resource whose change makes
-// the value unknown. It returns "" for a reference to a new resource, because the user must have added that reference to the template.
+// causeOf explains why a property value is not known until the deploy. The value belongs to the resource "reader", and refs lists what the
+// value refers to. causeOf returns the referenced resource that changes, and how it changes. If a referenced resource is new, the name is
+// "", because the real cause is that the user added the reference to the template.
 func (d *differ) causeOf(reader string, refs []string) (string, changeKind) {
 	var from [updated + 1]string
 	for _, ref := range refs {
@@ -341,7 +343,8 @@ func (d *differ) causeOf(reader string, refs []string) (string, changeKind) {
 		f, known := d.changeKinds[target]
 		switch {
 		case strings.Contains(ref, ":"):
-			// "export:Name" and "output:Stack|Region|Name" refer to another stack. A logical ID can't contain a colon.
+			// A reference with a colon points to another stack, as "export:Name" and "output:Stack|Region|Name" do. It can't be a resource
+			// of this stack, because a logical ID never contains a colon.
 			target = ref
 			f = updated
 		case f == updated && d.changedAttributeRefs[ref]:
@@ -375,8 +378,9 @@ func (d *differ) pending(id string, f changeKind) {
 	d.scope.Resources[id] = r
 }
 
-// propagate marks the Ref value and the attributes that a resource's update or replacement may change as unknown. The resources that refer
-// to them, which are compared later, then see a changed property.
+// propagate passes the effect of an update or replacement on to the resources that refer to the changed resource. If its Ref value or an
+// attribute may change, propagate marks that value as unknown. The referring resources are compared later, and then show a changed
+// property.
 func (d *differ) propagate(change *Change, r *template.Resource) {
 	id := change.LogicalID
 	switch change.Action {
@@ -434,8 +438,9 @@ func (d *differ) finish() {
 	d.diags = append(d.diags, d.renamed(refused)...)
 }
 
-// Reassess decides a resource's action again just before its operation runs, when all references have their real values. The plan can only
-// guess the action for a resource that changes solely because a resource that it refers to changes (see Change.Speculative).
+// Reassess chooses again between no action, an update and a replacement, just before a resource is deployed. By then, all references have
+// their real values. This matters for a resource that is in the plan only because something that it refers to changes. The plan could only
+// guess its action (see Change.Speculative).
 func Reassess(t *schema.Type, _ string, recorded, resolved map[string]any) (Action, []PropertyChange) {
 	c := &comparer{t: t}
 	return c.decide(recorded, resolved, nil)

@@ -251,7 +251,7 @@ func TestEquality(t *testing.T) {
 			if same := len(result.Changes) == 0; same != tt.same {
 				t.Errorf("same: %v\n%s", same, brief(result.Changes))
 			}
-			// Equality is symmetric.
+			// Swapping the old and the new properties must give the same result.
 			in.Record.Resources["X"].Properties = decode(t, tt.to)
 			in.Template.Resources["X"].Properties = decode(t, tt.from)
 			if back, _ := Compute(in); (len(back.Changes) == 0) != tt.same {

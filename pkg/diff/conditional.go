@@ -9,9 +9,9 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/state"
 )
 
-// conditional decides whether an update is allowed to turn into a replacement during the deploy. That requires the same consent from the
-// user as any other replacement, such as --force-stateful-recreation for a stateful resource. Without that consent the update is still
-// attempted, because the service may apply it in place.
+// conditional handles an update for which only the AWS service can tell, during the deploy, whether a replacement is needed. It decides
+// whether such a replacement is allowed. The user must consent as for any other replacement, for example with --force-stateful-recreation.
+// Without consent the update is still attempted, because the service may apply it in place.
 func (d *differ) conditional(change *Change, was *state.Resource, desired map[string]any) {
 	if change.Action != ActionUpdate || d.in.ServiceDecides == nil || anythingMayChange(change.Type) {
 		return

@@ -27,7 +27,7 @@ func corpusTemplates(t testing.TB) []string {
 	return files
 }
 
-// Without state, every resource is created. After that deploy, there are no changes.
+// For each sample template, the first diff must create every resource. After a simulated deploy, a second diff must be empty.
 func TestCorpus(t *testing.T) {
 	files := corpusTemplates(t)
 	if len(files) < 60 {

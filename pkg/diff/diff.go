@@ -11,7 +11,7 @@ import (
 // Action is what happens to a resource.
 type Action string
 
-// The actions. A state-only change (RecordOnly) has ActionNone.
+// These are the actions that a deploy can take on a resource. A change that only updates the state file (Change.RecordOnly) has ActionNone.
 const (
 	ActionNone    Action = "none"
 	ActionCreate  Action = "create"
@@ -42,10 +42,10 @@ type Change struct {
 	Adopted bool `json:"adopted,omitempty"`
 	// Imported is the physical ID of an existing resource that the deploy imports instead of creating one.
 	Imported string `json:"imported,omitempty"`
-	// Leftover is set if this change cleans up a resource that the stack no longer uses, by deleting or retaining it. The value is that
-	// resource's physical ID. The resource may be the old one of an earlier replacement, one left by a failed create, or one retained
-	// earlier.
-	// The plan may have another Change with the same logical ID, for the resource that is in use.
+	// Leftover is the physical ID of a resource that the stack no longer uses, if this change deletes or retains such a resource. It may be
+	// the old resource from an earlier replacement, a resource left by a failed create, or one that was retained earlier.
+	//
+	// The plan may have a second Change with the same logical ID, for the resource that the stack does use.
 	Leftover string `json:"leftover,omitempty"`
 	// MayReplace is true for an update that may turn into a replacement, in which case the old resource is deleted. This can happen in three
 	// ways: a custom resource's handler returns a new resource, the service can't update a conditionally create-only property in place, or a
@@ -61,11 +61,12 @@ type Change struct {
 	// TakesOver applies to a resource that is really a setting of another resource, such as a queue's policy. It names the resource that
 	// managed the setting until now, such as the same policy under its old logical ID. If it is set, nothing is created.
 	TakesOver string `json:"takesOver,omitempty"`
-	// SharedWith names another resource that already manages the same setting and continues to, such as an identical security group rule. If
-	// it is set, nothing is created.
+	// SharedWith is set if another resource already manages the same thing in AWS, such as an identical security group rule. It names that
+	// resource, which stays in place. Nothing is created in that case.
 	SharedWith string `json:"sharedWith,omitempty"`
-	// HeldBy applies to a resource that is a setting of another resource, such as a queue policy (see TakesOver). It identifies the resource
-	// that manages the setting after this resource is removed or replaced. If HeldBy is set, nothing is deleted and Retain is true.
+	// HeldBy applies to a resource that is really a setting of another resource, such as a queue's policy. If this resource is removed or
+	// replaced, but another resource in a template now manages the same setting, HeldBy names that resource. Nothing is deleted then, and
+	// Retain is true. See also TakesOver.
 	HeldBy string `json:"heldBy,omitempty"`
 	// DeletionPolicy and UpdateReplacePolicy are the policies that apply to the change. They come from the state for a deletion, and from the
 	// template otherwise. Each is "" if it is not specified.

@@ -8,9 +8,11 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/schema"
 )
 
-// Effect predicts whether a create-only property gets a new value, and so replaces its resource, if that value is not known until the
-// deploy. refs lists what the value refers to (intrinsic.Unknown.Refs). The result is ReplaceAlways if the value comes from a new resource,
-// ReplaceMaybe if an update may change the value, and ReplaceNever if the value is not expected to change.
+// Effect predicts whether a resource is replaced because of a create-only property whose value is not known until the deploy. refs lists
+// what that value refers to (intrinsic.Unknown.Refs).
+//
+// The result is ReplaceAlways if the value comes from a new resource. It is ReplaceMaybe if an update may change the value, and
+// ReplaceNever if the value is not expected to change.
 func (r Result) Effect(refs []string) schema.Replacement {
 	if r.differ == nil {
 		return schema.ReplaceMaybe
@@ -40,8 +42,9 @@ func (d *differ) externalReplacement(reader, ref string) schema.Replacement {
 	return d.in.Outside(reader, ref)
 }
 
-// mayChangeAttributes reports whether an update is expected to modify any of the resource's properties, and so possibly its attributes. It
-// always returns false for a nested stack. Changes to a nested stack's outputs are predicted separately, by the Input.Outside callback.
+// mayChangeAttributes reports whether an update may change what Fn::GetAtt returns for the resource. That is so if at least one property is
+// expected to get a different value. For a nested stack it always returns false, because the Input.Outside callback predicts changes to
+// that stack's outputs.
 func (d *differ) mayChangeAttributes(c Change) bool {
 	return !resourcetype.IsStack(c.Type) && slices.ContainsFunc(c.Changes, func(pc PropertyChange) bool { return d.mayDiffer(c.LogicalID, pc) })
 }
