@@ -32,7 +32,7 @@ type reports struct {
 	junit, trace, gitlab, markdown string
 	markdownValues                 bool
 
-	// wanted is true if a report was requested and its destination has been prepared.
+	// wanted is true if the user asked for a CI report, such as a JUnit file, and its destination has been prepared.
 	wanted    bool
 	files     map[string]*os.File
 	collector *pipeline.Collector
@@ -116,8 +116,8 @@ func (r *reports) guardLog(cmd *cobra.Command, streams *views.Streams) {
 // altered.
 var logFilteredCommands = slices.Concat(reportPlans, reportRuns, []string{"rehearse", "show", "outputs", "events", "runs show", "state show", "rollout show", "diagnose", "drift"})
 
-// prepare checks that each report can be written, before the command changes anything. It truncates the files, so that no old report
-// remains.
+// prepare checks that each CI report, such as a JUnit file, can be written before the command changes anything. It truncates the files, so
+// that no report of an earlier command remains.
 func (r *reports) prepare(cmd *cobra.Command, streams *views.Streams) (err error) {
 	detach, _ := cmd.Flags().GetBool("detach")
 	if detach && r.junit+r.trace != "" {
@@ -197,7 +197,8 @@ func (r *reports) writeFile(path string, file io.Writer) (err error) {
 		_, err = io.WriteString(file, r.Comment(r.markdownValues))
 	case path == r.trace:
 		_, err = file.Write(r.Trace(r.tracing))
-	// This is the GitLab report. Without a plan it stays empty, because counts of zero would wrongly suggest that nothing changes.
+	// The only remaining file is the report for GitLab, which counts the planned changes. Without a plan it stays empty, because counts of
+	// zero would wrongly suggest that nothing changes.
 	case r.Plans != nil:
 		err = views.WriteJSON(file, r.GitLab())
 	}

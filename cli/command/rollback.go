@@ -130,7 +130,7 @@ func (s scope) onlyJournaled(ctx context.Context, plane Plane, revertFailed bool
 	return []*assembly.Stack{stackAt(journals[0].StackRef)}, unambiguous(journals[0].Name, identities(journals))
 }
 
-// journaled returns those of the named stacks that have a rollback journal.
+// journaled returns those of the named stacks that have a rollback journal (a list of the changes that a failed deploy left to revert).
 func (s scope) journaled(ctx context.Context, plane Plane, names []string) ([]*assembly.Stack, error) {
 	if plane.Capabilities().Reports != nil {
 		return s.named(ctx, plane, names)
@@ -143,7 +143,9 @@ func (s scope) journaled(ctx context.Context, plane Plane, names []string) ([]*a
 	var stacks []*assembly.Stack
 	for _, name := range names {
 		found := slices.DeleteFunc(slices.Clone(journals), func(at runlog.StateAddress) bool { return at.Name != name })
-		if len(found) == 0 { // Also select a locked stack that has no journal, so that the run reports who holds the lock.
+		// If the stack has no rollback journal (no list of changes to revert), select it anyway if it is locked. The rollback then reports
+		// who holds the lock.
+		if len(found) == 0 {
 			if found, err = s.locks(ctx, states, name); err != nil {
 				return nil, err
 			}

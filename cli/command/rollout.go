@@ -35,7 +35,7 @@ To look at a rollout, follow it, decide its approval or stop it, give its whole 
 	return cmd
 }
 
-// requireRollouts returns an error if the mode does not support rollouts.
+// requireRollouts returns an error if the command's backend, such as an older control plane, does not support rollouts.
 func requireRollouts(p Plane) error {
 	if p.Capabilities().Rollouts != nil {
 		return nil
@@ -43,7 +43,8 @@ func requireRollouts(p Plane) error {
 	return usage("this control plane has no rollouts", "`slipway bootstrap` upgrades it.")
 }
 
-// rolloutQueriesOf returns the interface for querying rollouts and their deployed versions, or an error if the mode has none.
+// rolloutQueriesOf returns the Go interface through which a command queries rollouts and the versions that they have deployed. It returns
+// an error if the control plane is too old to support those queries.
 func rolloutQueriesOf(p Plane) (plane.RolloutQueries, error) {
 	if q := p.Capabilities().RolloutQueries; q != nil {
 		return q, nil
@@ -103,7 +104,7 @@ func (env *environment) readNewRolloutEvents(ctx context.Context, p Plane, r *vi
 	return err
 }
 
-// notePaused checks whether a running rollout is paused because no process is executing it.
+// notePaused sets r.Paused if the rollout has not ended but no process is executing it.
 func notePaused(ctx context.Context, p Plane, r *views.RolloutDocument) (err error) {
 	if paused := p.Capabilities().RolloutPaused; paused != nil && r.Status == eventlog.Running {
 		r.Paused, err = paused(ctx, r.ID)

@@ -88,8 +88,9 @@ To roll back a single failed deploy, use "slipway rollback".`,
 	return cmd
 }
 
-// versionOf returns the ID of the app version that the rollout named by word deployed. A version's ID is normally the ID of that rollout. A
-// retry instead keeps the version ID of the rollout that it repeats.
+// versionOf returns the ID of the app version that a rollout deployed. The word argument identifies the rollout, as the user typed it. A
+// version normally has the ID of the rollout that deployed it. If a rollout is a retry, it keeps the version ID of the rollout that it
+// repeats.
 //
 // A full rollout ID is accepted even if that rollout has expired from the run log, because a stack may still record the version.
 func (env *environment) versionOf(ctx context.Context, p Plane, word string) (id string, err error) {

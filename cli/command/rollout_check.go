@@ -27,27 +27,29 @@ func (env *environment) checkRollout(ctx context.Context, p Plane, o *spec.Order
 	if len(problems) == 0 {
 		return nil
 	}
-	// Discard what the drivers (Starlark modules that add step types) print. If the rollout starts, it prints the same text.
+	// The checks run the rollout's Starlark modules, which may print text. Discard that text, because the rollout prints it again if it
+	// starts.
 	rejected, err := engineProblems(ctx, *o, false, func(string) {})
 	failure, failed := errors.AsType[*isolated.Failure](err)
 	if err != nil && !failed && !errors.Is(err, rollout.ErrCalls) {
 		return err
 	}
-	// Let the rollout start only if it is certain to fail on these problems itself. failure.Lost means that the child process of the
-	// Starlark checks died. That may not happen again, and the rollout would then run despite the problems.
+	// Return nil, which lets the rollout start, only if the rollout is certain to fail on these problems by itself. That is not certain if
+	// failure.Lost is true, which means that the child process that ran the checks died. The process might survive next time, and the
+	// rollout would then run despite the problems.
 	if flowcheck.LeftToRollout(o, len(rejected) > 0 || failed && !failure.Lost) {
 		return nil
 	}
 	return env.streams.FlowRefusal(o.Name, problems)
 }
 
-// appProblems checks the flow and the parameters against the app's templates.
+// appProblems checks a rollout's steps and parameter values against the app's templates.
 func appProblems(ctx context.Context, p Plane, o *spec.Order, asm *assembly.Assembly, secrets spec.Secrets) []rollout.Data {
 	return slices.Concat(flowcheck.Parameters(o, asm, secrets.Parameters, previousValues(ctx, p)), flowcheck.Bakes(o, asm))
 }
 
-// engineProblems returns the problems that the rollout's Starlark code finds: the engine that interprets the steps, and the drivers
-// (modules that add step types). It returns only the first problem, unless all is true.
+// engineProblems validates a rollout by running its Starlark code. That code consists of the built-in interpreter of the steps, and of the
+// drivers (modules that add step types). The result has only the first problem, unless the all argument is true.
 func engineProblems(ctx context.Context, o spec.Order, all bool, printed func(string)) ([]rollout.Data, error) {
 	o.ID = "0"
 	return rollout.Validation{All: all, Functions: builtin.Offline(&o)}.Problems(o.Arguments(), func(host rollout.Host, arguments map[string]any) error {

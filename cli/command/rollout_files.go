@@ -18,14 +18,14 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/rollout"
 )
 
-// driverFlags list the files that define a rollout's drivers.
+// driverFlags holds the values of --driver. Each is a file with a Starlark module that adds step types to a rollout.
 type driverFlags struct{ Files []string }
 
 func (f *driverFlags) register(fs *pflag.FlagSet) {
 	fs.StringArrayVar(&f.Files, "driver", nil, "`FILE` of a driver in Starlark; may be repeated")
 }
 
-// read loads the drivers in the order of the flags. Each is named after its file.
+// read loads the drivers (Starlark modules that add step types) in the order of the --driver flags. Each driver is named after its file.
 func (f *driverFlags) read(ctx context.Context) ([]rollout.Driver, error) {
 	var drivers []rollout.Driver
 	for _, path := range f.Files {
@@ -118,7 +118,8 @@ func yamlAsJSON(body []byte) ([]byte, error) {
 // enough to show that the value is too large. known caches the size of each anchor.
 func expandedSize(n *yaml.Node, known map[*yaml.Node]int) int {
 	if n.Kind == yaml.AliasNode {
-		return known[n.Alias] // An alias inside its own anchor counts as 0. The YAML decoder rejects such an alias later.
+		// An alias that appears inside the node that it refers to has size 0 here. The YAML decoder rejects such an alias later.
+		return known[n.Alias]
 	}
 	size := len(n.Value) + 1
 	for _, child := range n.Content {

@@ -44,7 +44,8 @@ func (f *flowFlags) register(fs *pflag.FlagSet) {
 	})
 }
 
-// order builds the request for a rollout from the files given in the flags.
+// order builds the request that starts a rollout. It reads the flow (the file that lists the rollout's steps), and the files that the flags
+// name.
 func (f *flowFlags) order(ctx context.Context, flow string) (o *spec.Order, err error) {
 	o = &spec.Order{Name: filepath.Base(flow), Organization: "1", VersionSet: versionsOf(nil)}
 	if err := readDocument(ctx, flow, &o.Flow); err != nil {
@@ -92,7 +93,8 @@ func (f *flowFlags) functions() (map[string]spec.Function, error) {
 	return functions, nil
 }
 
-// needsApp reports whether a flow or a stage has built-in steps that operate on stacks.
+// needsApp reports whether a rollout needs the CDK app, which it does if one of its built-in steps operates on stacks. The argument is the
+// decoded flow (the file that lists the steps) or one group of steps in it.
 func needsApp(flow any) bool {
 	steps, _ := spec.Members(flow)["steps"].([]any)
 	return slices.ContainsFunc(steps, func(step any) bool {
@@ -161,7 +163,7 @@ func (env *environment) rolloutSettings() (map[string]any, error) {
 	return settings, err
 }
 
-// assignAccount sets the account from --account on each environment that specifies neither an account nor a role.
+// assignAccount applies --account to each of the rollout's environments that specifies neither an account nor an IAM role.
 func assignAccount(o *spec.Order, account string) {
 	if account == "" {
 		return
@@ -173,7 +175,8 @@ func assignAccount(o *spec.Order, account string) {
 	}
 }
 
-// values removes the parameter values from the environments, and returns them together with the values from the command line.
+// values collects the template parameter values of a rollout, both from the definitions of its environments and from the command line. It
+// removes the values from those definitions in o.
 func (f *flowFlags) values(o *spec.Order) (map[string][]given, error) {
 	values := map[string][]given{}
 	for name, environment := range spec.Members(o.Environments) {

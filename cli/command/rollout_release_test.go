@@ -43,8 +43,8 @@ func (e *example) document(args ...string) (r views.RolloutDocument) {
 	return r
 }
 
-// release rolls the app out through staging, the bake time, the approval and production. It kills the process at random moments, up to the
-// given number of times.
+// release rolls the app out to staging, waits while the rollout watches the alarms, approves it, and lets it deploy to production. It kills
+// the slipway process at random moments. The most argument is the maximum number of kills.
 func (e *example) release(p *local.Plane, most int, draw func(time.Duration) time.Duration) (r *views.RolloutDocument, kills int) {
 	ctx, env := e.Context(), &environment{clock: clock.Real{}}
 	args := []string{"rollout", "run", "flow.yaml", "--environments", "places.yaml", "--app", "app"}

@@ -93,7 +93,7 @@ pauses until "slipway runs watch" or a decision resumes it, as it does after a c
 	return cmd
 }
 
-// check validates the flags and returns the callback's token.
+// check validates the flags, and returns the bearer token for the --callback endpoint. Without --callback, the token is "".
 func (f *rolloutRunFlags) check(getenv func(string) string) (string, error) {
 	token := strings.TrimSpace(getenv(tokenVariable))
 	switch {

@@ -155,9 +155,9 @@ func TestARolloutKilledThirtyTimesFinishes(t *testing.T) {
 	}
 }
 
-// killed rolls out the guestbook app, with a smoke test function after each deploy, and kills the process at random moments. It returns the
-// number of kills. If a kill interrupts the smoke test, the rollout fails instead of calling the function a second time, and killed returns
-// 0.
+// killed rolls out the guestbook example app and kills the slipway process at random moments. It returns the number of kills. The rollout
+// calls a smoke test after each deploy. If a kill interrupts that call, the rollout fails instead of calling a second time, and killed
+// returns 0.
 func (e *example) killed(app string, most int, draw func(time.Duration) time.Duration) (kills int) {
 	ctx := e.Context()
 	for _, in := range []string{"staging", "production"} {
@@ -202,8 +202,8 @@ func (e *example) killed(app string, most int, draw func(time.Duration) time.Dur
 	return kills
 }
 
-// live runs a command, and reports whether the command was killed. If mortal is true, it waits for the command's first output, and kills
-// the command after a further delay of d.
+// live runs a command, and reports whether the command was killed. If mortal is true, live waits for the command's first output, lets it
+// run for the duration d, and then kills it.
 func (e *example) live(cmd *exec.Cmd, d time.Duration, mortal bool) bool {
 	said, err := cmd.StderrPipe()
 	e.must(errors.Join(err, cmd.Start()))

@@ -67,8 +67,8 @@ its drivers. It deploys nothing. It reports the first problem and its location, 
 	return cmd
 }
 
-// flowProblems returns the problems of a rollout: all of them if all is true, and otherwise only the first. Problems that the rollout
-// engine finds come first, and problems with template parameters come last.
+// flowProblems validates a rollout. It returns every problem if the all argument is true, and otherwise only the first. Problems with the
+// rollout's steps come first, and problems with template parameters come last.
 func (env *environment) flowProblems(ctx context.Context, o *spec.Order, parameters []rollout.Data, all bool) ([]rollout.Data, error) {
 	for _, p := range o.Policies {
 		if err := policy.Check(ctx, p); p.Language != "" && err != nil {
@@ -89,7 +89,7 @@ func (env *environment) flowProblems(ctx context.Context, o *spec.Order, paramet
 	return problems, nil
 }
 
-// driverDiagnostic converts an error from loading the drivers to a diagnostic.
+// driverDiagnostic converts an error from loading a rollout's drivers (Starlark modules that add step types) to a message for the user.
 func driverDiagnostic(err error) error {
 	if err == nil {
 		return nil

@@ -62,7 +62,7 @@ func (env *environment) followRollout(ctx context.Context, p Plane, r *views.Rol
 	switch err := env.streams.RolloutResult(r, env.json); {
 	case err != nil || !r.Over() && r.Failure == nil:
 		return err
-	case !r.Over(): // the rollout has failed, and its revert is waiting for approval
+	case !r.Over(): // the rollout has failed, and is waiting for approval to revert its changes
 		return exitError{exitFailed}
 	}
 	return exitOf(runlog.Result(r.Status))
@@ -76,7 +76,7 @@ func (env *environment) offerPlans(ctx context.Context, p Plane, r *views.Rollou
 	}
 }
 
-// leaveRollout lets the rollout continue without this process. It prints a line of the form "Rollout <ID> <done>."
+// leaveRollout lets the rollout continue without this process. It prints "Rollout <ID> ", followed by the text in done.
 //
 // answered identifies the approval request that the user has just approved or rejected, if any. leaveRollout waits up to 30 seconds for
 // that request to close, so that the next command does not see it as pending.

@@ -38,7 +38,8 @@ run of its own.`,
 // listedRuns is the number of recent runs that are read to resolve a partial ID, or to find the stacks of listed runs.
 const listedRuns = 500
 
-// withRun opens the Plane, looks up the run that a command-line argument identifies, and calls f with the Plane and the run.
+// withRun opens the Plane (the backend that executes commands) and looks up the run that word, a command-line argument, identifies. It then
+// calls f with the Plane and the run.
 func (env *environment) withRun(ctx context.Context, global *globalFlags, word string, f func(Plane, runlog.Header) error) error {
 	return env.withPlane(ctx, global, func(plane Plane) error {
 		h, err := env.findRun(ctx, plane, word)
@@ -196,7 +197,8 @@ func runEntry(h runlog.Header, children []runlog.Header) views.RunEntry {
 	for _, c := range children {
 		e.AddStack(c.Stack)
 	}
-	if len(children) == 0 && h.Audit != nil { // the run has not started, or its stacks' runs have expired
+	// There are no per-stack runs if the run has not started, or if they have expired. Take the stacks from the audit record instead.
+	if len(children) == 0 && h.Audit != nil {
 		for _, s := range h.Audit.Stacks {
 			e.AddStack(s.StackRef)
 		}

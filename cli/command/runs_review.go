@@ -103,8 +103,8 @@ func (env *environment) review(ctx context.Context, plane Plane, h runlog.Header
 	return nil
 }
 
-// runToReview returns the run to approve or reject. If h covers several stacks and has already started, the result is the run of the stack
-// that is waiting for approval. A stack's run gets the audit record of its parent run attached.
+// runToReview returns the run to approve or reject. h may be a parent run, which has a child run for each stack. If such a parent has
+// already started, the result is the child that is waiting for approval. A child run is returned with its parent's audit record.
 func runToReview(ctx context.Context, log runlog.Store, h runlog.Header) (runlog.Header, error) {
 	if h.Kind == runlog.KindDeployment && h.Status == runlog.StatusOpen {
 		stacks, err := log.ListRuns(ctx, runlog.Filter{Root: h.RunID})
@@ -126,7 +126,8 @@ func runToReview(ctx context.Context, log runlog.Store, h runlog.Header) (runlog
 	return h, nil
 }
 
-// noticeApproval tells the user if a task has to wait for approval. It returns when the task starts or the done channel is closed.
+// noticeApproval tells the user if the run with the given ID has to wait for approval. It returns when the run starts or the done channel
+// is closed.
 func (env *environment) noticeApproval(ctx context.Context, log runlog.Store, runID string, done <-chan struct{}) {
 	every := time.NewTicker(2 * time.Second)
 	defer every.Stop()

@@ -155,7 +155,7 @@ func documentOf(args []string, code int, stdout []byte) (name string, err error)
 	return "", err
 }
 
-// tour is a sequence of commands for the sandbox. When they run in this order, they print each kind of JSON document.
+// tour is a sequence of slipway commands to run against the simulated AWS. Run in this order, they print each kind of JSON document.
 var tour = []struct{ document, line string }{
 	{"version", "version"}, {"schemas", "schema"}, {"failure", "schema none"}, {"checks", "doctor --local=false"},
 	{"policy", "policy check"}, {"explained", "policy explain AIDA deploy line"},

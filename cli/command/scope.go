@@ -53,7 +53,8 @@ func inRegion(region string) string {
 	return " in " + region
 }
 
-// list calls one of the bucket's List methods, and returns the stacks in the scope with the given name. An empty name matches all.
+// list returns the stacks that have the given name and are in the account and region of s. An empty name matches all stacks. The candidates
+// come from the list argument, which is one of the List methods of states.
 func (s scope) list(ctx context.Context, states stackstate.Bucket, list func(context.Context) ([]runlog.StateAddress, error), name string) ([]runlog.StateAddress, error) {
 	all, err := list(ctx)
 	if err != nil {

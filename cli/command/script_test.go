@@ -55,12 +55,12 @@ func TestMain(m *testing.M) {
 			env.streams.Out.Writer = io.MultiWriter(env.streams.Out.Writer, &stdout)
 			code := execute(ctx, env, os.Args[1:])
 			stop()
-			// If the script uses the real engine instead of the fake, validate the command's JSON output against its schema. Skip the
+			// If the script runs against the sandbox instead of a fake, validate the command's JSON output against its schema. Skip the
 			// commands that print a state file, because the scripts supply their own state files as test data.
 			if env.json && os.Getenv("SIMULATED") != "" && !slices.Contains(documents["record"].commands, strings.Join(os.Args[1:3], " ")) {
 				if _, err := documentOf(os.Args[1:], code, stdout.Bytes()); err != nil {
 					fmt.Fprintln(os.Stderr, err)
-					// Turn success into failure and failure into success, so that the script fails whichever it expects.
+					// Invert the exit code. The script expects the original code, so the schema error then makes the script fail.
 					code = 1 - min(code, 1)
 				}
 			}

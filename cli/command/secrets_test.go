@@ -47,7 +47,7 @@ var secretKinds = map[string]any{
 	"Answer":  object{"Fn::GetAtt": []any{"Handler", "Password"}},
 }
 
-// secretForms are the ways in which a template writes a secret into a property.
+// secretForms returns one template expression for each way of putting the secret v into a property, such as Fn::Join or Fn::Sub.
 func secretForms(v any) object {
 	return object{
 		"Alone":   v,
@@ -58,8 +58,8 @@ func secretForms(v any) object {
 	}
 }
 
-// sentForms returns the values that AWS must receive for the expressions of secretForms. A dynamic reference is resolved after the
-// intrinsic functions. So Fn::Base64, for example, encodes the text "{{resolve:…}}" and not the secret.
+// sentForms returns the value that AWS must receive for each expression in secretForms. A dynamic reference is resolved after the intrinsic
+// functions. For example, Fn::Base64 encodes the text "{{resolve:…}}" and not the secret.
 func sentForms(kind string, round int) map[string]string {
 	v := secretOf(kind, round)
 	encoded, part := v, strings.Split(v, "&")[0]
@@ -83,12 +83,14 @@ func secretsApp(round int) object {
 		resources[kind+"Custom"] = object{"Type": "Custom::Reader", "Properties": object{
 			"ServiceToken": function, "Round": object{"Ref": "Round"}, "Nested": object{"List": []any{v, secretForms(v)}},
 		}}
-		if kind != "Answer" { // The kind "Answer" is a custom resource's response, and an export name can't depend on a resource.
+		// Skip the kind of secret named "Answer". It comes from a custom resource's response, and an export name can't depend on a
+		// resource.
+		if kind != "Answer" {
 			outputs[kind+"Named"] = object{"Value": object{"Ref": "Round"}, "Export": object{"Name": object{"Fn::Join": []any{"", []any{kind, v}}}}}
 		}
 		for form, v := range secretForms(v) {
-			// Create a separate workgroup for each form of the secret. If an error message quotes the secret, the quoted text then can't be
-			// confused with another form in the same request.
+			// Create a separate workgroup for each expression that uses the secret, such as Fn::Sub or Fn::Base64. If an error message
+			// quotes the request, it then contains the result of only one expression.
 			resources[kind+form+"Group"] = object{"Type": "AWS::Athena::WorkGroup", "DependsOn": []any{kind + "Function", kind + "Custom"}, "Properties": object{
 				"Name": kind + form, "Description": v, "State": object{"Ref": "State"},
 				"Tags": []any{object{"Key": "round", "Value": object{"Ref": "Round"}}, object{"Key": "secret", "Value": v}},
@@ -225,7 +227,8 @@ func (s *leakScanner) query(db *sql.DB, text string) (cells []string) {
 	return cells
 }
 
-// live checks that the sandbox's workgroups have the given version of the secrets, and that no resource received a placeholder instead.
+// live checks that the Athena workgroups in the simulated AWS have the given version of the secrets. It also checks that no resource
+// received a placeholder instead of a secret.
 func (s *leakScanner) live(round int) {
 	s.Helper()
 	p, err := local.Open(s.Context(), local.Options{Dir: filepath.Join(s.dir, "local")})
@@ -280,7 +283,8 @@ func TestASecretIsFoundNowhereButInTheCallToAWS(t *testing.T) {
 	}
 	var db *sql.DB
 	for i, c := range []struct {
-		// round selects the version of the secrets. It applies to the template and to the word VALUES in the command line.
+		// round is the version number of the secret values. It is used in the template, and in the parameter values that replace the word
+		// VALUES in the command line.
 		round   int
 		refuses bool
 		command string

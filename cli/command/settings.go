@@ -20,8 +20,8 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/synth"
 )
 
-// appliedSettings records which cdk.json settings are in effect. Each string field describes its setting, and is empty if the setting is
-// not in effect.
+// appliedSettings records which cdk.json settings are in effect. Each string field holds a description of one setting, for use in messages.
+// The field is empty if that setting is not in effect.
 type appliedSettings struct {
 	profile, region, requireApproval string
 	// tags holds the stack tags from cdk.json. Some commands compare the app with the deployed stacks but have no --tags flag. Those
@@ -191,8 +191,8 @@ func (env *environment) checkNotMoved(ctx context.Context, plane Plane, g global
 		if env.settings.region != "" {
 			g.Region = ""
 		}
-		// Open the Plane without the "profile" and "region" settings, as an earlier release did. If that fails for lack of credentials, a
-		// state bucket or a control plane, the earlier release can't have deployed the stacks either.
+		// Earlier releases ignored the "profile" and "region" settings in cdk.json. Connect without them, to find where such a release
+		// would have deployed. If there are no credentials, no state bucket or no control plane there, it can't have deployed the stacks.
 		former, unusable := env.open(ctx, g)
 		if unusable != nil {
 			return ctx.Err()
