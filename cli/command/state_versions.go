@@ -50,7 +50,8 @@ It needs S3 versioning on the state bucket, so it does not work with --local.`,
 }
 
 // withVersionedStack is like withStack, but also accepts a stack whose current state file has been deleted. It calls do with the stack's
-// name, and with a list that holds the stack's top-level stack. The caller puts that list in the request for the run.
+// name, and with a one-element list to put in the request for the run. That list holds the stack itself or, for a nested stack, its
+// top-level stack.
 func (env *environment) withVersionedStack(ctx context.Context, global *globalFlags, address string, do func(Plane, string, []*assembly.Stack) error) error {
 	return env.withStack(ctx, global, address, func(plane Plane, stack string) error {
 		ref := state.Ref{Stack: state.OutermostStack(stack), Region: env.scope.region}

@@ -41,7 +41,7 @@ func (w *stopwatch) elapsed() time.Duration {
 	return w.clock.Now().Sub(w.began)
 }
 
-// addSynthesis records a run of the app.
+// addSynthesis adds the duration of one synthesis of the CDK app to the total synthesis time.
 func (w *stopwatch) addSynthesis(took time.Duration) {
 	if w != nil {
 		w.app += took

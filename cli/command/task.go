@@ -50,7 +50,7 @@ type taskCall struct {
 	command runlog.Command
 	input   any
 	stacks  []*assembly.Stack
-	// asm is set if the task needs the stacks' templates and parameters.
+	// asm is the cloud assembly. It is set only if the command needs the stacks' templates and parameters.
 	asm        *assembly.Assembly
 	parameters map[string]map[string]string
 	options    run.Options
@@ -60,7 +60,7 @@ type taskCall struct {
 	outcome string
 }
 
-// taskOutcome is a task's result. Report is nil if the task produced none.
+// taskOutcome is the result of a task (a run that inspects or edits state). Report holds the task's findings, and is nil if there are none.
 type taskOutcome[R any] struct {
 	Header runlog.Header
 	Report *R
@@ -225,7 +225,8 @@ func (s scope) deployedByName(ctx context.Context, plane Plane, name string) (ru
 	return runlog.StackRef{Account: files.Account, Region: cmp.Or(files.Region, s.region), Name: name}, err
 }
 
-// deployedOrNew is like deployedRootStacks, for one stack that may have no state.
+// deployedOrNew finds one stack by name, as deployedRootStacks does. It also accepts a stack that has no state, and assumes that such a
+// stack is in the account and region of s.
 func (s scope) deployedOrNew(ctx context.Context, plane Plane, name string) ([]*assembly.Stack, error) {
 	stacks, err := s.deployedRootStacks(ctx, plane, []string{name})
 	if errors.Is(err, errNoState) {

@@ -87,7 +87,8 @@ func changeLive(ctx context.Context, service provider.Provider, r *state.Resourc
 	call := service.Delete
 	if change != nil {
 		call, req.Previous, req.Properties = service.Update, found.Properties, format.Clone(found.Properties)
-		if code := r.Properties["Code"]; code != nil { // Reading a function never returns its Code property.
+		// AWS never returns the Code property when a Lambda function is read, so take it from the stack's state.
+		if code := r.Properties["Code"]; code != nil {
 			req.Properties["Code"] = code
 		}
 		change(req.Properties)

@@ -66,7 +66,8 @@ func (u *upgrade) uploadsAreReadable() {
 		u.wantSameJSON(info.Key, object.Body, document)
 	}
 
-	// Callers of a control plane read plans and outputs from the runs' reports.
+	// A user of a control plane gets plans and outputs from the report file of each run. Check that the old release's reports can still be
+	// read that way.
 	caller := remote.Connect(fakeplane.Config(u.cloud), d, fakeaws.UserID)
 	network := runlog.StackRef{Account: fakeaws.Account, Region: fakeaws.Region, Name: "network"}
 	runs, err := u.plane.Engine.Log.ListRuns(u.Context(), runlog.Filter{})
@@ -95,7 +96,7 @@ func (u *upgrade) openRunsFinish() {
 	for _, h := range open {
 		u.run("runs watch " + h.RunID)
 	}
-	// The old release stored the password encrypted, and the test does not pass it again.
+	// The stack needs a password, which the test does not pass again. It must come from the encrypted copy that the old release stored.
 	u.interruptedStackIsComplete()
 	u.cloud.With(func(c *fakeaws.Contents) {
 		if len(c.Stacks) > 0 {
@@ -131,8 +132,8 @@ func (u *upgrade) uploadedImagesArePublished() {
 	u.imageIsPublished(registry)
 }
 
-// notifyInbox sends the trigger function an S3 event for the archive that the old release uploaded. It returns the header of the finished
-// run.
+// notifyInbox simulates the S3 event for the cloud assembly archive that the old release uploaded. It passes the event to the Lambda
+// function that starts a deploy for each upload. It returns the status of that deploy once it has finished.
 func (u *upgrade) notifyInbox(sequencer string) runlog.Header {
 	var event trigger.Event
 	event.Detail.Bucket.Name, event.Detail.Object.Key, event.Detail.Object.Sequencer = fakeplane.UploadsBucket, releases.InboxKey, sequencer

@@ -70,8 +70,8 @@ func TestUpgradeWithDirect(t *testing.T) {
 	})
 }
 
-// With --direct, a rollout runs its program in a child process, and virtual time does not advance while a child process runs. This test
-// therefore uses the real clock. The rollout in the test data has an approval timeout of 100 years for that reason.
+// With --direct, a rollout runs its Starlark code in a child process, and virtual time does not advance while a child process runs. This
+// test therefore uses the real clock. So that it does not expire, the rollout in the test data has an approval timeout of 100 years.
 func TestUpgradeOfARolloutWithDirect(t *testing.T) {
 	forEachRelease(t, releases.Direct, func(u *upgrade, _ time.Time) {
 		u.startCloud()
@@ -86,16 +86,17 @@ func TestUpgradeOfARolloutWithDirect(t *testing.T) {
 	})
 }
 
-// A rollout is stale if something else has changed its stack in the meantime. Later releases detect that by comparing the stack with what
-// the rollout recorded about it. Release 0.2.0 recorded nothing to compare with, so for its rollouts Slipway goes by the time of the
-// change.
+// A waiting rollout is stale if something else has changed its stack in the meantime. Releases after 0.2.0 record the stack's condition in
+// the rollout, and detect the change by comparison. Release 0.2.0 recorded nothing, so for its rollouts Slipway checks when the stack was
+// changed.
 func TestUpgradeOfAStaleRollout(t *testing.T) {
 	const production = releases.PartnerAccount + " eu-central-1 service "
 	for name, destroyed := range map[string]bool{"deployed": false, "destroyed": true} {
 		test := func(u *upgrade) {
 			u.backgroundExit = exitFailed
 			if u.plane != nil {
-				u.openRunsFinish() // This also resumes the rollout's execution.
+				// This also resumes the Step Functions execution of the waiting rollout.
+				u.openRunsFinish()
 			}
 			app := u.appWith("service", "service", releases.PartnerAccount, "eu-central-1")
 			u.change("deploy service --parameters Password=hotfix --app "+app+u.inAccount(releases.PartnerAccount), runlog.Counts{Created: 1})
@@ -106,8 +107,8 @@ func TestUpgradeOfAStaleRollout(t *testing.T) {
 				u.destroyService(releases.PartnerAccount, "eu-central-1")
 			}
 			if destroyed && u.since("0.3.0") {
-				// The stack was created and then destroyed while the rollout waited. It is absent again, just as the rollout recorded it,
-				// so the rollout does not detect the change. See docs/known-bugs.md.
+				// The test created the stack and destroyed it again while the rollout was waiting. The rollout had recorded that the stack
+				// did not exist. That is true again, so the rollout does not detect the change. See docs/known-bugs.md.
 				u.backgroundExit = exitDone
 				u.waitingRolloutFinishes()
 				return
@@ -233,7 +234,8 @@ func (u *upgrade) historyIsReadable() {
 	u.run("rollout list", "WAITING")
 }
 
-// wantSameJSON checks that a decoded value still has everything that the stored document has.
+// wantSameJSON checks that decoding a stored JSON document has lost nothing. It encodes the decoded value again, and compares each of the
+// stored document's keys.
 func (u *upgrade) wantSameJSON(what string, stored []byte, decoded any) {
 	u.Helper()
 	encoded, err := json.Marshal(decoded)
@@ -275,14 +277,16 @@ func (u *upgrade) interruptedStackIsComplete() {
 }
 
 func (u *upgrade) deployedStacksHaveNoChanges() {
-	// The command does not pass the Size parameter of the "network" stack, so the value must come from the sidecar.
+	// The command does not pass the Size parameter of the "network" stack. The value must come from the sidecar (the extra file that is
+	// stored next to the stack's state).
 	u.change("deploy network web europe"+releasedPassword, runlog.Counts{Unchanged: 7})
 	u.change("deploy partner partner-web --exclusively"+releasedPassword+u.inAccount(releases.PartnerAccount), runlog.Counts{Unchanged: 3})
 	u.wantResource(releasedHome + "network large")
 	u.wantResource(releasedHome + "worker nested")
 	u.wantResource(fakeaws.Account + " eu-west-1 europe small")
 
-	// A different NoEcho value must cause a change. This proves that the stored digest is really compared.
+	// Slipway stores only a digest of a NoEcho value. A different value must cause a change, which proves that the digest from the old
+	// release is really compared.
 	u.change("deploy partner --parameters Password=another"+u.inAccount(releases.PartnerAccount), runlog.Counts{Updated: 1})
 	u.wantResource(releases.PartnerAccount + " us-east-1 partner another")
 
@@ -328,12 +332,13 @@ func (u *upgrade) waitingRolloutFinishes() {
 	u.destroyService(releases.PartnerAccount, "eu-central-1")
 }
 
-// destroyService destroys the stack of the rollout in one environment. In the release's app that stack is environment-agnostic.
+// destroyService destroys the stack named "service", which the rollout deploys, in one account and region. It builds an app for that
+// purpose, because the stack is environment-agnostic in the old release's test app.
 func (u *upgrade) destroyService(account, region string) {
 	u.change("destroy service --app "+u.appWith("service", "service", account, region)+u.inAccount(account), runlog.Counts{Deleted: 1})
 }
 
-// appWith returns a cloud assembly with one stack, which has the template of one of the release's stacks.
+// appWith returns a cloud assembly with one stack. The stack's template is copied from the app that the old release deployed.
 func (u *upgrade) appWith(stack, template, account, region string) string {
 	app := u.TempDir()
 	u.check(os.CopyFS(app, os.DirFS("cdk.out")))

@@ -47,12 +47,12 @@ type upgrade struct {
 	clock clock.Clock
 	// cloud is the fake AWS. It is nil with --local.
 	cloud *fakeaws.Cloud
-	// sandbox simulates the deployed resources. It is nil with --local too.
+	// sandbox simulates the deployed resources. It is nil with --local.
 	sandbox *sandbox.Sandbox
 	// plane is the fake control plane. It is nil with --local and --direct.
 	plane *fakeplane.Plane
-	// who optionally sets the caller identity for requests to the control plane. Setting it also upgrades the descriptor, which is the SSM
-	// parameter that describes the control plane.
+	// who optionally sets the caller identity for requests to the control plane. Setting it also makes the client assume that the control
+	// plane speaks the current protocol version.
 	who string
 	// background tracks the goroutines that simulate detached slipway processes.
 	background sync.WaitGroup
@@ -68,7 +68,7 @@ func afterUpgrade(t *testing.T, mode releases.Mode, test func(*upgrade)) {
 			test(u)
 			return
 		}
-		// The other modes read the machine's clock. They use no network here, so they can run in virtual time.
+		// --direct and the control plane read the machine's clock. They use no network in this test, so they can run in virtual time.
 		synctest.Test(u.T, func(t *testing.T) {
 			time.Sleep(time.Until(written.Add(upgradeDelay)))
 			u.T = t

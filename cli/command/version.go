@@ -13,7 +13,7 @@ import (
 // release, if set, overrides the version number. `make build VERSION=…` sets it through the linker.
 var release string
 
-// releaseName identifies this build to a control plane and in traces.
+// releaseName returns the version name of this build, which is sent to a control plane and included in traces.
 func releaseName() string { return cmp.Or(release, built.Read().Release()) }
 
 // version describes the binary, from what the build and the Go toolchain have recorded in it.

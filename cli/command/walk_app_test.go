@@ -23,7 +23,8 @@ var (
 	walkStacks   = []string{"A", "B", walkNested}
 )
 
-// walkKind describes a resource type: its name property, and another property that can be updated in place.
+// walkKind describes a CloudFormation resource type for the randomized tests. name is the property that holds the resource's name, such as
+// QueueName. value is a property that can be updated in place.
 type walkKind struct{ typeName, name, value string }
 
 var (

@@ -12,8 +12,8 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/state"
 )
 
-// dividedWalk is a randomized test that deploys successive versions of a graph of dependent resources. Its division field says which stack
-// each resource belongs to.
+// dividedWalk is a randomized test that repeatedly edits and deploys a set of resources that depend on each other. Its division field says
+// which stack each resource belongs to.
 type dividedWalk struct {
 	*walkWorld
 	graph    *division.Graph

@@ -41,17 +41,19 @@ func TestRandomWalksOfReverts(t *testing.T) {
 	}
 }
 
-// revertResource is a resource of the random walk's app. Renaming the resource does not change its key in the app.
+// revertResource is a resource of the app that TestRandomWalksOfReverts edits. The app is a map with integer keys, and renaming a resource
+// does not change its key.
 type revertResource struct {
 	stack, id     string
 	table, retain bool
 	// shape is the value of a property that requires replacement. size is the value of a property that is updated in place.
 	shape, size int
-	// reads is how a topic reads the SSM parameter: not at all, through a template parameter, or with a dynamic reference.
+	// reads selects how the resource, if it is a topic, uses the test's SSM parameter: 0 for not at all, 1 for a template parameter, and 2
+	// for a dynamic reference.
 	reads int
 }
 
-// revertVersion records the app and its resources after a rollout.
+// revertVersion is a snapshot of the test app and its deployed resources after one rollout. The test compares a later revert with it.
 type revertVersion struct {
 	app      map[int]revertResource
 	physical map[walkPlace]string
@@ -82,7 +84,7 @@ func (w *revertWalk) add() {
 	w.app[n] = revertResource{stack: w.pickStack(), id: fmt.Sprint("R", n), table: w.rng.IntN(2) == 0, retain: w.rng.IntN(3) > 0, shape: n, reads: w.rng.IntN(3)}
 }
 
-// edit makes a few random edits, and returns the renames among them.
+// edit makes a few random edits to the test app. It returns the renamed resources, as a map from the old to the new name.
 func (w *revertWalk) edit() (moves map[string]string) {
 	moves = map[string]string{}
 	keys := slices.Sorted(maps.Keys(w.app))
@@ -209,7 +211,7 @@ func (w *revertWalk) rollOut(moves map[string]string) {
 	w.log = append(w.log, "that is version "+id)
 }
 
-// hotfix makes the same kinds of edit without a rollout.
+// hotfix makes random edits to the app, and deploys them with `slipway deploy` instead of a rollout.
 func (w *revertWalk) hotfix() {
 	moves := w.edit()
 	app := w.writeApp()
@@ -219,7 +221,8 @@ func (w *revertWalk) hotfix() {
 	w.succeed("deploy", "--app", app, "--all", "--yes", "--force-stateful-recreation")
 }
 
-// remembered returns the versions to which all of the app's original stacks can be reverted.
+// remembered returns the IDs of the versions to which both of the app's initial stacks can still be reverted. It ignores the stack "Extra",
+// which the test may add later.
 func (w *revertWalk) remembered() []string {
 	deployed, err := w.plane.Capabilities().RolloutQueries.Versions(w.Context())
 	w.must(err)
@@ -229,8 +232,8 @@ func (w *revertWalk) remembered() []string {
 			count[id] += len(slices.DeleteFunc(slices.Clone(d.Stacks), func(name string) bool { return name == "Extra" }))
 		}
 	}
-	// Keep the versions that both original stacks have. Sort them in the order in which the test created them, because IDs from the same
-	// second don't sort by age.
+	// Keep only the versions that both of the app's initial stacks can return to. Sort them in the order in which the test created them,
+	// because IDs from the same second don't sort by age.
 	ids := slices.DeleteFunc(slices.Collect(maps.Keys(count)), func(id string) bool { return count[id] < 2 })
 	position := func(id string) int { return slices.Index(w.log, "that is version "+id) }
 	slices.SortFunc(ids, func(a, b string) int { return position(a) - position(b) })

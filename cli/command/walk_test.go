@@ -21,12 +21,15 @@ var (
 	walkSeed  = flag.Uint64("walk-seed", 1, "the seed of the first random walk")
 )
 
-// regressionWalks lists the seeds that have exposed a bug. Whenever another seed exposes a bug, add it here.
+// regressionWalks lists the random seeds with which TestRandomWalks has found a bug. Whenever another seed exposes a bug, add it here.
 var regressionWalks = []uint64{
-	1452, // A nested stack adopted a retained resource and was rolled back. A later destroy left the nested stack's state behind.
+	// This seed found a bug: a nested stack adopted a retained resource and was rolled back, and a later destroy left the nested stack's
+	// state behind.
+	1452,
 }
 
-// walkSeeds returns the seeds that the flags choose, or else a few fixed ones and regressionWalks.
+// walkSeeds returns the random seeds for TestRandomWalks. The test's flags can choose them. By default they are a few fixed seeds, and the
+// seeds that have exposed bugs before (regressionWalks).
 func walkSeeds(t *testing.T) (seeds []uint64) {
 	count := *walkCount
 	if count == 0 {
@@ -157,7 +160,9 @@ func (w *walk) rename(r *walkResource) {
 		}
 	}
 	if !moved {
-		w.replace(r) // The next deploy creates a new resource. If that kept the old one's custom name, the names would conflict.
+		// The resource was not moved, so the next deploy creates a new one. Give it a new name too, or it would conflict with the old
+		// resource's custom name.
+		w.replace(r)
 	}
 }
 

@@ -40,7 +40,8 @@ type walkWorld struct {
 	live map[walkPlace]jsonObject
 	// current holds the physical ID that the state records for each logical ID.
 	current map[walkPlace]string
-	// held lists each resource's physical IDs in the state, including those of replaced resources that await deletion.
+	// held maps each logical ID to all of its physical IDs in the state. There can be several, because a replaced resource stays in the
+	// state until it is deleted.
 	held map[walkPlace][]string
 	// released is the set of resources that may exist without belonging to a stack, because a retention policy or a command removed them from
 	// the state.
@@ -85,7 +86,8 @@ func (w *walkWorld) broken(format string, args ...any) {
 	w.Fatalf("%s\n\n%s", fmt.Sprintf(format, args...), strings.Join(w.log, "\n"))
 }
 
-// walkFaults injects failures into the creates and deletes that the walk has chosen, and records every delete.
+// walkFaults wraps a resource provider. It makes the creates and deletes fail that the randomized test has chosen, and records every
+// delete.
 type walkFaults struct {
 	provider.Provider
 	w *walkWorld

@@ -8,9 +8,9 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/runlog"
 )
 
-// shownWarnings records the warnings that appeared in a run's events, so that they are not printed again at the end. It is a
-// views.Renderer. Only warnings from planning appear as events. Later ones, such as a failure to delete an old resource, appear only in the
-// run's header.
+// shownWarnings records the warnings that were shown while a run was in progress, so that they are not printed again at the end. It
+// implements views.Renderer in order to see the run's events. Only warnings from planning appear as events. Later ones, such as a failure
+// to delete an old resource, appear only in the run's header (its status record).
 type shownWarnings map[[2]string]bool
 
 // Events implements views.Renderer.
@@ -28,7 +28,7 @@ func (shownWarnings) Tick(time.Time) {}
 // Finish implements views.Renderer.
 func (shownWarnings) Finish() {}
 
-// others returns the warnings of a deployment and its stacks, except for warnings that were already emitted as events.
+// others returns the warnings of a deploy and its stacks that have not been shown yet.
 func (s shownWarnings) others(root runlog.Header, outcomes []views.Outcome) (list diag.Diagnostics) {
 	names := views.StacksOf(outcomes)
 	add := func(h runlog.Header) {

@@ -34,7 +34,8 @@ var retiredWords = map[string]string{
 // an engine message.
 var codeInPage = regexp.MustCompile("(?ms)^ *```.*?^ *```|`[^`\n]+`")
 
-// quotedName matches a key of a JSON Schema, or the suffix of an operation's ID.
+// quotedName matches names in the documentation that may keep a retired word: a JSON key in double quotes, or the suffix ".undo" of an
+// operation's ID.
 var quotedName = regexp.MustCompile(`"\w+"|\.undo\b`)
 
 // retiredPatterns has the phrases of retiredWords, compiled.
