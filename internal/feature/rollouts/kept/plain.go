@@ -12,12 +12,12 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/secret"
 )
 
-// mayStorePlain reports whether an assembly may be stored unencrypted after encrypting it has failed with err. That is allowed if access
-// was denied and no template mentions NoEcho. Users of --direct therefore need access to the encryption key only if they have NoEcho
-// parameters.
+// mayStorePlain reports whether a cloud assembly may be stored unencrypted after encrypting it has failed with err. That is allowed if
+// access to the encryption key was denied and no template mentions NoEcho. Users of --direct therefore need access to the key only if they
+// have NoEcho parameters.
 //
-// The argument whole holds all files of the assembly. A control plane stores no asset sources, so it passes nil, and the result is false. A
-// control plane always has a key, so it never needs to store an assembly unencrypted.
+// The argument whole holds all files of the assembly. If it is nil, the result is false. A control plane passes nil, because it stores no
+// asset sources. It always has an encryption key, so it never needs to store an assembly unencrypted.
 func mayStorePlain(err error, asm *assembly.Assembly, whole fs.FS) bool {
 	hasSecret := func(body []byte) bool { return bytes.Contains(body, []byte("NoEcho")) }
 	if whole == nil || awscall.Code(err) != "AccessDeniedException" ||

@@ -142,7 +142,7 @@ func (s Site) Copied(before time.Time) (ids []string) {
 	return slices.Compact(ids)
 }
 
-// Release implements durable.Site. It removes this machine's copies.
+// Release implements durable.Site. It deletes the cloud assemblies that this machine has stored for the rollout with the given ID.
 func (s Site) Release(id string) error {
 	entries, err := os.ReadDir(s.Dir)
 	if errors.Is(err, fs.ErrNotExist) {

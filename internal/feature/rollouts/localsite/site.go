@@ -23,7 +23,7 @@ type Site struct {
 	Runs *run.Engine
 	// Dir is the directory for local copies of assemblies. It has a subdirectory for each unfinished rollout.
 	Dir string
-	// Accounts is nil when AWS is simulated.
+	// Accounts provides access to real AWS accounts. It is nil when AWS is simulated.
 	Accounts invoke.Accounts
 	// CloudWatch returns a client that reads the alarms in a real AWS account and region.
 	CloudWatch func(as run.Acting) alarms.Reader
@@ -31,7 +31,7 @@ type Site struct {
 
 var _ durable.Site = Site{}
 
-// MayWork implements durable.Site. It checks that there are credentials for the accounts of the stacks.
+// MayWork implements durable.Site. It checks that this machine has credentials for the AWS account of every stack in w.Targets.
 func (s Site) MayWork(ctx context.Context, o *spec.Order, w builtin.Work) error {
 	if s.Runs.Roles == nil {
 		return nil

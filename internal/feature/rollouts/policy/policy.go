@@ -42,9 +42,9 @@ type Input struct {
 	Time string `json:"time"`
 }
 
-// Environment describes the environment that a stage or a step operates on. Unknown fields are "".
+// Environment describes the environment that a stage or a step operates on. A field is "" if its value is not known.
 type Environment struct {
-	// Tier is the name of the stage. For a step outside a stage, it is the name of the environment.
+	// Tier is the name of the stage (a group of rollout steps). For a step outside any stage, it is the name of the environment.
 	Tier    string `json:"tier"`
 	Name    string `json:"name"`
 	Account string `json:"account"`
@@ -69,7 +69,7 @@ func Verdict(result any) (verdict, reason string) {
 	return Unknown, "its result is not allow, deny or require_approval"
 }
 
-// Check returns diag.Diagnostics if a CEL or Rego policy can't be evaluated.
+// Check validates a CEL or Rego policy in advance. If the policy is not valid, the error is diag.Diagnostics.
 func Check(ctx context.Context, p spec.Policy) (err error) {
 	ctx, cancel := context.WithTimeout(ctx, time.Minute)
 	defer cancel()

@@ -25,32 +25,34 @@ import (
 )
 
 const (
-	// fullPage is the size, in bytes, at which a page is full and is not written again.
+	// fullPage is the size, in bytes, at which a page (one stored object of the replay log) is full. Later entries go to a new page.
 	fullPage = 32 << 10
-	// parallelReads is how many pages are read at once.
+	// parallelReads is how many pages (stored objects) of a replay log are read at once.
 	parallelReads = 32
-	// tries is the number of attempts to write a page. Writes are retried because no other place stores the result of a function call.
+	// tries is the number of attempts to write a page of the replay log. A failed write is retried because the page is the only place that
+	// stores the result of an external call, such as a Lambda invocation.
 	tries = 4
 )
 
 // ErrConcurrentWrite means that another process has written the replay log since it was loaded.
 var ErrConcurrentWrite = errors.New("another process has continued the rollout")
 
-// Entry is a completed call with its result.
+// Entry records one completed call that a rollout's Starlark code has made, such as a call to deploy stacks, together with its result.
 type Entry struct {
 	Seq int `json:"seq"`
-	// Step is the position, in the flow file, of the step that made the call.
+	// Step locates the step that made the call. For example, [1, 0] is the first step inside the second top-level entry of the rollout's
+	// list of steps.
 	Step []int `json:"step,omitempty"`
-	// At is the call's location in the rollout's Starlark program.
+	// At is the place in the rollout's Starlark source code from which the call was made.
 	At string `json:"at"`
 	rollout.Record
 }
 
-// Pending is the call in progress: the rollout's program has made the call, but there is no result yet. It follows the last Entry in the
-// log.
+// Pending describes what a rollout is waiting for. The rollout's Starlark code has made a call, for example to deploy stacks, and that call
+// has no result yet. All earlier calls are stored as Entry values.
 type Pending struct {
 	Since time.Time `json:"since"`
-	// Jobs are the deployments, destroys or plans that carry out the call.
+	// Jobs are the deploys, destroys or plans that must end before the rollout can continue.
 	Jobs []*Job `json:"jobs,omitempty"`
 	// Run and Execution are set only in logs written by release 0.2.0, which had one job per call. They mean the same as Job.Run and
 	// Job.Execution.
@@ -58,20 +60,22 @@ type Pending struct {
 	Execution string `json:"carrier,omitempty"`
 	// Warnings lists the warnings that the call has already emitted, so that they are not repeated.
 	Warnings []string `json:"warnings,omitempty"`
-	// Lease is acquired before a function is called. If the lease ends before a result is stored, the outcome of the call is unknown.
+	// Lease is a time-limited lock that is acquired before the rollout calls external code, such as a Lambda function. If the lease ends
+	// before a result is stored, the outcome of that call is unknown.
 	Lease *runlog.Lease `json:"lease,omitempty"`
 }
 
-// Job is a deployment, destroy or plan that is performed for the call in progress. A job needs more than one run if a run is interrupted.
+// Job is one deploy, destroy or plan that the rollout is waiting for. A run performs the job. If that run is interrupted, a new run
+// continues the same job.
 type Job struct {
 	Key string `json:"key"`
 	// Run is the ID of the job's current run.
 	Run string `json:"run,omitempty"`
-	// Execution is the name of the execution that submitted the run.
+	// Execution is the name of the Step Functions execution that was driving the rollout when it started the job's current run.
 	Execution string `json:"execution,omitempty"`
 	// Attempts counts the runs that were rejected because another run changed one of the stacks first.
 	Attempts int `json:"attempts,omitempty"`
-	// Crashes counts the runs that ended because a function crashed.
+	// Crashes counts the job's runs that ended because one of the control plane's Lambda functions crashed.
 	Crashes int `json:"crashes,omitempty"`
 	// Warnings lists the warnings from the job's runs that have already been emitted as events.
 	Warnings []string `json:"warnings,omitempty"`
@@ -83,7 +87,7 @@ type Job struct {
 	Failure *spec.Failure `json:"failure,omitempty"`
 	// Deployed is set if a deployment failed. It lists the services (the flow's names for stacks) that were deployed despite the failure.
 	Deployed []string `json:"deployed,omitempty"`
-	// Partial is true if the job ran a command that works on a stack's state, and the command did only part of its work.
+	// Partial is true if the job ran a state command, such as refactor, and the command did only part of its work.
 	Partial bool `json:"partial,omitempty"`
 }
 
@@ -94,7 +98,7 @@ type State struct {
 	Content string `json:"content,omitempty"`
 }
 
-// Running returns the IDs of the runs that the call is waiting for.
+// Running returns the IDs of the unfinished runs, such as deploys, that the rollout is waiting for. p may be nil.
 func (p *Pending) Running() (ids []string) {
 	if p == nil {
 		return nil
@@ -115,7 +119,8 @@ func (p *Pending) Running() (ids []string) {
 type Plan struct {
 	// Key identifies the step and the environment.
 	Key string `json:"key"`
-	// Reply is the ID of the approval request that shows the plan. It is "" if the plan was created after the approval.
+	// Reply is the ID of the approval request that shows this plan to the approver. It is "" if the plan was computed after the approval
+	// had been given.
 	Reply string       `json:"reply"`
 	Step  rollout.Data `json:"step"`
 	// Run is the ID of the run that computed the plan.
@@ -124,7 +129,8 @@ type Plan struct {
 	Failure *spec.Failure `json:"failure,omitempty"`
 	// Version is set only for a revert. It is the version to revert to.
 	Version string `json:"to,omitempty"`
-	// Blocked is the error that deploying this plan would fail with. The plan itself reports the problem only as a warning.
+	// Blocked is set if a deploy of this plan would be refused. It holds the error that the deploy would fail with. Planning reports the
+	// same problem only as a warning.
 	Blocked *spec.Failure `json:"blocked,omitempty"`
 	// Stacks are the step's stacks.
 	Stacks []runlog.StackRef `json:"stacks"`
@@ -135,7 +141,7 @@ type Plan struct {
 // Revert tracks the progress of reverting environments to their previous version.
 type Revert struct {
 	Returns []spec.Return `json:"returns"`
-	// Planned is true once every entry of Returns has a plan, and an approval has been requested if one is needed.
+	// Planned is true once every deployment in Returns has been planned, and any approval that the revert needs has been requested.
 	Planned bool `json:"planned,omitempty"`
 	// Next is the index of the entry of Returns to deploy next.
 	Next int `json:"next,omitempty"`
@@ -144,15 +150,16 @@ type Revert struct {
 // Open reports whether any entry of Returns is still to be deployed. r may be nil.
 func (r *Revert) Open() bool { return r != nil && r.Next < len(r.Returns) }
 
-// Head is the mutable part of the replay log. It includes the call in progress and the delivery status of the events.
+// Head is the part of a rollout's replay log that is overwritten instead of appended to. For example, it says what the rollout is waiting
+// for, and how many events have been delivered.
 type Head struct {
 	Pending *Pending `json:"pending,omitempty"`
 	// Plans holds the plans that were shown to approvers. They are kept while a step may still need them.
 	Plans []Plan `json:"plans,omitempty"`
-	// Revert is the progress of a revert. If a stage reverts on failure, the revert runs after the rollout's program. In a rollout started by
-	// `slipway rollout revert`, the revert runs instead of the program.
+	// Revert is the progress of redeploying earlier versions. After a stage with "on_failure: revert" has failed, the revert begins once
+	// the rollout's steps have ended. A rollout started by `slipway rollout revert` runs no steps, only the revert.
 	Revert *Revert `json:"revert,omitempty"`
-	// Logged is the number of events written to the run log.
+	// Logged is how many of the rollout's events have been copied to the run log (the store of each run's status and events).
 	Logged int `json:"logged"`
 	// Sent is the number of events whose delivery to the callback URL has succeeded or been abandoned.
 	Sent int `json:"sent"`
@@ -162,7 +169,8 @@ type Head struct {
 	Retry time.Time `json:"retry,omitzero"`
 	// ProgramEnded is true once the rollout's Starlark program has succeeded or failed.
 	ProgramEnded bool `json:"walked,omitempty"`
-	// Partial is true if some work was left incomplete, but that did not make the rollout fail.
+	// Partial is true if the rollout continued after a minor failure. For example, a deploy was incomplete, or an event could not be
+	// delivered to the callback URL.
 	Partial bool `json:"partial,omitempty"`
 }
 
@@ -270,7 +278,7 @@ func (j *Log) put(ctx context.Context, body []byte) (string, error) {
 	if !errors.Is(err, objectstore.ErrPrecondition) {
 		return etag, err
 	}
-	// The conflict may be with an earlier attempt of this write, whose response was lost.
+	// The condition may have failed because an earlier attempt of this same write succeeded, and its response was lost.
 	obj, err := j.objects.Get(ctx, j.key())
 	if err == nil && !bytes.Equal(obj.Body, body) {
 		err = ErrConcurrentWrite

@@ -30,7 +30,7 @@ type Request struct {
 // Plan describes the changes that a step or a revert will make in one environment.
 type Plan struct {
 	Step rollout.Data `json:"step"`
-	// Version is the version that a revert returns to.
+	// Version is set only for a revert. It is the ID of the earlier rollout whose deployment is restored.
 	Version string `json:"version,omitempty"`
 	Run     string `json:"runId,omitempty"`
 	// Commit and Subject describe the git commit that is deployed.

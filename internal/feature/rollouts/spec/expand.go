@@ -46,8 +46,10 @@ func (o *Order) Expand(asm *assembly.Assembly) error {
 	return nil
 }
 
-// declare adds the named environment to a flow that does not list its environments. It does nothing unless o.Environments defines the name.
-// There is one exception: if the user configured no environments, it is enough that the app has a CDK Stage with that name (isStage).
+// declare adds an environment to a flow (the file of a rollout's steps) that has no "environments" key of its own. The environment is added
+// only in two situations:
+//   - o.Environments has an entry for the name.
+//   - The user has configured no environments, and the app has a CDK Stage with that name (isStage is true).
 func (o *Order) declare(name string, isStage bool) {
 	given := Members(o.Environments)
 	if _, ok := given[name]; !ok {
@@ -183,7 +185,7 @@ func (o *Order) addRemoved(environment, service string) {
 
 func removedID(environment, service string) string { return environment + "/" + service }
 
-// removed returns the stack that addRemoved has added for a service.
+// removed looks up the entry that addRemoved has put in o.Stacks for a stack that is deployed but no longer in the app.
 func (o *Order) removed(environment, service string) (Stack, bool) {
 	if i := slices.IndexFunc(o.Stacks, func(s Stack) bool { return s.Removed && s.ID == removedID(environment, service) }); i >= 0 {
 		return o.Stacks[i], true

@@ -13,7 +13,7 @@ type Message struct {
 	// Caller is the sender's self-reported name. Only the object key of the upload proves the sender's identity.
 	Caller string `json:"caller"`
 	Order  *Order `json:"order,omitempty"`
-	// Sealed holds the spec's Secrets, encrypted and bound to the object key of this message.
+	// Sealed holds the rollout's Secrets in encrypted form. They can be decrypted only for a message that is uploaded to the same S3 key.
 	Sealed   []byte    `json:"sealed,omitempty"`
 	Decision *Decision `json:"decision,omitempty"`
 	Cancel   bool      `json:"cancel,omitempty"`

@@ -17,7 +17,8 @@ type Secrets struct {
 	Parameters map[string]map[string]map[string]string `json:"parameters,omitempty"`
 }
 
-// Seal encrypts the secrets and binds them to an object key. If there are no secrets, it returns nil and needs no encryption key.
+// Seal encrypts the secrets. The argument key is the S3 object key under which they will be stored, and Unseal needs the same value. If
+// there are no secrets, Seal returns nil without using the encryption key.
 func (s Secrets) Seal(ctx context.Context, with secret.Sealer, key string) ([]byte, error) {
 	if s.Token == "" && len(s.Parameters) == 0 {
 		return nil, nil

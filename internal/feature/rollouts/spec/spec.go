@@ -27,21 +27,24 @@ type Order struct {
 
 	// Drivers are the user's Starlark modules that implement step types. They are loaded in addition to the built-in driver.
 	Drivers []rollout.Driver `json:"drivers,omitempty"`
-	// Hash identifies the Starlark program that the rollout started with.
+	// Hash is a digest of the Starlark code that executes the rollout's steps, taken when the rollout started.
 	Hash string `json:"hash,omitempty"`
-	// Functions are the functions that drivers may call in addition to the built-in ones, by name.
+	// Functions maps names to the Lambda functions and local executables that the rollout's Starlark code may call, in addition to
+	// Slipway's built-in functions.
 	Functions map[string]Function `json:"functions,omitempty"`
 
-	// Flow, Environments and VersionSet are passed unchanged from the user to the rollout's Starlark program, which validates them.
+	// Flow lists the rollout's steps, Environments holds the settings of each environment, and VersionSet names the versions to roll out.
+	// All three are user input. They are passed unchanged to the Starlark code that executes the steps, which validates them.
 	Flow         any `json:"flow"`
 	Environments any `json:"environments"`
 	VersionSet   any `json:"versionSet"`
-	// Organization is passed to the Starlark program as organization_id. Together with Number, it forms the rollout's canonical name.
+	// Organization is the first variable part of the rollout's full name, "organizations/ORGANIZATION/rollouts/NUMBER". The rollout's
+	// Starlark code receives it as organization_id.
 	Organization string `json:"organization"`
 	// Number is the ID by which the server at the callback URL knows the rollout. It is passed to the Starlark program as rollout_id, and
 	// defaults to Order.ID.
 	Number string `json:"number,omitempty"`
-	// Callback is the URL of the event receiver, or "" if there is none.
+	// Callback is the URL that the rollout's events are sent to, or "" if there is none.
 	Callback string `json:"callback,omitempty"`
 
 	Policies []Policy `json:"policies,omitempty"`
@@ -50,26 +53,28 @@ type Order struct {
 	// PolicyTimeout is how many seconds the rollout waits for a policy's verdict.
 	PolicyTimeout int `json:"policyTimeout"`
 
-	// Stacks are the stacks of the assembly, dependencies first. StateFormat has the same meaning as in run.Options.
-	Stacks      []Stack `json:"stacks,omitempty"`
-	StateFormat int     `json:"stateFormat,omitempty"`
-	Origin      Origin  `json:"origin"`
+	// Stacks are the stacks of the cloud assembly. Each comes after the stacks that it depends on.
+	Stacks []Stack `json:"stacks,omitempty"`
+	// StateFormat is the format version of a new stack's state file. 0 selects the default.
+	StateFormat int    `json:"stateFormat,omitempty"`
+	Origin      Origin `json:"origin"`
 	// Settings are the default deploy options from cdk.json. A step's own options override them.
 	Settings map[string]any `json:"settings,omitempty"`
 
-	// Retry is set if this rollout retries a failed rollout. The caller then omits the flow and the stacks, and the engine fills them in.
+	// Retry is set if this rollout retries a failed rollout. The caller then omits Flow and Stacks, and Slipway copies them from the failed
+	// rollout.
 	Retry *Retry `json:"retry,omitempty"`
-	// Revert is set if this rollout reverts environments to an earlier version. As with Retry, the engine fills in the flow and the stacks.
+	// Revert is set if this rollout reverts environments to an earlier version. The caller then omits Flow and Stacks, and Slipway fills
+	// them in.
 	Revert *Revert `json:"revert,omitempty"`
-	// Start holds the values that the engine determined when the rollout started. It is nil for a rollout started by release 0.2.0.
+	// Start holds the values that Slipway computed when the rollout started. It is nil for a rollout started by release 0.2.0.
 	Start *Start `json:"start,omitempty"`
 }
 
 // Retry identifies a failed rollout to run again.
 type Retry struct {
 	Of string `json:"of"`
-	// AllowStale makes the retry count as a new rollout. The retry may then overwrite changes that were deployed after the failed rollout
-	// began.
+	// AllowStale lets the retry overwrite changes that were deployed after the failed rollout began, as a new rollout could.
 	AllowStale bool `json:"allowStale,omitempty"`
 }
 
@@ -84,20 +89,21 @@ type Revert struct {
 	Review bool `json:"review,omitempty"`
 }
 
-// Start is the part of a spec that the engine fills in. The engine ignores any values that a caller sends in it.
+// Start holds the values that Slipway computes when a rollout starts. If a caller sends values for these fields, they are ignored.
 type Start struct {
 	// Version is the ID of the rollout whose assembly and parameters are deployed. It differs from the rollout's own ID only in a retry.
 	Version string `json:"versionId"`
 	// Rank is a sort key that is greater for newer rollouts. A rollout never overwrites a deployment made by a rollout with a greater rank.
 	Rank string `json:"rank"`
-	// Sequence is the sort key for listing rollouts. It differs from Rank only in a retry, and is empty if release 0.3.0 started the rollout.
+	// Sequence is the sort key for listing rollouts. It equals Rank unless this rollout retries an earlier one. It is empty if release
+	// 0.3.0 started the rollout.
 	Sequence string `json:"sequence,omitempty"`
 	// Baseline holds a digest of each stack's state, taken when the rollout began, so that later changes can be detected. It is keyed by
 	// runlog.StackRef.String. The value is "" for a stack that had no state.
 	Baseline map[string]string `json:"baseline,omitempty"`
 	// FirstStep is the index of the top-level step that a retry begins with.
 	FirstStep int `json:"firstStep,omitempty"`
-	// Returns lists the deployments that make up a revert.
+	// Returns is set in a rollout that reverts environments. Each element is one deployment of an earlier version.
 	Returns []Return `json:"returns,omitempty"`
 }
 
@@ -129,7 +135,7 @@ func (o *Order) Version() string {
 	return o.Start.Version
 }
 
-// Rank returns Start.Rank. If Start is nil, the rank is derived from the rollout's start time.
+// Rank returns the rollout's sort key, which is greater for newer rollouts. If o.Start is nil, the key is derived from o.CreatedAt.
 func (o *Order) Rank() string {
 	if o.Start == nil {
 		return o.RankAfter(nil)
@@ -160,25 +166,27 @@ type Origin struct {
 	Account string `json:"account"`
 	Region  string `json:"region"`
 	Role    string `json:"role,omitempty"`
-	// Roles maps account IDs to roles, and overrides Role in those accounts. Package submit has the same setting.
+	// Roles maps AWS account IDs to the IAM roles to use there. In those accounts it overrides Role.
 	Roles map[string]string `json:"roles,omitempty"`
 	// Commit is the git commit of the app, for the audit trail. The caller supplies it.
 	Commit string `json:"commit,omitempty"`
-	// Subject is the first line of the commit message. The caller supplies it too.
+	// Subject is the first line of the git commit message. The caller supplies it.
 	Subject string `json:"subject,omitempty"`
 	// OwnStorage is true if assets go to Slipway's own bucket and image repository, instead of those that `cdk bootstrap` creates.
 	OwnStorage bool `json:"ownStorage,omitempty"`
-	// Upload is the object key that the spec was uploaded to. The key proves who sent the spec. Assembly and Images are digests, as in
-	// admission.Submission.
-	Upload   string            `json:"upload,omitempty"`
-	Assembly string            `json:"assembly,omitempty"`
-	Images   map[string]string `json:"images,omitempty"`
-	// FirstUpload is set only in a retry, and holds the original rollout's Upload. It is needed because the assembly and the images are stored
-	// under the original caller's key prefix.
+	// Upload is the S3 key to which the caller uploaded the request for this rollout. The key proves the caller's identity.
+	Upload string `json:"upload,omitempty"`
+	// Assembly is the digest of the cloud assembly's archive.
+	Assembly string `json:"assembly,omitempty"`
+	// Images maps the ID of each image asset to the digest of its manifest.
+	Images map[string]string `json:"images,omitempty"`
+	// FirstUpload is set only when this rollout retries a failed one. It is the S3 key of the original rollout's request (its Upload). The
+	// retry needs it because the cloud assembly and the images are stored under the original caller's key prefix.
 	FirstUpload string `json:"firstUpload,omitempty"`
 }
 
-// Function is a Lambda function, or a program on the machine that runs the rollout.
+// Function is external code that a rollout's step can call: a Lambda function (ARN), or an executable on the machine that runs the rollout
+// (Program).
 type Function struct {
 	ARN     string `json:"arn,omitempty"`
 	Program string `json:"program,omitempty"`
@@ -232,18 +240,18 @@ var idPattern = regexp.MustCompile(`^[0-9]{18}$`)
 // ValidID reports whether s has the form of a rollout ID.
 func ValidID(s string) bool { return idPattern.MatchString(s) }
 
-// PublicID returns the rollout's external ID: Number if it is set, and otherwise ID. It is used in the rollout's canonical name and by the
-// server at the callback URL.
+// PublicID returns the ID under which other systems know the rollout: Number if it is set, and otherwise ID. It is sent to the callback
+// URL, and appears in the rollout's full name, "organizations/ORGANIZATION/rollouts/ID".
 func (o *Order) PublicID() string { return cmp.Or(o.Number, o.ID) }
 
-// Program returns all drivers of the rollout, beginning with the built-in one.
+// Program returns the drivers (the Starlark modules that implement step types) of the rollout. Slipway's built-in driver comes first.
 func (o *Order) Program() []rollout.Driver {
 	return append([]rollout.Driver{rollout.Stacks()}, o.Drivers...)
 }
 
-// Arguments returns the arguments for the Starlark engine's main function. They have a placeholder instead of the callback token, because
-// the program never needs the real token. The placeholder is passed even if there is no callback URL, so that the program still emits
-// events. The run log needs those events.
+// Arguments returns the arguments for the main function of the Starlark code that executes the rollout's steps. That code never needs the
+// real token for the callback URL, so it gets a placeholder. Without a token it would emit no events, and the run log needs those events.
+// The placeholder is therefore passed even if there is no callback URL.
 func (o *Order) Arguments() map[string]any {
 	arguments := map[string]any{
 		"flow_definition": o.Flow, "environments": o.Environments, "version_set": o.VersionSet,
@@ -256,7 +264,7 @@ func (o *Order) Arguments() map[string]any {
 	return arguments
 }
 
-// Failure is the reason why a rollout can't continue, in the form that drivers and events use.
+// Failure says why a rollout can't continue. It has the same fields as a failure in the rollout's events and in its Starlark code.
 type Failure struct {
 	Reason  string `json:"reason"`
 	Message string `json:"message"`

@@ -16,8 +16,8 @@ const (
 	DestroyType  = rollout.StacksSteps + "destroy"
 )
 
-// Step is a step or a stage of the flow. The Go host parses the flow too, so that it knows about steps that the Starlark program has not
-// reached yet.
+// Step is a step or a stage of the flow (the file of a rollout's steps). Starlark code executes the flow. The Go code parses it too, in
+// order to know about the steps that have not run yet.
 type Step struct {
 	Position    []int
 	Stage, Type string
@@ -83,9 +83,9 @@ func (s Step) Within(position []int) bool {
 	return len(position) <= len(s.Position) && slices.Equal(s.Position[:len(position)], position)
 }
 
-// ReleasedBy returns the steps that may run once a request is approved. If the request comes from an approval step, the result is all
-// steps up to the next approval step. If it comes from a policy, the result covers only the step, stage or rollout that the policy
-// evaluated.
+// ReleasedBy returns the steps that may run once an approval request is approved. If an approval step made the request, these are the
+// following steps, up to the next approval step. If a policy made the request, they are limited to the step, stage or rollout that the
+// policy evaluated.
 func (o *Order) ReleasedBy(request rollout.Data) []Step {
 	var released []Step
 	for _, s := range o.Steps() {
@@ -104,7 +104,7 @@ func (o *Order) ReleasedBy(request rollout.Data) []Step {
 	return released
 }
 
-// Covers reports whether the step works on a target.
+// Covers reports whether the step works on the stack and the environment that t identifies.
 func (s Step) Covers(t Target) bool {
 	return slices.Contains(s.Environments, t.Environment) && (s.Services == nil && !t.Stack.Removed || slices.Contains(s.Services, t.Service))
 }
