@@ -19,12 +19,14 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/sandbox"
 )
 
-// Registry returns the providers that deploy to the sandbox (the simulated AWS). The sandbox has a Cloud Control API, a custom resource
-// handler, and a "direct API" that stands in for the APIs of all AWS services.
+// Registry returns the resource providers that deploy to the sandbox (the simulated AWS). The sandbox has a Cloud Control API, a custom
+// resource handler, and one "direct API" that stands in for the APIs of all AWS services.
 //
-// Providers are chosen as they are on AWS. If Slipway has an SDK provider (its own code) for a resource's type, the resource uses the
-// direct API. If the resource has a property that the SDK provider can't set, it uses Cloud Control instead. Resources that would fall back
-// to CloudFormation also use the direct API. If wrap is not nil, it is applied to every provider.
+// A resource is routed by the same rules as on AWS:
+//   - If Slipway would call the service's own API or fall back to CloudFormation, the resource uses the direct API.
+//   - If Slipway's code for the service's API can't set one of the resource's properties, the resource uses Cloud Control instead.
+//
+// If wrap is not nil, it is applied to every provider.
 func Registry(endpoint string, shared *http.Client, clk clock.Clock, wrap func(provider.Provider) provider.Provider) *provider.Registry {
 	if wrap == nil {
 		wrap = func(p provider.Provider) provider.Provider { return p }

@@ -39,7 +39,7 @@ type round struct {
 	// Hour is when this round of drift checks began. The run IDs of the checks are derived from this time.
 	Hour       time.Time `json:"hour,omitzero"`
 	Unfinished bool      `json:"unfinished,omitempty"`
-	// After is the sort key (see position) of the last stack processed in this round.
+	// After is the sort key of the last stack that this round of drift checks has processed. The function position computes the key.
 	After string `json:"after,omitempty"`
 	// Open holds the run IDs of the drift checks that may still be running.
 	Open []string `json:"open,omitempty"`
@@ -125,8 +125,8 @@ func (r *round) remaining(ctx context.Context, e *run.Engine, own string) ([]run
 	return stacks, nil
 }
 
-// position returns a stack's sort key within a round. The order interleaves the accounts, so that concurrent checks seldom share an API
-// quota.
+// position returns the sort key that decides when a stack is checked for drift. The order interleaves the accounts, so that concurrent
+// checks seldom share an API quota.
 func position(stack runlog.StackRef) string {
 	return fmt.Sprintf("%08x %s", crc32.ChecksumIEEE([]byte(stack.String())), stack)
 }
@@ -160,10 +160,11 @@ func (r *round) awaitCapacity(ctx context.Context, e *run.Engine, until time.Tim
 	return true, nil
 }
 
-// seedOf returns the pseudorandom bytes for the ID of a scheduled run. The same subject and scheduled time always produce the same bytes.
+// seedOf returns pseudorandom bytes from which the ID of a scheduled run is built. subject names the stack or the preview that the run is
+// for. The same subject and time always produce the same bytes.
 func seedOf(ctx context.Context, e *run.Engine, subject string, at time.Time) (_ [sha256.Size]byte, err error) {
 	seed := e.Plane + "/" + subject
-	if e.Vault != nil { // use a keyed digest, so that callers can't predict the run ID
+	if e.Vault != nil { // A keyed digest keeps the control plane's callers from predicting the run ID.
 		seed, err = e.Vault.Sealer.Digest(ctx, "schedule", []byte(seed+"/"+at.String()))
 	}
 	return sha256.Sum256([]byte(seed)), err

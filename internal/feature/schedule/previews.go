@@ -23,7 +23,7 @@ const (
 	maxNotice = 24 * time.Hour
 	// firstPause is how long to wait before a failed destroy is retried for the first time.
 	firstPause = 4 * time.Minute
-	// maxDoublings is how many times the pause doubles after further failures. The longest pause is about four hours.
+	// maxDoublings limits how often the pause before retrying a failed destroy is doubled. The longest pause is about four hours.
 	maxDoublings = 6
 	// maxStarts limits how many previews one periodic invocation starts to destroy.
 	maxStarts = 25
@@ -69,7 +69,8 @@ func (p Previews) index() stackgroup.Index {
 	return stackgroup.Index{Objects: p.Engine.Objects, States: stackstate.New(p.Engine.States, p.Engine.Log)}
 }
 
-// advance takes the next step of one preview's expiry. It returns the ID of the run that it has started, if any.
+// advance does whatever is due next for a preview (a temporary group of stacks): announcing its expiry, or destroying it. If it starts a
+// run, it returns the run's ID.
 func (p Previews) advance(ctx context.Context, g stackgroup.Group) (string, error) {
 	now := p.Engine.Clock.Now().UTC()
 	if !g.Cleanup.Announced && g.Expires.Sub(now) <= min(g.Expires.Sub(g.Deployed)/4, maxNotice) {
@@ -112,7 +113,7 @@ func (p Previews) advance(ctx context.Context, g stackgroup.Group) (string, erro
 	return id, errors.Join(failure, err)
 }
 
-// errChanged means that a preview was changed after it was read, by a deploy, a destroy or a concurrent call to Expire.
+// errChanged means that a deploy, a destroy or a concurrent call to Expire has changed a preview since it was read.
 var errChanged = errors.New("the preview has changed")
 
 // record saves the progress of a preview's clean-up. It updates both the stored index of stack groups and g.

@@ -31,8 +31,8 @@ type Result struct {
 	Runs int `json:"runs,omitempty"`
 }
 
-// Continue works on the unfinished jobs for a few minutes. The argument own is the control plane's account ID. Runs that are older than age
-// are deleted, as in Collect.
+// Continue spends a few minutes on the scheduled jobs that are unfinished: checking for drift, and deleting the runs that are older than
+// age. The argument own is the control plane's account ID.
 func Continue(ctx context.Context, e *run.Engine, own string, age time.Duration) (Result, error) {
 	var result Result
 	collected := make(chan error)
@@ -59,8 +59,8 @@ func endOfSlice(ctx context.Context, e *run.Engine) time.Time {
 
 var document = format.Document{Member: "version", Newest: 1}
 
-// advance reads a job's progress and passes it to the work callback. It then stores any change to the progress, even if the callback
-// failed. If another invocation has stored its progress in the meantime, that progress is kept instead.
+// advance reads the stored progress of a scheduled job and passes it to work. It then stores any change to the progress, even if work
+// failed. If another Lambda invocation has stored progress in the meantime, advance does not overwrite it.
 func advance[Progress any](ctx context.Context, e *run.Engine, job string, work func(*Progress) error) error {
 	key := layout.Schedule.Key(fmt.Sprintf("%.8x", sha256.Sum256([]byte(e.Plane))), job)
 	var progress Progress

@@ -8,8 +8,8 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/runlog"
 )
 
-// groups returns the stack groups in which the caller may see every stack. It omits the stacks' IAM roles. If name is set, only that group
-// is returned. The group then also lists the stacks that destroying it would delete.
+// groups returns the stack groups (named sets of stacks), without the stacks' IAM roles. It omits a group if the caller may not see one of
+// its stacks. If name is set, only that group is returned, and its Stacks field lists every stack that destroying the group would delete.
 func (r Reader) groups(ctx context.Context, name string) ([]stackgroup.Group, error) {
 	index := stackgroup.Index{Objects: r.States.Objects, States: r.bucket()}
 	all, err := index.Read(ctx)

@@ -34,7 +34,7 @@ type Entry struct {
 	Modified time.Time `json:"modified,omitzero"`
 	// LastRun is the newest run of Slipway or cdkd that has changed the stack, or has tried to.
 	LastRun string `json:"lastRun,omitempty"`
-	// Journal is true if a failed deploy has left a rollback journal.
+	// Journal is true if a failed deploy has left a rollback journal (the list of changes that `slipway rollback` would revert).
 	Journal bool     `json:"journal,omitempty"`
 	Lock    *Lock    `json:"lock,omitempty"`
 	Problem *Problem `json:"problem,omitempty"`
@@ -132,8 +132,8 @@ func (r Reader) check(ctx context.Context, refs []runlog.StackRef) []Entry {
 	return slices.DeleteFunc(found, func(e Entry) bool { return e.Problem == nil })
 }
 
-// problemOf converts an error from reading a state to a Problem. It returns nil if there is no error or no state. The error for a damaged
-// state can quote the file, so its text is shown only to callers who may read values.
+// problemOf converts an error from reading a stack's state file to a Problem. It returns nil if err is nil or the file does not exist. The
+// error for a damaged file can quote the file's contents, so its text is shown only to callers with Rights.Values.
 func problemOf(err error, rights Rights) *Problem {
 	version, versioned := errors.AsType[*state.VersionError](err)
 	switch {

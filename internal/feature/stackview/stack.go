@@ -32,7 +32,8 @@ type Stack struct {
 	Imports     []Import   `json:"imports,omitempty"`
 	// Nested lists the names of the stacks that are nested in this stack, at any depth.
 	Nested []string `json:"nested,omitempty"`
-	// Past is the deployment history that Slipway shares with cdkd, newest first. It is kept longer than the run log.
+	// Past lists the stack's earlier deploys, newest first. Both Slipway and cdkd (another deploy tool) write this history. It is kept
+	// longer than the runs' own logs.
 	Past []state.DeploymentRun `json:"past,omitempty"`
 	// Notes lists the errors that occurred while reading the stack's files, except for the state file.
 	Notes []string `json:"notes,omitempty"`
@@ -63,15 +64,15 @@ type Import struct {
 	Name string `json:"name"`
 	// Output is true for Fn::GetStackOutput, and false for Fn::ImportValue.
 	Output bool `json:"output,omitempty"`
-	// Stack is the other stack: the exporter in a list of a stack's imports, and the importer in ImportedBy. It is nil if the caller may not
-	// see that stack.
+	// Stack is the stack at the other end of the import. In Stack.Imports it is the stack that provides the value. In ImportedBy.Imports it
+	// is the stack that reads the value. It is nil if the caller may not see that stack.
 	Stack *runlog.StackRef `json:"stack,omitempty"`
 }
 
 // ImportedBy is the response to an Importers query.
 type ImportedBy struct {
 	Imports []Import `json:"imports"`
-	// Unread counts the stacks whose imports can't be read.
+	// Unread counts the stacks that could not be read. Any imports of those stacks are missing from Imports.
 	Unread int `json:"unread,omitempty"`
 }
 

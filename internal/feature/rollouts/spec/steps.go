@@ -109,8 +109,8 @@ func (s Step) Covers(t Target) bool {
 	return slices.Contains(s.Environments, t.Environment) && (s.Services == nil && !t.Stack.Removed || slices.Contains(s.Services, t.Service))
 }
 
-// MayChange reports whether the step may have side effects. That is true if the step deploys, destroys, calls a function, or is
-// implemented by a custom driver.
+// MayChange reports whether the step may have side effects. That is true if the step deploys or destroys stacks, calls external code such
+// as a Lambda function, or is implemented by one of the user's Starlark modules.
 func (s Step) MayChange() bool {
 	return !slices.Contains([]string{ApprovalType, WaitType, rollout.StacksSteps + "bake", rollout.StacksSteps + "verify", rollout.StacksSteps + "probe"}, s.Type)
 }
@@ -126,15 +126,16 @@ func (o *Order) DeploysBefore(position []int, t Target) (deploys bool) {
 	return deploys
 }
 
-// DeploysFrom reports whether a step at or after a position deploys a target.
+// DeploysFrom reports whether the step at the given position in the rollout, or any later step, deploys the stack t.
 func (o *Order) DeploysFrom(position []int, t Target) bool {
 	return slices.ContainsFunc(o.Steps(), func(s Step) bool {
 		return s.Type == DeployType && slices.Compare(s.Position, position) >= 0 && s.Covers(t)
 	})
 }
 
-// MayPrepare reports whether any of the steps may change something that the target stacks depend on. A deploy or destroy may do so if it is
-// in the same account and region as one of those stacks. A function call or a step of a custom driver always may.
+// MayPrepare reports whether any of the steps may change something that the target stacks depend on. This is assumed for a step that
+// deploys or destroys a stack in the account and region of a target. It is always assumed for a step that calls external code, such as a
+// Lambda function, or that one of the user's Starlark modules implements.
 func (o *Order) MayPrepare(steps []Step, targets []Target) bool {
 	near := slices.DeleteFunc(o.Targets(), func(other Target) bool {
 		return !slices.ContainsFunc(targets, func(t Target) bool {

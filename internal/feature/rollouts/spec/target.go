@@ -46,7 +46,8 @@ type Target struct {
 	Placed bool `json:"-"`
 }
 
-// Members returns the object at a path in a JSON value, or nil if there is none.
+// Members follows a path of keys into decoded JSON, and returns the JSON object that it finds there, or nil. For example, Members(v, "a",
+// "b") returns v["a"]["b"].
 func Members(v any, path ...string) map[string]any {
 	object, _ := v.(map[string]any)
 	for _, name := range path {
@@ -62,7 +63,8 @@ var forms = map[string]*regexp.Regexp{
 	"role":    regexp.MustCompile(`^arn:[a-z-]+:iam::[0-9]{12}:role/.+$`),
 }
 
-// Target resolves a service in an environment. The error is a *Failure.
+// Target finds the stack, account, region and IAM role for a service (a flow's name for a stack) in an environment. Any error is a
+// *Failure.
 func (o *Order) Target(environment, service string) (Target, error) {
 	t := Target{Environment: environment, Service: service}
 	where, err := o.targetSettings(environment)
@@ -88,7 +90,8 @@ func (o *Order) Target(environment, service string) (Target, error) {
 	return t, nil
 }
 
-// targetSettings returns the account, region and role from an environment's settings. It ignores unknown keys, because other drivers may use them.
+// targetSettings returns the account, region and IAM role from an environment's settings. It ignores unknown keys, because the user's own
+// Starlark step types may read them.
 func (o *Order) targetSettings(environment string) (map[string]string, error) {
 	given := Members(o.Environments, environment)
 	if given == nil {
@@ -125,7 +128,7 @@ func accountOf(role string) string {
 	return account
 }
 
-// RoleIn returns the role that the spec requests in an account, or "".
+// RoleIn returns the IAM role that the rollout is configured to use in an AWS account, or "" if none is configured.
 func (o *Order) RoleIn(account string) string {
 	for _, name := range slices.Sorted(maps.Keys(Members(o.Environments))) {
 		if where, _ := o.targetSettings(name); accountOf(where["role"]) == account {
@@ -143,7 +146,8 @@ func (o Origin) roleIn(account string) string {
 	return o.Role
 }
 
-// stack returns the stack given by a service's "stack" setting, which defaults to the name of the service.
+// stack finds the stack for a service (a flow's name for a stack in one environment). The service's "stack" setting names the stack.
+// Without that setting, the service's own name is used.
 func (o *Order) stack(environment, service string) (Stack, error) {
 	if s, ok := o.removed(environment, service); ok {
 		return s, nil
@@ -204,7 +208,8 @@ func (o *Order) Targets() []Target {
 	return out
 }
 
-// Services resolves some services of an environment, or all of them if names is nil. Dependencies come first. The error is a *Failure.
+// Services calls Target for each of the named services (a flow's names for stacks) in an environment, or for all of them if names is nil.
+// In the result, each stack comes after the stacks that it depends on. Any error is a *Failure.
 func (o *Order) Services(environment string, names []string) ([]Target, error) {
 	if names == nil {
 		names = slices.Sorted(maps.Keys(Members(o.Flow, "environments", environment, "services")))

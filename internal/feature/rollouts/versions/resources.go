@@ -21,20 +21,22 @@ type Entry struct {
 	Resource  *state.Resource `json:"resource"`
 	// Rank is the sort key (spec.Order.Rank) of the last rollout that found the resource in the state. Newer rollouts have greater ranks.
 	Rank string `json:"rank"`
-	// Left is true once the resource has been removed from the state.
+	// Left is true once the resource is no longer listed in the stack's state. It may still exist in AWS.
 	Left bool `json:"left,omitempty"`
 	// ByRevert is true if it was a revert that removed the resource.
 	ByRevert bool `json:"byRevert,omitempty"`
 }
 
 // retains reports whether a resource's DeletionPolicy or UpdateReplacePolicy can keep it in AWS after it leaves the stack. A later deploy
-// reuses only such resources. Any other resource is deleted on removal, so if its name exists again later, it belongs to somebody else.
+// reuses only resources that were retained. A resource that was not retained has been deleted, so a resource that has its name later
+// belongs to somebody else.
 func retains(r *state.Resource) bool {
 	return diff.Retained(r.DeletionPolicy) || r.UpdateReplacePolicy == "Retain"
 }
 
-// Observe updates Entries from the current states of the stack and its nested stacks. It is called before and after each run of a rollout,
-// and is idempotent. The argument reverted is true if the run that has just ended was a revert.
+// Observe updates r.Entries, the list of resources that a later deploy can reuse. family holds the current states of the stack and its
+// nested stacks. reverted is true if the run that has just ended was a revert. Observe is called before and after each run of a rollout,
+// and is idempotent.
 func (r *Record) Observe(family Family, rank string, reverted bool) {
 	present := map[string]bool{}
 	var entries []Entry
@@ -69,7 +71,7 @@ func (r *Record) Observe(family Family, rank string, reverted bool) {
 	r.Entries = entries
 }
 
-// rememberedResources returns the set of resources, keyed by restore.ID, that belong to any of the record's versions.
+// rememberedResources returns the resources that the stack had in any of the versions that r lists. The map's keys come from restore.ID.
 func (r *Record) rememberedResources() map[string]bool {
 	ids := map[string]bool{}
 	for _, v := range r.All() {
@@ -82,9 +84,8 @@ func (r *Record) rememberedResources() map[string]bool {
 	return ids
 }
 
-// LeftByReverts returns a restore.Spec that lets an ordinary deploy reuse the resources that earlier reverts removed from the stack but
-// retained in AWS. Without it, deploying a corrected version would cause name conflicts with those resources. The result is nil if there
-// are no such resources.
+// LeftByReverts lists the resources that earlier reverts removed from the stack but retained in AWS, or returns nil if there are none. The
+// result lets an ordinary deploy reuse those resources. Otherwise, deploying a corrected version would fail because their names are taken.
 func (r *Record) LeftByReverts() *restore.Spec {
 	spec := &restore.Spec{Stacks: map[string]restore.Stack{}}
 	byAge := slices.SortedStableFunc(slices.Values(r.Entries), func(a, b Entry) int { return cmp.Compare(a.Rank, b.Rank) })

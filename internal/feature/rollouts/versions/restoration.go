@@ -38,7 +38,7 @@ type Move struct {
 
 // Restoration says how reverted stacks get back the resources that they had in the earlier version.
 type Restoration struct {
-	// Specs holds the restore.Spec to put in each stack's request.
+	// Specs tells the deploy of each stack which existing resources to reuse. Each value goes into that stack's deploy request.
 	Specs map[runlog.StackRef]*restore.Spec
 	// Moves lists the resources whose stack or logical ID has changed since the earlier version. They are moved back before the deploy, as
 	// `slipway refactor` would move them.
@@ -50,8 +50,8 @@ type Restoration struct {
 // resourceKey identifies a resource by its account, region and restore.ID.
 type resourceKey struct{ account, region, id string }
 
-// Restoring works out how stacks get back the resources that they had in the version with the given ID. The argument returning holds the
-// stacks to revert, all of which have had that version. The argument others holds the stacks that stay unchanged.
+// Restoring works out how to give stacks back the resources that they had in an earlier version, identified by id. returning lists the
+// stacks to revert, each of which was once deployed at that version. others lists the stacks that stay unchanged.
 func Restoring(id string, returning, others []Current) Restoration {
 	now := map[resourceKey][]Address{}
 	had := map[resourceKey]int{}
@@ -116,6 +116,6 @@ func (s Current) keyOf(id string) resourceKey {
 	return resourceKey{s.Record.Stack.Account, s.Record.Stack.Region, id}
 }
 
-// movable reports whether moving a resource to another stack or logical ID requires a refactor. It is false for a resource that is really a
-// setting of another resource, such as a queue's policy. The deploy itself transfers such a setting to the new stack or logical ID.
+// movable reports whether a resource needs a refactor (an edit of the state) to move to another stack or logical ID. It is false for a
+// resource that is only a setting of another resource, such as an AWS::SQS::QueuePolicy. An ordinary deploy can move such a resource.
 func movable(r *state.Resource) bool { return len(resourcetype.Of(r.ResourceType).Slots) == 0 }

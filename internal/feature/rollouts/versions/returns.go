@@ -63,8 +63,8 @@ func splitByApp(stacks []Observed) (app, rest []Observed) {
 	return app, rest
 }
 
-// Latest looks at the current version of each stack, and returns the ID of the one that was started most recently. It ignores a stack that
-// stayed behind in a revert of the app because it had no earlier version (see Version.Left).
+// Latest returns the ID of the newest version that any of the stacks is currently at. It ignores a stack that is still at a reverted
+// version because it had no earlier version to return to (see Version.Left).
 func Latest(stacks []Observed) string {
 	rank := func(o Observed) string {
 		if o.Versions[0].Left {
@@ -155,12 +155,14 @@ func returnsTo(stacks []Observed, to string, left []runlog.StackRef) []spec.Retu
 	return returns
 }
 
-// versionsCrossed returns the versions whose changes are undone or reapplied when the stack is reverted to the given version.
+// versionsCrossed returns the versions whose changes a revert to the given version rolls back or applies again. For example, a revert from
+// version 3 to version 1 crosses versions 3 and 2.
 func (o Observed) versionsCrossed(to Version) []Version {
 	if at := o.Index(to.ID); at >= 0 {
 		return o.Versions[:at]
 	}
-	// If this version once overwrote a change made outside a rollout, that change is already gone, so don't warn about it.
+	// The version to may once have overwritten a change that was made outside a rollout. That change is already lost, so don't warn about
+	// it.
 	to.Overwrote = false
 	return append(slices.DeleteFunc(slices.Clone(o.Versions), func(v Version) bool { return v.rank() < to.rank() }), to)
 }

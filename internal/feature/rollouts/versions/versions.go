@@ -27,13 +27,14 @@ const Remembered = 5
 // Record is the version history that rollouts keep for one stack.
 type Record struct {
 	Stack runlog.StackRef `json:"stack"`
-	// App groups the stacks that rollouts have deployed together to an environment. Its value is the ID of the first such rollout.
+	// App has the same value for all stacks that rollouts have deployed together to an environment. The value is the ID of the first
+	// rollout that deployed them.
 	App string `json:"app,omitempty"`
 	// Rollout is the ID of the newest rollout that has begun to change the stack. Older rollouts may no longer change the stack.
 	Rollout string `json:"rollout"`
-	// Rank is that rollout's sort key (spec.Order.Rank), which shows whether another rollout is older.
+	// Rank is the sort key (spec.Order.Rank) of the rollout named in the field Rollout. A rollout with a smaller rank is older.
 	Rank string `json:"rank"`
-	// Runs lists the deployments of this stack that rollouts have requested and that may still be running.
+	// Runs lists the IDs of the runs that rollouts have started for this stack and that may not have ended yet.
 	Runs []string `json:"runs,omitempty"`
 	// Destroyed is true if the last step that a rollout began on the stack was a destroy.
 	Destroyed bool `json:"destroyed,omitempty"`
@@ -43,30 +44,31 @@ type Record struct {
 	Reverted []Version `json:"reverted,omitempty"`
 	// Entries lists the resources that a later deploy can reuse, even after they have been removed from the state.
 	Entries []Entry `json:"entries,omitempty"`
-	// Reverting is true if a revert from the current version has begun to change the stack but has not succeeded.
+	// Reverting is true if a revert to an earlier version has begun to change the stack, and is still running or has failed.
 	Reverting bool `json:"reverting,omitempty"`
 	// Discarding is set while a revert is discarding a change that was made outside a rollout.
 	Discarding *Discarding `json:"discarding,omitempty"`
 }
 
-// Discarding identifies a stack's state that was written outside a rollout, and that a revert has begun to overwrite. The revert's run may
-// fail after it has written only the sidecar (the metadata file beside the state). The sidecar then names that run as the writer, although
-// the state and its ETag still come from the outside change. Discarding makes it possible to recognize that case.
+// Discarding identifies a state file that was written outside a rollout, and that a revert has begun to overwrite. The revert may fail
+// after it has updated the metadata file beside the state, but before it has written the state itself. The metadata then names the revert
+// as the last writer, although the state still holds the outside change. The ETag and the digest stored here reveal that situation.
 type Discarding struct {
 	ETag    string `json:"etag"`
 	Content string `json:"content"`
 }
 
-// Version is one version of a stack.
+// Version describes what one rollout deployed to one stack. Its ID is the ID of that rollout.
 type Version struct {
 	ID     string      `json:"id"`
 	Commit string      `json:"commit,omitempty"`
 	Target spec.Target `json:"target"`
 	// Options are the options of the step that deployed this version.
 	Options map[string]any `json:"options,omitempty"`
-	// Began is the time at which that step started.
+	// Began is when the rollout step that deployed this version started.
 	Began time.Time `json:"began"`
-	// Rank is the spec.Order.Rank of the rollout that began the deploy. Release 0.3.0 did not record it.
+	// Rank is the sort key (spec.Order.Rank) of the rollout that began the deploy. Newer rollouts have greater ranks. Release 0.3.0 did not
+	// record it.
 	Rank string `json:"rank,omitempty"`
 	// DeployedAt is when the version was last deployed completely. It is zero while the deploy is running and after the deploy has failed.
 	DeployedAt time.Time `json:"deployedAt,omitzero"`
@@ -76,7 +78,8 @@ type Version struct {
 	Before string `json:"before,omitempty"`
 	// Unhealthy is true if the deploy succeeded, but its stage (a group of rollout steps) failed afterwards.
 	Unhealthy bool `json:"unhealthy,omitempty"`
-	// Left is true if the rest of the app was reverted from this version, but this stack had no earlier version to revert to.
+	// Left is true if the app's other stacks were reverted from this version, but this stack stayed at it because it had no earlier
+	// version.
 	Left bool `json:"left,omitempty"`
 	// Fingerprint identifies the template and the parameters that the stack had after the deploy. If the stack's fingerprint differs later,
 	// the stack was deployed outside a rollout.
@@ -110,7 +113,7 @@ func (r *Record) Find(id string) (Version, bool) {
 	return Version{}, false
 }
 
-// HasLeft reports whether the stack, or the rest of its app, has been reverted from the given version.
+// HasLeft reports whether the version with the given ID has been reverted, either in this stack or in the other stacks of its app.
 func (r *Record) HasLeft(id string) bool {
 	v, known := r.Find(id)
 	return known && (v.Left || r.Index(id) < 0)
@@ -188,15 +191,15 @@ func (r *Record) Repeats() string {
 	return r.Versions[1].ID
 }
 
-// sameSnapshots compares snapshots in the form in which they are stored.
+// sameSnapshots reports whether two sets of stack snapshots have the same JSON encoding, which is the form in which they are stored.
 func sameSnapshots(a, b map[string]restore.Snapshot) bool {
 	first, _ := json.Marshal(a) // Snapshots contain only strings, so Marshal can't fail.
 	second, _ := json.Marshal(b)
 	return bytes.Equal(first, second)
 }
 
-// ForgetRepeated removes the previous version if it has the given ID and equals the current version. The record keeps only a few versions,
-// so rollouts that change nothing would otherwise push out the older versions that differ.
+// ForgetRepeated removes the stack's previous version from r, if that version has the given ID and is identical to the current one. Only a
+// few versions are kept. Without this, rollouts that change nothing would push out the older versions that do differ.
 func (r *Record) ForgetRepeated(id string) {
 	if id != "" && r.Repeats() == id {
 		r.Versions[0].Overwrote = r.Versions[1].Overwrote
@@ -204,7 +207,7 @@ func (r *Record) ForgetRepeated(id string) {
 	}
 }
 
-// Observed is a stack's version record, together with the result of comparing the record with the stack's current state.
+// Observed is a stack's version history (Record). Its additional fields say whether the stack was changed outside a rollout.
 type Observed struct {
 	Record
 	// Changed is true if the stack has been deployed or destroyed outside a rollout since its current version was deployed.
@@ -223,8 +226,8 @@ const (
 	StatusChanged    = "CHANGED"    // the stack was later deployed, destroyed or refactored outside a rollout
 )
 
-// Deployed describes the version of a group of stacks in an environment. The stacks in the group share their account, region, history and
-// status.
+// Deployed says which version some stacks of an environment are at. Stacks share one Deployed if they have the same account, region,
+// version history and status.
 type Deployed struct {
 	Environment string   `json:"environment"`
 	Account     string   `json:"account"`
