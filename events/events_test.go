@@ -20,7 +20,7 @@ import (
 	"github.com/slipway-cdk/slipway/statemachine"
 )
 
-// samples maps each sample file to the Go type that it decodes into, and to the Step Functions state that sends it.
+// samples maps the file of each sample Lambda payload to the Go type that it decodes into, and to the Step Functions state that sends it.
 var samples = map[string]struct {
 	into    func() any
 	machine []byte
@@ -36,11 +36,11 @@ var samples = map[string]struct {
 	"provisioner-poll.json":  {func() any { return &run.ProvisionInput{} }, statemachine.Run, "Poll resources"},
 	"publisher.json":         {func() any { return &run.PublishInput{} }, statemachine.Run, "Publish asset"},
 	"janitor.json":           {func() any { return &run.SettleInput{} }, statemachine.Settle, "Settle run"},
-	"janitor-sweep.json":     {into: func() any { return &run.SettleInput{} }}, // sent by a schedule
+	"janitor-sweep.json":     {into: func() any { return &run.SettleInput{} }}, // a schedule sends this payload, not a state machine
 	"rollout-admit.json":     {func() any { return &durable.Input{} }, statemachine.Rollout, "Admit upload"},
 	"rollout-advance.json":   {func() any { return &durable.Input{} }, statemachine.Rollout, "Advance by replay"},
 	"rollout-park.json":      {func() any { return &durable.Input{} }, statemachine.Rollout, "Wait for news"},
-	// Sent by EventBridge.
+	// EventBridge sends the next two payloads, so they have no state machine.
 	"trigger-object-created.json":  {into: func() any { return &trigger.Event{} }},
 	"trigger-not-in-an-inbox.json": {into: func() any { return &trigger.Event{} }},
 }
@@ -113,7 +113,8 @@ func TestSamplesAreWhatTheStateMachinesSend(t *testing.T) {
 	}
 }
 
-// payloadOf returns the payload of the named state, at any depth in a state machine definition.
+// payloadOf finds the Step Functions state with the given name, at any depth in a state machine definition. It returns the Lambda payload
+// of that state.
 func payloadOf(v any, state string) map[string]any {
 	m, ok := v.(map[string]any)
 	if !ok {

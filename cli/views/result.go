@@ -94,7 +94,7 @@ func StacksOf(list []Outcome) *addrs.Set {
 	return stacks
 }
 
-// NewRunDocument describes a run from its header.
+// NewRunDocument converts the outcome of one stack's run to its JSON form.
 func NewRunDocument(o Outcome) RunDocument {
 	h := o.Header
 	d := RunDocument{
@@ -110,7 +110,7 @@ func NewRunDocument(o Outcome) RunDocument {
 	return d
 }
 
-// failureOf returns the cause of a run's failure: the header's Failure, or else the first error among its diagnostics.
+// failureOf returns the cause of a run's failure. It uses h.Failure if that is set, and otherwise the first error in h.Diagnostics.
 func failureOf(h runlog.Header) *ErrorDocument {
 	if h.Failure != nil && h.Failure.Summary != "" {
 		return &ErrorDocument{Summary: h.Failure.Summary, Detail: h.Failure.Detail, LogicalID: h.Failure.LogicalID}
@@ -118,7 +118,7 @@ func failureOf(h runlog.Header) *ErrorDocument {
 	return FirstError(h.Diagnostics)
 }
 
-// FirstError is the first error of a list, or nil.
+// FirstError returns the first diagnostic that is an error, in its JSON form. It returns nil if there is none.
 func FirstError(list diag.Diagnostics) *ErrorDocument {
 	for _, d := range list {
 		if d.Severity == diag.Error {
@@ -140,10 +140,11 @@ func Duration(h runlog.Header) time.Duration {
 	return h.FinishedAt.Sub(start)
 }
 
-// Failures lists the failed operations on Err, so that the user need not search the progress output.
+// Failures lists the failed operations on standard error, so that the user need not search the progress output.
 func (s *Streams) Failures(list []runlog.Event) { s.FailuresAmong(list, &addrs.Set{}) }
 
-// FailuresAmong is like Failures, for a run whose stacks may be in several accounts.
+// FailuresAmong lists the failed operations, like Failures. If the given stacks span several accounts, each stack's name includes its
+// account.
 func (s *Streams) FailuresAmong(list []runlog.Event, stacks *addrs.Set) {
 	if len(list) == 0 {
 		return
@@ -179,8 +180,9 @@ func errorLines(err *runlog.OpError) string {
 // Result prints each stack's result and outputs, followed by one line for the whole deployment.
 func (s *Streams) Result(root runlog.Header, list []Outcome) { s.ResultAfter(0, root, list) }
 
-// ResultAfter is like Result, but shows waited, the command's total time, instead of the run's duration. The time appears in the last line,
-// which sums up all stacks. If there is only one stack, it appears in that stack's line. If waited is 0, the run's duration is shown.
+// ResultAfter prints the results like Result, but the time that it shows is the argument waited: how long the whole command took. If waited
+// is 0, it shows the run's duration instead. The time appears in the final summary line, or in the stack's own line if there is only one
+// stack.
 func (s *Streams) ResultAfter(waited time.Duration, root runlog.Header, list []Outcome) {
 	p := s.Out.palette()
 	var total runlog.Counts

@@ -26,10 +26,10 @@ type ReviewDocument struct {
 	Audit   *runlog.Audit `json:"audit,omitempty"`
 	// Unreviewed are the stacks that still need an approval.
 	Unreviewed []runlog.StackRef `json:"unreviewed,omitempty"`
-	// Plan is set for a deploy, destroy or rollback. For any other command, Report holds the result of the dry run, in that command's --json
-	// format.
-	Plan   []plan.StackView `json:"plan,omitempty"`
-	Report json.RawMessage  `json:"report,omitempty"`
+	// Plan has the changes to approve, if the command is deploy, destroy or rollback.
+	Plan []plan.StackView `json:"plan,omitempty"`
+	// Report has the changes to approve for any other command. It is the result of a dry run, in that command's --json format.
+	Report json.RawMessage `json:"report,omitempty"`
 }
 
 // NewReviewDocument describes a run's request for approval.

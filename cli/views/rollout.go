@@ -22,13 +22,13 @@ type RolloutDocument struct {
 	Reverts []eventlog.Revert `json:"reverts,omitempty"`
 	// Plans are the plans that are awaiting approval. In the output of the approve command, they are the plans that were just approved.
 	Plans []review.Plan `json:"plans,omitempty"`
-	// Reverted lists the environments that were reverted while the rollout was waiting for approval. It covers only environments that come
-	// earlier in the flow.
+	// Reverted lists the environments that were returned to an earlier version while the rollout was waiting for approval. It includes only
+	// environments that the rollout deploys before the approval step.
 	Reverted []string         `json:"reverted,omitempty"`
 	Events   []eventlog.Event `json:"events"`
 }
 
-// AlarmDocument is a simulated alarm with the state that it was set to.
+// AlarmDocument is the JSON form of a simulated CloudWatch alarm, with the alarm state that the user has set.
 type AlarmDocument struct {
 	Account string `json:"account"`
 	Region  string `json:"region"`
@@ -73,7 +73,7 @@ func wasCancelled(r eventlog.Summary) bool {
 	return r.Over() && r.Failure != nil && lastWord(r.Failure.Reason) == "cancelled"
 }
 
-// Versions prints which version each environment has.
+// Versions prints which version of the app the rollouts have deployed to each environment.
 func (s *Streams) Versions(list []versions.Deployed, asJSON bool) error {
 	if asJSON {
 		return WriteJSON(s.Out, list)
@@ -128,7 +128,8 @@ func (s *Streams) RolloutPlans(r *RolloutDocument) {
 		if p.Commit != "" {
 			s.Text("Commit %s", texts.JoinNonEmpty(": ", shortCommit(p.Commit), p.Subject))
 		}
-		// The plan itself is not shown in this case, so print the accounts and regions that its stack headings would have named.
+		// The plan's stack headings normally name the accounts and regions. A plan that failed or is withheld is not printed, so list the
+		// accounts and regions here.
 		if p.Error != "" || p.Withheld {
 			for _, at := range p.Locations {
 				s.Text("Account %s, region %s", at.Account, at.Region)
@@ -219,7 +220,8 @@ func rolloutEvent(id string, e eventlog.Event) string {
 	return texts.JoinNonEmpty(": ", stepDisplayName(e.Data), e.Message, cmp.Or(e.Data.Error, e.Data.Reason))
 }
 
-// stepDisplayName returns the display name of a stage, a step or a service.
+// stepDisplayName returns the name of the part of a rollout that an event concerns. The full form is "STAGE / STEP in ENVIRONMENT /
+// SERVICE", where a service is a stack. Empty parts are left out.
 func stepDisplayName(d rollout.Data) string {
 	if d.Environment == d.Stage {
 		d.Environment = ""

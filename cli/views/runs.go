@@ -17,8 +17,9 @@ type RunEntry struct {
 	Command runlog.Command `json:"command"`
 	// Stacks are the names of the run's stacks.
 	Stacks []string `json:"stacks"`
-	// Account is set if all of the run's stacks are in the same account. Accounts lists the account of each stack.
-	Account  string        `json:"account,omitempty"`
+	// Account is the AWS account of the run's stacks. It is empty if they are in different accounts.
+	Account string `json:"account,omitempty"`
+	// Accounts lists the account of each stack.
 	Accounts []string      `json:"accounts,omitempty"`
 	Region   string        `json:"region,omitempty"`
 	Status   runlog.Status `json:"status"`
@@ -33,7 +34,7 @@ type RunEntry struct {
 	Cancelled bool `json:"cancelled,omitempty"`
 	// Waiting is set while the run, or the run of one of its stacks, is queued or is waiting for an earlier run, an approval or a lock.
 	Waiting *runlog.Waiting `json:"waiting,omitempty"`
-	// Audit says who requested the run. In a list, a stack's run shows the audit record of its deployment.
+	// Audit says who requested the run. In a list of runs, the child run of a single stack shows the requester of the whole deployment.
 	Audit *runlog.Audit `json:"audit,omitempty"`
 
 	stacks []runlog.StackRef
@@ -47,8 +48,8 @@ func (e *RunEntry) AddStack(stack runlog.StackRef) {
 	}
 }
 
-// labels returns the display names of the run's stacks, separated by commas. If the stacks in among span several accounts, each name
-// includes its account.
+// labels returns the display names of the run's stacks, separated by commas. The argument "among" holds all stacks in the output. If those
+// span several accounts, each name includes its account.
 func (e RunEntry) labels(among *addrs.Set) string {
 	labels := slices.Clone(e.Stacks)
 	for i, stack := range e.stacks {
@@ -62,7 +63,7 @@ func (e RunEntry) ended() runlog.Header {
 	return runlog.Header{Result: e.Result, Failure: (*runlog.Failure)(e.Error)}
 }
 
-// NewRunEntry describes a run from its header.
+// NewRunEntry converts a run's stored summary (its header) to an entry of `slipway runs list`.
 func NewRunEntry(h runlog.Header) RunEntry {
 	e := RunEntry{
 		RunID: h.RunID, Command: h.Command, Stacks: []string{}, Region: h.Stack.Region, Status: h.Status, Result: h.Result,
@@ -89,14 +90,15 @@ type OperationDocument struct {
 	Error      *runlog.OpError `json:"error,omitempty"`
 }
 
-// StackRunDocument is a stack's own run with its operations, in the order in which they began.
+// StackRunDocument is the JSON form of one stack's part of a deployment. Its resource operations are listed in the order in which they
+// began.
 type StackRunDocument struct {
 	RunEntry
 	Phase      string              `json:"phase,omitempty"`
 	Operations []OperationDocument `json:"operations"`
 }
 
-// NewStackRunDocument describes a stack's run from its header and its operations in the run log.
+// NewStackRunDocument builds the JSON form of one stack's run from the run's stored summary (h) and its resource operations.
 func NewStackRunDocument(h runlog.Header, ops []runlog.Op) StackRunDocument {
 	d := StackRunDocument{RunEntry: NewRunEntry(h), Phase: h.Phase, Operations: []OperationDocument{}}
 	if h.Stack.Name != "" {

@@ -106,7 +106,7 @@ func formatTime(t time.Time) string {
 // RecordResource is one resource in the output of `slipway state show`.
 type RecordResource struct{ LogicalID, Type, PhysicalID, ProvisionedBy string }
 
-// Record prints a stack's state without its property values; --json shows those.
+// Record prints the resources and outputs in a stack's state. It omits the resources' property values, which only --json shows.
 func (s *Streams) Record(e StateEntry, resources []RecordResource, outputs map[string]any) {
 	p := s.Out.palette()
 	_, _ = fmt.Fprintf(s.Out, "%s (%s), last modified %s\n", p.bold("Stack "+Clean(e.Stack)), Clean(texts.JoinNonEmpty(", ", e.Account, e.Region)), formatTime(e.LastModified))
@@ -149,7 +149,8 @@ func (s *Streams) SandboxTable(list []SandboxEntry) {
 	s.tableWithAccounts([]string{"type", "identifier", "region"}, rows, func(i int) string { return list[i].Account })
 }
 
-// EventEntry is an event in the output of the events command. It always has logicalId, which is empty if the event concerns the whole run.
+// EventEntry is an event in the JSON output of `slipway events`. The key logicalId is always present. Its value is empty if the event
+// concerns the whole run.
 type EventEntry struct {
 	runlog.Event
 	LogicalID string `json:"logicalId"`

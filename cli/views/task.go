@@ -24,7 +24,7 @@ type TaskDocument[R any] struct {
 	Diagnostics diag.Diagnostics `json:"diagnostics,omitempty"`
 }
 
-// Edits lists changes to the state, and reports whether there are any.
+// Edits prints a command's changes to the stored state of stacks, one per line. It returns true if there are any.
 func Edits(w io.Writer, r tasks.EditReport) bool {
 	var among addrs.Set
 	for _, e := range r.Edits {
@@ -41,7 +41,8 @@ func Edits(w io.Writer, r tasks.EditReport) bool {
 	return len(r.Edits) > 0
 }
 
-// Imports is like Edits, for the import command. If there is nothing to import, it prints the possible reasons.
+// Imports prints the resources that the import command adds to a stack's state, and returns true if there are any. If there are none, it
+// prints the possible reasons.
 func Imports(w io.Writer, r tasks.EditReport) bool {
 	if len(r.Edits) > 0 {
 		return Edits(w, r)
@@ -51,7 +52,7 @@ func Imports(w io.Writer, r tasks.EditReport) bool {
 	return false
 }
 
-// Pruned lists the runs whose events are deleted, and reports whether there are any.
+// Pruned prints the IDs of the old runs whose stored events are deleted. It returns true if there are any.
 func Pruned(w io.Writer, r tasks.PruneReport) bool {
 	for _, id := range r.Pruned {
 		fmt.Fprintln(w, "prune  "+Clean(id))
@@ -60,7 +61,7 @@ func Pruned(w io.Writer, r tasks.PruneReport) bool {
 	return len(r.Pruned) > 0
 }
 
-// OldRuns summarizes the old runs and uploaded templates that gc has found.
+// OldRuns returns the number and total size of the old runs and uploaded templates that `slipway gc` can delete.
 func OldRuns(f retention.Found) string {
 	return fmt.Sprintf("%s and %s, %s", plural(len(f.Runs), "run"), plural(len(f.Templates), "uploaded template"), size(f.Bytes))
 }

@@ -138,7 +138,7 @@ func CountsLine(c runlog.Counts) string {
 	return strings.Join(parts, ", ")
 }
 
-// addCounts sums two counts.
+// addCounts adds up two sets of resource counts (created, updated and so on), field by field.
 func addCounts(a, b runlog.Counts) runlog.Counts {
 	a.Created += b.Created
 	a.Updated += b.Updated

@@ -17,15 +17,17 @@ type UnusedDocument struct {
 	Deleted bool           `json:"deleted"`
 	Unused  []unused.Asset `json:"unused"`
 	Bytes   int64          `json:"bytes"`
-	// Published is the total number of assets before any deletion. Records is the number of state files that were read.
+	// Published is the total number of published assets, before any were deleted.
 	Published int `json:"published"`
-	Records   int `json:"records"`
-	// Unrecorded lists the keys of state files that have no record of their assets. If this list is not empty, no asset is reported as unused.
+	// Records is the number of state files that were read.
+	Records int `json:"records"`
+	// Unrecorded lists the S3 keys of state files that don't say which assets their stack uses. Such a stack could be using any asset, so
+	// if this list is not empty, no asset is reported as unused.
 	Unrecorded []string `json:"unrecorded,omitempty"`
-	// Uncertain lists the S3 keys of files that describe a retained resource but don't record its assets. The gc command keeps every asset
-	// that is old enough for such a resource to be using it.
+	// Uncertain lists the S3 keys of files that describe a retained resource but don't say which assets it uses. `slipway gc` keeps every
+	// asset that is old enough for that resource to be using it.
 	Uncertain []string `json:"uncertain,omitempty"`
-	// Withheld is the number of assets that are kept only because of the files in Unrecorded or Uncertain.
+	// Withheld is the number of assets that appear unused, but are kept because a file in Unrecorded or Uncertain may depend on them.
 	Withheld int `json:"withheld,omitempty"`
 	// Old holds the old runs that `slipway gc --runs` has found.
 	Old *retention.Found `json:"old,omitempty"`
@@ -43,7 +45,7 @@ func NewUnused(f unused.Found) UnusedDocument {
 	return doc
 }
 
-// Unused prints what gc has found.
+// Unused prints the unused assets that `slipway gc` has found, and their total size.
 func (s *Streams) Unused(doc UnusedDocument, age time.Duration) {
 	for _, a := range doc.Unused {
 		s.Text("%s  %s  %s/%s", a.Modified.UTC().Format(time.DateOnly), size(a.Size), a.Store, a.Name)

@@ -27,8 +27,8 @@ func SetStacks(view ProgressView, known *addrs.Set) {
 	}
 }
 
-// Progress returns the view that shows a run's progress. If Err is an interactive terminal, that is a Live view, which redraws in place.
-// Otherwise it is a Plain view, which only appends lines. The function left estimates the run's remaining time.
+// Progress returns the view that shows a run's progress. On an interactive terminal, it returns a Live view, which redraws in place.
+// Otherwise it returns a Plain view, which only appends lines. The callback "left" estimates the run's remaining time.
 func (s *Streams) Progress(title string, expect Expectation, left func(time.Time) timeleft.Estimate) ProgressView {
 	m := verbosity{quiet: s.Quiet, verbose: s.Verbose && !s.Quiet, left: left}
 	if s.Live {

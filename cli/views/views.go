@@ -72,7 +72,8 @@ type Streams struct {
 	Told func(diag.Diagnostic)
 	// Asking is an optional callback that is called before each prompt. The function that it returns is called once the user has answered.
 	Asking func() (answered func())
-	// CompleteCommands, when set, adds flags to the commands that a message suggests in backquotes.
+	// CompleteCommands is an optional callback that rewrites a message before it is printed. If the message suggests a slipway command in
+	// backquotes, the callback adds flags to that command.
 	CompleteCommands func(message string) string
 	// WithoutApp indicates that the plans are not for the user's app, so `slipway diff` would not show them.
 	//
@@ -124,7 +125,7 @@ func (s *Streams) Filter(through func(io.Writer) io.Writer) {
 	s.unfiltered, s.Err.Writer = s.Err.Writer, through(s.Err.Writer)
 }
 
-// hint passes a message through CompleteCommands, if that callback is set.
+// hint returns the message after the optional callback CompleteCommands has added flags to the commands that the message suggests.
 func (s *Streams) hint(message string) string {
 	if s.CompleteCommands == nil {
 		return message

@@ -68,9 +68,10 @@ func (s Stream) printWrapped(text string, hang int) {
 
 const (
 	columnGap = 2
-	// minTailWidth is the narrowest space at the end of a line into which the rest of a table row is wrapped.
+	// minTailWidth applies to the cells of a table row that don't fit into columns. They are wrapped in the space at the right of the line
+	// only if that space is at least this wide.
 	minTailWidth = 24
-	// tailIndent is the indentation of that rest if there is less space and it moves to the next line.
+	// tailIndent is the indentation of the remainder of a table row, when it does not fit and moves to the next line.
 	tailIndent = 4
 )
 

@@ -138,8 +138,8 @@ func (s *stack) parameter(name string, p object) { s.section("Parameters")[name]
 
 func (s *stack) mapping(name string, m object) { s.section("Mappings")[name] = m }
 
-// condition adds a condition to the template. The caller passes the condition's value as holds, assuming the region eu-west-1 and default
-// parameter values.
+// condition adds a CloudFormation condition to the template. The argument "holds" says whether the condition is true in eu-west-1 with the
+// default parameter values.
 func (s *stack) condition(name string, expression any, holds bool) {
 	s.section("Conditions")[name] = expression
 	if !holds {

@@ -4,7 +4,7 @@ package gen
 // deployed into one account.
 func catalogue() []entry {
 	return []entry{
-		// Dependency graphs of various shapes (app_shapes.go).
+		// These apps have dependency graphs of various shapes. They are defined in app_shapes.go.
 		{"one-queue", "the smallest stack; versions change, replace and rename the queue", 4, oneQueue},
 		{"chain-10", "a chain of ten; version 2 replaces its middle, version 3 changes the value at its head", 3, chainOf(10)},
 		{"chain-60", "a long chain", 1, chainOf(60)},
@@ -16,7 +16,7 @@ func catalogue() []entry {
 		{"services-50", "fifty resources of small services", 1, func(a *app) { services(a.stack("Services50"), 50) }},
 		{"services-200", "two hundred resources of small services", 1, func(a *app) { services(a.stack("Services200"), 200) }},
 
-		// Intrinsic functions and template features (app_functions.go, app_features.go).
+		// These apps use intrinsic functions and other template features. They are defined in app_functions.go and app_features.go.
 		{"join-split-select", "lists and texts taken apart and put together", 1, joinSplitSelect},
 		{"substitute", "Fn::Sub in all of its forms", 2, substitute},
 		{"pseudo-parameters", "every pseudo parameter", 1, pseudoParameters},
@@ -35,7 +35,7 @@ func catalogue() []entry {
 		{"outputs", "outputs of every kind; version 2 changes only them", 2, outputs},
 		{"fixed-names", "resources with names of their own; version 2 gives new ones", 2, customNames},
 
-		// Services (app_services.go).
+		// These apps use particular AWS services. They are defined in app_services.go.
 		{"custom-resource", "a custom resource with the role and policy of its handler; version 2 changes its properties", 2, customResource},
 		{"indirect-types", "types that Cloud Control can't provision", 1, indirectTypes},
 		{"http-api", "an HTTP API over a function from a directory asset; version 2 has new code and another route", 2, httpAPI},
@@ -47,7 +47,7 @@ func catalogue() []entry {
 		{"sign-in", "a user pool and its clients", 1, signIn},
 		{"containers", "a cluster with a task and its logs", 1, containers},
 
-		// Several stacks (app_stacks.go).
+		// These apps have several stacks. They are defined in app_stacks.go.
 		{"two-stacks", "an export and its import; version 2 exports more", 2, twoStacks},
 		{"stack-chain", "four stacks, each importing from the one before", 1, stackChain},
 		{"stack-diamond", "a base that two stacks use, and one above both", 1, stackDiamond},
