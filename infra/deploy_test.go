@@ -13,7 +13,7 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/sandbox"
 )
 
-// installation deploys the control plane's own assembly against the sandbox.
+// installation is a test fixture that deploys the control plane's own stack to a simulated AWS.
 type installation struct {
 	*testing.T
 	plane    *local.Plane
@@ -106,7 +106,7 @@ func TestItDeploysRedeploysWithoutChangesAndIsDestroyedInTheSandbox(t *testing.T
 		}
 	}
 
-	// Changing these parameters must update in place, and replace no stateful resource.
+	// Changing these template parameters must update the resources in place. In particular, it must not replace a table or a bucket.
 	changed := i.deploy(map[string]string{
 		"LogRetentionDays": "7", "JournalDays": "30", "TableDeletionProtection": "false",
 		"PermissionsBoundaryArn": "arn:aws:iam::111122223333:policy/boundary", "AlarmTopicArn": "arn:aws:sns:us-east-1:111122223333:alarms",

@@ -11,8 +11,8 @@ import (
 	"github.com/slipway-cdk/slipway/internal/testsupport/golden"
 )
 
-// mayConcernStores reports whether an IAM action may belong to S3, DynamoDB or KMS. Those are the services that package functionroles
-// checks.
+// mayConcernStores reports whether an IAM action is an S3, DynamoDB or KMS action, or a wildcard that includes them. Package functionroles
+// checks the Lambda functions' permissions only for those services.
 func mayConcernStores(action string) bool {
 	service, _, _ := strings.Cut(action, ":")
 	return slices.Contains([]string{"s3", "dynamodb", "kms", "*"}, service)
@@ -32,6 +32,6 @@ func TestTheEngineIsTestedUnderTheseRoles(t *testing.T) {
 			}
 		}
 	}
-	// After updating the golden file, run the tests in pkg/run, because they use the permissions of these roles.
+	// After updating this golden file, run the tests in pkg/run. They use the IAM permissions that the file lists for each Lambda function.
 	golden.Check(t, file, want.String())
 }

@@ -66,31 +66,34 @@ type functionSpec struct {
 func newFunctions(s settings, storage stores, undelivered awssqs.CfnQueue, found archives) functions {
 	recovery := []statement{
 		runLogAccess(storage, manageRunLog), secretsKeyUse(storage, "kms:GenerateDataKey", "kms:Decrypt"), s.describeRuns(), resumeExecutions(), deleteRuns(storage),
-		// Recovering an interrupted run means finishing the operations that it had started, which needs these permissions. The planner does
-		// that when it finds a lock that the run left behind. The janitor does it when it is notified of the interruption.
+		// To recover an interrupted run, a Lambda function finishes the resource operations that the run had started. That needs these
+		// permissions. The planner function recovers a run when it finds a lock that the run left behind. The janitor function recovers a
+		// run when it is notified of the interruption.
 		cloudControl(), s.assumeExecutionRoles(), s.notify(),
 	}
 	withAll := func(more ...statement) []statement { return append(recovery[:len(recovery):len(recovery)], more...) }
 	fns := functions{
 		planner: newFunction(s, storage, found, functionSpec{
 			"Planner", "planner", "Admits uploads, and opens, schedules and closes runs", 1769,
-			// The planner may plan a deployment of thousands of resources, or spend four minutes recovering an interrupted run.
+			// The timeout is 600 seconds, because the planner may have to plan thousands of resources, or spend four minutes recovering an
+			// interrupted run.
 			600, 0,
 		}, []condition{s.stateKeyUse(), s.tableKeyUse(), s.uploadsKeyUse("kms:Decrypt", "kms:GenerateDataKey")},
 			withAll(slices.Concat(planFacts(), findAssetStorage(), listRuns(storage, dynamo.OpenIndex, dynamo.RunsIndex))...)...),
 		provisioner: newFunction(s, storage, found, functionSpec{
 			"Provisioner", "provisioner", "Performs one operation on one resource", 512,
-			// The timeout allows for one wave (a batch of operations that start together), which lasts at most five minutes. The wave's
-			// last AWS call may end up to 30 seconds later.
+			// The timeout is 360 seconds. A batch of operations that start together lasts at most five minutes, and its last AWS call may
+			// end up to 30 seconds later.
 			360, 0,
 		}, []condition{s.stateKeyUse(), s.tableKeyUse()},
-			// The provisioner encrypts secret attributes of resources, such as a secret access key, and stores them apart from the run log.
-			// The run log gets only their digests.
+			// The provisioner needs the KMS key to encrypt secret attributes of resources, such as a secret access key. It stores the
+			// encrypted values separately, and writes only their digests to the DynamoDB table of runs.
 			secretsKeyUse(storage, "kms:GenerateDataKey", "kms:Decrypt"),
 			runLogAccess(storage, writeRunLog), cloudControl(), s.assumeExecutionRoles()),
 		publisher: newFunction(s, storage, found, functionSpec{
 			"Publisher", "publisher", "Publishes one asset", 1024,
-			// An asset can be gigabytes in size, and is assembled on disk. Lambda's maximum is 10,240 MB.
+			// The publisher gets Lambda's maximum of 10,240 MB of ephemeral storage, because it builds each asset on disk and an asset can
+			// be gigabytes in size.
 			maxTimeout, 10_240,
 		}, []condition{s.stateKeyUse(), s.tableKeyUse(), s.uploadsKeyUse("kms:Decrypt")},
 			append([]statement{
@@ -105,17 +108,18 @@ func newFunctions(s settings, storage stores, undelivered awssqs.CfnQueue, found
 			withAll(append(listRuns(storage, dynamo.OpenIndex, dynamo.RunsIndex), s.startRuns(), sendDeadLetters(undelivered))...)...),
 		trigger: newFunction(s, storage, found, functionSpec{
 			"Trigger", "trigger", "Starts a deployment for each assembly that is uploaded to an inbox", 256,
-			// The trigger function makes only three AWS calls, and is invoked again if one of them fails.
+			// A timeout of 60 seconds is enough. The trigger function makes only three AWS calls, and is invoked again if one of them
+			// fails.
 			60, 0,
 		}, []condition{s.stateKeyUse(), s.uploadsKeyUse("kms:Decrypt")},
 			s.startRuns(), sendDeadLetters(undelivered)),
 		rollout: newRolloutFunction(s, storage, undelivered, found),
 	}
-	// An upgrade updates the functions one at a time while runs are in progress, so the order matters:
+	// An upgrade updates the Lambda functions one at a time while runs are in progress, so the order matters.
 	//
-	// The janitor goes before the planner, because it must recognize the execution names that the new planner generates. For the same
-	// reason, the planner goes before the rollout function. The trigger goes before the planner, because the planner requires the record
-	// that the trigger writes for each upload.
+	// The janitor is updated before the planner, because it must recognize the Step Functions execution names that the new planner
+	// generates. For the same reason, the planner is updated before the rollout function. The trigger is updated before the planner,
+	// because the planner requires the record that the trigger writes about each upload.
 	for _, first := range []function{fns.janitor, fns.trigger, fns.provisioner, fns.publisher} {
 		fns.planner.AddResourceDependency(first.CfnFunction, nil)
 	}

@@ -8,8 +8,9 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/iampolicy"
 )
 
-// An execution role's policy denies changes to the control plane's own resources. Package bootstrap writes that policy from its own list of
-// resource names, because it can't read them from the template. This test checks that list against the template.
+// The execution role is the IAM role that deploys users' stacks. Its policy denies changes to the control plane's own resources. Package
+// bootstrap writes that policy from a separate list of resource names, because it can't read them from the template. This test checks that
+// list against the template.
 func TestAnExecutionRoleIsDeniedChangesToEveryPart(t *testing.T) {
 	const here = ":eu-west-1:111122223333:"
 	guard := bootstrap.Installation{Plane: "acme", Account: "111122223333", Region: "eu-west-1", StateBucket: "state"}.Guard()

@@ -58,8 +58,8 @@ func TestEveryParameterIsDescribedAndOnlyTheStateBucketIsRequired(t *testing.T) 
 func TestFunctionsAreWhatLambdaRuns(t *testing.T) {
 	f := readTemplate(t)
 	codes := map[string]bool{}
-	// The provisioner's timeout must cover a batch of parallel operations, which lasts at most five minutes. The janitor spends up to four
-	// minutes on each batch of twenty operations that it recovers.
+	// These are the expected Lambda timeouts in seconds. The provisioner's must cover a batch of parallel operations, which lasts at most
+	// five minutes. The janitor's is longer, because it spends up to four minutes on every twenty interrupted operations that it recovers.
 	timeouts := map[string]string{"Planner": "600", "Provisioner": "360", "Publisher": "900", "Janitor": "900", "Trigger": "60", "Rollout": "900"}
 	for id, r := range f.of(t, "AWS::Lambda::Function", 6) {
 		p := r.Properties

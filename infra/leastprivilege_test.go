@@ -47,7 +47,8 @@ func policiesOf(t *testing.T, f templateFile, principal string) iampolicy.Docume
 	return d
 }
 
-// recorded reads the recorded calls, and any further recordings that match the glob in SLIPWAY_CALLS.
+// recorded returns the recorded AWS calls from testdata/calls.jsonl, and from any files that match the glob in the environment variable
+// SLIPWAY_CALLS.
 func recorded(t *testing.T) []calls.Recorded {
 	t.Helper()
 	files := []string{"testdata/calls.jsonl"}
@@ -118,8 +119,8 @@ func TestEveryRecordedKeyIsInTheTableOfStoredFiles(t *testing.T) {
 	}
 }
 
-// trusted reports whether c is an sts:AssumeRole call that the assumed role's trust policy allows for c's principal. Within one account,
-// such a call needs no permission in the principal's own policy.
+// trusted reports whether c is an sts:AssumeRole call whose caller is named in the trust policy of the target role. Within one account,
+// that is enough: the caller's own policy need not allow the call.
 func trusted(t *testing.T, f templateFile, c calls.Recorded) bool {
 	t.Helper()
 	_, id, _ := strings.Cut(c.Resource, ":role/slipway-")
@@ -138,8 +139,8 @@ func trusted(t *testing.T, f templateFile, c calls.Recorded) bool {
 	return trust == iampolicy.TrustNamed
 }
 
-// unrecorded lists the actions that are allowed but appear in no recorded call, each with the reason. The principal "*" means every
-// function.
+// unrecorded lists the IAM actions that the policies allow although no recorded AWS call uses them, each with the reason. The principal "*"
+// means every Lambda function.
 var unrecorded = []struct{ principal, action, resource, why string }{
 	{"*", "logs:CreateLogStream", "*", "Lambda writes the function's log"},
 	{"*", "logs:PutLogEvents", "*", "Lambda writes the function's log"},
@@ -226,8 +227,8 @@ func TestEveryPermissionIsNeeded(t *testing.T) {
 	}
 }
 
-// used reports whether the statement "one" allows any call that the principal made in the recording. The statement must have a single
-// action and a single resource.
+// used reports whether an IAM statement allows at least one of the recorded AWS calls that the principal made. The statement must have a
+// single action and a single resource.
 func used(t *testing.T, one iampolicy.Statement, principal string, made []calls.Recorded) bool {
 	t.Helper()
 	for _, c := range made {
@@ -262,7 +263,7 @@ var everything = map[string][]string{
 	"https://docs.aws.amazon.com/lambda/latest/dg/configuration-vpc.html":                      {"ec2:"},
 }
 
-// sourceFor returns the page that explains why an action needs "*", or "" if there is none.
+// sourceFor returns the URL of the AWS documentation that explains why an IAM action needs Resource "*", or "" if none is listed.
 func sourceFor(action string) string {
 	service, _, _ := strings.Cut(action, ":")
 	for _, name := range []string{action, service + ":"} {

@@ -52,8 +52,8 @@ func newMachines(s settings, fns functions) machines {
 	return m
 }
 
-// managedRule lets a machine wait for another execution, through a rule that Step Functions manages
-// (https://docs.aws.amazon.com/step-functions/latest/dg/connect-stepfunctions.html).
+// managedRule lets a state machine wait for another Step Functions execution to finish. Step Functions does that with an EventBridge rule
+// that it manages (https://docs.aws.amazon.com/step-functions/latest/dg/connect-stepfunctions.html).
 func managedRule() statement {
 	return statement{Sid: "ManagedRule", Action: []string{"events:PutTargets", "events:PutRule", "events:DescribeRule"}, Resource: []any{
 		arn("events", "rule/StepFunctionsGetEventsForStepFunctionsExecutionRule"),

@@ -67,7 +67,7 @@ func newApp(outDir *string) awscdk.App {
 func newControlPlane(app awscdk.App, found archives) {
 	stack := awscdk.NewStack(app, jsii.String(stackName), &awscdk.StackProps{
 		Description: jsii.String("Slipway's control plane: deploys CDK apps without CloudFormation"),
-		// `slipway bootstrap --destroy` overrides the protection.
+		// `slipway bootstrap --destroy` deletes the stack despite this termination protection.
 		TerminationProtection: jsii.Bool(true),
 		Synthesizer: awscdk.NewDefaultStackSynthesizer(&awscdk.DefaultStackSynthesizerProps{
 			// Omit the CDK's rule that checks the bootstrap version. The rule reads an SSM parameter of the CDK's bootstrap stack, which
@@ -75,8 +75,9 @@ func newControlPlane(app awscdk.App, found archives) {
 			GenerateBootstrapVersionRule: jsii.Bool(false),
 		}),
 	})
-	// Acknowledge these findings of the CDK's validator, which are false positives. It checks a parameter's empty default as a property
-	// value, although an Fn::If omits the property in that case.
+	// Acknowledge these findings of the CDK's validator, which are false positives. If a template parameter defaults to "", the validator
+	// checks "" as the value of each property that uses the parameter. In fact, an Fn::If omits those properties when the parameter is
+	// empty.
 	for id, reason := range map[string]string{
 		"W1030": "without a boundary, a topic or a key there is no property",
 		"F3031": "without subnets there is no VPC", "E1150": "without security groups there is no VPC",

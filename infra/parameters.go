@@ -129,11 +129,11 @@ func arn(service, resource string) string {
 	return "arn:" + *awscdk.Aws_PARTITION() + ":" + service + ":" + *awscdk.Aws_REGION() + ":" + *awscdk.Aws_ACCOUNT_ID() + ":" + resource
 }
 
-// bucketARN is the ARN of a bucket, or of objects: "bucket/prefix/*".
+// bucketARN returns the S3 ARN for a path. The path is a bucket name, or a pattern for objects such as "bucket/prefix/*".
 func bucketARN(path string) string { return "arn:" + *awscdk.Aws_PARTITION() + ":s3:::" + path }
 
-// runMachineARN builds the run state machine's ARN from its name. The functions and the machine's own role need the ARN before the machine
-// exists.
+// runMachineARN returns the ARN of the state machine that executes runs. It builds the ARN from the machine's name, because the Lambda
+// functions and the machine's own role need the ARN before the machine exists.
 func (p parameters) runMachineARN() string { return arn("states", "stateMachine:"+*p.name("run")) }
 
 // runExecutionsARN returns the ARN pattern that matches all executions of the run state machine.

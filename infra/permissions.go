@@ -72,8 +72,8 @@ func newRoleFor(s settings, id string, assume statement, description string, sta
 	})
 }
 
-// add gives a role conditional inline policies. It uses a property override, because cdk-nag can't read a list of policies that contains an
-// Fn::If.
+// add gives a role inline policies that each exist only if a CloudFormation condition is true. It uses a property override, because cdk-nag
+// can't read a list of policies that contains an Fn::If.
 func add(role awsiam.CfnRole, under ...condition) {
 	for i, c := range under {
 		role.AddPropertyOverride(jsii.String("Policies."+strconv.Itoa(i+1)), when(c.when, map[string]any{
@@ -84,7 +84,8 @@ func add(role awsiam.CfnRole, under ...condition) {
 
 const lambdaService = "lambda.amazonaws.com"
 
-// bucketAccess returns the statements for the access that package layout grants a role in one bucket.
+// bucketAccess returns the IAM statements that give a role its access to one S3 bucket. Package layout defines which keys each role may
+// read and write.
 func bucketAccess(role layout.Role, bucket layout.Bucket, sid, arn string) []statement {
 	var statements []statement
 	for i, grant := range bucket.Grants(role) {
@@ -140,7 +141,7 @@ func runLogAccess(storage stores, actions []string) statement {
 	return statement{Sid: "Journal", Action: actions, Resource: []any{storage.table.AttrArn()}}
 }
 
-// listRuns lets a function query the indexes for runs, and read the runs' headers from the table.
+// listRuns lets a Lambda function list runs. It may query the given indexes of the DynamoDB table, and read each run's summary item.
 func listRuns(storage stores, indexes ...string) []statement {
 	var resources []any
 	for _, name := range indexes {
@@ -190,7 +191,7 @@ func (s settings) assumeExecutionRoles() statement {
 	}}
 }
 
-// startRuns lets a function start executions.
+// startRuns lets a Lambda function start executions of the state machine that executes runs.
 func (s settings) startRuns() statement {
 	return statement{Sid: "StartRuns", Action: []string{"states:StartExecution"}, Resource: []any{s.runMachineARN()}}
 }
@@ -200,7 +201,7 @@ func sendDeadLetters(undelivered awssqs.CfnQueue) statement {
 	return statement{Sid: "TellFailure", Action: []string{"sqs:SendMessage"}, Resource: []any{undelivered.AttrArn()}}
 }
 
-// keyUse lets a role use a customer managed key, but only through one service.
+// keyUse lets a role use a customer managed KMS key, but only through the given AWS service (kms:ViaService).
 func keyUse(when awscdk.CfnCondition, name string, key *string, service string, actions ...string) condition {
 	return condition{when: when, name: name, statements: []statement{{
 		Sid: "Key", Action: actions, Resource: []any{key},
@@ -225,8 +226,8 @@ func (s settings) uploadsKeyUse(actions ...string) condition {
 }
 
 // planFacts lets the planner function read values that templates refer to: Availability Zones, AWS's public SSM parameters, and the SSM
-// parameters of the CDK's bootstrap stack. Listing the zones has no resource-level permissions. Other SSM parameters must be readable with
-// the permissions under which the stack itself is deployed.
+// parameters of the CDK's bootstrap stack. Listing the zones needs Resource "*". If a template refers to any other SSM parameter, the role
+// that deploys the stack must be able to read it.
 func planFacts() []statement {
 	public := "arn:" + *awscdk.Aws_PARTITION() + ":ssm:*::parameter/aws/service/*"
 	bootstrap := "arn:" + *awscdk.Aws_PARTITION() + ":ssm:*:" + *awscdk.Aws_ACCOUNT_ID() + ":parameter/cdk-bootstrap/*"
@@ -236,14 +237,14 @@ func planFacts() []statement {
 	}
 }
 
-// findAssetStorage lets the planner check that the asset buckets and repositories of this account exist. The planner needs this permission
-// only for stacks that have no execution role.
+// findAssetStorage lets the planner function check that this account's S3 buckets and ECR repositories for assets exist. The planner needs
+// this permission only for stacks that have no execution role for it to assume.
 func findAssetStorage() []statement {
 	return []statement{assetBuckets()[0], {Sid: "FindImageRepositories", Action: []string{"ecr:DescribeRepositories"}, Resource: imageRepositoryARNs()}}
 }
 
-// assetStorages returns the name patterns of this account's asset storage in any region. The patterns match the CDK's storage, with any
-// qualifier, and Slipway's own storage.
+// assetStorages returns name patterns for this account's asset buckets and image repositories, in any region. The patterns match those that
+// `cdk bootstrap` creates, with any qualifier, and those that Slipway creates.
 func assetStorages() []assetstore.Storage {
 	return []assetstore.Storage{assetstore.CDKNames("*", *awscdk.Aws_ACCOUNT_ID(), "*"), assetstore.OwnNames(*awscdk.Aws_ACCOUNT_ID(), "*")}
 }

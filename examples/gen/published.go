@@ -19,8 +19,8 @@ func published() []entry {
 	}
 }
 
-// SlowHour writes a stack that takes about an hour to deploy on AWS. It has a chain of OpenSearch domains, and small services that don't
-// depend on them.
+// SlowHour writes a stack that takes about an hour to deploy on AWS. It has OpenSearch domains that must be created one after another, and
+// small groups of other resources that don't depend on them.
 func SlowHour(dir string) (Spec, error) { return slowHour().write(dir, 1) }
 
 func slowHour() entry {

@@ -100,7 +100,8 @@ func (s *stack) permission(id, function, service string, source any) string {
 	})
 }
 
-// services adds n resources to a stack, grouped into small services; see Stack200.
+// services adds n resources to a stack, in groups of ten. Each group resembles a microservice: a Lambda function with its role, table,
+// queues and so on. Stack200 lists them all.
 func services(s *stack, n int) {
 	left := n
 	next := func(add func()) {

@@ -6,7 +6,7 @@ import (
 	"strings"
 )
 
-// entry is an assembly of the catalogue.
+// entry describes one of the synthetic cloud assemblies that this package can write.
 type entry struct {
 	name     string
 	about    string

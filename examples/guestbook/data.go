@@ -44,7 +44,7 @@ func newDataStack(scope constructs.Construct, id string) dataStack {
 			Expiration: awscdk.Duration_Days(retention.ValueAsNumber()),
 		}},
 	})
-	// Other tools find the table by this parameter.
+	// Publish the table's name in an SSM parameter, so that tools outside this app can find the table.
 	awsssm.NewStringParameter(stack, jsii.String("TableName"), &awsssm.StringParameterProps{
 		ParameterName: jsii.String("/guestbook/table-name"),
 		StringValue:   table.TableName(),

@@ -37,8 +37,9 @@ func TestGuestbook(t *testing.T) {
 		}
 		apptest.Template(t, s)
 	}
-	// Turn off the CDK's own validation for the remaining syntheses. It takes most of their time, and the default settings have passed it
-	// above. Slipway still validates the app with the other settings when it deploys it.
+	// Turn off the CDK's own validation for the rest of the test, because it takes most of the time of a synthesis. The app has already
+	// passed that validation above, with its default settings. The app with changed settings is still validated by Slipway, during the
+	// deploy.
 	t.Setenv("CDK_VALIDATION", "false")
 	changed := mustSynthesize(t, settings(taken)...)
 	t.Run("settings change the web stack alone", func(t *testing.T) { testSettings(t, asm, changed) })

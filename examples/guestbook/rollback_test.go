@@ -119,7 +119,7 @@ func files(t *testing.T, p *local.Plane) []string {
 	return out
 }
 
-// creations counts the sandbox's create requests.
+// creations returns the number of create requests that the simulated AWS has received.
 func creations(p *local.Plane) int {
 	n := 0
 	for name, calls := range p.Sandbox().Calls() {

@@ -1,5 +1,5 @@
-// The planner function starts runs, schedules their operations in waves, and closes the runs. Its payload is run.PlannerInput. Package
-// controlplane defines its environment variables.
+// The planner Lambda function starts each run (one execution of a command such as deploy), and closes it at the end. In between, it decides
+// which resource operations can start next. Its payload is run.PlannerInput. Package controlplane defines its environment variables.
 package main
 
 import (

@@ -1,5 +1,5 @@
-// The trigger function starts a deployment when an archive is uploaded to an inbox. Its payload is trigger.Event, from EventBridge. It
-// reads the environment variables UPLOADS_BUCKET, STATE_BUCKET and RUN_STATE_MACHINE_ARN.
+// The trigger Lambda function starts a deployment when a zipped cloud assembly is uploaded to an inbox (a watched S3 prefix). Its payload
+// is trigger.Event, from EventBridge. It reads the environment variables UPLOADS_BUCKET, STATE_BUCKET and RUN_STATE_MACHINE_ARN.
 package main
 
 import (

@@ -16,7 +16,8 @@ import (
 // runAppVariable is the environment variable that makes the test binary run the app instead of the tests.
 const runAppVariable = "EXAMPLE_TEST_APP"
 
-// Main is the TestMain of an example. The test binary doubles as the app, which saves linking a second binary.
+// Main is the TestMain of an example CDK app. If runAppVariable is set, the test binary runs the app instead of the tests. That saves
+// building a second binary for the app.
 func Main(m *testing.M, app func()) {
 	if os.Getenv(runAppVariable) != "" {
 		app()
@@ -25,7 +26,8 @@ func Main(m *testing.M, app func()) {
 	os.Exit(m.Run())
 }
 
-// Synthesize runs the app for eu-west-1 with the given context, outside the app's source directory.
+// Synthesize runs the CDK app for eu-west-1 with the given CDK context values. The app's working directory is a temporary one, and not its
+// source directory.
 func Synthesize(t *testing.T, context ...string) (*assembly.Assembly, error) {
 	t.Helper()
 	return SynthesizeFor(t, "111122223333", "eu-west-1", context...)
