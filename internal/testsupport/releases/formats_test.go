@@ -128,7 +128,7 @@ var notFormats = regexp.MustCompile(`^(` + strings.Join([]string{
 	`zip:(manifest.json|.*\.(template|assets).json|asset\..*)`, `s3:(page.html|retained.html|fetched.json)`, `file:project/.slipway/assets/assets/.*`,
 	// Human-readable logs, and empty lock files.
 	`file:(project/.slipway|cache/slipway)/(logs/.*|processes/.*|folder.lock|.gitignore)`,
-	// The test environment.
+	// These files belong to the test setup, such as the saved contents of the fake AWS.
 	`file:(written|aws.json|sandbox/.*|registry/.*)`,
 }, "|") + `)$`)
 

@@ -29,20 +29,21 @@ import (
 // Mode says how a release was used: with --local, with --direct or through a control plane.
 type Mode string
 
-// The modes. Each is the name of an archive.
+// These are the ways to run Slipway. A release has one archive of test data for each of them, named after the constant's value.
 const (
 	Local        Mode = "local"
 	Direct       Mode = "direct"
 	ControlPlane Mode = "controlplane"
 )
 
-// Values that the generator uses and the tests expect.
+// The program in generate/ writes these values into the test data, and the tests expect to find them there.
 const (
 	// Password is the dummy value of every NoEcho parameter. It is not a real secret.
 	Password = "test-only-password"
-	// PartnerAccount has the stacks "partner" and "partner-web", and the production environment of the rollout.
+	// PartnerAccount is the account of the stacks "partner" and "partner-web". It is also the production account of the test data's rollout
+	// (a deploy to several environments in turn).
 	PartnerAccount = "222222222222"
-	// StagingAccount has the staging environment of the rollout.
+	// StagingAccount is the account of the staging environment in the test data's rollout (a deploy to several environments in turn).
 	StagingAccount = "111111111111"
 	// Approver is the ID of the IAM user who may approve the runs of the stacks "reviewed" and "throttled". These stacks are in the data of
 	// release 0.3.0 and later.
@@ -56,7 +57,7 @@ const (
 	UploadPartSize = 9
 	// InboxKey is the object key of an archive that was uploaded to an inbox (an S3 prefix where each upload starts a deploy).
 	InboxKey = "inbox/pipeline/app.zip"
-	// InboxSequencer is the sequencer field of the S3 event for that upload.
+	// InboxSequencer is the sequencer field of the S3 event notification for the upload to InboxKey.
 	InboxSequencer = "0A"
 )
 

@@ -29,7 +29,7 @@ func Has(t testing.TB, i, n int) bool {
 	return (uint64(i)+offset)%stride == 0
 }
 
-// Of returns the cases that are in the sample.
+// Of returns the test cases that should run. That is all of them, unless SLIPWAY_TEST_SAMPLE=N selects every Nth case.
 func Of[T any](t testing.TB, cases []T) []T {
 	t.Helper()
 	var taken []T
@@ -47,7 +47,7 @@ func Count(t testing.TB, n int) int {
 	return len(Of(t, make([]struct{}, n)))
 }
 
-// Seed returns the seed of this run of the tests, which is 0 by default.
+// Seed returns the random seed for the tests. It comes from SLIPWAY_TEST_SEED, and is 0 by default.
 func Seed(t testing.TB) uint64 {
 	t.Helper()
 	return number(t, seedVariable)

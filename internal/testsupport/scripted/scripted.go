@@ -20,22 +20,22 @@ import (
 
 // Script defines how the fake provider handles one step, such as "create Queue". With the zero value, the step succeeds immediately.
 type Script struct {
-	// Takes is the duration of the step.
+	// Takes is how long the fake operation stays in progress.
 	Takes time.Duration
-	// Fails returns the error of an attempt, or nil for success.
+	// Fails, if set, returns the error with which the given attempt at the operation fails. It returns nil if that attempt should succeed.
 	Fails func(attempt int) *provider.Error
-	// Remnant makes a failed create leave its resource behind.
+	// Remnant is true if the resource should exist even after its create has failed.
 	Remnant bool
 	// Leaves holds the properties that the resource has after a failed update. If the map is nil, the properties don't change.
 	Leaves map[string]any
-	// ID is the physical ID that the step returns. It overrides the generated or current ID.
+	// ID, if set, is the physical ID that the operation returns, instead of a generated ID or the resource's current one.
 	ID string
-	// Silent reports whether the provider's nth response for this step is lost. n counts the responses to both calls and polls. The step
-	// takes effect even if its response is lost.
+	// Silent reports whether the provider's nth response for this operation is lost. n counts the responses to both calls and polls. The
+	// operation takes effect even if its response is lost.
 	Silent func(n int) bool
 	// Skip, if set, makes the provider skip a delete and report this text as the reason.
 	Skip string
-	// Before runs at the start of each call.
+	// Before, if set, runs at the start of each provider call that this Script applies to.
 	Before func()
 }
 
@@ -46,7 +46,7 @@ func (s Script) failure(attempt int) *provider.Error {
 	return s.Fails(attempt)
 }
 
-// Resource is a resource that exists in a Cloud.
+// Resource is a fake resource that the scripted provider holds in memory.
 type Resource struct {
 	Type, LogicalID string
 	Properties      map[string]any
@@ -55,7 +55,7 @@ type Resource struct {
 // Cloud is a provider.Provider that keeps its resources in memory. Like Cloud Control, it returns the first result again if a request
 // repeats an idempotency token.
 type Cloud struct {
-	// ScriptOf returns the script of a step.
+	// ScriptOf returns how the fake provider should behave for a step. A step is a verb and a logical ID, such as "create Queue".
 	ScriptOf func(step string) Script
 	// OnCall is a hook that runs for every provider call except reads.
 	OnCall func(step string, req provider.Request)
@@ -65,7 +65,7 @@ type Cloud struct {
 	now       func() time.Time
 	mu        sync.Mutex
 	outcomes  map[string]outcome // outcomes is keyed by verb (such as "create") and idempotency token.
-	responses map[string]int     // responses counts the responses so far for each step.
+	responses map[string]int     // responses counts how many times the provider has responded for each step, such as "create Queue".
 	serial    int
 }
 
@@ -76,7 +76,7 @@ type outcome struct {
 	readyAt    time.Time
 }
 
-// New returns an empty cloud in which every step succeeds at once.
+// New returns a fake provider that has no resources, and in which every create, update and delete succeeds at once.
 func New(now func() time.Time) *Cloud {
 	return &Cloud{
 		ScriptOf:  func(string) Script { return Script{} },
@@ -179,7 +179,7 @@ func (c *Cloud) Read(_ context.Context, req provider.Request) (provider.Snapshot
 	return provider.Snapshot{PhysicalID: req.PhysicalID, Properties: r.Properties, Attributes: attributes(req.PhysicalID)}, nil
 }
 
-// begin runs the hooks of a call, and returns its script.
+// begin runs the test's OnCall and Before hooks for a provider call. It returns the Script that says how the call should behave.
 func (c *Cloud) begin(verb string, req provider.Request) Script {
 	step := verb + " " + req.LogicalID
 	c.OnCall(step, req)

@@ -23,7 +23,7 @@ type Options struct {
 	// Written is true if users write the document by hand, so any field may be omitted. Closed is true if the schema rejects unknown
 	// fields.
 	Written, Closed bool
-	// Own holds the schemas of types that have custom JSON encoding or decoding.
+	// Own holds hand-written schemas for the Go types that have custom JSON encoding or decoding.
 	Own map[reflect.Type]*Schema
 }
 

@@ -24,13 +24,14 @@ func inCheckout(path string) string {
 	return filepath.Join(filepath.Dir(here), "..", "..", "..", path)
 }
 
-// source has the parts of a type that reflection does not provide: the comments of its fields and the values of its constants.
+// source holds what reflection can't say about a Go type: the comments of its fields and the values of its constants. Both are read from
+// the source code.
 type source struct {
 	comments  map[string]string
 	constants []any
 }
 
-// parsed caches the sources of each package's types, by directory.
+// parsed caches the field comments and constants of each package's Go types. It is keyed by the package's directory.
 var parsed sync.Map
 
 func sourceOf(t testing.TB, of reflect.Type) source {

@@ -28,7 +28,7 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/run"
 )
 
-// The names of the control plane's parts.
+// These constants name the AWS resources of the control plane.
 const (
 	StateBucket    = "team-state"
 	UploadsBucket  = "slipway-uploads"
@@ -118,7 +118,8 @@ func (p *Plane) Invoke(ctx context.Context, function string, payload []byte) ([]
 	return out, err
 }
 
-// remember saves an execution's current step in the fake cloud, provided that the state machine can be restarted from that step.
+// remember records the current step of a Step Functions execution in the fake AWS, so that Resume can restart the execution there. It does
+// nothing if the state machine can't be restarted from that step.
 func (p *Plane) remember(payload []byte) {
 	var step struct {
 		Action, Execution, RunID, Rollout, Command string
@@ -150,8 +151,8 @@ func (p *Plane) forget(x asl.Execution) {
 
 func (p *Plane) stepFunctions(operation string, in StepFunctionsRequest) (any, *fakeaws.Error) {
 	if operation == "DescribeExecution" {
-		// Resume starts the saved executions one at a time. Report a saved execution as running even if it has not been restarted yet.
-		// Otherwise the executions that were restarted before it would consider it dead.
+		// Plane.Resume restarts the saved Step Functions executions one at a time. Report each of them as running even before it is
+		// restarted. Otherwise an execution that is already running again would conclude that the others have died.
 		var saved bool
 		p.cloud.With(func(c *fakeaws.Contents) {
 			_, saved = c.Executions[in.ExecutionArn[strings.LastIndexByte(in.ExecutionArn, ':')+1:]]

@@ -26,8 +26,8 @@ type stack struct {
 // slowType is the type of the resource that Cloud Control is creating when a deploy is interrupted.
 const slowType = "AWS::CodeDeploy::Application"
 
-// app returns the template JSON of a resource with a name and a description. Slipway has no SDK provider for its type, so the resource goes
-// to Cloud Control, which the sandbox (the simulated AWS) serves in every mode.
+// app returns the template JSON of a resource with a name and a description. Slipway has no code of its own for this resource type, so it
+// uses Cloud Control. In every mode of the generator, the sandbox (Slipway's simulated AWS) serves the Cloud Control requests.
 func app(name, description string) string {
 	return fmt.Sprintf(`{"Type": "AWS::AppConfig::Application", "Properties": {"Name": %q, "Description": %s}}`, name, description)
 }
@@ -108,7 +108,7 @@ func stacks(mode releases.Mode) []stack {
 	return list
 }
 
-// imageParameter is a public SSM parameter that is built into the sandbox.
+// imageParameter is the public SSM parameter for an Amazon Linux AMI. The sandbox (Slipway's simulated AWS) has this parameter built in.
 const imageParameter = "/aws/service/ami-amazon-linux-latest/al2023-ami-kernel-default-x86_64"
 
 // migratedTemplate returns the template of a stack that CloudFormation has deployed. A property of its only resource refers to

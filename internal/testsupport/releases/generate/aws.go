@@ -71,7 +71,7 @@ func (a *account) cloudControl(w http.ResponseWriter, r *http.Request) {
 	_, _ = io.WriteString(w, body) // The write fails only if the client has disconnected.
 }
 
-// RoundTrip implements http.RoundTripper for the functions of the control plane.
+// RoundTrip implements http.RoundTripper. It serves the AWS requests that the control plane's Lambda functions send.
 func (a *account) RoundTrip(r *http.Request) (*http.Response, error) {
 	if r.Body != nil {
 		body := must(io.ReadAll(r.Body))
@@ -102,8 +102,8 @@ func (a *account) awaitSlowResources() {
 	time.Sleep(3 * time.Second)
 }
 
-// rememberRetained adds an example of one more file to the test data: the file that `bootstrap --destroy` saves for the control plane's own
-// stack. It calls bootstrap.Remember as that command does, but for the stack "retained".
+// rememberRetained adds to the test data an example of the file that `bootstrap --destroy` saves. The real command saves that file for the
+// control plane's own stack. This function saves it for the stack "retained", by calling bootstrap.Remember.
 func (a *account) rememberRetained() {
 	check(bootstrap.Remember(context.Background(), &state.Store{Objects: a.state}, "retained", fakeaws.Region, time.Now()))
 }
@@ -121,7 +121,7 @@ func useDirect(u *user) {
 	u.run("deploy prefixed --yes --state-prefix team --parameters Size=large")
 	u.run("deploy exported --yes")
 	u.run("export exported --yes --cfn-stack-name handed-over")
-	// This is the last step of `bootstrap --assets`.
+	// Record the region's asset bucket and image repository, as `bootstrap --assets` does in its last step.
 	must(assetstore.Write(context.Background(), a.state, "eu-north-1", assetstore.Storage{Bucket: "own-assets", Repository: "own-images"}, time.Now()))
 	u.kill(deployInterrupted, a.awaitSlowResources)
 	a.save(u, func() error { return nil })

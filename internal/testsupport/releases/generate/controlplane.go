@@ -73,7 +73,8 @@ func (u *user) detach(line string) string {
 	return started.Runs[0].RunID
 }
 
-// deployThrottled throttles a deploy until the control plane has stored a rate limit.
+// deployThrottled runs a deploy whose create requests are throttled until the control plane has stored a rate limit in the state bucket. It
+// then stops the throttling, and waits for the deploy to finish.
 func (a *account) deployThrottled(u *user) {
 	a.throttling.Store(true)
 	id := u.detach("deploy throttled --yes")
@@ -85,7 +86,7 @@ func (a *account) deployThrottled(u *user) {
 // fetchedKey is the key of an object in the asset bucket. The TemplateURL in the stack "reviewed" points to this object.
 const fetchedKey = "fetched.json"
 
-// requestApprovals starts a deploy and a state command, and leaves both waiting for approval.
+// requestApprovals starts `slipway deploy` and `slipway state rm`, and leaves both waiting for approval.
 func (a *account) requestApprovals(ctx context.Context, u *user) {
 	policy := must(admission.ParsePolicy(must(a.state.Get(ctx, admission.PolicyKey)).Body))
 	rule := policy.Rules[0]

@@ -36,7 +36,7 @@ func (u *user) deployStacks(beforeDestroy func()) {
 	u.run("plan planned --parameters Size=large --out plan.json")
 	u.run("rehearse planned --parameters Size=large")
 
-	// The cancelled rollout starts with an approval, so it deploys nothing.
+	// This rollout will be cancelled. Its only step waits for an approval, so it deploys nothing.
 	u.write("project/cancelled.yaml", "environments: {}\nsteps: [{type: com.gitlab.cd.steps.approval}]\n")
 	u.run("rollout run cancelled.yaml --environments environments.json --until-approval")
 	u.run("rollout cancel latest")

@@ -29,7 +29,8 @@ type StandIn struct {
 	twins map[string]twin
 }
 
-// twin is the emulator's copy of a sandbox resource. It exists because other resources in the emulator depend on it.
+// twin is a copy, in the AWS emulator, of a resource that this fake has created in the sandbox (Slipway's simulated AWS). The copy is
+// needed because resources in the emulator depend on the resource, and the emulator can't see the sandbox.
 type twin struct {
 	id     string
 	remove func() error
@@ -41,7 +42,7 @@ type Call struct {
 	Body                            []byte
 }
 
-// Open returns a stand-in without resources, and closes it at the end of the test.
+// Open returns a fake Cloud Control service that has no resources. The fake is closed at the end of the test.
 func Open(t testing.TB, emulator aws.Config, clk clock.Clock) (*StandIn, error) {
 	cloud, err := sandbox.Open(t.Context(), t.TempDir(), sandbox.Options{Clock: clk})
 	if err != nil {
@@ -56,7 +57,8 @@ func (s *StandIn) List() ([]sandbox.Resource, error) {
 	return s.cloud.List(s.t.Context(), sandbox.Filter{})
 }
 
-// Serve forwards a call to the sandbox. If a resource has a twin (a copy in the emulator), the caller sees the twin's ID.
+// Serve forwards a Cloud Control call to the sandbox (Slipway's simulated AWS). If a resource also has a copy in the AWS emulator, the
+// caller sees the ID of that copy.
 func (s *StandIn) Serve(w http.ResponseWriter, r *http.Request, c Call) error {
 	body := string(c.Body)
 	for id, twin := range s.twins {

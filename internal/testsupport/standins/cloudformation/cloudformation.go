@@ -20,12 +20,13 @@ type StandIn struct {
 	// ImportedBy has the names of the stacks that import each export.
 	ImportedBy map[string][]string
 	// Refuses, if set, makes the next change set execution or stack deletion fail, with this text as the reason. A change that affects only
-	// policies still succeeds.
+	// resource attributes such as DeletionPolicy still succeeds.
 	Refuses string
 	// Replaces, if set, makes every property change replace the resource. If it is "True", the change set shows the replacement. If it is
 	// "Conditional", the replacement becomes apparent only when the change set is executed.
 	Replaces string
-	// Intercept wraps every write. The callback that it receives performs the write.
+	// Intercept is called for every request that changes something, so that a test can observe it or make it fail. Calling do performs the
+	// request.
 	Intercept func(c intercept.Call, do func() error) error
 
 	cloud      *scripted.Cloud
@@ -33,7 +34,7 @@ type StandIn struct {
 	published  map[string][]byte // the published files, keyed by S3 object key
 }
 
-// Stack is a stack with its contents.
+// Stack is a stack in the fake CloudFormation.
 type Stack struct {
 	cfn.Stack
 	Body []byte
@@ -48,7 +49,7 @@ type Stack struct {
 
 const deleted = "DELETE_COMPLETE"
 
-// New returns a CloudFormation without stacks.
+// New returns a fake CloudFormation that has no stacks. It creates its resources in cloud.
 func New(cloud *scripted.Cloud) *StandIn {
 	return &StandIn{
 		Intercept:  func(_ intercept.Call, do func() error) error { return do() },
@@ -128,7 +129,7 @@ func (f *StandIn) StackPolicy(_ context.Context, name string) (string, error) {
 	return f.Find(name).Policy, nil
 }
 
-// ForbidReplacement sets a stack policy.
+// ForbidReplacement gives the stack a stack policy that denies Update:Replace.
 func (f *StandIn) ForbidReplacement(_ context.Context, name string) error {
 	return f.write("SetStackPolicy", name, func() { f.Find(name).Policy = "deny Update:Replace" })
 }

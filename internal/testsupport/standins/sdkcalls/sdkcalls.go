@@ -15,8 +15,8 @@ import (
 // Count returns the number of resources that exist.
 func (s *StandIn) Count() int { return len(s.all) }
 
-// NeededID returns a made-up ID for a prerequisite of the resource under test. If a provider parses IDs of the given type, the ID has AWS's
-// format.
+// NeededID returns a made-up physical ID for a resource that the resource under test depends on. If a provider parses the IDs of the given
+// resource type, the ID has the same format as on AWS.
 func (s *StandIn) NeededID(typeName string) string {
 	switch typeName {
 	case "AWS::EC2::VPCEndpoint":

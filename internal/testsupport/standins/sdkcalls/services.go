@@ -32,7 +32,7 @@ type StandIn struct {
 	ids int
 }
 
-// stored is a resource of a StandIn.
+// stored is one fake AWS resource, kept in memory.
 type stored struct {
 	id     string
 	fields doc
@@ -72,8 +72,8 @@ func (r *stored) merge(changes ...doc) {
 	}
 }
 
-// describe returns the resources that have the given ID prefix and all of the given fields. It also applies the next pending step of each
-// resource.
+// describe returns the fake resources whose ID starts with prefix and that have all the field values in with. If a resource is simulating a
+// slow operation, describe also advances that operation by one step.
 func (s *StandIn) describe(prefix string, with doc) (found []any) {
 	for _, r := range slices.Clone(s.all) {
 		if !strings.HasPrefix(r.id, prefix) || !direct.Covers("", "", r.fields, with) {
@@ -136,7 +136,8 @@ func listOr[Out any](field string, list []any, missing string) (any, error) {
 	return respond[Out](doc{field: list})
 }
 
-// changeWithSteps returns a function that applies a change to a resource, and queues the given steps for later describe calls.
+// changeWithSteps returns a function that simulates a slow operation on a fake resource. The function applies change at once, and queues
+// steps. Each later describe call applies one of the steps.
 func changeWithSteps(change doc, steps ...doc) func(*stored) doc {
 	return func(r *stored) doc {
 		r.merge(change)

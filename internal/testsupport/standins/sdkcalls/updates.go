@@ -106,7 +106,7 @@ func (s *StandIn) scalingPolicies(operation string, in doc) (any, error) {
 	panic("the stand-in does not have " + operation)
 }
 
-// removing is a change callback that deletes the resource immediately.
+// removing deletes a fake resource immediately. It can be passed as the change argument of the function on.
 func (s *StandIn) removing(r *stored) doc {
 	s.remove(r)
 	return nil
