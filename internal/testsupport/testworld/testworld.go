@@ -18,19 +18,20 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/state"
 )
 
-// World holds the stores and hooks that the engines of one test share.
+// World holds the in-memory stores of one test, and the hooks that intercept calls to them. All deploy engines in the test share them.
 type World struct {
 	// Objects and Log are the underlying stores, without fault injection. A test may replace them between calls to an engine.
 	Objects *memory.Objects
 	Log     *memory.RunLog
-	// Intercept wraps every call from an engine to a store. The callback that it receives performs the call.
+	// Intercept is called for every call that a deploy engine makes to a store, so that a test can observe it or make it fail. Calling do
+	// performs the call.
 	Intercept func(c intercept.Call, do func() error) error
 	// Guard fails the test if a call to a store is not allowed by the IAM role of the Lambda function that makes it. If the call's context
 	// names no function, the planner function is assumed.
 	Guard functionroles.Guard
 }
 
-// New returns a world with empty stores and no faults.
+// New returns a test environment with empty in-memory stores. No call to them is set up to fail yet.
 func New(t testing.TB) *World {
 	return &World{
 		Objects:   &memory.Objects{},
@@ -40,7 +41,8 @@ func New(t testing.TB) *World {
 	}
 }
 
-// Connect attaches the world's stores to e, and returns e. The engine's clock must already be set. Each engine represents one process.
+// Connect makes the deploy engine e use the test's in-memory stores, and returns e. The engine's clock must already be set. Each engine
+// represents one process.
 func (w *World) Connect(e *run.Engine) *run.Engine {
 	e.Objects = intercept.Objects(func(c intercept.Call, do func(objectstore.Store) error) error {
 		return w.Intercept(c, func() error { return do(w.Objects) })

@@ -46,7 +46,8 @@ func additions(before, now []*types.Package) []string {
 	return finder.names
 }
 
-// additionFinder walks a released declaration and its current form side by side, and collects the new names.
+// additionFinder compares a Go declaration in the last release with the same declaration now. It collects the exported names that have been
+// added, such as new fields and methods.
 type additionFinder struct {
 	names []string
 	// visited has the internal and unexported types that have been compared.

@@ -12,7 +12,8 @@ import (
 )
 
 func TestAdditions(t *testing.T) {
-	// module returns the importable packages of a test module, after replacing one placeholder comment with the given code.
+	// module returns the importable packages of a small test module. It first replaces the placeholder that place names, such as /*Entry*/,
+	// with the given code.
 	module := func(t *testing.T, place, code string) []*types.Package {
 		all := source{
 			{"internal/cache", `package cache

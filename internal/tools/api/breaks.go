@@ -106,8 +106,8 @@ func (names releasedNames) same(message string, old, now *types.Package) bool {
 	return m != nil && names.in(m[1], old) == names.in(m[2], now)
 }
 
-// in replaces the current type names in text with the names that they had in the release. The text is a type as apidiff prints it in a
-// message about package p.
+// in returns text with each Go type's current name replaced by the name that the type had in the release. The text is a type expression
+// from an apidiff message about package p.
 func (names releasedNames) in(text string, p *types.Package) string {
 	return typeName.ReplaceAllStringFunc(text, func(name string) string {
 		full := name
@@ -121,7 +121,7 @@ func (names releasedNames) in(text string, p *types.Package) string {
 	})
 }
 
-// breaks compares the released type with the type in its new package.
+// breaks lists the incompatible changes to a Go type that has moved to another package since the release.
 func (m move) breaks(now map[string]*types.Package, names releasedNames) []string {
 	// apidiff looks for the moved type, and the types that it refers to, under their old names. Add those names to the new package as
 	// aliases.

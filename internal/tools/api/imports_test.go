@@ -48,8 +48,9 @@ var publicImports = map[string]string{
 	"pkg/template":  templateImports,
 }
 
-// engineClients lists the only two dependencies of the engine that may import AWS SDK clients, and the clients that each may import. They
-// are exceptions because their public APIs have both the clients and types that the engine needs in one package.
+// engineClients lists the only two packages that the deploy engine may depend on although they import AWS SDK clients. It maps each to the
+// clients that it may import. Each of the two has types that the engine needs, and its public API keeps those types in the same package as
+// the clients.
 var engineClients = map[string]string{
 	"pkg/macro":  service + "cloudformation/... " + service + "s3",
 	"pkg/secret": service + "kms/... " + service + "secretsmanager " + service + "ssm/...",
@@ -73,7 +74,7 @@ func TestTheEngineLinksOnlyWhatIsListed(t *testing.T) {
 	})
 }
 
-// edge is one import. The paths of this module's packages are relative to the module.
+// edge is one import of a Go package by another. For a package in this module, the path is relative to the module.
 type edge struct {
 	from, to    string
 	fromLibrary bool

@@ -13,8 +13,8 @@ import (
 // them.
 type internalTypes struct {
 	names releasedNames
-	// current maps a type's name in the release to its current name. The field names holds the reverse map. Together they detect if two
-	// types have been merged into one, or one has been split into two.
+	// current maps an internal type's name in the release to its current name. The field names is the reverse map. Comparing the two maps
+	// shows whether two types have been merged into one, or one type has been split into two.
 	current map[string]string
 	// usable lists the internal types whose values other modules can obtain, for example as a function's result. A type that appears only
 	// as a parameter is not listed. Each entry holds the type as it was released and as it is now.
@@ -23,7 +23,7 @@ type internalTypes struct {
 
 func isInternal(path string) bool { return slices.Contains(strings.Split(path, "/"), "internal") }
 
-// pairPackage pairs the internal types that are reachable from the exported names of a package.
+// pairPackage matches each internal type that a package's exported names exposed in the release (old) with the type that has its place now.
 func (x *internalTypes) pairPackage(old, now *types.Package) {
 	for _, name := range old.Scope().Names() {
 		from := old.Scope().Lookup(name)
@@ -40,8 +40,9 @@ func (x *internalTypes) pairPackage(old, now *types.Package) {
 	}
 }
 
-// pair walks the released form (from) and the current form (to) of a type side by side. Where both have an internal type at the same
-// position, it records that the two correspond.
+// pair walks a Go type as it was released (from) and as it is now (to), side by side. Suppose that both use a type from an internal package
+// in the same place, such as a function's first result. pair then records that the two internal types correspond, even if their names
+// differ.
 func (x *internalTypes) pair(from, to types.Type, usable bool) {
 	type container interface{ Elem() types.Type }
 	to = types.Unalias(to)
@@ -96,7 +97,7 @@ func (x *internalTypes) pairMembers(from, to types.Type) {
 	}
 }
 
-// breaks lists the incompatible changes to the types in x.usable.
+// breaks lists the incompatible changes to those internal types whose values other modules can obtain (x.usable).
 func (x *internalTypes) breaks() (list []string) {
 	for _, p := range x.usable {
 		from := p[0]

@@ -161,13 +161,13 @@ func load(dir string) ([]*types.Package, error) {
 	return list, errors.Join(failed...)
 }
 
-// encoded is one package in a release's file.
+// encoded is the type information of one Go package, as it is stored in a file in released/.
 type encoded struct {
 	Path string
-	Data []byte // in the Go toolchain's export format
+	Data []byte // Data holds the package's types in the Go toolchain's export format.
 }
 
-// write encodes packages.
+// write encodes the type information of Go packages in the format of the files in released/.
 func write(list []*types.Package) ([]byte, error) {
 	var all []encoded
 	for _, p := range list {
@@ -201,8 +201,8 @@ func read(body []byte) ([]*types.Package, error) {
 	}
 	var list []*types.Package
 	for _, e := range all {
-		// Each package's data includes the types that it needs from other packages, so each package gets its own import map. apidiff matches the
-		// types by name.
+		// The export data of a package includes the types that it uses from other packages, so each package is decoded with a new, empty
+		// import map. A shared type is then decoded several times. That is harmless, because apidiff matches types by name.
 		p, err := gcexportdata.Read(bytes.NewReader(e.Data), token.NewFileSet(), map[string]*types.Package{}, e.Path)
 		if err != nil {
 			return nil, fmt.Errorf("decoding the released names of %s: %w", e.Path, err)

@@ -34,8 +34,9 @@ func main() {
 	benchrun.Main("benchinit", *rounds, func(dir string) error { return measure(dir, flag.Args(), *rounds, *asJSON) })
 }
 
-// row has the measurements of one function, with times in milliseconds. Times is the ratio of the function's fastest start to the fastest
-// start of a function that does nothing. The fastest starts are used because other load on the machine can only slow a start down.
+// row has the cold start measurements of one Lambda function, in milliseconds. The field Times is a ratio: the function's fastest start
+// divided by the fastest start of a function that does nothing. The fastest starts are used because other load on the machine can only slow
+// a start down.
 type row struct {
 	Function string  `json:"function"`
 	ArchiveB int     `json:"archiveBytes"`

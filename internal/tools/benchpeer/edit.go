@@ -59,7 +59,8 @@ func (b bench) compareEdits(ctx context.Context, s site) error {
 	return errors.Join(w.Flush(), b.writeCalls(tools, costs), figures.Check("bench-peer", results))
 }
 
-// measureEdits returns the cost of each round by tool. Each tool has its own stack, and the tools take turns.
+// measureEdits deploys a series of code edits with each tool, and returns what each deploy cost, keyed by tool. Each tool has its own
+// stack, and the tools take turns.
 func (b bench) measureEdits(ctx context.Context, s site, tools []tool) (map[string][]cost, error) {
 	s.proxy.setLatency(editLatency)
 	costs := map[string][]cost{}

@@ -73,7 +73,8 @@ type site struct {
 	proxy *latencyProxy
 }
 
-// atNewSite creates a site below dir, passes it to the measure callback, and then removes the site.
+// atNewSite sets up a temporary directory below dir and a new emulator behind a proxy. It passes them to the measure callback, and then
+// removes them.
 func (b bench) atNewSite(ctx context.Context, dir string, measure func(context.Context, site) error) error {
 	work, err := os.MkdirTemp(dir, "site-")
 	if err != nil {

@@ -15,9 +15,9 @@ const (
 	appRuns = "synthesizing"
 	// sampleEvery is the interval between checks of whether the measured process is idle.
 	sampleEvery = 3 * time.Millisecond
-	// idleSamples is the number of idle checks in a row after which the process counts as waiting for responses.
+	// idleSamples is how many checks in a row must find the measured process idle before it counts as waiting for AWS responses.
 	idleSamples = 8
-	// appSamples is the number of idle checks in a row after which the process counts as waiting for its CDK app.
+	// appSamples is how many checks in a row must find the measured process idle before it counts as waiting for its CDK app.
 	appSamples = 50
 )
 
@@ -29,12 +29,12 @@ type lockstep struct {
 	// arrived counts the requests of the current round trip. responded counts how many of those the emulator has responded to.
 	arrived, responded int
 	release            chan struct{}
-	// trips counts all round trips. duringApp counts the round trips that ended while the app was running.
+	// trips counts all of the process's network round trips. duringApp counts only those that ended while the CDK app was running.
 	trips, duringApp int
 }
 
-// hold calls forward to send a request to the emulator, and then blocks until the current round trip ends. It returns the sequence number
-// of that round trip.
+// hold calls forward to send a request to the emulator. It then blocks until the responses to all pending requests are released together,
+// which ends one round trip. It returns the sequence number of that round trip.
 func (l *lockstep) hold(ctx context.Context, forward func()) int {
 	l.mu.Lock()
 	l.arrived++
@@ -52,8 +52,8 @@ func (l *lockstep) hold(ctx context.Context, forward func()) int {
 	return trip
 }
 
-// monitor watches a process until ctx is done. When the process is waiting for responses, monitor ends the current round trip. When the
-// process is waiting for its CDK app, monitor lets the app finish.
+// monitor watches a process until ctx is done. When the process is waiting for AWS responses, monitor releases all withheld responses,
+// which counts as one round trip. When the process is waiting for its CDK app, monitor lets the app finish.
 func (l *lockstep) monitor(ctx context.Context, pid int, appFile string) {
 	var quiet, seen int
 	for ctx.Err() == nil {
@@ -93,7 +93,8 @@ func idle(pid string) bool {
 	return true
 }
 
-// runInLockstep runs one command of the tool, and returns its round trips and its requests.
+// runInLockstep runs one command of the tool, while the proxy counts how many network round trips the tool makes one after another. It
+// returns the counts and the requests.
 func (t tool) runInLockstep(ctx context.Context, at *latencyProxy, dir string, args []string) (*lockstep, []call, error) {
 	if _, err := os.Stat("/proc/self/task"); err != nil {
 		return nil, nil, fmt.Errorf("counting round trips needs Linux: %w", err)

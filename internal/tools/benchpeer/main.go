@@ -47,7 +47,7 @@ import (
 //go:embed baseline.json
 var baselineJSON []byte
 
-// baseline is a saved measurement of cdkd.
+// baseline holds saved benchmark results of cdkd, the deploy tool that Slipway is compared with.
 type baseline struct {
 	Peer    string `json:"peer"`
 	Machine string `json:"machine"`
@@ -261,7 +261,7 @@ func show(ours, theirs []row) error {
 	w := benchrun.Table(os.Stdout)
 	fmt.Fprintln(w, "away\tcommand\twall time\t\tof that, start\tCPU\t\tmemory\t\tcalls to S3\t\tother calls\t\t")
 	for i, o := range ours {
-		// A saved baseline may not include cdkd's startup time.
+		// t has cdkd's results. If they come from a saved file, they may lack the startup time.
 		t := theirs[i]
 		start := "?"
 		if t.StartS > 0 {

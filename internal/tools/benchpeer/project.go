@@ -9,7 +9,7 @@ import (
 	"path/filepath"
 )
 
-// functions is the number of handlers that examples/functions needs.
+// functions is the number of Lambda handlers that the app in examples/functions needs.
 const functions = 8
 
 // project is a copy of examples/functions that uses the npm packages of examples/orders.

@@ -21,7 +21,8 @@ import (
 type call struct {
 	service, operation string
 	began, ended       time.Time
-	// trip is the sequence number of the request's round trip. It is set only while the proxy counts round trips (see lockstep).
+	// trip says which of the process's sequential round trips this request belongs to. It is set only while the proxy counts round trips
+	// (see lockstep).
 	trip int
 }
 
@@ -38,7 +39,8 @@ type latencyProxy struct {
 	server *http.Server
 	// endpoints are the environment variables that point clients at the proxy.
 	endpoints []string
-	// steps is set while the proxy counts round trips. The proxy then adds no delay, and steps decides when each response is sent.
+	// steps is set while the proxy counts round trips instead of simulating latency. The proxy then adds no delay, and leaves it to this
+	// lockstep value to decide when each response is sent.
 	steps atomic.Pointer[lockstep]
 
 	mu      sync.Mutex

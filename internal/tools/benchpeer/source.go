@@ -21,7 +21,8 @@ const (
 	initCommand = "npx tsc && npx tsx app.ts"
 )
 
-// sourceGoals are the goals for Slipway's time as a fraction of the CDK CLI's time, when the app runs with tsxCommand.
+// sourceGoals holds Slipway's target times from saving a source file until its code is deployed, as fractions of the CDK CLI's time. It is
+// keyed by command. The targets apply if the CDK app is run with tsx.
 var sourceGoals = map[string]float64{"watch": 0.25, "deploy": 0.5}
 
 // contender is a tool being measured, with its own copy of the example project.
@@ -75,7 +76,7 @@ func (b bench) compareFromSource(ctx context.Context, s site, command string) er
 	return b.showFromSource(all, command)
 }
 
-// withApp returns the arguments with another value of --app.
+// withApp returns the command-line arguments with the value of --app replaced by app.
 func withApp(args []string, app string) []string {
 	args = slices.Clone(args)
 	args[slices.Index(args, "--app")+1] = app
@@ -103,7 +104,8 @@ func (c contender) measure(how string, deploy func() ([]call, error)) error {
 	return nil
 }
 
-// measureWatches starts the watch command of every tool that has such a command. The tools then take turns.
+// measureWatches measures how long each tool's watch command takes to deploy an edit. It skips the tools that have no such command. It
+// starts all the watch commands first, and then edits each tool's project in turn.
 func (b bench) measureWatches(ctx context.Context, at *latencyProxy, all []contender) error {
 	ctx, cancel := context.WithTimeout(ctx, time.Duration(b.rounds+1)*5*time.Minute)
 	defer cancel()

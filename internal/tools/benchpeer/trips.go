@@ -12,8 +12,8 @@ import (
 	"github.com/slipway-cdk/slipway/internal/tools/figures"
 )
 
-// standIn is a script that replaces the CDK app. It creates a marker file (see appRuns), waits until the file is gone, and then copies an
-// assembly. lockstep.monitor removes the file only when Slipway has nothing left to do but wait for the app.
+// standIn is a shell script that replaces the CDK app. It creates a marker file (see appRuns), waits until the file is gone, and then
+// copies a prebuilt cloud assembly. The benchmark removes the file only when Slipway has nothing left to do but wait for the app.
 const standIn = `touch ` + appRuns + `; while [ -e ` + appRuns + ` ]; do sleep 0.05; done; cp -R cdk.out/. "$CDK_OUTDIR"`
 
 // countedDeploys lists the deploys of the "trips" benchmark in order, each with its target number of round trips.

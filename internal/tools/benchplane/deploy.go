@@ -75,7 +75,8 @@ func (w *world) deploy(s scenario) (deployed, error) {
 	return d, err
 }
 
-// open returns the command.Plane for the mode being measured. It opens the Plane in the same way as the command line.
+// open returns the command.Plane (the backend that runs a command) for the mode being measured: --direct or a control plane. It opens the
+// Plane in the same way as the command line does.
 func (w *world) open(ctx context.Context, transport http.RoundTripper) (command.Plane, error) {
 	cfg := fakeplane.Config(transport)
 	if w.mode != direct {
@@ -89,8 +90,8 @@ func (w *world) open(ctx context.Context, transport http.RoundTripper) (command.
 	return p, nil
 }
 
-// compare measures how far the deploy's operations deviate from the ideal schedule. It considers only the operations after since. Its own
-// requests have no simulated latency and are not recorded.
+// compare measures how far the timing of a deploy's resource operations is from the ideal schedule. It considers only the operations after
+// the time since. The requests that compare itself sends have no simulated latency and are not recorded.
 func (w *world) compare(ctx context.Context, s scenario, since time.Time) (c schedule.Comparison, err error) {
 	asm, err := assembly.Read(s.dir)
 	if err != nil {

@@ -20,7 +20,7 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/run"
 )
 
-// The names of the functions.
+// These are the names of the control plane's Lambda functions.
 const (
 	planner     = "planner"
 	provisioner = "provisioner"
@@ -92,7 +92,7 @@ func (f *functions) release(function string, in *instance) {
 	f.idle[function] = append(f.idle[function], in)
 }
 
-// retire ends all idle instances.
+// retire discards all idle Lambda instances, so that the next invocations are cold starts.
 func (f *functions) retire() {
 	f.mu.Lock()
 	defer f.mu.Unlock()

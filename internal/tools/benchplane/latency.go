@@ -2,8 +2,8 @@ package main
 
 import "time"
 
-// These are the latencies of the model. They were chosen before the control plane was tuned, and they may be raised but never lowered.
-// docs/performance.md repeats them for readers. A figure without a source is an assumption.
+// These are the latencies that the benchmark simulates for AWS requests. They were chosen before the control plane was tuned, and they may
+// be raised but never lowered. docs/performance.md repeats them for readers. A figure without a source is an assumption.
 const (
 	// callerLatency is the round-trip time between the command line and the region. `make bench-peer` uses the same value, and
 	// https://github.com/sirupsen/napkin-math lists this value for a transatlantic round trip.
@@ -19,8 +19,8 @@ const (
 	// warmInvocation is Lambda's overhead for invoking a warm function. A minimal function responds in 13 ms on average
 	// (https://github.com/codetalkio/patterns-serverless-rust-minimal, benchmark/response-times.md).
 	warmInvocation = 15 * time.Millisecond
-	// coldInvocation is the assumed latency of a cold start. The minimal function cited for warmInvocation takes about 100 to 150 ms.
-	// Slipway's functions are much larger, and a new instance also has to open its connections.
+	// coldInvocation is the assumed latency of a Lambda cold start. A minimal function (the one cited for warmInvocation) takes about 100
+	// to 150 ms. Slipway's functions are much larger, and a new instance also has to open its connections.
 	coldInvocation = 400 * time.Millisecond
 
 	// s3Read and s3Write are the medians for small objects in S3 Standard within a region, as collected in
@@ -34,9 +34,10 @@ const (
 	// Measured from Lambda, DynamoDB's median latencies are 7.55 ms for PutItem, 25.3 ms for a transaction of 5 items and 32.1 ms for one
 	// of 25 (https://github.com/alexdebrie/dynamodb-performance-testing, put-batch-transaction-performance). Reads, queries and updates are
 	// assumed to take as long as PutItem, and smaller transactions as long as one of 5 items.
-	dynamoCall            = 8 * time.Millisecond
-	dynamoTransaction     = 25 * time.Millisecond
-	dynamoTransactionItem = 350 * time.Microsecond // dynamoTransactionItem is added for each item of a transaction after the fifth.
+	dynamoCall        = 8 * time.Millisecond
+	dynamoTransaction = 25 * time.Millisecond
+	// dynamoTransactionItem is the extra latency for each item of a DynamoDB transaction beyond the first five.
+	dynamoTransactionItem = 350 * time.Microsecond
 
 	// otherCall is the assumed latency of a request to STS, KMS, SSM, EventBridge, EC2 or the Step Functions API, and of each request that a
 	// provider makes.

@@ -1,5 +1,5 @@
-// Package machines runs the shipped state machines in a test's process. It is separate from package testworld, so that testworld does not
-// link the state machine interpreter.
+// Package machines runs the control plane's real Step Functions state machines inside a test's process. It is separate from package
+// testworld, so that testworld does not link the state machine interpreter.
 package machines
 
 import (
@@ -13,7 +13,7 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/run"
 )
 
-// ARNs holds the ARNs of the state machines. A machine without an ARN is not loaded.
+// ARNs holds the ARNs of the control plane's Step Functions state machines. New skips a state machine whose ARN is empty.
 type ARNs struct{ Run, Settle, Rollout string }
 
 // New returns a state machine executor that keeps its executions in memory. The executor is closed when the test ends. The state machines
@@ -36,7 +36,8 @@ func New(t testing.TB, arns ARNs, functions asl.Functions, clk clock.Clock) *asl
 	return x
 }
 
-// Handlers implements the Lambda functions of two state machines with one engine. The state machines are "run" and "settle".
+// Handlers implements the Lambda functions that two of the control plane's state machines invoke, all with one deploy engine. The state
+// machine "run" executes a command such as a deploy. The state machine "settle" recovers one that was interrupted.
 type Handlers struct{ Engine *run.Engine }
 
 // Invoke implements asl.Functions.
@@ -54,7 +55,8 @@ func (h Handlers) Invoke(ctx context.Context, function string, payload []byte) (
 	return nil, asl.ErrFunctionNotFound
 }
 
-// Response converts a handler's result to what Lambda returns to a state machine.
+// Response converts the result of one of the engine's Lambda handlers to what Step Functions would receive. A run.HandlerError becomes a
+// Lambda function error with the same name.
 func Response(out []byte, err error) ([]byte, error) {
 	if failed, ok := errors.AsType[*run.HandlerError](err); ok {
 		return nil, &asl.FunctionError{Type: failed.Name, Message: failed.Error()}
