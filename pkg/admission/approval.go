@@ -55,7 +55,8 @@ func (a Approval) check() error {
 	return checkPatterns(a.By)
 }
 
-// ttl parses the Expires field as a duration. It returns 0 if the value is invalid.
+// ttl returns how long a run waits for the approval. That is Expires as a duration, or the default if Expires is empty. It returns 0 if
+// Expires is invalid.
 func (a Approval) ttl() time.Duration {
 	if a.Expires == "" {
 		return defaultApprovalTTL
@@ -64,7 +65,7 @@ func (a Approval) ttl() time.Duration {
 	return life
 }
 
-// toRequest converts the approval settings to the form that is stored in a request. The receiver may be nil.
+// toRequest converts a rule's approval settings to the struct that the deploy engine stores with a run. It returns nil if a is nil.
 func (a *Approval) toRequest() *request.Approval {
 	if a == nil {
 		return nil

@@ -46,7 +46,8 @@ func (d *Desk) open(ctx context.Context, ref upload.Ref) (*archive, error) {
 	return &archive{object: object, reader: reader}, nil
 }
 
-// assembly reads the cloud assembly in the archive. It makes the asset paths relative to the archive, for the publisher.
+// assembly reads the cloud assembly in the uploaded zip file. It makes the path of each asset relative to the root of the zip file, because
+// the assets are later published from there.
 func (a *archive) assembly() (*assembly.Assembly, error) {
 	asm, err := assembly.ReadFS(a.reader.FS())
 	if err != nil {
@@ -104,7 +105,8 @@ func (a *archive) rootCause(err error) error {
 	return err
 }
 
-// upload returns a reference to the archive, to be stored in a request.
+// upload returns the S3 key, version and digest of the uploaded zip file. They are stored with the request, so that the file can be opened
+// again later.
 func (a *archive) upload() *run.Upload {
 	return &run.Upload{UploadRef: run.UploadRef{Key: a.object.Ref.Key, Version: a.object.Ref.Version}, Digest: a.reader.Digest(), Computed: a.computed}
 }
@@ -135,12 +137,13 @@ func (d *Desk) source(req run.Request) *source {
 	return &source{admitter: d, runID: cmp.Or(req.Root, req.RunID), from: *req.Upload, images: req.Images}
 }
 
-// source reads assets out of an admitted archive, entry by entry.
+// source reads the files of assets, one at a time, from an uploaded zip file that the admission policy has accepted.
 type source struct {
 	admitter *Desk
 	runID    string
 	from     run.Upload
-	// images are the container images that were uploaded outside the archive.
+	// images lists the container images that were uploaded separately from the zip file. It maps an asset ID to the digest of the image's
+	// manifest.
 	images map[string]string
 }
 

@@ -36,9 +36,9 @@ type Ask struct {
 	Of      runlog.Command
 	Stack   runlog.StackRef
 	Options run.Options
-	// Role is the ARN of the role that the upload requests. If it is "", the policy determines the role.
+	// Role is the ARN of the IAM role that the caller wants the command to run under. If it is "", the admission policy chooses the role.
 	Role string
-	// Own is the control plane's account.
+	// Own is the ID of the AWS account in which the control plane (the service that runs the deploys) is installed.
 	Own string
 }
 
@@ -46,7 +46,8 @@ type Ask struct {
 // a.Stack.Name. For any other command, it returns a.Stack.Name.
 func (a Ask) migrated() string {
 	var in tasks.HandoverInput
-	// A decoding error can be ignored here, because the run rejects such input later.
+	// Input that can't be decoded is treated as having no name. That is safe, because the migrate command rejects such input when it
+	// starts.
 	if a.Command != tasks.Migrate || a.Options.Task == nil || decodeStrict(a.Options.Task.Input, &in) != nil || in.Name == "" {
 		return a.Stack.Name
 	}
@@ -65,8 +66,7 @@ func Changes(command runlog.Command) bool {
 	return !slices.Contains(reading, command)
 }
 
-// condition is one requirement that a policy rule must meet to allow a request. Its unmetReason field says why one rule fails the
-// requirement. Its denialMessage field is the error that the caller gets if all of the caller's rules fail it.
+// condition is one requirement that a rule of the admission policy must meet to allow a request, such as allowing the stack's region.
 type condition struct {
 	holds                      func(Rule) bool
 	unmetReason, denialMessage string
@@ -129,7 +129,7 @@ func (p Policy) Decide(a Ask) (*run.Role, *diag.Diagnostic) {
 	return r.role(a).assumedBy(a.Who), nil
 }
 
-// ruleFor returns the first rule that allows a request.
+// ruleFor returns the first rule of the admission policy that allows a request. If no rule does, it returns a diagnostic that says why.
 func (p Policy) ruleFor(a Ask) (Rule, *diag.Diagnostic) {
 	rules := slices.Clone(p.Rules)
 	for _, c := range a.conditions() {
@@ -140,14 +140,16 @@ func (p Policy) ruleFor(a Ask) (Rule, *diag.Diagnostic) {
 	return rules[0], nil
 }
 
-// covers reports whether the caller has any rule for a stack, regardless of which commands the rule allows.
+// covers reports whether any rule of the policy matches both the caller and the stack (its name, account and region). It ignores which
+// commands the rule allows.
 func (p Policy) covers(a Ask) bool {
 	return slices.ContainsFunc(p.Rules, func(r Rule) bool {
 		return r.matchesCaller(a.Who) && matches(r.Stacks, a.Stack.Name) && r.allowsAccount(a) && r.allowsRegion(a)
 	})
 }
 
-// assumedBy returns the settings with which the engine assumes the role on behalf of a caller. r may be nil.
+// assumedBy returns the arguments for assuming the IAM role r on behalf of a caller: its ARN, the external ID and, if enabled, the source
+// identity. It returns nil if r is nil.
 func (r *Role) assumedBy(who Who) *run.Role {
 	if r == nil {
 		return nil
@@ -193,7 +195,8 @@ func (r Rule) allowsCommand(a Ask) bool {
 	if len(commands) == 0 {
 		commands = []string{string(runlog.CommandDeploy), string(runlog.CommandPlan), string(runlog.CommandCancel)}
 	}
-	about := a.Command == runlog.CommandPlan || a.Command == runlog.CommandCancel // only "plan" and "cancel" refer to another command
+	// A rule that allows a command (a.Of) also allows planning and cancelling it. For all other commands, a.Of is ignored.
+	about := a.Command == runlog.CommandPlan || a.Command == runlog.CommandCancel
 	return slices.Contains(commands, string(a.Command)) || about && slices.Contains(commands, string(a.Of))
 }
 
@@ -204,7 +207,8 @@ func (r Rule) allowsAccount(a Ask) bool {
 	return matches(r.Accounts, a.Stack.Account)
 }
 
-// role returns the rule's role for a request, or nil if none matches.
+// role returns the first of the rule's IAM roles that is in the stack's account. If the request asks for a specific role, only that role
+// matches. The result is nil if no role matches.
 func (r Rule) role(a Ask) *Role {
 	for _, role := range r.Roles {
 		if role.account() == a.Stack.Account && (a.Role == "" || a.Role == role.ARN) {

@@ -16,8 +16,9 @@ const (
 	maxFindingLength = 500
 )
 
-// checkFindings applies to an inbox upload the same checks that the CLI runs before uploading. It returns an error if a stack has
-// annotations or validation findings that block a deploy. Otherwise it returns each stack's warnings, in the same order as the stacks.
+// checkFindings checks the CDK annotations and validation findings of a cloud assembly that was uploaded directly to S3, as the CLI does
+// before its own uploads. It returns an error if any of them blocks a deploy. Otherwise it returns each stack's warnings, in the same order
+// as the stacks.
 func checkFindings(stacks []*assembly.Stack, o Options) ([]diag.Diagnostics, error) {
 	rules := findings.Rules{
 		Strict: o.Strict, StrictName: `"strict" in ` + upload.OptionsFile,

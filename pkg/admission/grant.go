@@ -13,7 +13,8 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/runlog"
 )
 
-// CommandApprove is the command that lets a rule's principals approve or reject rollouts of the rule's stacks.
+// CommandApprove is a value for Rule.Commands. It lets the rule's principals approve or reject a rollout (a staged deploy to several
+// environments) of the stacks that the rule lists.
 const CommandApprove runlog.Command = "approve"
 
 // RolloutKey returns the S3 key to which a caller uploads a command for a rollout (a staged deploy to several environments).
@@ -26,7 +27,8 @@ func RolloutKey(who, id string) string {
 // The methods return a denial as diag.Diagnostics.
 type Grant struct{ a uploadAdmission }
 
-// Grant returns the permissions of the principal who uploaded the message at key. It fails if the policy has no rule for that principal.
+// Grant returns what the admission policy allows the principal who uploaded a command for a rollout (a staged deploy to several
+// environments). key is the S3 key of that upload. Grant fails if no rule of the policy matches the principal.
 func (d *Desk) Grant(ctx context.Context, key string) (*Grant, error) {
 	p, ok := parseUploadKey(key)
 	if !ok || p.who.Principal == "" || !strings.HasPrefix(key, layout.RolloutMessage.Prefix(p.who.Principal)) {
@@ -48,24 +50,25 @@ func (g *Grant) denied(why string) error {
 	return diag.Diagnostics{*denied(Ask{Who: g.a.uploadKey.who}, why)}
 }
 
-// Principal returns the sender's verified identity.
+// Principal returns the verified identity (aws:userid) of the caller whose permissions g holds.
 func (g *Grant) Principal() string { return g.a.uploadKey.who.Principal }
 
-// Caller describes the sender for display, by its self-reported name and its verified identity.
+// Caller returns the text that names the principal who uploaded the command, in the form "NAME as ID". NAME is the given name, which is not
+// verified. ID is the verified identity.
 func (g *Grant) Caller(name string) string { return g.a.caller(name) }
 
-// Sent reports whether the message at the given S3 key was uploaded by the principal to whom this grant applies.
+// Sent reports whether the object at the given S3 key was uploaded by the same principal whose permissions g holds.
 func (g *Grant) Sent(key string) bool {
 	p, ok := parseUploadKey(key)
 	return ok && p.who == g.a.uploadKey.who
 }
 
-// Read reads the message, which must be no older than a day.
+// Read decodes the JSON command that the caller uploaded, and for which g was created. It rejects an upload that is more than a day old.
 func (g *Grant) Read(ctx context.Context, into any) error {
 	return asRejection(g.a.document(ctx, into))
 }
 
-// Stack returns an error unless the policy allows the sender's request for a stack.
+// Stack checks that the admission policy lets g's caller run ask.Command on ask.Stack. It returns an error if not.
 func (g *Grant) Stack(ask Ask) error {
 	ask.Who = g.a.uploadKey.who
 	ask.Own = g.a.admitter.Account
@@ -78,7 +81,8 @@ func (g *Grant) Stack(ask Ask) error {
 	return nil
 }
 
-// Origin returns an error unless the sender's rules allow HTTP requests to an origin.
+// Origin checks that the admission policy lets g's caller send HTTP requests to an origin (a scheme and host, such as
+// "https://example.com"). It returns an error if not.
 func (g *Grant) Origin(origin string) error {
 	if !slices.ContainsFunc(g.a.policy.Rules, func(r Rule) bool { return matches(r.Origins, origin) }) {
 		return g.denied("none of your rules has " + clip(origin) + " among its origins")
@@ -97,8 +101,9 @@ func (g *Grant) Function(arn, account, role string) (run.Role, error) {
 	return run.Role{}, g.denied("none of your rules has " + clip(arn) + " among its functions, and a role of its account")
 }
 
-// Request builds the engine's request for a run that a rollout starts on the sender's behalf. The s parameter supplies the cloud assembly
-// and the stacks. The sub parameter supplies the command and the stack parameters. Environment-agnostic stacks go to the given account.
+// Request builds the deploy engine's request for one step of a rollout (a staged deploy to several environments), with the permissions in
+// g. s names the cloud assembly and the stacks. sub holds the command and the stack parameters. Environment-agnostic stacks go to the given
+// account.
 func (g *Grant) Request(ctx context.Context, s Submission, sub run.Submission, account string) (run.Request, error) {
 	a := g.a
 	a.runID = s.RunID
@@ -135,7 +140,7 @@ func (g *Grant) WithUploadsOf(key string) *Grant {
 	return &other
 }
 
-// Assembly opens the sender's archive that has the given digest, and passes the assembly in that archive to the callback.
+// Assembly opens an uploaded zip file, identified by its digest, and calls use with the cloud assembly in it.
 func (g *Grant) Assembly(ctx context.Context, digest string, use func(*assembly.Assembly) error) error {
 	arch, asm, err := g.a.uploaded(ctx, digest)
 	if err == nil {
@@ -144,7 +149,8 @@ func (g *Grant) Assembly(ctx context.Context, digest string, use func(*assembly.
 	return asRejection(err)
 }
 
-// Role returns the role under which the policy allows the sender's request. The zero value means the control plane's own permissions.
+// Role returns the IAM role that the admission policy assigns to the command in ask, or an error if g's caller may not run the command. The
+// zero Role means that no role is assumed, and the control plane uses its own permissions.
 func (g *Grant) Role(ask Ask) (run.Role, error) {
 	ask.Who = g.a.uploadKey.who
 	ask.Own = g.a.admitter.Account
@@ -155,7 +161,7 @@ func (g *Grant) Role(ask Ask) (run.Role, error) {
 	return *cmp.Or(role, &run.Role{}), nil
 }
 
-// Covers reports whether the sender has any rule for a stack.
+// Covers reports whether any rule of the admission policy matches both g's caller and the stack, regardless of the command.
 func (g *Grant) Covers(stack runlog.StackRef) bool {
 	return g.a.policy.covers(Ask{Who: g.a.uploadKey.who, Stack: stack, Own: g.a.admitter.Account})
 }

@@ -47,7 +47,8 @@ const policyVersion = 1
 type Policy struct {
 	Version int    `json:"version"`
 	Rules   []Rule `json:"rules"`
-	// Plans are CEL expressions that can refuse the planned changes of a deploy or destroy. They apply whichever rule allowed the request.
+	// Plans are CEL expressions that inspect the changes that a deploy or destroy would make, and can block it. They apply to every
+	// request, regardless of which entry of Rules allowed it.
 	Plans []plan.Policy `json:"plans,omitempty"`
 	// CloudControl selects the resource types that every run sends through Cloud Control: "all", "AWS::S3::Bucket" or "AWS::RDS::*".
 	CloudControl provider.TypePatterns `json:"cloudControl,omitempty"`
@@ -80,8 +81,8 @@ type Rule struct {
 	// Options lists the dangerous options that the rule allows. An option is dangerous if it destroys data or bypasses a protection. "*"
 	// allows all such options.
 	Options []string `json:"options,omitempty"`
-	// Functions are the ARNs of the Lambda functions that a rollout (a staged deploy to several environments) may invoke. A function is
-	// invoked with the entry of Roles that is in the function's account.
+	// Functions are the ARNs of the Lambda functions that a rollout (a staged deploy to several environments) may invoke. To invoke one,
+	// the rollout assumes a role from the Roles field that is in the same account as the Lambda function.
 	Functions []string `json:"functions,omitempty"`
 	// Origins are the HTTP origins to which a rollout may send events and probes, such as "https://*.example.com".
 	Origins []string `json:"origins,omitempty"`
@@ -241,8 +242,8 @@ func (r Rule) check() error {
 	return nil
 }
 
-// RolesFor returns the ARNs of the execution roles that runs of a stack may use, across all callers. Like Decide, it takes only the first
-// role per account from each rule. If stack is "", it considers all rules.
+// RolesFor returns the ARNs of the IAM roles that any caller's deploy of a stack may assume. If a rule lists several roles in one account,
+// only the first is returned, because that is the default. If stack is "", it returns the roles for all stacks.
 func (p Policy) RolesFor(stack, region string) []string {
 	var roles []string
 	for _, r := range p.Rules {

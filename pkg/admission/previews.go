@@ -25,7 +25,7 @@ type Previews struct {
 	MaxCount int `json:"maxCount"`
 }
 
-// check validates the settings. p may be nil.
+// check returns an error if MaxLife or MaxCount is out of range. A nil p is valid.
 func (p *Previews) check() error {
 	switch {
 	case p == nil:
@@ -43,8 +43,9 @@ func (p *Previews) maxTTL() time.Duration {
 	return life
 }
 
-// previewConditions returns what a rule must allow, as far as previews (temporary groups of stacks) are concerned. It trusts the request's
-// claim to be for a preview. The engine verifies later, under each stack's lock, that only that preview's stacks change.
+// previewConditions returns the checks on a policy rule's Previews field. A preview is a temporary group of stacks. Deploying one needs a
+// rule that has the field, with a long enough MaxLife. Changing any other stack needs a rule without the field. The request's claim to be
+// for a preview is trusted here. The deploy engine later verifies, under each stack's lock, that only that preview's stacks change.
 func (a Ask) previewConditions() []condition {
 	const none = "none of your rules for the stack allows "
 	group := a.Options.Group

@@ -9,7 +9,8 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/run"
 )
 
-// Publisher publishes assets from admitted archives. It reads only the assets that are not published yet.
+// Publisher publishes the assets in an uploaded cloud assembly, after the admission policy has accepted the upload. It does not read the
+// assets that are already published.
 type Publisher struct {
 	Desk   *Desk
 	Bucket asset.Bucket

@@ -73,7 +73,8 @@ func (d *Desk) query(ctx context.Context, runID string, command runlog.Command, 
 	return a, sub, asRejection(err)
 }
 
-// requestOf returns the request of the run that a submission refers to. If there is no such run, it returns the given error.
+// requestOf returns the stored request of the earlier run whose ID is sub.Run, such as a deploy to cancel or approve. If that run does not
+// exist, it returns the error passed as unknown.
 func (d *Desk) requestOf(ctx context.Context, sub Submission, unknown error) (run.Request, error) {
 	if !run.ValidRunID(sub.Run) {
 		return run.Request{}, unknown
@@ -105,8 +106,8 @@ func (d *Desk) Cancellation(ctx context.Context, runID string, ref run.UploadRef
 	return sub.Run, a.caller(sub.Caller), nil
 }
 
-// listStacks describes the deployed stacks for which the caller has a rule. The entries contain only names and counts, and no property or
-// output values.
+// listStacks describes the deployed stacks that the caller may see, meaning that a rule of the admission policy matches both the caller and
+// the stack. The entries contain only names and counts, and no property or output values.
 func (a *uploadAdmission) listStacks(ctx context.Context) ([]stacklist.Entry, error) {
 	states := stackstate.New(a.admitter.Engine.States, a.admitter.Engine.Log)
 	all, err := states.List(ctx)

@@ -39,7 +39,8 @@ func rejection(summary, detail, next string) diag.Diagnostics {
 	return diag.Diagnostics{{Severity: diag.Error, Summary: summary, Detail: detail, Next: next}}
 }
 
-// asRejection converts an error that the upload caused into diagnostics. It returns service errors unchanged.
+// asRejection converts an error that is the uploader's fault, such as an invalid zip file, into diagnostics for the user. It returns other
+// errors, such as an S3 failure, unchanged.
 func asRejection(err error) error {
 	var no *upload.Refusal
 	var diags diag.Diagnostics

@@ -21,14 +21,14 @@ type Report struct {
 	Plans []plan.StackView `json:"plans,omitempty"`
 	// Outputs has the stack's outputs after its run.
 	Outputs map[string]any `json:"outputs,omitempty"`
-	// Task is the result of a command that operates on a stack's state.
+	// Task is the result of a command other than a deploy, such as `slipway state pull` or `slipway state list`.
 	Task request.TaskReport `json:"task,omitzero"`
 }
 
-// reports describes the versioned format of Report documents.
+// reports describes how a stored Report is versioned: the JSON key that holds the format version, and the newest version that is supported.
 var reports = format.Document{Member: "version", Newest: 1}
 
-// ReadReport decodes the report that was read from key.
+// ReadReport decodes the JSON document in which the control plane returns a command's result. key is the S3 key from which body was read.
 func ReadReport(key string, body []byte) (*Report, error) {
 	r := &Report{}
 	if err := reports.Decode(key, body, r); err != nil {
@@ -37,7 +37,7 @@ func ReadReport(key string, body []byte) (*Report, error) {
 	return r, nil
 }
 
-// ReportAPI is the part of the S3 client that reports are written with.
+// ReportAPI is the part of the S3 client that is needed to write a command's result for the caller.
 type ReportAPI interface {
 	PutObject(context.Context, *sdk.PutObjectInput, ...func(*sdk.Options)) (*sdk.PutObjectOutput, error)
 }

@@ -33,7 +33,8 @@ func (a *uploadAdmission) review(ctx context.Context, sub Submission) (approval.
 	notWaiting := rejection("run "+clip(sub.Run)+" is not waiting for approval", "it does not exist, needs none, has been decided, or has ended",
 		"`slipway runs list` shows the runs that wait.")
 	req, err := a.admitter.requestOf(ctx, sub, notWaiting)
-	// A run with a Root is one stack's part of a larger run. Check the policy against that larger run, which the caller submitted.
+	// A command on several stacks has one parent run, and a child run for each stack. Root is the parent's ID. Check the policy against the
+	// parent, because that is what the caller submitted.
 	if err == nil && req.Root != "" {
 		req, err = engine.Request(ctx, req.Root)
 	}
@@ -85,8 +86,8 @@ func (a *uploadAdmission) review(ctx context.Context, sub Submission) (approval.
 	return asked, nil
 }
 
-// digestOf returns a digest that identifies the plans shown to a reviewer. The stored plans of a run never change, so the run ID and the
-// reviewer's stacks are enough to identify the plans.
+// digestOf returns a hash that identifies the planned changes shown to a reviewer. It hashes only the run ID and the stacks that the
+// reviewer may see. That is enough, because a run's planned changes are never modified once they are stored.
 func digestOf(runID string, stacks []runlog.StackRef) string {
 	return fmt.Sprintf("%x", sha256.Sum256(fmt.Appendf(nil, "%q %q", runID, stacks)))
 }

@@ -15,8 +15,8 @@ func (a *uploadAdmission) viewStacks(ctx context.Context, q stackview.Query) (st
 	return stackview.Reader{States: e.States, Log: e.Log, Objects: e.Objects, Plans: e.PlanViews, Access: a.rights}.Read(ctx, q)
 }
 
-// rights returns the caller's access to a stack. The caller can see the stack if any of the caller's rules covers it. The caller can also
-// read the values in the stack's state if the policy allows the caller to run `slipway state pull`.
+// rights returns what the caller may see of a stack in the web console. The caller sees names if any rule of the admission policy matches
+// both the caller and the stack. The caller also sees property and output values if the policy lets it run `slipway state pull`.
 func (a *uploadAdmission) rights(stack runlog.StackRef) stackview.Rights {
 	ask := Ask{Who: a.uploadKey.who, Command: tasks.StatePull, Stack: stack, Own: a.admitter.Account}
 	rights := stackview.Rights{Names: a.policy.covers(ask)}

@@ -121,8 +121,8 @@ func (s Submission) Encode() ([]byte, error) {
 	return b.Bytes(), nil
 }
 
-// Options is the content of slipway.json, an optional file in an archive that is uploaded to an inbox. The file specifies how to deploy
-// the archive.
+// Options is the content of slipway.json, which says how to deploy a cloud assembly. The file is an optional part of a zipped assembly that
+// is uploaded to an inbox (an S3 prefix where every upload starts a deploy).
 type Options struct {
 	Version int `json:"version"`
 	// Stacks selects stacks by name, path or glob, like the arguments of `slipway deploy`. If it is empty, all stacks are deployed.
@@ -144,7 +144,8 @@ type Options struct {
 // decodeStrict decodes one JSON document. It rejects unknown fields, so that an older control plane does not silently ignore a new option.
 func decodeStrict(b []byte, into any) error { return input.DecodeKnown(b, into) }
 
-// toStandardJSON checks the size of a hand-written document and converts it to standard JSON.
+// toStandardJSON converts a JSON file that a person wrote, which may contain comments, to standard JSON. It rejects a file that is too
+// large.
 func toStandardJSON(b []byte) ([]byte, error) {
 	if err := input.Size(int64(len(b)), limits.Settings); err != nil {
 		return nil, err
@@ -152,10 +153,10 @@ func toStandardJSON(b []byte) ([]byte, error) {
 	return input.JSON(b)
 }
 
-// parsedKey is the parsed S3 key of an upload.
+// parsedKey holds the parts of an upload's S3 key: who uploaded the object, and the rest of the key.
 type parsedKey struct {
 	who Who
-	// rest is the part of the key that follows the caller's prefix.
+	// rest is the part of the S3 key after the prefix that names the uploader, such as "uploads/{aws:userid}/".
 	rest string
 }
 
