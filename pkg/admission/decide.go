@@ -68,7 +68,8 @@ func Changes(command runlog.Command) bool {
 
 // condition is one requirement that a rule of the admission policy must meet to allow a request, such as allowing the stack's region.
 type condition struct {
-	holds                      func(Rule) bool
+	holds func(Rule) bool
+	// unmetReason says why one rule fails the requirement. denialMessage is the caller's error if no rule meets it.
 	unmetReason, denialMessage string
 }
 

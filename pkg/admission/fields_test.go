@@ -95,8 +95,8 @@ var harmlessFields = map[string]string{
 		request.Task: input templates`,
 }
 
-// inputs maps each command other than deploy, destroy and the like (such as drift or import) to the zero value of the Go struct that holds
-// its arguments. The value is nil if the command takes no arguments.
+// inputs maps each maintenance command, such as drift or import, to the zero value of the Go struct that holds its arguments.
+// The value is nil if the command takes no arguments.
 var inputs = map[runlog.Command]any{
 	tasks.Drift: tasks.DriftInput{}, tasks.DriftAccept: tasks.DriftInput{}, tasks.DriftRevert: tasks.DriftInput{},
 	tasks.EventsPrune: tasks.PruneInput{}, tasks.History: tasks.PullInput{}, tasks.Scrub: nil,
