@@ -178,7 +178,7 @@ func tags(list []any) bool {
 	return true
 }
 
-// unmatched returns the positions in two lists that are left over when equal items are paired off.
+// unmatched pairs each item of a with an equal item of b. It returns the indexes of the items in each list that have no partner.
 func (c *comparer) unmatched(path []string, a, b []any) (restA, restB []int) {
 	used := make([]bool, len(b))
 	at := join(path, "*")

@@ -26,8 +26,8 @@ func StatefulReplacements(changes []Change) []Change {
 	return out
 }
 
-// stateful reports whether deleting a deployed resource loses data. It is true if either t or Slipway's built-in schema of the type says
-// so.
+// stateful reports whether deleting a resource of the type typ loses data. It checks both the given schema t and the schema that is built
+// into Slipway, and returns true if either marks the type as stateful.
 func stateful(t *schema.Type, typ string) bool {
 	embedded, known := schema.Lookup(typ)
 	return known && embedded.Stateful || t != nil && t.Stateful
@@ -45,8 +45,8 @@ func (d *differ) replacement(c *Change, was *state.Resource) {
 	c.DeleteFirst = oldType != nil && oldType.DeleteBeforeCreate
 	if c.DeleteFirst {
 		if c.Retain {
-			// This type allows only one such resource at a time, so the old one must be deleted despite UpdateReplacePolicy: Retain.
-			// CloudFormation also ignores the policy in this case.
+			// For this resource type, the old resource and its replacement can't exist at the same time. The old one must therefore be
+			// deleted despite UpdateReplacePolicy: Retain. CloudFormation also ignores the policy in this case.
 			c.Retain = false
 			d.diags = append(d.diags, diag.Diagnostic{
 				Severity: diag.Warning, LogicalID: c.LogicalID, Path: "UpdateReplacePolicy", Summary: "the old " + c.LogicalID + " is deleted, not retained",
@@ -87,8 +87,10 @@ func replacementCauses(changes []PropertyChange) []string {
 }
 
 // renames reports an error if a new resource has the same type and custom name as a removed resource. This usually means that the logical
-// ID has changed. The new resource would be created first, and AWS would reject the duplicate name. A resource that is really a setting of
-// another resource, such as a queue's policy, is exempt. The new resource simply takes over that setting.
+// ID has changed. The new resource would be created first, and AWS would reject the duplicate name.
+//
+// A resource that is really a setting of another resource, such as a queue's policy, causes no error. The setting is then simply managed
+// under the new logical ID.
 func (d *differ) renames() diag.Diagnostics {
 	leaving := map[string][]string{} // the logical IDs of removed resources, by type and custom name
 	keys := map[string][]string{}
@@ -150,8 +152,9 @@ func FixedName(t *schema.Type, properties map[string]any) (property, name string
 	return key[0], name
 }
 
-// customName joins the values of the properties that identify a resource into one string. The key parameter lists those properties. Two
-// resources get the same string only if their names are equal. It returns "" if AWS generates the name or the name is not known yet.
+// customName builds a string by which the custom names of two resources can be compared. It joins the values of the properties listed in
+// key, such as QueueName. Two resources get the same string only if their names are equal. The result is "" if AWS generates the name, or
+// if the name is not known yet.
 func customName(key []string, properties map[string]any) string {
 	if len(key) == 0 || properties[key[0]] == nil {
 		return ""
@@ -168,13 +171,14 @@ func customName(key []string, properties map[string]any) string {
 	return name.String()
 }
 
-// identity lists the settable properties that together identify a resource to its service. The name comes first.
+// identity lists the properties that together make a resource unique in AWS, such as a queue's QueueName. It lists only properties that a
+// template can set, and the name comes first.
 //
-// If a template can set every part of the primary identifier, the list consists of those parts. Otherwise it starts with the create-only
-// property that names the resource, such as Name or a queue's QueueName. The properties that scope that name follow. These are the other
-// parts of the identifier or the ARN, and the create-only names of parent resources.
+// If a template can set every part of the schema's primary identifier, the list consists of those parts. Otherwise it starts with the
+// create-only property that names the resource. It continues with the properties that say where that name must be unique: the other parts
+// of the identifier or the ARN, and the create-only names of parent resources.
 //
-// The list is empty for types whose names need not be unique, such as a task definition's family or a layer's name.
+// The list is empty for resource types whose names need not be unique, such as an ECS task definition's family or a Lambda layer's name.
 func identity(t *schema.Type) []string {
 	if t == nil {
 		return nil
@@ -241,7 +245,7 @@ func identifies(t *schema.Type, names ...string) bool {
 	return slices.ContainsFunc(t.AdditionalIdentifiers, named) || slices.ContainsFunc(names, isAttribute)
 }
 
-// arnFields lists the placeholders of an ARN template.
+// arnFields lists the names of the placeholders in an ARN pattern, such as "Region" for ${Region}.
 func arnFields(arn string) []string {
 	var out []string
 	for {

@@ -147,7 +147,7 @@ func physicalID(id, typ string) string {
 	return "physical-" + id
 }
 
-// attributeValue returns a value of the attribute's schema type.
+// attributeValue makes up a value for a resource's attribute: a list of ARNs if the schema says that it is a list, and one ARN otherwise.
 func attributeValue(id, typ, name string) any {
 	value := "arn:aws:demo:eu-west-1:123456789012:" + id + "/" + name
 	if t, ok := schema.Lookup(typ); ok {

@@ -22,8 +22,9 @@ type Input struct {
 	Conditions map[string]bool
 	// Dependencies is the result of template.Dependencies.
 	Dependencies map[string][]template.Reference
-	// Scope holds the values that expressions may refer to, such as parameters and imports. The values of resources come from Record.
-	// The one exception is the evaluation of outputs, which uses Scope.Resources if the caller has set it.
+	// Scope holds the values that the template's expressions may refer to, such as parameters and imports. Ref and Fn::GetAtt values of
+	// resources come from the Record field (the stack's state) instead. Only when outputs are evaluated do they come from Scope.Resources,
+	// if the caller has set it.
 	Scope *intrinsic.Scope
 	// Schema returns the schema of a resource type. If it is nil, schema.Lookup is used.
 	Schema func(typ string) (*schema.Type, bool)
@@ -31,8 +32,8 @@ type Input struct {
 	// "***", so this package can't detect a change. The caller detects changes by keeping digests of the values.
 	ChangedParameters map[string]bool
 	// Kept is an optional callback that detects changed secrets. It is called for each property value that derives from a secret (see
-	// Scope.Secret), and m says where that value is. It returns the value as the state stores it, and whether the secret is unchanged. If
-	// Kept is set, ChangedParameters is ignored.
+	// Scope.Secret). The parameter m has the path of that value within the resource's properties. Kept returns the value as the stack's
+	// state stores it, and whether the secret is unchanged. If Kept is set, ChangedParameters is ignored.
 	Kept func(logicalID string, m intrinsic.Mark) (recorded any, same bool)
 	// StackTags are added to every resource that supports tags. See WithStackTags.
 	StackTags map[string]string
@@ -42,25 +43,26 @@ type Input struct {
 	// Recreate has the logical IDs of the resources to replace even if they are unchanged. Each map value says how to create the replacement:
 	// "sdk" for the service's own API, or "cc-api" for Cloud Control. The state's provisionedBy field uses the same values.
 	Recreate map[string]string
-	// ServiceDecides is called if a conditionally create-only property changes. It reports whether the deploy would try an update first, and
-	// leave it to the AWS service to demand a replacement. It may be nil.
+	// ServiceDecides is called if a property changes that the schema marks as conditionally create-only. Only the AWS service knows whether
+	// such a change needs a replacement. ServiceDecides reports whether the deploy would try an update first, and let the service decide.
+	// It may be nil.
 	ServiceDecides func(logicalID string, desired map[string]any) bool
-	// ReplaceStateful allows replacing a stateful resource when an update turns out to require a replacement (see ServiceDecides).
+	// ReplaceStateful allows replacing a resource that stores data, if AWS rejects its update during the deploy and demands a replacement
+	// (see ServiceDecides).
 	ReplaceStateful bool
 	// Outside predicts whether a value from outside the template, such as an import or a nested stack's output, will change. It returns
 	// ReplaceAlways if it will, ReplaceMaybe if it may, and ReplaceNever otherwise. The reader parameter is the logical ID of the resource
 	// that uses the value, if any. If Outside is nil, such values never cause a replacement.
 	Outside func(reader, ref string) schema.Replacement
-	// NestedOutputs, if set, predicts the attributes (outputs) of a nested stack, or returns nil. soFar is the diff computed up to that
-	// point.
-	// It already has the nested stack's desired properties.
+	// NestedOutputs, if set, predicts the outputs of a nested stack, which its parent reads with Fn::GetAtt. It may return nil. soFar is
+	// the part of the parent's diff that is already computed, and includes the desired properties of the nested stack's resource.
 	NestedOutputs func(logicalID string, soFar Result) map[string]any
 	// Again is the set of resources that must be updated even if their properties are unchanged.
 	Again map[string]bool
 	// Unvalidated leaves the validation of property values to AWS. A value that the schemas forbid is only a warning.
 	Unvalidated bool
-	// Closed is true if the deploy target rejects every value that the schemas forbid, as the simulated AWS of --local does. Real AWS accepts
-	// some such values, so those violations (schema.Problem.Doubtful) are certain to fail only if Closed is true.
+	// Closed is true if the deploy goes to an environment that enforces the schemas strictly, as the simulated AWS of --local does. Real
+	// AWS accepts some values that its schemas forbid (schema.Problem.Doubtful). Such a value is certain to fail only if Closed is true.
 	Closed bool
 }
 

@@ -22,8 +22,8 @@ type Loss struct {
 // notKnown represents a value that is unknown until the deploy. The checks assume the worst case for such a value.
 const notKnown = "\x00"
 
-// lossOf describes how a change weakens a setting that protects data, such as a retention period. It returns "" if it does not. "was" has
-// the old values and "is" has the new ones. They are slices because the setting may occur in several items of a list.
+// lossOf describes how a change weakens a setting that protects data, such as a retention period. It returns "" for a harmless change.
+// "was" has the setting's old values and "is" has the new ones. Both are slices, because the setting may occur in several items of a list.
 func lossOf(s resourcetype.Safeguard, was, is []string) string {
 	name := strings.ReplaceAll(s.Path, ".*", "")
 	switch {
@@ -120,7 +120,8 @@ func below(pattern, path []string) (rest []string, ok bool) {
 	return pattern[len(path):], true
 }
 
-// valuesAt returns the scalars at a path in v. The result contains "" for each matching position that has no scalar.
+// valuesAt returns the scalars at a path in v, as text. Where the path passes through a list, it visits every item. If the last key is
+// missing or its value is not a scalar, the result has "" in that place.
 func valuesAt(v any, path []string) []string {
 	if len(path) == 0 {
 		s, _ := scalar.Format(v)

@@ -97,8 +97,8 @@ func namesStack(v any, stack string) bool {
 	return hasText(v, func(text string) bool { return text == stack || strings.Contains(text, ":stack/"+stack+"/") })
 }
 
-// groupsStack reports whether a resource group selects its members by this CloudFormation stack. A group without a query does so by
-// default. A stack-based query without a StackIdentifier also defaults to this stack.
+// groupsStack reports whether an AWS::ResourceGroups::Group selects its members by their belonging to this CloudFormation stack. That is
+// the default for a group without a query or a configuration. It is also the default for a stack-based query that has no StackIdentifier.
 func groupsStack(properties map[string]any, stack string) bool {
 	if properties["ResourceQuery"] == nil {
 		return properties["Configuration"] == nil
@@ -126,8 +126,8 @@ var cdkDeploy = lazy.Regexp(`\bcdk(?:@\S+)? (?:[^"\n;&|]* )?deploy\b((?:\\"|[^"\
 // runsCDKDeploy reports whether a buildspec runs `cdk deploy` either on the given stack or without any stack argument.
 func runsCDKDeploy(spec, stack string) bool {
 	for _, command := range cdkDeploy().FindAllStringSubmatch(spec, -1) {
-		// This exact form is the self-mutation step of CDK Pipelines, which always deploys its own stack. The check by name below could miss
-		// it, because the step uses the stack's construct path.
+		// A command of exactly this form is the self-mutation step of CDK Pipelines, which always deploys the pipeline's own stack. The
+		// code below could miss it, because it looks for the stack's name and this command has the stack's construct path.
 		if strings.HasPrefix(command[0], "cdk -a ") && strings.HasSuffix(command[0], " --require-approval=never --verbose") {
 			return true
 		}

@@ -40,8 +40,8 @@ func (n *networks) add(r *template.Resource, properties map[string]any) {
 	}
 	written, known := properties["CidrBlock"].(string)
 	if !known || strings.Contains(written, dynamicReference) {
-		// The CIDR block is not known yet. If it is an IPv4 block of the VPC, and not a subnet's or an IPv6 block, note that the list of the
-		// VPC's blocks is incomplete.
+		// The CIDR block is not known yet. If this resource adds an IPv4 block to the VPC, note that not all of the VPC's blocks are known.
+		// An unknown subnet block or IPv6 block does not matter here.
 		n.open[vpc] = n.open[vpc] || !network.DividesVPC && (properties["CidrBlock"] != nil || properties["Ipv4IpamPoolId"] != nil)
 		return
 	}

@@ -20,7 +20,7 @@ type OutputSet struct {
 	// Values holds the output values by output name, as in the state. An exported output has a second entry under its export name. A value
 	// that derives from a NoEcho parameter is "***".
 	Values map[string]any
-	// Exports are the keys of Values that are export names.
+	// Exports is the set of export names. Each of them is also a key in the Values map.
 	Exports map[string]bool
 	// Sources maps each export name to the name of its output.
 	Sources map[string]string
@@ -30,7 +30,7 @@ type OutputSet struct {
 	Failed []string
 	// UnknownRefs holds the references that each unknown value depends on. It is keyed in the same way as Values.
 	UnknownRefs map[string][]string
-	// Changes lists the differences between the outputs in the state and those in Values and Unknown, sorted by name.
+	// Changes lists the differences between the stored outputs and the new ones (the Values and Unknown fields), sorted by name.
 	Changes     []OutputChange
 	Diagnostics diag.Diagnostics
 }
@@ -44,9 +44,9 @@ func Outputs(in Input) (changes []OutputChange, values map[string]any, unresolve
 	return set.Changes, set.Values, slices.Sorted(slices.Values(slices.Concat(set.Unknown, set.Failed)))
 }
 
-// EvaluateOutputs evaluates all outputs except those whose condition is false (docs/state-format.md#outputs-and-exports). References to
-// resources are resolved from Input.Scope.Resources if that field is set, and from the state otherwise. The field is set in the
-// Result.Scope that Compute returns.
+// EvaluateOutputs evaluates all outputs except those whose condition is false (docs/state-format.md#outputs-and-exports). It takes the Ref
+// and Fn::GetAtt values of resources from in.Scope.Resources, or from the stack's state if that field is not set. To predict the outputs
+// after a deploy, pass the Result.Scope from Compute, which has that field set.
 func EvaluateOutputs(in Input) OutputSet {
 	o := &outputs{in: in, set: OutputSet{Values: map[string]any{}, Exports: map[string]bool{}, Sources: map[string]string{}}, withheld: map[string]bool{}, kept: map[string]bool{}}
 	o.set.UnknownRefs = map[string][]string{}
@@ -108,8 +108,8 @@ func (o *outputs) warn(name, summary, detail string) {
 	})
 }
 
-// unresolved adds a warning that part of an output can't be resolved. If the cause is an exceeded limit, the warning keeps the error's own
-// text. The planner recognizes that text, and rejects the deploy.
+// unresolved adds a warning that part of an output can't be resolved. If the cause is that the template exceeds a limit, the warning has
+// the original error's text. The code that plans the deploy looks for that text, and then rejects the deploy.
 func (o *outputs) unresolved(name, what string, err error) {
 	if exceeded := budget.Exceeded(diag.From(err)); exceeded != nil {
 		exceeded[0].Severity = diag.Warning
@@ -309,10 +309,10 @@ func secretName(name string) bool {
 }
 
 // Carry returns the outputs to store when a deploy changes no resource and some outputs can't be resolved. Resolved outputs get their new
-// values. An output that can't be resolved keeps its stored value. It also keeps its export, if the export name is a literal.
+// values. An output that can't be resolved keeps its stored value. It also keeps its export, if the export name is a literal string.
 //
-// Carry returns all stored outputs unchanged if the export name of an unresolvable output is an expression. It does the same if the result
-// would contain both a dynamic reference and an old plaintext value.
+// In two cases, Carry updates nothing and returns all stored outputs unchanged. One is that an output that can't be resolved has an
+// expression as its export name. The other is that the result would mix a dynamic reference with an old plaintext value.
 func Carry(in Input, set OutputSet) (map[string]any, diag.Diagnostics) {
 	if len(set.Failed) == 0 || in.Record == nil {
 		return set.Values, set.Diagnostics

@@ -31,9 +31,9 @@ func (d *differ) readers(id string) []string {
 	return collections.SortUnique(list)
 }
 
-// changedAttributes returns the attributes of resource id that the changes may affect, and that one of the readers refers to with
-// Fn::GetAtt or Ref. An attribute is affected if it has the same name as a changed property, or if the schema says that it depends on one.
-// t may be nil.
+// changedAttributes returns the attributes of resource id that its property changes may affect. It considers only attributes that one of
+// the resources in "readers" uses through Fn::GetAtt or Ref. An attribute is affected if it has the same name as a changed property, or if
+// the schema t says that it depends on one. t may be nil.
 func changedAttributes(deps map[string][]template.Reference, readers []string, id string, t *schema.Type, changes []PropertyChange) []string {
 	changed := map[string]bool{}
 	for _, c := range changes {

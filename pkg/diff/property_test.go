@@ -82,7 +82,8 @@ func drawTemplate(t *rapid.T, label string) string {
 		resources[id] = r
 		ids = append(ids, id)
 	}
-	// The random references may ask for the Arn of a subscription or a permission, which have none. Point those at a value that exists.
+	// A random Fn::GetAtt may ask for the Arn of an SNS subscription or a Lambda permission, which have no such attribute. Change those
+	// references so that they read a value that exists.
 	for _, r := range resources {
 		fixAttributes(resources, r)
 	}

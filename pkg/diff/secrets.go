@@ -21,7 +21,8 @@ type secretPlace struct {
 	changed bool // the secret has changed since the state was written
 }
 
-// anotherSecret stands in for a value that derives from a secret attribute and has changed. Unlike Mask, it differs from the stored "***".
+// anotherSecret is the placeholder for a changed value that comes from a secret attribute of a resource. The state stores such a value as
+// "***". This placeholder is different from that, so the comparison finds a change without showing the secret.
 const anotherSecret = Mask + " (another value)"
 
 // secretNames returns scope.Secret if it is set. Otherwise it returns a function that matches the NoEcho parameters, or nil if there
@@ -108,7 +109,7 @@ func (c *comparer) secret(path []string) bool {
 	return slices.ContainsFunc(c.secrets, func(s secretPlace) bool { return s.covers(path) })
 }
 
-// masked reports whether a value in the state contains "***", and the secrets behind that mask are unchanged.
+// masked reports whether a value in the state has a secret that is hidden as "***", and that secret has not changed since the last deploy.
 func (c *comparer) masked(path []string, recorded any) bool {
 	s, ok := recorded.(string)
 	if !ok || !strings.Contains(s, Mask) {
@@ -126,7 +127,8 @@ func (c *comparer) masked(path []string, recorded any) bool {
 	return found
 }
 
-// matchesMask reports whether desired matches the stored string, with each mask as a wildcard.
+// matchesMask reports whether the desired value matches a string in the state. Each "***" (a hidden secret) in that string matches any
+// text, so "pw=***" matches "pw=abc".
 func (c *comparer) matchesMask(recorded, desired any) bool {
 	pattern := recorded.(string)
 	if pattern == Mask {
@@ -153,9 +155,9 @@ func (c *comparer) matchesMask(recorded, desired any) bool {
 	return strings.HasSuffix(s, last)
 }
 
-// resolvedBefore reports whether a string in the state could be the desired string with its {{resolve:ssm:…}} references filled in. cdkd, a
-// tool that shares the state format, stores the value instead of the reference (docs/state-format.md#secrets). The value may be unchanged,
-// so this difference alone must not replace a resource.
+// resolvedBefore reports whether a string in the state could be the template's string with its {{resolve:ssm:…}} references filled in.
+// cdkd, another tool that writes the same state format, stores the resolved value instead of the reference (docs/state-format.md#secrets).
+// The two strings then differ even if the SSM parameter is unchanged, so this difference alone must not replace a resource.
 func resolvedBefore(recorded, desired any) bool {
 	was, okWas := recorded.(string)
 	is, okIs := desired.(string)

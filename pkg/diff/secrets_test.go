@@ -24,7 +24,7 @@ func secretInput(t *testing.T, value, other string) Input {
 	return in
 }
 
-// maskRecord masks a secret value in the state, as saving would.
+// maskRecord replaces a secret value with "***" in the stack's state, as Slipway does when it saves the state.
 func maskRecord(in Input, value string) {
 	for _, r := range in.Record.Resources {
 		data, _ := json.Marshal(r.Properties)

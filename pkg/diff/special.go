@@ -9,8 +9,9 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/schema"
 )
 
-// specialCaseReplacement returns the replacement behavior for special-case properties. Whether these properties require replacement depends on their old
-// and new values, and the schema can't express such rules. ok is false if the behavior from the schema applies.
+// specialCaseReplacement decides whether a change requires a replacement, for the few properties where the schema can't say so. For those,
+// the answer depends on the old and the new value. For example, a DynamoDB table is replaced if an attribute definition changes its type.
+// ok is false if the schema's answer applies.
 func specialCaseReplacement(t *schema.Type, path []string, old, desired map[string]any) (verdict schema.Replacement, ok bool) {
 	if t == nil {
 		return "", false
@@ -52,8 +53,8 @@ func onlyVPC(domain any) bool {
 	return domain == nil || stated && name == "vpc"
 }
 
-// retypedAttribute returns ReplaceAlways if an existing attribute definition changes its type, and ReplaceMaybe if the new type is
-// unknown.
+// retypedAttribute compares the old and new AttributeDefinitions of a DynamoDB table. It returns ReplaceAlways if an existing attribute
+// changes its data type, such as from S to N. It returns ReplaceMaybe if the new data type is not known yet.
 func retypedAttribute(old, desired any) schema.Replacement {
 	if _, unknown := desired.(intrinsic.Unknown); unknown {
 		return schema.ReplaceMaybe

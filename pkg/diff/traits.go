@@ -10,9 +10,11 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/state"
 )
 
-// Traits returns three keys for recognizing a resource after it moves to another logical ID or stack, most reliable first. The first key
-// is the custom name. The second is the logical ID plus all properties except tags, because each stack adds its own tags. The third
-// consists of all properties. A key is "" if the values that it needs are missing or not known yet.
+// Traits returns three strings by which a resource can be recognized after it moves to another logical ID or stack. The most reliable comes
+// first.
+//
+// The first is built from the resource's custom name. The second is built from the logical ID and all properties except tags, because each
+// stack adds its own tags. The third is built from all properties. A string is "" if the values that it needs are missing or not known yet.
 func Traits(logicalID, typeName string, properties map[string]any) [3]string {
 	var traits [3]string
 	t, known := schema.Lookup(typeName)
@@ -32,10 +34,12 @@ func Traits(logicalID, typeName string, properties map[string]any) [3]string {
 	return traits
 }
 
-// Conclusive reports whether a match on one of the three keys from Traits proves that a deployed and a desired resource are the same.
-// rank is the index of that key, and the two policies are those of the desired resource. A match on the custom name (0) always suffices.
-// For the other keys, both policies must match too. A match on the properties alone (2) also requires a property other than tags, because
-// any two buckets with the CDK's defaults look alike.
+// Conclusive reports whether a deployed resource and a resource in the template are certainly the same, given that one of their three
+// [Traits] strings is equal. rank is the index of that string. The two policy parameters belong to the resource in the template.
+//
+// The same custom name (rank 0) is always enough. For ranks 1 and 2, the DeletionPolicy and UpdateReplacePolicy must match too. If only the
+// properties match (rank 2), the resource must also have a property other than tags, because any two buckets with the CDK's defaults look
+// alike.
 func Conclusive(rank int, deployed *state.Resource, deletionPolicy, updateReplacePolicy string) bool {
 	typeName := deployed.ResourceType
 	switch {

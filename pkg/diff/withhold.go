@@ -68,8 +68,9 @@ func (w withholding) hides(key string) bool {
 
 func isPlaintext(recorded any) bool { return recorded != Mask && !secretExpression(recorded) }
 
-// secretExpression reports whether a value contains a dynamic reference to a secret. {{resolve:ssm:…}} does not count, because a
-// SecureString needs ssm-secure (https://docs.aws.amazon.com/AWSCloudFormation/latest/UserGuide/dynamic-references.html).
+// secretExpression reports whether a value contains a dynamic reference to a secret. A plain {{resolve:ssm:…}} does not count, because only
+// {{resolve:ssm-secure:…}} can read a SecureString
+// (https://docs.aws.amazon.com/AWSCloudFormation/latest/UserGuide/dynamic-references.html).
 func secretExpression(v any) bool {
 	return jsonvalue.Contains(v, dynamicReference+"secretsmanager:") || jsonvalue.Contains(v, dynamicReference+"ssm-secure:")
 }

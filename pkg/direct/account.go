@@ -48,9 +48,9 @@ func findBucket(ctx context.Context, opts Options) (account string, bucket *stat
 	return account, bucketOf(ctx, account, opts), nil
 }
 
-// guessIsReliable reports whether the account ID that was guessed without calling STS can be trusted. An ID in static credentials can't,
-// because the user typed it. An ID cached by an earlier command can, if AWS issued the access key (AKIA… or ASIA…). Such a key never moves
-// to another account.
+// guessIsReliable reports whether an account ID that was guessed without calling STS can be trusted. An ID that is part of static
+// credentials is not reliable, because the user typed it. An ID that an earlier command cached for the same access key is reliable if AWS
+// issued that key (AKIA… or ASIA…). Such a key never moves to another account.
 func guessIsReliable(ctx context.Context, cfg aws.Config) bool {
 	if cfg.Credentials == nil {
 		return false
@@ -60,8 +60,8 @@ func guessIsReliable(ctx context.Context, cfg aws.Config) bool {
 	return err == nil && issued && (credentials.AccountID == "" || credentials.CanExpire)
 }
 
-// verified wraps the state bucket of an account whose ID was only guessed. The returned store first waits for STS to report the real
-// account, and fails if the guess was wrong.
+// verified wraps a state bucket that was chosen by a guessed account ID. Before its first request, the returned store waits for STS to
+// report the real account. It returns an error if the guess was wrong.
 func verified(ctx context.Context, bucket *statebucket.Store, guess string, cfg aws.Config, remember func(string)) *statebucket.Store {
 	return statebucket.NewStore(ctx, func(ctx context.Context) (objectstore.Store, statebucket.Found, error) {
 		account, err := Account(ctx, cfg)

@@ -10,8 +10,9 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/runlog"
 )
 
-// Releases up to 0.2.0 expect each stack's run to have a state machine execution of its own, with a name that they compute. If no live
-// process owns such an execution, they treat the run as interrupted and recover it. So one must be stored under that name.
+// Slipway 0.2.0 and earlier expect a separate state machine execution for the deploy of each stack, and look it up by a computed name. If
+// they find none that belongs to a live process, they treat the deploy as interrupted and start to recover it. This release must therefore
+// still store an execution under that name.
 func TestEarlierReleasesFindAnExecutionForAnInlineRun(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		p := planeWithLatency(t)
