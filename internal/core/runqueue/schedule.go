@@ -15,7 +15,7 @@ import (
 // Class says which part of the control plane's capacity (its concurrent Lambda invocations) a run may use.
 type Class string
 
-// The classes of runs.
+// These constants are the classes of runs. A run's class determines which share of the concurrent Lambda invocations it may use.
 const (
 	Large     Class = "large"
 	Small     Class = "small"
@@ -25,7 +25,7 @@ const (
 // SmallRun is the maximum number of resource operations in a Small run.
 const SmallRun = 5
 
-// Entry is a run that has capacity or is waiting for it.
+// Entry is a run in the queue. The run has been granted a number of concurrent Lambda invocations, or is waiting for them.
 type Entry struct {
 	RunID string `json:"runId"`
 	// Caller identifies who requested the run. The queue serves callers in round-robin order.
@@ -35,8 +35,8 @@ type Entry struct {
 	Wants int `json:"wants"`
 	// Slots is how many concurrent Lambda invocations the run was granted. It is 0 while the run waits.
 	Slots int `json:"slots,omitempty"`
-	// Begun is true for a stack whose deployment already had capacity, gave it up while it was blocked, and now needs it again. Such an
-	// entry goes ahead of the runs that have not started.
+	// Begun is true if the run belongs to a deployment that has already started. The deployment gave up its Lambda invocations while it was
+	// blocked, and now needs them again. Such a run goes ahead of the runs that have not started.
 	Begun bool `json:"begun,omitempty"`
 }
 
@@ -49,7 +49,8 @@ func (list entries) index(runID string) int {
 
 // waiting returns the indexes of the waiting runs, in the order in which they get capacity.
 func (list entries) waiting() []int {
-	// Callers take turns. ahead counts each caller's runs that have capacity or are earlier in line. A run with a lower count goes first.
+	// The queue alternates between the callers who requested runs. For each caller, ahead counts the runs that are in progress or earlier
+	// in line. A run goes first if its caller has a lower count.
 	ahead := map[string]int{}
 	for _, e := range list {
 		if e.Slots > 0 {
@@ -91,11 +92,11 @@ func (list entries) place(at int) int {
 	return place
 }
 
-// minShare is the fewest concurrent Lambda invocations that a large run is granted. The run gets fewer only if the queue's limit is too low
-// or the run can't use that many.
+// minShare is the smallest number of concurrent Lambda invocations that the queue grants to a large run. The run gets fewer only if the
+// queue's limit is too low or the run can't use that many.
 const minShare = 16
 
-// grant gives the free capacity to waiting runs, and returns their IDs.
+// grant distributes the unused concurrent Lambda invocations among the waiting runs. It returns the IDs of the runs that got some.
 func (list entries) grant(limit int) (granted []string) {
 	used := map[Class]int{}
 	for _, e := range list {
@@ -109,8 +110,8 @@ func (list entries) grant(limit int) (granted []string) {
 		e := &list[i]
 		free := limit - used[Large] - used[Small] - used[Scheduled]
 		spare := min(free, max(reserved-used[Small], 0)) // spare is the unused part of the capacity reserved for small runs.
-		// share returns this run's part of the available capacity ("of"). It leaves equal parts for each run further back in the queue, and
-		// for one run that may arrive later.
+		// share returns how many of the available Lambda invocations (the argument "of") this run gets. It leaves an equal number for each
+		// run further back in the queue, and for one more run that may arrive later.
 		share := func(of int) int { return min(e.Wants, max(least, of/(len(order)-n+1))) }
 		switch {
 		case e.Class == Small && blocked:

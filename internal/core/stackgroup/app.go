@@ -62,15 +62,14 @@ func (a *App) Unrelated(names map[string]bool) bool {
 	return a != nil && len(a.Siblings) < maxSiblings && !slices.ContainsFunc(a.Siblings, func(s runlog.StackRef) bool { return names[s.Name] })
 }
 
-// TakenFrom reports whether a stack has moved from one CDK app to another. The receiver describes the app that last deployed the stack, and
-// names are the stacks of the other app. The stack has moved if it once shared an app with one of the named stacks, and its current app has
-// none of them.
+// TakenFrom reports whether a stack has moved from an earlier CDK app to the app a, which deployed it last. names is the set of the earlier
+// app's stacks. The stack has moved if it once shared an app with one of those stacks, and a contains none of them.
 func (a *App) TakenFrom(names map[string]bool) bool {
 	return a.Unrelated(names) && slices.ContainsFunc(a.Left, func(s runlog.StackRef) bool { return names[s.Name] })
 }
 
-// AppOf returns the App that is stored in a sidecar, or nil.
+// AppOf returns the description of the CDK app that is stored in a stack's metadata file, or nil if there is none.
 func AppOf(sidecar *state.Sidecar) *App { return read[App](sidecar, appKey) }
 
-// Store puts the app into a sidecar.
+// Store writes the description of the CDK app to a stack's metadata file (its sidecar).
 func (a *App) Store(sidecar *state.Sidecar) error { return write(sidecar, appKey, a) }

@@ -29,16 +29,16 @@ type Group struct {
 	Context string `json:"context,omitempty"`
 	// Deployed is when the group was last deployed. It is set only for a preview (a group that expires).
 	Deployed time.Time `json:"deployed,omitzero"`
-	// Expires is the time after which a preview may be destroyed.
+	// Expires is the time after which the group may be destroyed. It is set only for a preview (a temporary group of stacks).
 	Expires time.Time `json:"expires,omitzero"`
-	// Plane is the control plane that accepted the preview's deploy and will destroy the preview when it expires. It is empty for --local and
-	// --direct.
+	// Plane names the control plane that deployed this temporary group of stacks, and that will destroy the group when it expires. It is
+	// empty if the group was deployed with --local or --direct.
 	Plane   string  `json:"plane,omitempty"`
 	Cleanup Cleanup `json:"cleanup,omitzero"`
 	Stacks  []Entry `json:"stacks"`
 }
 
-// Entry is a stack in the index.
+// Entry describes one stack in the index, which is the file that lists all groups of stacks.
 type Entry struct {
 	runlog.StackRef
 	// DependsOn lists the stacks that this stack depends on in the CDK app (copied from Part.DependsOn). It determines the order in which
@@ -52,11 +52,11 @@ type Entry struct {
 // Cleanup is a control plane's progress in destroying a preview (a temporary group of stacks) that expires. Each deploy resets it.
 type Cleanup struct {
 	Announced bool `json:"announced,omitempty"`
-	// RunID is the ID of the latest run that was requested to destroy the preview.
+	// RunID is the ID of the latest run that was requested to destroy this expired group of stacks.
 	RunID string `json:"runId,omitempty"`
 	// Started is when the latest destroy run was requested.
 	Started time.Time `json:"started,omitzero"`
-	// Attempts is the number of destroy runs so far.
+	// Attempts counts the runs that have been requested so far to destroy this expired group of stacks.
 	Attempts int `json:"attempts,omitempty"`
 }
 

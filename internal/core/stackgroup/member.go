@@ -24,19 +24,19 @@ type Membership struct {
 	Context string `json:"context,omitempty"`
 }
 
-// Member is what a stack's sidecar (the metadata file next to its state) stores about the stack's group. The fields after Membership are
-// set only if the group is a preview, which expires and is then destroyed with everything that it created.
+// Member holds the group information that is stored in a stack's metadata file (its sidecar). The fields after Membership are set only if
+// the group is a preview. A preview expires, and is then destroyed with everything that it created.
 type Member struct {
 	Membership
-	// Created has the Key of each resource that the stack has created and has not deleted.
+	// Created is the set of resources that the stack has created and has not deleted. A key consists of the resource type and physical ID.
 	Created map[string]bool `json:"created,omitempty"`
 	// Retained holds the resources that the stack created and later removed, but that still exist because of a retention policy. It maps each
 	// resource's Key to the resource's last state entry.
 	Retained map[string]state.OldHalf `json:"retained,omitempty"`
 	// LogGroups has the log groups that AWS creates for the stack's resources, by name.
 	LogGroups map[string]LogSource `json:"logGroups,omitempty"`
-	// AbsentLogGroups are the log groups with custom names that did not exist when the latest deploy began. Such a log group can't predate
-	// the deploy, so it may be added to LogGroups.
+	// AbsentLogGroups lists the log groups with custom names that did not exist when the latest deploy began. If one of them appears later,
+	// it is assumed to belong to this stack. It may then be added to LogGroups, to be deleted with the stack.
 	AbsentLogGroups []string `json:"absentLogGroups,omitempty"`
 }
 
@@ -49,11 +49,12 @@ type LogSource struct {
 // Key identifies a resource within an account and region.
 func Key(typeName, physicalID string) string { return typeName + " " + physicalID }
 
-// KeyOf returns the Key of a state entry.
+// KeyOf returns the string that identifies a resource within its account and region: its resource type and its physical ID.
 func KeyOf(r *state.Resource) string { return Key(r.ResourceType, r.PhysicalID) }
 
-// MemberOf reads a stack's group from its sidecar file. It returns the zero value if the stack is in no group. rec is the stack's state, or
-// nil if there is none. A stack without state can still be in a preview, because its first deploy may not have saved any state yet.
+// MemberOf reads a stack's group from the stack's metadata file (its sidecar). It returns the zero value if the stack is in no group. rec
+// is the stack's state, or nil if there is none. A stack without state can still be in a group, because its first deploy may not have saved
+// any state yet.
 func MemberOf(rec *state.Record, sidecar *state.Sidecar) Member {
 	m := read[Member](sidecar, memberKey)
 	if m == nil || rec != nil && rec.StackInstanceID != m.Instance {
@@ -62,7 +63,8 @@ func MemberOf(rec *state.Record, sidecar *state.Sidecar) Member {
 	return *m
 }
 
-// Store writes the membership to a sidecar. If m is the zero value, Store removes the membership from the sidecar.
+// Store writes the stack's group information to the stack's metadata file (its sidecar). If m is the zero value, Store removes that
+// information instead.
 func (m Member) Store(sidecar *state.Sidecar) error {
 	if m.Name == "" {
 		return write[Member](sidecar, memberKey, nil)
@@ -70,7 +72,7 @@ func (m Member) Store(sidecar *state.Sidecar) error {
 	return write(sidecar, memberKey, &m)
 }
 
-// PreviewName returns the name of the stack's preview, or "".
+// PreviewName returns the name of the stack's group if that group is a preview (a group that expires). Otherwise it returns "".
 func (m Membership) PreviewName() string {
 	if !m.Preview {
 		return ""
@@ -86,8 +88,8 @@ func (m Member) Disposable(key string) bool { return m.Preview && m.Created[key]
 // created.
 func (m Member) HasLeftovers() bool { return len(m.Retained)+len(m.LogGroups) > 0 }
 
-// read decodes a value in the sidecar. It returns nil if the value is absent or damaged. That is safe, because no caller deletes anything
-// on the basis of a nil result.
+// read decodes the value under a key in a stack's metadata file. It returns nil if the value is absent or damaged. That is safe, because a
+// nil result never makes a caller delete anything.
 func read[T any](sidecar *state.Sidecar, key string) *T {
 	var value *T
 	if sidecar == nil || sidecar.Extra[key] == nil || format.Unmarshal(sidecar.Extra[key], &value) != nil {

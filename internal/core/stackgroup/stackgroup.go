@@ -20,7 +20,7 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/runlog"
 )
 
-// ContextKey is the CDK context key that passes the preview's name to the app.
+// ContextKey is the CDK context key that tells the app the name of the preview (a temporary group of stacks) that is being deployed.
 const ContextKey = "slipway:preview"
 
 // MaxLife is the longest time from the deploy of a preview to its expiry.
@@ -28,21 +28,22 @@ const MaxLife = 365 * 24 * time.Hour
 
 // Spec holds the group settings of a deploy or destroy request.
 type Spec struct {
-	// Name is the name of the group. It may be empty only if Change is set. In that case the stacks are removed from their groups.
+	// Name is the name of the group of stacks. It may be empty only if the Change field is true. An empty name removes the stacks from
+	// their current groups.
 	Name string `json:"name,omitempty"`
-	// Preview is true if the group is a preview.
+	// Preview is true if the group is temporary. Such a group expires, and is then destroyed with everything that it created.
 	Preview bool `json:"preview,omitempty"`
-	// Seconds is how long a preview lives after this deploy.
+	// Seconds is the time from this deploy until the group expires. It applies only to a preview (a temporary group of stacks).
 	Seconds int64 `json:"seconds,omitempty"`
 	// Prune tells a deploy to destroy any stack that is in the group but no longer in the app.
 	Prune bool `json:"prune,omitempty"`
 	// Change lets a deploy move stacks out of the group that they currently belong to.
 	Change bool `json:"change,omitempty"`
-	// IfExpired makes a destroy fail unless the preview has expired.
+	// IfExpired makes a destroy fail unless the group is a preview (a temporary group of stacks) that has expired.
 	IfExpired bool `json:"ifExpired,omitempty"`
 }
 
-// Life returns Seconds as a duration.
+// Life returns how long a temporary group of stacks (a preview) exists after this deploy.
 func (s Spec) Life() time.Duration { return time.Duration(s.Seconds) * time.Second }
 
 // A CDK app puts the name of a preview (a temporary group of stacks) into stack names and bucket names. The name may therefore contain only
@@ -52,7 +53,7 @@ var (
 	groupName   = lazy.Regexp(`^[A-Za-z0-9][A-Za-z0-9._-]{0,127}$`)
 )
 
-// Check returns diag.Diagnostics if the spec is not valid for a command.
+// Check validates the group settings of a request for the given command. If they are not valid, the error is a diag.Diagnostics.
 func (s Spec) Check(command runlog.Command) error {
 	invalid := func(summary, next string) error {
 		return diag.Diagnostics{{Severity: diag.Error, Summary: summary, Next: next}}
@@ -108,9 +109,10 @@ type Part struct {
 	Pruned bool `json:"pruned,omitempty"`
 	// DependsOn lists the stacks that this stack depends on in the CDK app, including those that are not selected for this deploy.
 	DependsOn []string `json:"dependsOn,omitempty"`
-	// App describes the CDK app that contains the stack. It is set when the deployment is planned, and the stack's run stores it.
+	// App describes the CDK app that contains the stack. It is set during planning, and is saved with the stack when the stack is deployed.
 	App *App `json:"app,omitempty"`
-	// Limit is the admission rule's limit on the number of previews. It is set when a preview is admitted.
+	// Limit is the maximum number of previews (temporary groups of stacks) that the control plane's policy allows. The control plane sets
+	// it when it accepts the deploy of a preview.
 	Limit *Limit `json:"limit,omitempty"`
 }
 
@@ -118,7 +120,7 @@ type Part struct {
 type Status struct {
 	Name    string    `json:"name"`
 	Expires time.Time `json:"expires"`
-	// State is "active" or "expired". With --delete an expired preview becomes "destroyed" or "failed".
+	// State is "active" or "expired". After `slipway gc --delete` has tried to destroy the expired stacks, it is "destroyed" or "failed".
 	State  string   `json:"state"`
 	Stacks []string `json:"stacks"`
 }

@@ -23,7 +23,7 @@ type Stored struct {
 	App    *App
 }
 
-// Inspect reads the state and the sidecar of each stack.
+// Inspect finds out which group and which CDK app each stack belongs to. It reads the stack's state and the metadata file next to it.
 func Inspect(ctx context.Context, states stackstate.Bucket, stacks []runlog.StackRef) ([]Stored, error) {
 	found := make([]Stored, len(stacks))
 	var reads errgroup.Group
@@ -50,9 +50,9 @@ func Inspect(ctx context.Context, states stackstate.Bucket, stacks []runlog.Stac
 	return found, reads.Wait()
 }
 
-// Members returns the stacks to destroy when a group is destroyed, dependencies first. It skips a stack that the index still lists but that
-// has left the group. It does include a stack that has no state, because that stack's first deploy may have been interrupted. Destroying
-// the stack cleans up after that deploy and removes the stack from the index.
+// Members returns the stacks to destroy when the group g is destroyed, dependencies first. It skips a stack that g still lists but that has
+// left the group. It includes a stack that has no state, because the stack's first deploy may have been interrupted. Destroying such a
+// stack cleans up after that deploy and removes the stack from the group.
 func (x Index) Members(ctx context.Context, g Group) ([]Entry, error) {
 	found, err := Inspect(ctx, x.States, collections.Map(g.Stacks, func(e Entry) runlog.StackRef { return e.StackRef }))
 	if err != nil {
@@ -67,8 +67,8 @@ func (x Index) Members(ctx context.Context, g Group) ([]Entry, error) {
 	return ordered(members), nil
 }
 
-// Forget removes a preview (a group that expires) from the index. It is called after Members has found no stacks in the group. It does
-// nothing if the group is not a preview, or has been deployed again since g was read.
+// Forget removes the preview g (a group of stacks that expires) from the file that lists all groups. Call it after Members has found no
+// stacks in g. It does nothing if g is not a preview, or has been deployed again since it was read.
 func (x Index) Forget(ctx context.Context, g Group) error {
 	return x.Update(ctx, func(all Groups) error {
 		if now := all[g.Name]; now.Preview && now.Deployed.Equal(g.Deployed) {

@@ -18,7 +18,7 @@ type CheckedStack struct {
 	Findings  []CheckFinding    `json:"findings"`
 }
 
-// Compared counts the values that were compared.
+// Compared counts the Ref values, outputs and properties that `migrate --check` compared with those of the CloudFormation stack.
 type Compared struct {
 	Refs       int `json:"refs"`
 	Outputs    int `json:"outputs"`
@@ -32,7 +32,7 @@ type CheckedResource struct {
 	Type     string `json:"type"`
 	// Route says how Slipway would provision the resource: "sdk", "cc-api" (Cloud Control), "handler" (a custom resource), "nested" or "none".
 	Route string `json:"route"`
-	// Read is true if a provider has read the resource.
+	// Read is true if the check was able to read the resource's live properties from AWS.
 	Read bool `json:"read"`
 	// NotCompared lists the properties that were not fully compared, because all or part of the value is write-only, secret, unknown or set
 	// by something else.
@@ -55,7 +55,7 @@ type CheckFinding struct {
 	Actual any `json:"actual,omitempty"`
 }
 
-// The kinds of findings.
+// These constants are the values of CheckFinding.Kind. They classify what `migrate --check` has found.
 const (
 	FoundRefusal   = "refused"
 	FoundRef       = "ref"
@@ -68,7 +68,7 @@ const (
 	FoundBehavior  = "behavior"
 )
 
-// The verdicts, from the best to the worst.
+// These constants are the overall results of `migrate --check` for a stack, from the best to the worst.
 const (
 	VerdictReady      = "ready"
 	VerdictIncomplete = "incomplete"
@@ -76,7 +76,7 @@ const (
 	VerdictBlocked    = "blocked"
 )
 
-// VerdictOf returns the verdict of the worst finding.
+// VerdictOf returns the overall result of a pre-migration check, such as "ready" or "blocked". The most severe finding determines it.
 func VerdictOf(findings []CheckFinding) string {
 	has := func(kinds ...string) bool {
 		return slices.ContainsFunc(findings, func(f CheckFinding) bool { return slices.Contains(kinds, f.Kind) })

@@ -22,46 +22,47 @@ const (
 type DriftInput struct {
 	// SkipAbsent skips a stack if it has no state or if there are no credentials for its account.
 	SkipAbsent bool `json:"skipAbsent,omitempty"`
-	// Approved limits an accept or a revert to the drift that the user has approved. Each item is a hash, such as Finding.Fingerprint
-	// returns. An empty list approves everything.
+	// Approved limits `drift --accept` or `drift --revert` to the drift that the user has approved. Each item is a hash of one resource's
+	// drift, as Finding.Fingerprint returns it. An empty list approves everything.
 	Approved []string `json:"approved,omitempty"`
 }
 
-// DriftReport says how resources differ from their baselines.
+// DriftReport is the result of a drift check. It says how the live properties of resources differ from the expected values.
 type DriftReport struct {
 	// Stacks lists the stacks that were checked, including nested stacks.
 	Stacks []DriftStack `json:"stacks"`
 }
 
-// DriftStack is one stack of a report.
+// DriftStack is the result of a drift check for one stack.
 type DriftStack struct {
 	Stack   string `json:"stack"`
 	Account string `json:"account,omitempty"`
 	Region  string `json:"region"`
 	// InSync counts the resources without drift.
 	InSync int `json:"inSync"`
-	// Resources lists the resources that are not counted in InSync.
+	// Resources lists the resources that have drifted or could not be checked. InSync counts the rest.
 	Resources []Finding `json:"resources"`
 	// NotCompared lists the resources that were read but have properties that were not compared.
 	NotCompared []NotCompared `json:"notCompared,omitempty"`
 }
 
-// NotCompared lists the properties of one resource that were not compared.
+// NotCompared lists the properties of one resource that a drift check could not compare with their expected values.
 type NotCompared struct {
 	LogicalID  string      `json:"logicalId"`
 	Type       string      `json:"type"`
 	Properties []drift.Gap `json:"properties"`
-	// Recorded is true if --accept has added these properties to the baseline. Only properties with Recordable set are added.
+	// Recorded is true if `drift --accept` has recorded the live values of these properties as their expected values. It does so only for
+	// the properties that are marked Recordable.
 	Recorded bool `json:"recorded,omitempty"`
 }
 
-// Recordable reports whether --accept would add any of the properties to the baseline.
+// Recordable reports whether `drift --accept` would record the live value of any of these properties as its expected value.
 func (n NotCompared) Recordable() bool {
 	return slices.ContainsFunc(n.Properties, func(g drift.Gap) bool { return g.Recordable })
 }
 
-// Fingerprint returns a hash of the values that `drift --accept` would start to track. It leaves out the properties that are not
-// Recordable, because their Reason can contain a request ID, which would change the hash on every check.
+// Fingerprint returns a hash of the property values that `drift --accept` would start to track. It leaves out the properties that --accept
+// can't record. The Reason of such a property can contain an AWS request ID, which would change the hash on every check.
 func (n NotCompared) Fingerprint() string {
 	n.Properties = slices.DeleteFunc(slices.Clone(n.Properties), func(g drift.Gap) bool { return !g.Recordable })
 	return fingerprint(n)
@@ -128,7 +129,7 @@ func (s DriftStack) Summary() string {
 	return line
 }
 
-// Drifted counts the resources that still differ from their baselines.
+// Drifted counts the resources whose live properties still differ from the expected values.
 func (r DriftReport) Drifted() (n int) {
 	for _, s := range r.Stacks {
 		n += s.Count(Modified, Deleted)
@@ -136,7 +137,7 @@ func (r DriftReport) Drifted() (n int) {
 	return n
 }
 
-// Revertible returns the fingerprints of the findings that a revert or an accept can resolve.
+// Revertible returns a hash (Finding.Fingerprint) for each modified resource. `drift --revert` or `drift --accept` can resolve such drift.
 func (r DriftReport) Revertible() (fingerprints []string) {
 	for _, stack := range r.Stacks {
 		for _, f := range stack.Resources {

@@ -17,7 +17,8 @@ type PruneInput struct {
 
 // PruneReport lists the runs whose events are deleted.
 type PruneReport struct {
-	// Pruned has the IDs of the runs whose events are deleted, newest first. It includes both Slipway's and cdkd's runs.
+	// Pruned has the IDs of the runs whose events are deleted, newest first. It includes the runs of cdkd, another tool that uses the same
+	// state format.
 	Pruned []string `json:"pruned"`
 	// Kept counts the runs that keep their events.
 	Kept int `json:"kept"`

@@ -14,9 +14,10 @@ const (
 	Refactor runlog.Command = "refactor"
 )
 
-// ImportInput is the input of Import.
+// ImportInput is the input of the Import command, which makes a stack manage resources that already exist.
 type ImportInput struct {
-	// Resources is keyed by logical ID ("Nested/ID" in a nested stack) or construct path.
+	// Resources says which existing AWS resource to import for each resource of the template. The key is a logical ID ("Nested/ID" in a
+	// nested stack) or a construct path.
 	Resources map[string]Selector `json:"resources,omitempty"`
 	// ByName makes the import search by name for each resource that Resources does not list.
 	ByName bool `json:"byName,omitempty"`
@@ -33,13 +34,13 @@ type Selector struct {
 	Tags       map[string]string `json:"tags,omitempty"`
 }
 
-// HandoverInput is the input of Migrate and Export.
+// HandoverInput is the input of the Migrate and Export commands, which move a stack from CloudFormation to Slipway and back.
 type HandoverInput struct {
 	// Name is the stack's name in CloudFormation, if it differs from the name in Slipway.
 	Name string `json:"name,omitempty"`
 	// Abort rolls back an interrupted migration or export.
 	Abort bool `json:"abort,omitempty"`
-	// Custom allows an export to recreate custom resources.
+	// Custom allows the export of a stack to CloudFormation although the stack has custom resources. CloudFormation recreates those.
 	Custom bool `json:"custom,omitempty"`
 }
 
@@ -49,7 +50,7 @@ type OrphanInput struct {
 	Resources []string `json:"resources"`
 }
 
-// RefactorInput is the input of Refactor.
+// RefactorInput is the input of the Refactor command, which renames resources or moves them between stacks without replacing them.
 type RefactorInput struct {
 	Moves []Move `json:"moves,omitempty"`
 	// Only restricts the refactor to the listed Moves. If it is true, no other moves are inferred.
@@ -77,7 +78,8 @@ const (
 // bucket has the only record of deploys by cdkd, another tool that uses the same state format.
 const History runlog.Command = "events"
 
-// PastRun is a past run, in the format that Slipway shares with the cdkd tool. The History command returns a list of them.
+// PastRun describes an earlier deploy or other command. Its format is shared with cdkd, another tool that deploys CDK apps. The History
+// command returns a list of PastRun values.
 type PastRun struct {
 	Region string                  `json:"region"`
 	Run    state.DeploymentRun     `json:"run"`

@@ -2,8 +2,8 @@ package tasks
 
 import "github.com/slipway-cdk/slipway/pkg/runlog"
 
-// A control plane executes these commands immediately, as part of checking the request against its admission policy (who may do what to
-// which stack). The policy's rules need not list these commands.
+// A control plane executes these commands immediately, while it checks whether the caller may make the request. The rules of its admission
+// policy (who may do what to which stack) need not list these commands.
 const (
 	// Approve is the command that submits a review for a run that is waiting for approval.
 	Approve runlog.Command = "approve"
@@ -12,6 +12,6 @@ const (
 	// StackView reads stacks for the web console. A caller may see the names in a stack's state if any rule of the admission policy covers
 	// that caller and stack. To see the values too, the caller needs a rule that allows StatePull.
 	StackView runlog.Command = "stack-view"
-	// Audit searches the audit trail. Its records are run headers, which all callers may read.
+	// Audit is the command that searches the audit trail. The trail contains only the summaries of runs, which every caller may read.
 	Audit runlog.Command = "audit"
 )

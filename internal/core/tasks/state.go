@@ -1,5 +1,6 @@
-// Package tasks defines the names, inputs and reports of the commands that work on state, with one file for each group of commands. An
-// admission policy uses these names to allow the commands. The packages statecmd and migrate in pkg/run/internal execute the commands.
+// Package tasks defines the names, inputs and results of the commands that work on a stack's state, such as import and drift. Related
+// commands share a file. A control plane's admission policy (who may do what) refers to the commands by these names. The packages statecmd
+// and migrate in pkg/run/internal execute the commands.
 package tasks
 
 import (
@@ -18,7 +19,7 @@ const (
 	Scrub       runlog.Command = "scrub"
 )
 
-// MoveInput is the input of StateMove. As in the inputs of the other state commands, Stack may be a nested stack.
+// MoveInput is the input of the StateMove command, which gives a resource another logical ID in the state. Stack may name a nested stack.
 type MoveInput struct {
 	Stack string `json:"stack"`
 	From  string `json:"from"`
@@ -41,7 +42,7 @@ type Edit struct {
 	PhysicalID string `json:"physicalId,omitempty"`
 	// To is the new logical ID.
 	To string `json:"to,omitempty"`
-	// Fields lists the names of the fields that change.
+	// Fields lists the fields that change in the resource's entry in the state, by name.
 	Fields []string `json:"members,omitempty"`
 }
 
@@ -62,7 +63,7 @@ func (e Edit) Detail() string {
 	return strings.Join(e.Fields, ", ")
 }
 
-// PullInput is the input of StatePull.
+// PullInput is the input of the StatePull command, which returns a stack's state exactly as it is stored.
 type PullInput struct {
 	Stack string `json:"stack"`
 }
@@ -72,7 +73,7 @@ type PullReport struct {
 	Record []byte `json:"record"`
 }
 
-// PushInput is the input of StatePush.
+// PushInput is the input of the StatePush command, which overwrites a stack's state.
 type PushInput struct {
 	Stack  string          `json:"stack"`
 	Record json.RawMessage `json:"record"`

@@ -15,7 +15,7 @@ const (
 // MaxVersions is the maximum value of VersionsInput.Limit. There is a maximum because the command reads every version that it lists.
 const MaxVersions = 1000
 
-// VersionsInput is the input of StateVersions.
+// VersionsInput is the input of the StateVersions command, which lists the stored versions of a stack's state.
 type VersionsInput struct {
 	Stack string `json:"stack"`
 	Limit int    `json:"limit"`

@@ -41,7 +41,8 @@ type Accounts struct {
 	// Profiles maps the IDs of other accounts to the AWS profiles that have their credentials. It is set only with --direct, and is used
 	// for a stack that was given no role.
 	Profiles map[string]*Profile
-	// Roles maps the IDs of other accounts to the ARNs of roles to assume there. It is set and used in the same cases as Profiles.
+	// Roles maps the IDs of other accounts to the ARNs of roles to assume there. It is set only with --direct, and is used for a stack that
+	// was given no role.
 	Roles map[string]string
 	// Clock is used to wait between attempts to assume a newly created role. The default is clock.Real.
 	Clock clock.Clock
