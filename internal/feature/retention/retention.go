@@ -159,7 +159,8 @@ func (c *Collection) needsTemplate(key string) bool {
 	return c.needed[layout.Lookup(key).Value(key, "digest")]
 }
 
-// scan reads the new or changed documents that match the predicate, and records the runs and templates that they refer to.
+// scan reads the files whose S3 key satisfies wanted, and adds the run IDs and template digests that they mention to c.needed. It skips a
+// file that it has already read, unless the file has changed.
 func (c *Collection) scan(ctx context.Context, infos []objectstore.Info, wanted func(key string) bool) error {
 	var keys []string
 	for _, info := range infos {

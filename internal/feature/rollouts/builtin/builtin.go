@@ -19,17 +19,31 @@ import (
 // These are the names of the built-in functions. A function that fails returns an object with the key "failure".
 const (
 	Prefix = "builtin://slipway."
-	Check  = Prefix + "check" // Input: calls. Output: failures, each with the index of a call that would be rejected.
-	// Inputs: environment, services. Output: the names of those services that are stacks, with dependencies first.
+	// Check validates a list of calls (the input "calls") without executing them. Its output "failures" has an entry for each call that
+	// would be rejected, with the call's index.
+	Check = Prefix + "check"
+	// Services takes the inputs "environment" and "services". It returns the names of those services that are stacks, with dependencies
+	// first.
 	Services = Prefix + "services"
-	Deploy   = Prefix + "deploy"  // Inputs: environment, service, options. Output: run. The driver of release 0.2.0 uses it to deploy one stack at a time.
-	Destroy  = Prefix + "destroy" // The inputs and the output are the same as for Deploy.
-	Verify   = Prefix + "verify"  // Inputs: environment, service. Output: run.
-	Smoke    = Prefix + "smoke"   // Inputs: payload, repeatable, and either function or a stack output (environment, service, output).
-	Probe    = Prefix + "probe"   // Inputs: path, status, contains, and either url or a stack output (environment, service, output).
+	// Deploy deploys one stack. Its inputs are "environment", "service" and "options", and its output is "run". The Starlark script of
+	// release 0.2.0 uses it to deploy one stack at a time.
+	Deploy = Prefix + "deploy"
+	// Destroy destroys one stack. It has the same inputs and output as Deploy.
+	Destroy = Prefix + "destroy"
+	// Verify checks that a new plan of a stack has no changes. Its inputs are "environment" and "service", and its output is "run".
+	Verify = Prefix + "verify"
+	// Smoke invokes a function as a smoke test. Its inputs are "payload", "repeatable" and "function". Instead of "function", the inputs
+	// "environment", "service" and "output" can select a stack output that identifies the function.
+	Smoke = Prefix + "smoke"
+	// Probe checks the response to an HTTP request. Its inputs are "path", "status", "contains" and "url". Instead of "url", the inputs
+	// "environment", "service" and "output" can select a stack output that has the URL.
+	Probe = Prefix + "probe"
 	// DeployAll runs one deployment in each environment, all at once.
-	DeployAll = Prefix + "deploy_all" // Inputs: environments, services, options. Output: failures, by environment and service.
-	Bake      = Prefix + "bake"       // Inputs: environments, services, alarms, seconds, interval, allowNoData.
+	// Its inputs are "environments", "services" and "options". Its output "failures" is keyed by environment and then by service.
+	DeployAll = Prefix + "deploy_all"
+	// Bake watches CloudWatch alarms for a set time. Its inputs are "environments", "services", "alarms", "seconds", "interval" and
+	// "allowNoData".
+	Bake = Prefix + "bake"
 )
 
 // Call is a call to a built-in function.
@@ -60,11 +74,11 @@ type Inputs struct {
 // the name or ARN.
 type Alarm struct{ Name, Service, Output string }
 
-// Need is the access that a call requires. Exactly one field is set.
+// Need describes what a rollout must be allowed to do in order to make a call to a built-in function. Exactly one field is set.
 type Need struct {
-	// Work lists the runs that the caller must be allowed to start, one for each environment. A call that only runs a test or monitors
-	// alarms starts no run, but it needs to read a stack's outputs or alarms. Permission to plan the stack includes that, so a plan is
-	// listed here.
+	// Work lists the runs that the user who started the rollout must be allowed to start, one for each environment. A test or an alarm
+	// check starts no run, but it reads a stack's outputs or alarms. Permission to plan the stack covers those reads, so a plan is listed
+	// for such a call.
 	Work     []Work
 	Function *spec.Function
 	// Origin is the scheme, host and port of the URL to probe.
@@ -114,7 +128,7 @@ func (c Call) Need(o *spec.Order) (Need, error) {
 	return need, nil
 }
 
-// checkAlarms rejects an alarm that belongs to a service or account that the step does not cover.
+// checkAlarms returns an error if an alarm in list belongs to a stack or an account that is not among the step's targets (w.Targets).
 func checkAlarms(list []Alarm, w Work) error {
 	for _, a := range list {
 		if _, _, err := w.Locate(a); err != nil {
@@ -124,7 +138,7 @@ func checkAlarms(list []Alarm, w Work) error {
 	return nil
 }
 
-// Declared looks up a function by name in the rollout's spec. Any error is of type *spec.Failure.
+// Declared returns the function that the user gave the rollout with --function NAME=TARGET. Any error is of type *spec.Failure.
 func Declared(o *spec.Order, name string) (spec.Function, error) {
 	f, ok := o.Functions[name]
 	if !ok {
@@ -146,8 +160,8 @@ func (in Inputs) Address(base string) (address, origin string, err error) {
 	return address, origin, nil
 }
 
-// Checked validates each call with the given callback, and builds the result of the built-in function Check. A *spec.Failure from the
-// callback becomes an entry in the result. Any other error is returned.
+// Checked computes the result of the built-in function Check. It passes each call to the callback. If the callback returns a *spec.Failure,
+// the failure is listed in the result. Any other error makes Checked fail.
 func Checked(calls []Call, check func(Call) error) (any, error) {
 	failures := []any{}
 	for i, c := range calls {
@@ -161,8 +175,8 @@ func Checked(calls []Call, check func(Call) error) (any, error) {
 	return map[string]any{"failures": failures}, nil
 }
 
-// Offline returns a rollout.Host that can validate calls against the spec but can't execute them. It implements only the built-in function
-// Check.
+// Offline returns a rollout.Host for validating a rollout's steps without running them. It implements only the built-in function Check,
+// which compares calls with the rollout's definition o. Any other call fails.
 func Offline(o *spec.Order) rollout.Host {
 	return rollout.HostFunc(func(_ context.Context, c rollout.Call) (any, error) {
 		var in Inputs

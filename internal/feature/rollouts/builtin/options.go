@@ -128,8 +128,8 @@ func (w *Work) readMoves(value any) error {
 	return nil
 }
 
-// address resolves a resource address of the form "Service.LogicalID" or "Service~Nested.LogicalID". A stack name may be used in place of
-// the service name.
+// address parses the address of a resource in a step option, such as "Api.Queue" or, for a nested stack, "Api~Nested.Queue". The first part
+// is a stack's service name in the rollout, or the stack's own name. The last part is the logical ID.
 func (w *Work) address(text string) (versions.Address, bool) {
 	dot := strings.LastIndexByte(text, '.')
 	if dot < 0 || dot == len(text)-1 {

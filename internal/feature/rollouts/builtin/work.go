@@ -37,7 +37,8 @@ type Work struct {
 	run.Submission
 }
 
-// NewWork returns the work of a step with the given options. The error is a *spec.Failure.
+// NewWork returns the Work that runs a command on the target stacks, with the options of a rollout step. Any error is of type
+// *spec.Failure.
 func NewWork(o *spec.Order, command runlog.Command, targets []spec.Target, options map[string]any) (Work, error) {
 	w := Work{Targets: targets, Version: o.Version(), StepOptions: options}
 	if command == runlog.CommandDestroy {
@@ -92,7 +93,7 @@ func (w Work) Preview() Work {
 	return w
 }
 
-// Readiness returns a Work for a plan run that only checks the roles and the asset storage that the deploy needs.
+// Readiness returns a copy of w that deploys nothing. It only checks that the IAM roles and the asset storage that w needs are usable.
 func (w Work) Readiness() Work {
 	w.Of = w.Command
 	w.Command = runlog.CommandPlan
@@ -100,7 +101,8 @@ func (w Work) Readiness() Work {
 	return w
 }
 
-// Task returns a Work that runs a command on the state of w's stacks, for example a drift check.
+// Task returns a copy of w that runs another command on the same stacks, such as a drift check or a refactor. The parameter "input" holds
+// the command's arguments.
 func (w Work) Task(command runlog.Command, input any) Work {
 	body, _ := json.Marshal(input) // This can't fail, because the inputs contain only strings and booleans.
 	w.Command = command
@@ -112,12 +114,12 @@ func (w Work) Task(command runlog.Command, input any) Work {
 	return w
 }
 
-// Changes reports whether the work may write the state of its stacks.
+// Changes reports whether w may modify its stacks' stored state. It is false only for a plan and a drift check.
 func (w Work) Changes() bool { return w.Command != runlog.CommandPlan && w.Command != tasks.Drift }
 
-// Locate returns an alarm's name, and the target (a stack of w) whose IAM role and region are used to read the alarm. If the alarm's name
-// comes from a stack output, the target is that stack. Otherwise it is a stack in the alarm's account, with the region changed to the
-// alarm's. Any error is of type *spec.Failure.
+// Locate returns an alarm's name, and the stack of w whose IAM role and region are used to read the alarm. If the alarm's name comes from a
+// stack output, that stack is returned. Otherwise Locate picks a stack in the alarm's account, and returns it with the alarm's region. Any
+// error is of type *spec.Failure.
 func (w Work) Locate(a Alarm) (spec.Target, string, error) {
 	account, region := w.Home()
 	name := a.Name

@@ -57,7 +57,8 @@ var ErrRefused = errors.New("the receiver refuses it")
 // Receiver is the HTTP endpoint to which a rollout's events are sent.
 type Receiver struct {
 	Client web.Client
-	// URL is the part of the address before /api/v4. Rollout is the receiver's ID for the rollout, and Token its bearer token.
+	// URL is the receiver's base URL, the part before /api/v4. Rollout is the ID that the receiver uses for the rollout. Token is the
+	// bearer token that is sent with each request.
 	URL, Rollout, Token string
 }
 

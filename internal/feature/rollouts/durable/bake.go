@@ -25,7 +25,7 @@ import (
 // defaultBakeInterval is the interval at which a bake step reads its alarms, unless the step sets another interval.
 const defaultBakeInterval = 30 * time.Second
 
-// watched holds the names of the alarms to watch in one target's account and region.
+// watched is a list of CloudWatch alarms to monitor. They are in the account and region of the stack "at".
 type watched struct {
 	at    spec.Target
 	names []string
@@ -39,7 +39,8 @@ func (t *turn) bake(ctx context.Context, c builtin.Call) error {
 	if err != nil {
 		return err
 	}
-	// Read the clock before the alarms, so that the final check of the alarms happens after the bake time has ended.
+	// Compute the remaining wait before reading the alarms. This ensures that the last read of the alarms happens after the whole
+	// monitoring period has passed.
 	length := time.Duration(c.Inputs.Seconds) * time.Second
 	wait := t.wait(length, cmp.Or(time.Duration(c.Inputs.Interval)*time.Second, defaultBakeInterval))
 	if err := t.checkVersionUnchanged(ctx, need.Work); err != nil {
@@ -77,11 +78,12 @@ func (t *turn) bake(ctx context.Context, c builtin.Call) error {
 // version.
 const alarmWasFiring = "alarm_was_firing"
 
-// reading collects two lists of alarms from one check: those that have no data, and those that have been firing since before the deploy.
-// Neither kind ends the bake early.
+// reading is the result of one check of the CloudWatch alarms that a step monitors. noData lists the alarms that have no data. stillFiring
+// lists those that have been firing since before the deploy. Neither makes the step fail early.
 type reading struct{ noData, stillFiring []string }
 
-// watch checks the alarms in g once. It returns a *spec.Failure if any of them has fired or does not exist.
+// watch reads the CloudWatch alarms in g once, for a step that monitors alarms after a deploy. It returns a *spec.Failure if any of them
+// has fired or does not exist.
 func (t *turn) watch(ctx context.Context, w builtin.Work, g watched, seen *reading) error {
 	list, err := t.readAlarms(ctx, g, t.j.Pending.Since)
 	if err != nil {

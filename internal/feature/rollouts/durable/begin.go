@@ -45,8 +45,8 @@ func (e *Engine) Begin(ctx context.Context, o *spec.Order, secrets spec.Secrets)
 // maxSubjectLength limits the length of a commit's subject line, because the subject is read whenever rollouts are listed.
 const maxSubjectLength = 200
 
-// create fills in the remaining fields of a new rollout's spec, and stores the spec and the app version to deploy. It returns the stored
-// spec.
+// create fills in the remaining fields of o, the definition of a new rollout. It stores the definition together with the app version to
+// deploy, and returns the stored definition.
 func (e *Engine) create(ctx context.Context, o *spec.Order, secrets spec.Secrets) (*spec.Order, error) {
 	o.Start = &spec.Start{Version: o.ID}
 	o.Origin.Commit = audit.Commit(o.Origin.Commit)
@@ -150,7 +150,7 @@ func hasBegun(events []eventlog.Event) bool {
 	return slices.ContainsFunc(events, func(e eventlog.Event) bool { return e.Type == rollout.StageStarted || e.Type == rollout.StepStarted })
 }
 
-// prepareRevert works out the deployments that return the environments of a spec to an earlier version.
+// prepareRevert computes the deployments that return the environments in o.Revert to an earlier version.
 func (e *Engine) prepareRevert(ctx context.Context, o *spec.Order) error {
 	o.Drivers = nil
 	o.Functions = nil
@@ -193,8 +193,8 @@ func (e *Engine) prepareRevert(ctx context.Context, o *spec.Order) error {
 	return nil
 }
 
-// checkReturn checks that the caller is allowed to revert one environment as r describes. It also updates r.Targets to use the caller's
-// roles.
+// checkReturn checks that the user who started the rollout may revert one environment as r describes. It also sets that user's IAM roles in
+// r.Targets.
 func (e *Engine) checkReturn(ctx context.Context, o *spec.Order, r *spec.Return) error {
 	w, err := e.returnWork(ctx, o, *r)
 	if failed, ok := errors.AsType[*spec.Failure](err); ok {
@@ -220,7 +220,8 @@ func started(o *spec.Order) eventlog.Event {
 	return fitted(e)
 }
 
-// Usable returns an error if this engine can't use the rollout's event receiver, or any of its functions or policies.
+// Usable returns an error if the rollout's callback URL, or any of its functions or policies, can't be used. For example, the rollout may
+// not be allowed to invoke a function, or a policy may not compile.
 func (e *Engine) Usable(ctx context.Context, o *spec.Order) error {
 	var functions []spec.Function
 	for _, name := range slices.Sorted(maps.Keys(o.Functions)) {
@@ -244,7 +245,7 @@ func (e *Engine) Usable(ctx context.Context, o *spec.Order) error {
 	return e.mayReport(ctx, o)
 }
 
-// mayReport returns an error unless the rollout may send events to its receiver.
+// mayReport returns an error unless the rollout is allowed to send its events to its callback URL.
 func (e *Engine) mayReport(ctx context.Context, o *spec.Order) error {
 	origin, err := callback.Origin(o.Callback)
 	if err != nil {

@@ -37,8 +37,8 @@ func (t *turn) builtin(ctx context.Context, c builtin.Call) (any, error) {
 	return t.work(ctx, c)
 }
 
-// allowed returns the access that a call requires, or an error if the rollout doesn't have it. The spec's own functions are not checked
-// here, because Begin has checked them.
+// allowed checks that the rollout has the permissions for a call to a built-in function, and returns what the call needs. It does not check
+// the functions that the user gave the rollout with --function, because Begin has already checked them.
 func (t *turn) allowed(ctx context.Context, c builtin.Call) (builtin.Need, error) {
 	need, err := c.Need(t.order)
 	if err == nil && need.Origin != "" {
@@ -80,7 +80,7 @@ func unreadable(err error) error {
 	return asFailure("record_unreadable", err)
 }
 
-// test runs a smoke test, or one attempt of a probe.
+// test executes a call to the built-in function Smoke, which invokes a function, or to Probe, which makes one HTTP request.
 func (t *turn) test(ctx context.Context, c builtin.Call) error {
 	need, err := t.allowed(ctx, c)
 	if err != nil {
@@ -108,7 +108,8 @@ func (t *turn) test(ctx context.Context, c builtin.Call) error {
 	payload := map[string]any{}
 	maps.Copy(payload, in.Payload)
 	need.Function.Repeatable = need.Function.Repeatable || in.Repeatable
-	_, err = t.call(ctx, *need.Function, payload, func(_ []byte, err error) (any, error) { return nil, err }) // the output is ignored
+	// Only an error makes a smoke test fail, so the function's response is ignored.
+	_, err = t.call(ctx, *need.Function, payload, func(_ []byte, err error) (any, error) { return nil, err })
 	return err
 }
 

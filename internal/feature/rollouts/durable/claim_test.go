@@ -19,8 +19,8 @@ import (
 
 var contested = runlog.StackRef{Account: "111111111111", Region: "eu-west-1", Name: "Web"}
 
-// claimAs reserves the test's stack for a new run of a rollout. rank gives the rollout's age: newer rollouts have higher ranks. claimAs
-// returns the new run's ID, and the IDs of the runs that the new run must wait for.
+// claimAs reserves the test's stack for a new run, on behalf of the rollout with the given rank. Ranks order rollouts by age: a newer
+// rollout has a higher rank. claimAs returns the new run's ID, and the IDs of the earlier runs that it must wait for.
 func (w *world) claimAs(rank string) (runID string, earlier []string) {
 	w.t.Helper()
 	t := &turn{Engine: w.engine, order: &spec.Order{ID: rank, Start: &spec.Start{Rank: rank}}, j: &replaylog.Log{}}

@@ -74,13 +74,14 @@ type Site interface {
 	MayWork(ctx context.Context, o *spec.Order, w builtin.Work) error
 	// Request builds the request for the run that performs w.
 	Request(ctx context.Context, o *spec.Order, w builtin.Work, runID string) (run.Request, error)
-	// Alarms returns the reader of the alarms in the account and region of a target.
+	// Alarms returns a function that reads CloudWatch alarms in the account and region of the stack "at".
 	Alarms(ctx context.Context, o *spec.Order, at spec.Target) (alarms.Reader, error)
-	// Keep stores the assembly of a new rollout, using the package "kept". For a retry, it checks that the assembly is still available.
+	// Keep stores the cloud assembly of a new rollout (see package kept). If the rollout is a retry, Keep checks that the assembly of the
+	// failed rollout is still available.
 	Keep(ctx context.Context, o *spec.Order) error
 	// MayReach returns an error unless the rollout may send HTTP requests to the origin.
 	MayReach(ctx context.Context, o *spec.Order, origin string) error
-	// Function returns a callable function, or an error if the rollout may not call it.
+	// Function returns a way to invoke f, a function that the user gave the rollout. It returns an error if the rollout may not call f.
 	Function(ctx context.Context, o *spec.Order, f spec.Function) (invoke.Function, error)
 	// Release frees the data that was stored for a rollout. It is called after the rollout has ended.
 	Release(id string) error
@@ -151,7 +152,7 @@ func write[T any](ctx context.Context, e *Engine, key string, v *T, etag string)
 	return v, nil
 }
 
-// parallelReads is how many stacks or records are read at once.
+// parallelReads limits how many reads readAll performs at once.
 const parallelReads = 16
 
 // readAll calls get for all items concurrently, and returns the results in the order of the items.

@@ -37,6 +37,6 @@ func (x InProcess) Ending(ctx context.Context, name string) (string, error) {
 
 // Wake implements Executions.
 func (x InProcess) Wake(_ context.Context, token string) error {
-	_ = x.Executor.SendTaskSuccess(token, []byte("{}")) // the call fails if no task is waiting, so the error is ignored
+	_ = x.Executor.SendTaskSuccess(token, []byte("{}")) // An error only means that no task is waiting.
 	return nil
 }

@@ -20,7 +20,8 @@ import (
 const (
 	// callTime is the timeout of a function call.
 	callTime = 5 * time.Minute
-	// leaseTime is how long other processes assume that a call is still in progress. It leaves the caller a minute to record the result.
+	// leaseTime is how long other processes assume that a function call is still in progress after it has begun. It is a minute longer than
+	// the call's timeout, so that the calling process has time to store the result.
 	leaseTime = callTime + time.Minute
 )
 
@@ -54,8 +55,8 @@ func (t *turn) function(ctx context.Context, c rollout.Call) (any, error) {
 	return result, err
 }
 
-// callInProgress reports whether a function call may still be in progress. That is the case if the call's lease has not expired and the process
-// that holds the lease is alive.
+// callInProgress reports whether another invocation of the rollout may still be waiting for a function that it called. Before such a call,
+// a process stores a lease with its own ID and a deadline. The result is true if the deadline has not passed and that process is alive.
 func (t *turn) callInProgress(ctx context.Context) bool {
 	p := t.j.Pending
 	return p != nil && p.Lease != nil && t.now().Before(p.Lease.Until) && t.Runs.Executions.HolderAlive(ctx, p.Lease.Holder)

@@ -13,13 +13,15 @@ import (
 )
 
 const (
-	// shortWait is the longest wait that can't be interrupted. Cancelling a rollout ends any longer wait early.
+	// shortWait is the longest wait that is done with a plain timer. A longer wait uses a task token, so that cancelling the rollout can
+	// end it early.
 	shortWait = 10 * time.Second
 	// expired is the result of an approval request that has timed out.
 	expired = "expired"
 )
 
-// remaining returns the given duration minus the time that the rollout's program has spent in its current call.
+// remaining returns how much of the duration "of" is left. The time counts from the start of the call that the rollout's Starlark program
+// is currently waiting for.
 func (t *turn) remaining(of time.Duration) time.Duration {
 	return t.j.Pending.Since.Add(of).Sub(t.now())
 }
@@ -53,7 +55,8 @@ func (t *turn) wait(length, atMost time.Duration) *step {
 	}
 }
 
-// planAndRequestApproval requests an approval on behalf of the rollout's program. It first plans the steps that the approval covers.
+// planAndRequestApproval handles a call in which the rollout's Starlark program requests an approval. It first plans the deploy and destroy
+// steps that wait for the approval, so that the approver can see their changes.
 func (t *turn) planAndRequestApproval(ctx context.Context, c rollout.Call) error {
 	e, err := c.Event()
 	if err != nil {
@@ -88,7 +91,8 @@ func (t *turn) decision(ctx context.Context) (*spec.Decision, error) {
 		if left := approvalDeadline(t.order, t.j, request.Reply).Sub(t.now()); left > 0 {
 			return nil, pause(kindPark, left)
 		}
-		// The write is conditional, so a concurrent decision either wins or is rejected as too late.
+		// Record the expiry only if no decision exists yet. If an approver decides at the same moment, either that decision is stored first
+		// and counts, or it is rejected as too late.
 		d, err = write(ctx, t.Engine, key, &spec.Decision{Reply: request.Reply, Result: expired}, "")
 	}
 	if err != nil {

@@ -32,12 +32,17 @@ type Input struct {
 	Upload string `json:"upload,omitempty"`
 }
 
-// These are the kinds of step. Each tells the state machine what to do before it sends the next "advance" request.
+// These are the values of step.Kind in the Lambda function's response. Each tells the Step Functions state machine what to do before it
+// invokes the function again with the action "advance".
 const (
-	kindAgain    = "AGAIN"    // advance the rollout again immediately
-	kindRun      = "RUN"      // execute the run RunID in the execution named Execution
-	kindRuns     = "RUNS"     // execute all Runs at once
-	kindWait     = "WAIT"     // wait for Seconds; the wait is shorter if AWS is simulated
+	// kindAgain tells the state machine to invoke the function again immediately.
+	kindAgain = "AGAIN"
+	// kindRun tells the state machine to execute the run step.RunID, in an execution named step.Execution.
+	kindRun = "RUN"
+	// kindRuns tells the state machine to execute all runs in step.Runs in parallel.
+	kindRuns = "RUNS"
+	// kindWait tells the state machine to wait for step.Seconds. The wait is shortened if AWS is simulated.
+	kindWait     = "WAIT"
 	kindPark     = "PARK"     // wait for a decision or a stop request, for at most Seconds of real time
 	kindContinue = "CONTINUE" // continue in a new execution named Execution
 	kindEnded    = "ENDED"

@@ -24,7 +24,8 @@ type Receiver struct {
 	Events []string
 	// Data holds the data of each event in Events.
 	Data []map[string]any
-	// Changes lists the changes to States. Gates lists the positions of the steps at which the rollout waited for approval.
+	// Changes has an entry such as "rollout in_progress" for each change of a status in States. Gates has the position of each step at
+	// which the rollout waited for approval.
 	Changes, Gates []string
 	// Channels maps the reply channel of each approval request to its token.
 	Channels map[string]string
@@ -116,7 +117,8 @@ func (v value) plain() any {
 	return v.Integer
 }
 
-// unwrap converts a message with a typed value to the flat form, and reports whether it succeeded.
+// unwrap decodes a message whose fields are wrapped in m.Value, where each value is labeled with its type. It copies the plain values into
+// the fields of m, and reports whether that succeeded.
 func (m *message) unwrap() bool {
 	if m.Value == nil {
 		return true
@@ -166,7 +168,7 @@ func (r *Receiver) take(m message) {
 	r.move("rollout", map[string]string{"step_failed": "failed", "stage_failed": "failed", "rollout_succeeded": "completed"}[event])
 }
 
-// move updates an existing entry in r.States, unless the entry is already in a final state.
+// move sets r.States[what] to a new status. It does nothing if there is no such key, or if the current status is final.
 func (r *Receiver) move(what, to string) {
 	if from, known := r.States[what]; known && to != "" && to != from && slices.Contains([]string{"", "in_progress", "deploying"}, from) {
 		r.States[what] = to
