@@ -59,10 +59,11 @@ func (p *Process) path(name string) string { return filepath.Join(p.dir, name+".
 // Name implements Holder.
 func (p *Process) Name() string { return p.name }
 
-// Alive implements Holder. The result is correct only if all processes register in the same directory.
+// Alive implements Holder. It reports whether the named process is still running. The result is correct only if all processes have passed
+// the same directory to OpenProcess.
 func (p *Process) Alive(_ context.Context, name string) bool { return p.Look(name) == Alive }
 
-// Look returns the liveness of the named process. If the check fails, it returns Alive.
+// Look checks whether the named process is alive, by trying to lock that process's file. If the check itself fails, Look returns Alive.
 func (p *Process) Look(name string) Liveness {
 	if name == p.name {
 		return Alive
@@ -87,7 +88,7 @@ func (p *Process) Look(name string) Liveness {
 	return Dead
 }
 
-// Close ends the registration.
+// Close deletes this process's lock file and releases the lock. Other processes then no longer see this one as alive.
 func (p *Process) Close() error {
 	err := os.Remove(p.path(p.name))
 	return errors.Join(err, p.lock.Unlock())

@@ -42,8 +42,8 @@ const maxFailures = 5
 
 var errSuspended = errors.New("this process was suspended or offline for too long, and another one may have taken over")
 
-// handle does the work of the Lambda function that advances a rollout, but in this process. After maxFailures failures in a row, it pauses
-// the rollout and reports why.
+// handle advances a rollout in this process. On a control plane, a Lambda function does the same work. After maxFailures failures in a row,
+// handle pauses the rollout and reports why.
 func (r rollouts) handle(ctx context.Context, payload []byte) ([]byte, error) {
 	p := r.plane
 	out, err := durable.Handle(ctx, payload, r.Do)

@@ -30,7 +30,8 @@ func Parse(b []byte) (hujson.Value, error) {
 	if err != nil {
 		return hujson.Value{}, err
 	}
-	// Check the depth first, because the parser is recursive. Parse a copy, because the value shares memory with its input.
+	// Check the nesting depth first, because the parser is recursive. Then give the parser a copy of the text, because the parsed value
+	// keeps pointing into the bytes that it was parsed from.
 	if err := shallow(text); err != nil {
 		return hujson.Value{}, err
 	}
@@ -41,7 +42,7 @@ func Parse(b []byte) (hujson.Value, error) {
 	return v, nil
 }
 
-// explainParser rewords an error from hujson, whose messages quote the input.
+// explainParser replaces an error from the hujson parser with one that doesn't quote the input, because the input may contain secrets.
 func explainParser(text []byte, err error) error {
 	var line, column int // in bytes
 	if _, scanErr := fmt.Sscanf(err.Error(), "hujson: line %d, column %d:", &line, &column); scanErr != nil {

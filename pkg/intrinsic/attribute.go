@@ -49,7 +49,8 @@ func recordedShape(typ, name string, v any) any {
 	return v
 }
 
-// nested looks up a dotted name in nested objects. A key may itself contain dots, so it tries every split, longest key first.
+// nested looks up a name such as "Endpoint.Address" in nested objects. A key may itself contain dots, so it tries the key
+// "Endpoint.Address" first, and then the key "Address" inside "Endpoint".
 func nested(m map[string]any, name string) (any, bool) {
 	for i := len(name); i > 0; i = strings.LastIndexByte(name[:i], '.') {
 		v, ok := m[name[:i]]
@@ -108,7 +109,8 @@ func plausible(name, part string) bool {
 	return part != ""
 }
 
-// fillARN fills the placeholders of an ARN template. Each value must come from the resource's identifier or from the state.
+// fillARN fills the placeholders of an ARN pattern, such as ${QueueName}. It takes each value from the resource's identifier, or else from
+// the resource's entry in the stack's state.
 func fillARN(p Pseudo, r Resource, pattern string, part func(string) (string, bool)) (any, bool) {
 	filled, ok := fillTemplate(p, pattern, func(field string) string {
 		if value, ok := part(field); ok {

@@ -24,7 +24,7 @@ func (b bindings) has(name string) bool {
 	return ok
 }
 
-// with returns a copy of the bindings with room for one more identifier. The caller sets the new identifier's value.
+// with returns a copy of the Fn::ForEach loop variables, prepared for one more variable with the given name. The caller sets its value.
 func (b bindings) with(name string) bindings {
 	out := b
 	out.values = make(map[string]string, len(b.values)+1)
@@ -33,7 +33,8 @@ func (b bindings) with(name string) bindings {
 	return out
 }
 
-// below returns the bindings to use when descending into the given key of an object. It tracks whether that key is a resource's Properties.
+// below returns the Fn::ForEach loop variables for the value under the given key of an object. If the object is a resource definition, the
+// result records whether that key is "Properties".
 func (b bindings) below(key string) bindings {
 	if b.resource {
 		b.resource = false
@@ -68,7 +69,7 @@ func (b bindings) length(s string) int {
 	return n
 }
 
-// text substitutes the identifiers in s. It first counts the length of the result against the size limit.
+// text substitutes the Fn::ForEach loop variables in s. It first counts the length of the result against the size limit.
 func (x *expansion) text(s, path string, b bindings) (string, error) {
 	if err := x.grow(b.length(s), path); err != nil {
 		return "", err
@@ -129,7 +130,8 @@ func alphanumeric(s string) string {
 	}, s)
 }
 
-// substitute copies a value, substitutes the identifiers in its strings, keys and Refs, and expands its loops.
+// substitute copies a value, and replaces the Fn::ForEach loop variables in its strings, keys and Refs. It also expands the loops inside
+// the value.
 func (x *expansion) substitute(v any, path string, b bindings) (any, error) {
 	if err := x.grow(valueSize+max(0, len(path)-longPath), path); err != nil {
 		return nil, err

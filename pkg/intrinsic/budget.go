@@ -14,8 +14,9 @@ import (
 // its arguments: it must call evaluation.withinLimit before allocating the result.
 
 const (
-	// longPath is the length of the longest expression path, such as "Properties.Role", that adds nothing to an evaluation's work count. Up
-	// to this length, the fixed charge for each value (budget.PerValue) covers the cost of building the path.
+	// longPath is a threshold for the length of an expression's path, such as "Properties.Role". Evaluation has a limit on its total work,
+	// and a path counts toward that limit only if it is longer than this. The fixed charge for each value (budget.PerValue) covers shorter
+	// paths.
 	longPath = 256
 	// perDiagnostic is the amount that each reported problem adds to an evaluation's work count, in bytes. The work is limited, so the list
 	// of problems stays short enough to print.
@@ -42,7 +43,8 @@ func atLeast(n int, blocked any) any {
 	return sized{u, budget.Size{Bytes: n, Values: 1 + len(u.Refs)}}
 }
 
-// spend counts n bytes of work. It reports whether the evaluation may go on.
+// spend adds n bytes to the work that this evaluation has done. It returns false once a limit has been exceeded, and the evaluation must
+// then stop.
 func (e *evaluation) spend(n int, path string) bool {
 	if !e.stopped && !e.work.Spend(n) {
 		e.stop(budget.TooMuchWork(property(path)))
@@ -58,7 +60,8 @@ func (e *evaluation) withinLimit(size budget.Size, path string) bool {
 	return !e.stopped
 }
 
-// stop reports an exceeded limit. From then on every expression evaluates to failed{}, and no more problems are reported.
+// stop records the error for an exceeded size or work limit. After that, every expression evaluates to the placeholder failed{}, and no
+// more problems are reported.
 func (e *evaluation) stop(d diag.Diagnostic) {
 	e.diags = append(e.diags[:min(len(e.diags), keptDiagnostics)], d)
 	e.stopped = true

@@ -31,7 +31,7 @@ func EvaluateConditions(t *template.Template, params map[string]any, pseudo Pseu
 type conditions struct {
 	e     *evaluation
 	exprs map[string]any
-	done  map[string]any // each value is a bool or failed{}
+	done  map[string]any // results by condition name: a bool, or failed{} after an error
 	stack []string       // the conditions being evaluated, outermost first
 }
 
@@ -49,7 +49,8 @@ func (c *conditions) named(name, path string) any {
 	if !ok {
 		return c.e.fail(path, "unknown condition "+name, c.e.suggest(name, slices.Sorted(maps.Keys(c.exprs))))
 	}
-	// Count the search of c.stack below against the evaluation's work limit. This also bounds the recursion depth.
+	// The loop below searches c.stack for a cycle. Count that search against the limit on the evaluation's work. Doing so also bounds how
+	// deeply conditions can refer to each other.
 	if !c.e.spend(len(c.stack), path) {
 		return failed{}
 	}

@@ -44,8 +44,10 @@ func corpusFiles(t *testing.T) []string {
 // expectedErrors maps the templates that must be rejected to a part of the expected error.
 func expectedErrors() map[string]string {
 	const (
-		null   = "Fn::GetAZs: null is not allowed here"                    // CloudFormation: "'null' values are not allowed in templates"
-		module = "the resource's Type is not a type name: found an object" // the template uses a Rain module, and has not been packaged with Rain
+		// CloudFormation rejects these templates too, with "'null' values are not allowed in templates".
+		null = "Fn::GetAZs: null is not allowed here"
+		// These templates use a module of Rain, the CloudFormation CLI tool, and have not been packaged with that tool.
+		module = "the resource's Type is not a type name: found an object"
 	)
 	return map[string]string{
 		"aws-cloudformation-templates--AutoScalingScheduledAction.json":         null,
@@ -96,8 +98,8 @@ func TestEveryCorpusTemplateResolvesOrFailsAsExpected(t *testing.T) {
 	t.Logf("%d templates: %d resolve (%d resources, %d values), %d are refused\n%s", len(files), resolved, resources, values, refused, strings.Join(table, "\n"))
 }
 
-// resolveWhole takes a template through all steps with made-up resources and facts, and checks that no
-// function is left over.
+// resolveWhole parses, validates and resolves a template, with made-up values for its resources and for lookups in AWS. It checks that no
+// intrinsic function remains in the result.
 func resolveWhole(t *testing.T, file string) (resources, values int, err error) {
 	t.Helper()
 	data, err := os.ReadFile(file)
@@ -180,7 +182,8 @@ func resolveWhole(t *testing.T, file string) (resources, values int, err error) 
 	return resources, values, problems.Err()
 }
 
-// fakeResources gives every resource a physical ID, and every attribute that the template reads.
+// fakeResources returns a fake deployed resource for each resource in the template. Each has a made-up physical ID, and a made-up value for
+// every attribute that the template reads from it.
 func fakeResources(tmpl *template.Template) map[string]intrinsic.Resource {
 	out := map[string]intrinsic.Resource{}
 	for id, r := range tmpl.Resources {

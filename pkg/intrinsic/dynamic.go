@@ -10,8 +10,8 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/diag"
 )
 
-// DynamicReference is one {{resolve:…}} in a value. The resolver treats it as text, and the provisioner replaces it later
-// (https://docs.aws.amazon.com/AWSCloudFormation/latest/UserGuide/dynamic-references.html).
+// DynamicReference is one {{resolve:…}} in a template value. This package leaves it in place as text. It is replaced with the real value
+// only when the resource is provisioned (https://docs.aws.amazon.com/AWSCloudFormation/latest/UserGuide/dynamic-references.html).
 type DynamicReference struct {
 	// Text is the whole reference, "{{resolve:…}}".
 	Text string
@@ -100,7 +100,8 @@ func ParseDynamicReference(text string) (DynamicReference, error) {
 	return ref, fmt.Errorf("unknown service of a dynamic reference: ssm, ssm-secure and secretsmanager are known")
 }
 
-// parameter reads name[:version]. A name may be an ARN, for a parameter that another account shares.
+// parameter parses the part of an SSM dynamic reference after the service name, such as "/db/host" or "/db/host:3" (version 3). The name
+// may be an ARN, for a parameter that another account shares.
 func (ref *DynamicReference) parameter(rest string) error {
 	ref.Name = rest
 	if i := strings.LastIndexByte(rest, ':'); i >= 0 && texts.IsDigits(rest[i+1:]) && !(strings.HasPrefix(rest, "arn:") && strings.Count(rest, ":") == 4) {

@@ -25,7 +25,8 @@ const (
 	inExpansion // expressions that Expand evaluates, before any resource exists
 )
 
-// failed is the placeholder for a value whose error has been reported. It propagates like an Unknown and causes no further errors.
+// failed is the result of an expression whose error has already been reported. Any enclosing expression then also evaluates to failed,
+// without a second error.
 type failed struct{}
 
 // evaluation holds the state of evaluating one template value, including all expressions nested in it.
@@ -35,7 +36,7 @@ type evaluation struct {
 	diags diag.Diagnostics
 	// condition returns the value of a named condition.
 	condition func(name, path string) any
-	// facts has the values for Fn::ValueOf. It is set only in Rules.
+	// facts has the values that Fn::ValueOf returns. It is set only while the template's Rules section is evaluated.
 	facts map[string]any
 	// document is true while the argument of Fn::ToJsonString is evaluated. That function's output depends on the order of keys, and on
 	// whether a Number parameter is a JSON number or a string. Everywhere else, the schema of the property determines the JSON type.
@@ -44,11 +45,12 @@ type evaluation struct {
 	predictionDepth int
 	// predictions caches the results of predictAttribute within this evaluation.
 	predictions map[string]any
-	// sharedPredictions caches the results of evaluation.predictAttribute across all evaluations of one resolver.
+	// sharedPredictions caches the predicted Fn::GetAtt values of resources that don't exist yet. All evaluations of one Resolver share it.
 	sharedPredictions *sync.Map
 	// marking, if set, records which parts of the result derive from secrets.
 	marking *marking
-	// needs, if set, collects missing external values, such as imports, which would otherwise be reported as errors.
+	// needs, if set, collects the values that still have to be fetched, such as the exports that Fn::ImportValue reads. If needs is nil,
+	// such a missing value is an error.
 	needs *collector
 	// work counts the work done so far, to enforce a limit. It is shared by all evaluations in one pass over the template.
 	work *budget.Work
@@ -104,8 +106,8 @@ func (e *evaluation) failf(path, summary, format string, args ...any) any {
 	return e.fail(path, summary, fmt.Sprintf(format, args...))
 }
 
-// resolveAndCharge resolves a value that the caller will keep, such as the properties of a resource. It charges the length of the value's text to the
-// work budget.
+// resolveAndCharge resolves a value that the caller will keep, such as the properties of a resource. It counts the result's size in bytes
+// toward the limit on the evaluation's work.
 func (e *evaluation) resolveAndCharge(v any, path string) any {
 	out := e.value(v, path)
 	e.spend(e.size.Bytes, path)
@@ -156,7 +158,7 @@ func (e *evaluation) list(items []any, path string) any {
 
 func (e *evaluation) object(m map[string]any, path string) any {
 	out := make(map[string]any, len(m))
-	var kept []string // the key order, inside Fn::ToJsonString
+	var kept []string // the keys in template order; needed only inside Fn::ToJsonString
 	size := budget.Size{Values: 1}
 	for _, k := range template.Keys(m) {
 		e.marking.key(k)
@@ -182,7 +184,8 @@ func (e *evaluation) object(m map[string]any, path string) any {
 	return out
 }
 
-// intrinsic is like template.Intrinsic, but in Conditions and Rules it also accepts {"Condition": name} as a function.
+// intrinsic returns the name and argument of the intrinsic function that m represents, or false if m is an ordinary object. In the sections
+// Conditions and Rules, {"Condition": name} also counts as a function.
 func (e *evaluation) intrinsic(m map[string]any) (string, any, bool) {
 	if name, arg, ok := template.Intrinsic(m); ok {
 		return name, arg, true
@@ -251,7 +254,8 @@ func blocked(operands ...any) (any, bool) {
 	return nil, false
 }
 
-// gather appends the references of every Unknown inside v to refs. It reports whether v contains a failed{} value.
+// gather finds the Unknown values inside v, and appends the references that they depend on, such as "Role.Arn", to refs. It returns true if
+// any part of v has failed to evaluate.
 func gather(v any, refs *[]string) (bad bool) {
 	switch v := v.(type) {
 	case failed:
@@ -273,7 +277,8 @@ func gather(v any, refs *[]string) (bad bool) {
 	return bad
 }
 
-// unknown returns an Unknown with sorted, distinct refs.
+// unknown returns an Unknown (a value that is known only after the deploy) that depends on the given references. It sorts them and removes
+// duplicates.
 func unknown(refs []string) Unknown {
 	sort.Strings(refs)
 	out := refs[:0:0]

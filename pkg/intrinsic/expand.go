@@ -70,12 +70,13 @@ func Expand(t *template.Template, params map[string]any, pseudo Pseudo) (*templa
 // expansion holds the state of one call to Expand.
 type expansion struct {
 	source *template.Template
-	// resolver evaluates all collections and computed names, so that they share one work budget.
+	// resolver evaluates the lists that Fn::ForEach loops iterate over, and the names that are given as expressions. Using one resolver for
+	// all of them puts them under one work limit.
 	resolver *Resolver
 	diags    diag.Diagnostics
 	// exceeded is set once an evaluation has exceeded a limit. Nothing more is evaluated then.
 	exceeded bool
-	// conditions evaluates the expanded Conditions; nil while they are being expanded.
+	// conditions evaluates the template's Conditions after their Fn::ForEach loops have been expanded. It is nil until then.
 	conditions *conditions
 	// loops maps each loop's name to its path.
 	loops map[string]string
@@ -102,7 +103,8 @@ func (x *expansion) prepareConditions(section any) {
 	x.conditions = newConditions(&t, x.resolver.scope, x.resolver.work)
 }
 
-// section expands the top-level loops of a section, keeping the order, and applies transform to every entry.
+// section expands the Fn::ForEach loops of a template section, such as Resources, and keeps the order of the entries. It then applies the
+// function "transform" to every entry.
 func (x *expansion) section(name string, m map[string]any, order []string, transform func(v any, path string) any) (expanded, error) {
 	b := bindings{resource: name == "Resources"}
 	out, err := x.entries(m, order, name, b)
@@ -127,7 +129,8 @@ func (x *expansion) section(name string, m map[string]any, order []string, trans
 	return out, nil
 }
 
-// resource evaluates a resource's computed names, and the functions that AWS::LanguageExtensions allows in its attributes.
+// resource evaluates the expressions that AWS::LanguageExtensions allows in a resource definition: in the targets of Ref, Fn::GetAtt and
+// DependsOn, and in Condition, DeletionPolicy and UpdateReplacePolicy.
 func (x *expansion) resource(v any, path string) any {
 	r, ok := v.(map[string]any)
 	if !ok {

@@ -150,8 +150,9 @@ func (o StackOutput) Key() string {
 	return key
 }
 
-// getStackOutput evaluates Fn::GetStackOutput {StackName, OutputName, Region?, RoleArn?}
-// (docs/state-format.md#outputs-and-exports): a weak reference to another stack's output, across regions and accounts.
+// getStackOutput evaluates Fn::GetStackOutput, which reads another stack's output, even across regions and accounts. Its argument has
+// StackName and OutputName, and optionally Region and RoleArn. Unlike an import, it is a weak reference: it does not keep the other stack
+// from changing the output (docs/state-format.md#outputs-and-exports).
 func (e *evaluation) getStackOutput(arg any, path string) any {
 	m, ok := arg.(map[string]any)
 	if !ok {

@@ -11,7 +11,7 @@ import (
 // resource was last written. CloudFormation also returns blocks that other resources associated later, and the CDK's dual-stack VPC relies
 // on this behavior. ipv6Blocks therefore adds those blocks.
 //
-// The result is Unknown while the first block is yet to be created. Otherwise, ok is false if there is no block to add.
+// If there is no block yet but one is about to be created, the result is Unknown. In all other cases, ok says whether any block was added.
 func (e *evaluation) ipv6Blocks(name string, r Resource) (value any, ok bool) {
 	network := resourcetype.Of(r.Type).Network
 	t := e.scope.Template

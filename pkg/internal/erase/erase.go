@@ -19,7 +19,7 @@ type Bucket interface {
 	DeleteVersion(ctx context.Context, key, id string) error
 }
 
-// BucketOf returns the Bucket behind a store, or nil if the store keeps no versions.
+// BucketOf returns the interface through which a store's object versions can be deleted, or nil if the store keeps no versions.
 func BucketOf(store objectstore.Store) Bucket {
 	bucket, _ := objectstore.VersionsOf(store).(Bucket)
 	return bucket
@@ -47,8 +47,8 @@ type Store struct {
 	Failure error
 }
 
-// Delete implements objectstore.Store, for unconditional deletes. It deletes the versions first. In the opposite order, a crash could
-// leave versions of a key that no longer appears in listings.
+// Delete implements objectstore.Store. Use it only for unconditional deletes. It deletes the object's versions first, and then the object.
+// In the opposite order, a crash could leave behind versions of a key that no longer appears in listings.
 func (s *Store) Delete(ctx context.Context, key string, cond objectstore.Condition) error {
 	if bucket := BucketOf(s.Store); bucket != nil && s.Failure == nil {
 		s.Failure = Versions(ctx, bucket, key)
@@ -59,7 +59,8 @@ func (s *Store) Delete(ctx context.Context, key string, cond objectstore.Conditi
 // Advice says what to do about versions that could not be deleted.
 const Advice = "Allow s3:ListBucketVersions and s3:DeleteObjectVersion on the state bucket, and run `slipway scrub`."
 
-// Warning returns the warning for versions that could not be deleted. The first argument describes the objects.
+// Warning returns a warning that old object versions could not be deleted from the state bucket. The argument "what" describes those
+// objects in words.
 func Warning(what string, cause error) diag.Diagnostic {
 	return diag.Diagnostic{
 		Severity: diag.Warning, Summary: "the state bucket may keep old versions of " + what, Detail: cause.Error(), Next: Advice,

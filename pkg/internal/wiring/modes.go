@@ -22,8 +22,8 @@ type Local struct {
 	Runs *carried.Memory
 	// RealTime is the wall clock, which other processes also use. Config.Clock may run faster.
 	RealTime clock.Clock
-	// Instant is true if the simulated resource operations complete immediately. No operation then has to be notified that another has
-	// finished.
+	// Instant is true if the simulated resource operations complete immediately. An operation then never waits for another, so the engine
+	// needs no notifications between operations.
 	Instant bool
 }
 
@@ -33,7 +33,8 @@ func (m Local) configure(e *run.Engine) {
 	e.Together = !m.Instant
 }
 
-// Direct is the mode of --direct. A single process executes the runs, and writes to the state bucket in S3 in the background.
+// Direct configures the engine for --direct. A single process executes the runs. Its writes to the S3 state bucket happen in the
+// background.
 type Direct struct {
 	// Runs caches the runs that the process executes.
 	Runs *carried.Memory
@@ -48,11 +49,12 @@ func (m Direct) configure(e *run.Engine) {
 	e.Together = true
 }
 
-// ControlPlane is the mode of the control plane's Lambda functions. Consecutive steps of one run may execute in different processes.
+// ControlPlane configures the engine for the control plane's Lambda functions. There, consecutive steps of one run may execute in different
+// processes.
 type ControlPlane struct {
 	// ARN is the ARN of the state machine that executes runs.
 	ARN string
-	// Machine controls the executions of that state machine.
+	// Machine controls the executions of the Step Functions state machine that executes runs.
 	Machine Machine
 	// Limit is the maximum number of concurrent operations across all runs. Runs queue for this capacity. 0 means no limit.
 	Limit int
@@ -69,7 +71,7 @@ type Machine interface {
 	Wake(ctx context.Context, token string) error
 }
 
-// Uploads has the parts of a control plane that use the uploads bucket.
+// Uploads holds the components that use the S3 bucket to which clients upload their requests and cloud assemblies.
 type Uploads struct {
 	Admitter interface {
 		run.Admission
@@ -100,7 +102,8 @@ func (m ControlPlane) configure(e *run.Engine) {
 	e.Uploads = uploads.Publisher
 }
 
-// cacheObjects enables prefetching, and keeps up to the given number of bytes of immutable objects in memory.
+// cacheObjects wraps the engine's object store in two layers. One prefetches objects. The other caches objects that never change, up to the
+// given number of bytes.
 func cacheObjects(e *run.Engine, bytes int) {
 	e.Objects = ahead.Store{Store: once.New(e.Objects, bytes, run.WrittenOnce)}
 }
