@@ -160,8 +160,8 @@ func (w *walk) rename(r *walkResource) {
 		}
 	}
 	if !moved {
-		// The resource was not moved, so the next deploy creates a new one. Give it a new name too, or it would conflict with the old
-		// resource's custom name.
+		// The resource was not moved, so the next deploy creates a new one. If it has a custom name, change that too, or the new resource
+		// would conflict with the old one.
 		w.replace(r)
 	}
 }
