@@ -19,7 +19,7 @@ import (
 
 const admissionPolicy = "admission policy"
 
-// policy checks the admission policy in the control plane's state bucket.
+// policy checks the admission policy (the file that says who may deploy which stacks) in the control plane's state bucket.
 func (x *checkRun) policy(ctx context.Context, objects objectstore.Store, d descriptor.Descriptor) {
 	stored, err := objects.Get(ctx, admission.PolicyKey)
 	var found diag.Diagnostics
@@ -88,8 +88,9 @@ func (x *checkRun) unboundedIAM(role string, g iampolicy.Grants) {
 	}
 }
 
-// withoutKeyGuard removes an execution role's Deny statement for the control plane's KMS key. That statement is irrelevant to users'
-// stacks. If it were kept, its condition would make the permission check inconclusive for all other KMS keys.
+// withoutKeyGuard removes one statement from an execution role's policies: the Deny that protects the control plane's own KMS key. That
+// statement is irrelevant to users' stacks. If it were kept, its condition would make the permission check inconclusive for every KMS key
+// that a stack uses.
 func withoutKeyGuard(g iampolicy.Grants) iampolicy.Grants {
 	g.Policies = collections.Map(g.Policies, func(d iampolicy.Document) iampolicy.Document {
 		d.Statement = slices.DeleteFunc(slices.Clone(d.Statement), func(s iampolicy.Statement) bool { return s.Sid == bootstrap.GuardSid+"Key" })

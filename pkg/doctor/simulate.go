@@ -80,8 +80,9 @@ func (x *checkRun) contextFor(s iampolicy.Statement) []types.ContextEntry {
 	return entries
 }
 
-// example turns a pattern into a concrete value for IAM's policy simulator. It replaces "*" with "doctor", and ${aws:userid} with the
-// caller's ID. Simulating the pattern itself would be denied if the caller's policy is narrower than the pattern, or spells out the ID.
+// example turns a pattern, such as an ARN with wildcards, into a concrete value for IAM's policy simulator. It replaces "*" with the word
+// "doctor", and ${aws:userid} with the caller's ID. The simulator would deny the pattern itself if the caller's policy is narrower than the
+// pattern, or contains the literal ID.
 func (x *checkRun) example(pattern string) string {
 	return strings.ReplaceAll(strings.ReplaceAll(pattern, "${aws:userid}", x.userID), "*", "doctor")
 }

@@ -21,7 +21,7 @@ type Invocation struct {
 	Response int `json:"response"`
 }
 
-// Call is the record of an AWS request that a function has made.
+// Call describes one AWS request that a Lambda function has made.
 type Call struct {
 	Function string `json:"function"`
 	// Service is the service's SigV4 signing name, such as "dynamodb".
@@ -38,7 +38,7 @@ type Call struct {
 	Assumed bool `json:"assumed,omitempty"`
 	// Needs lists the IAM permissions that the call requires, if it was made with the function's own credentials.
 	Needs []iampolicy.Call `json:"needs,omitempty"`
-	// Unread explains why the required permissions could not be determined. It is empty if they could.
+	// Unread explains why the IAM permissions that the call requires could not be determined. It is empty if they are known.
 	Unread string `json:"unread,omitempty"`
 }
 
@@ -81,7 +81,7 @@ type Book struct {
 	Unheard int `json:"unheard"`
 }
 
-// Book returns the invocations and AWS calls that have finished since the bridge was created, or since the last call to Forget.
+// Book returns the Lambda invocations and the AWS calls that have finished since b was created, or since the last call to Forget.
 func (b *Bridge) Book() Book {
 	b.callLog.mu.Lock()
 	defer b.callLog.mu.Unlock()

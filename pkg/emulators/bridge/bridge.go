@@ -70,7 +70,7 @@ type pool struct {
 	idle       []*process
 }
 
-// New returns a bridge without functions.
+// New returns a Bridge, which runs Lambda functions as local processes. It has no functions yet.
 func New(opts Options) *Bridge {
 	b := &Bridge{opts: opts, clock: opts.Clock, codes: codeCache{dir: opts.Dir}, pools: map[string]*pool{}}
 	if b.clock == nil {

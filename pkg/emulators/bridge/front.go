@@ -36,7 +36,8 @@ type Front struct {
 	mux       *http.ServeMux
 }
 
-// NewFront returns a Front for b. Requests that the Front does not serve itself are forwarded to rest, or get a 404 if rest is nil.
+// NewFront returns an HTTP handler that serves the Lambda functions of b. It forwards all other AWS requests to the Gateway in rest, or
+// responds with 404 if rest is nil.
 func NewFront(b *Bridge, rest *Gateway, logger *slog.Logger) *Front {
 	f := &Front{bridge: b, rest: rest, logger: logger, functions: map[string]Function{}, mux: http.NewServeMux()}
 	if f.logger == nil {

@@ -32,7 +32,7 @@ type Function struct {
 	// Environment has the function's environment variables. They override the default variables, except for the address of the Runtime API
 	// and the AWS endpoint.
 	Environment map[string]string `json:"environment,omitempty"`
-	// Code is the SHA-256 of the function's archive, in hex. The archive is added by AddCode.
+	// Code is the SHA-256 of the Lambda function's zip archive, in hex. The archive itself must be passed to Bridge.AddCode.
 	Code string `json:"code"`
 }
 

@@ -56,10 +56,12 @@ func NewGateway(target string, oneAtATime bool) (*Gateway, error) {
 // request.
 func (g *Gateway) Guard() { g.guard = newGuard(g.target.String(), g.next) }
 
-// Through routes calls to the emulator through a proxy, keeping the emulator's host name. Call it before the first request.
+// Through makes the gateway reach the emulator through an HTTP proxy. The requests still carry the emulator's host name. Call Through
+// before the first request.
 func (g *Gateway) Through(proxy *url.URL) { g.next.Proxy = http.ProxyURL(proxy) }
 
-// Record makes the gateway add all further calls to b's Book. The calls are also counted for b.KillAt.
+// Record makes the gateway record all further AWS calls of Lambda functions, so that b.Book returns them. The calls are also counted for
+// b.KillAt.
 func (g *Gateway) Record(b *Bridge) {
 	g.mu.Lock()
 	defer g.mu.Unlock()
@@ -95,11 +97,12 @@ func (g *Gateway) Close() error {
 	return nil
 }
 
-// forward forwards a request. It also records the request, unless function is empty.
+// forward sends an AWS request on to the emulator. The function argument names the Lambda function that sent the request, or is "" for any
+// other sender. Only the requests of Lambda functions are recorded.
 func (g *Gateway) forward(w http.ResponseWriter, r *http.Request, function string) {
 	sent, err := io.ReadAll(r.Body)
 	if err != nil {
-		panic(http.ErrAbortHandler) // the caller is gone
+		panic(http.ErrAbortHandler) // the client has disconnected
 	}
 	if g.turn != nil && function != "" {
 		select {
@@ -111,7 +114,8 @@ func (g *Gateway) forward(w http.ResponseWriter, r *http.Request, function strin
 	}
 	c := Call{Function: function, Sent: len(sent)}
 	c.Service, c.Operation = faultproxy.Name(r, sent)
-	asked := r.Clone(r.Context()) // Keep a copy for the call log, because g.guard may rewrite the request's signature.
+	// Keep a copy of the request for the call log, because the IAM check below may move its signature from the URL to a header.
+	asked := r.Clone(r.Context())
 	g.mu.Lock()
 	book := g.callLog
 	kills := g.kills
@@ -143,7 +147,7 @@ func (g *Gateway) forward(w http.ResponseWriter, r *http.Request, function strin
 }
 
 // authorize sets c.Needs to the IAM permissions that the call requires. For a call made under an assumed role, it only sets c.Assumed. The
-// access key ID tells the two cases apart: a function's own key is its account ID (see Bridge.environment).
+// access key ID distinguishes the two: a Lambda function's own access key ID is its 12-digit account ID (see Bridge.environment).
 func (c *Call) authorize(r *http.Request, body []byte) {
 	s, ok := calls.SignatureOf(r)
 	if !ok {
@@ -175,7 +179,8 @@ func (g *Gateway) send(w http.ResponseWriter, r *http.Request, sent []byte, deni
 	if err != nil {
 		return false, err
 	}
-	// Use the emulator's host name, because it becomes part of queue URLs, which must be the same for all callers.
+	// Copy the headers, but keep the emulator's host name from the URL above. The emulator puts that name into SQS queue URLs, which must
+	// be the same for all callers.
 	out.Header = r.Header.Clone()
 	for _, name := range []string{"Connection", "Expect", "Transfer-Encoding"} {
 		out.Header.Del(name)

@@ -22,8 +22,8 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/iampolicy/calls"
 )
 
-// guard allows or denies AWS calls as IAM does. It reads the policies of the caller's role from the emulator. Some requests (see calls.Of)
-// and some policies (see iampolicy.Parse) are not supported. In those cases the call is allowed, and Call.Unread gives the reason.
+// guard allows or denies AWS calls as IAM does. It reads the policies of the caller's role from the emulator. It can't evaluate every
+// request (see calls.Of) or every policy (see iampolicy.Parse). If it can't, it allows the call and records the reason in Call.Unread.
 type guard struct {
 	roles roles
 	clock clock.Clock
@@ -39,7 +39,8 @@ type session struct {
 	tags map[string]string
 }
 
-// denial is the error response to a call that is not allowed. An empty code stands for the service's usual access denied error.
+// denial is the error response to an AWS call that IAM does not allow. If the code field is empty, the service's usual access denied error
+// is sent.
 type denial struct {
 	status        int
 	code, message string
@@ -73,8 +74,8 @@ type caller struct {
 	tags          map[string]string
 }
 
-// signer identifies who signed a request. The "function" argument is the Lambda function that sent the request, or "" for any other
-// sender. ok is false if the guard does not know the signer.
+// signer identifies the IAM role that signed a request. The "function" argument is the Lambda function that sent the request, or "" for any
+// other sender. ok is false if the request is not signed, or if its access key belongs to no known role.
 func (g *guard) signer(ctx context.Context, r *http.Request, function string) (c caller, ok bool, err error) {
 	s, signed := calls.SignatureOf(r)
 	if !signed {
@@ -92,17 +93,20 @@ func (g *guard) signer(ctx context.Context, r *http.Request, function string) (c
 	}
 	// A function's own access key is its account ID (see Bridge.environment).
 	role, err := g.roles.of(ctx, s.AccessKey, g.roles.base.Region, function)
-	if err != nil { // Try the request's region, because a standby control plane's functions are not in the default region.
+	// The Lambda function was not found in the default region, so try the request's region. The functions of a standby control plane (a
+	// second installation in another region) are found that way.
+	if err != nil {
 		role, err = g.roles.of(ctx, s.AccessKey, s.Region, function)
 	}
 	return caller{role: role, account: s.AccessKey}, err == nil, err
 }
 
 // authorize returns a callback that checks a request against IAM policies. The callback returns an error response if the request is not
-// allowed, and nil otherwise. The gateway calls it with status 0 before forwarding the request. It calls it again with the emulator's
-// status, because a 404 response can require additional permissions.
+// allowed, and nil otherwise. The Gateway calls it twice: with status 0 before it forwards the request, and then with the HTTP status of
+// the emulator's response. The second check is needed because a 404 response can require additional permissions.
 //
-// If the check is inconclusive, the reason is recorded in c. If the request is presigned, authorize also moves its signature into a header.
+// If the check is inconclusive, the reason is recorded in c.Unread. If the request is presigned, authorize also moves its signature into a
+// header.
 func (g *guard) authorize(r *http.Request, body []byte, function string, c *Call) func(status int) *denial {
 	if no := g.organization(r, body); no != nil {
 		return func(int) *denial { return no }
@@ -175,15 +179,15 @@ func (g *guard) allows(ctx context.Context, by caller, needs []iampolicy.Call, k
 	return nil, nil
 }
 
-// trusted reports whether an AssumeRole call is allowed. It combines the target role's trust policy with "own", which is the result of
-// evaluating the caller's own policies.
+// trusted reports whether an AssumeRole call is allowed. That depends on the target role's trust policy and on the caller's own policies.
+// The own argument is the result of evaluating the caller's policies.
 func (g *guard) trusted(ctx context.Context, by caller, need iampolicy.Call, own iampolicy.Decision, body []byte) (bool, error) {
 	if own.By != nil && !own.Allowed {
 		return false, nil // an explicit deny overrides the trust policy
 	}
 	target, err := g.roles.read(ctx, need.Resource)
 	if errors.Is(err, attached.ErrNoRole) {
-		return false, nil // STS reports a missing role as a denial
+		return false, nil // STS returns AccessDenied if the role does not exist
 	}
 	if err != nil {
 		return false, err
@@ -202,7 +206,8 @@ func (g *guard) trusted(ctx context.Context, by caller, need iampolicy.Call, own
 	return trust == iampolicy.TrustNamed && to.AccountID == by.account || trust != iampolicy.TrustNone && own.Allowed, nil
 }
 
-// rememberSession remembers the session from an AssumeRole response.
+// rememberSession stores the temporary credentials in an AssumeRole response, so that later requests with that access key can be attributed
+// to the role. It ignores all other responses.
 func (g *guard) rememberSession(sent, received []byte) {
 	form, err := url.ParseQuery(string(sent))
 	var out struct {

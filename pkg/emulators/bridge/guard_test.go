@@ -52,7 +52,7 @@ var guardedRoles = map[string][2]string{
 	},
 }
 
-// permissive is an emulator that allows everything. An S3 object exists only if its key contains "there".
+// permissive is a fake AWS that allows every request. It treats an S3 object as existing only if its key contains the word "there".
 func permissive(w http.ResponseWriter, r *http.Request) {
 	body, _ := io.ReadAll(r.Body)
 	form, _ := url.ParseQuery(string(body))

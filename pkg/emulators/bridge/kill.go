@@ -5,10 +5,10 @@ import (
 	"sync"
 )
 
-// kills tracks the AWS calls at which invocations are to be killed.
+// kills holds the state of KillAt, which lets a test kill running Lambda invocations when they make particular AWS calls.
 type kills struct {
 	mu sync.Mutex
-	// at lists the sequence numbers of the AWS calls that have yet to trigger a kill, in ascending order.
+	// at lists the AWS calls, by sequence number, at which a Lambda invocation is still to be killed. The numbers are in ascending order.
 	at []int
 	// calls counts the AWS calls since the last call to KillAt.
 	calls   int
@@ -38,8 +38,8 @@ func (b *Bridge) serve(p *process, e Event) (r Result, delivered bool) {
 	return r, delivered
 }
 
-// called counts an AWS call made by a function. If KillAt has chosen this call, called kills the function's running invocations. If there
-// are none, the kill is postponed to the next AWS call.
+// called counts an AWS call made by a Lambda function. If this call was passed to KillAt, it also kills that function's running
+// invocations. If none is running, the kill is postponed to the next AWS call.
 func (k *kills) called(function string) {
 	k.mu.Lock()
 	defer k.mu.Unlock()

@@ -14,7 +14,8 @@ import (
 // (guardrails), which apply to every caller.
 const lockedDown = "7777"
 
-// organization returns the denial of a request that breaks a guardrail, or nil.
+// organization simulates the service control policies of an AWS organization. It returns the error response for a request that they deny,
+// or nil.
 func (g *guard) organization(r *http.Request, body []byte) *denial {
 	s, _ := calls.SignatureOf(r)
 	g.mu.Lock()

@@ -36,15 +36,15 @@ type process struct {
 
 	mu       sync.Mutex
 	current  *invocation // the invocation that awaits a response
-	waits    bool        // true if the process has requested an event
-	initFail []byte      // the body that the process posted to init/error
+	waits    bool        // true once the process has asked the Runtime API for its first event
+	initFail []byte      // the error that the process posted to the Runtime API's /init/error
 	status   string      // the exit status of the process
 }
 
 // invocation is an event that a process is handling or is about to handle.
 type invocation struct {
 	Event
-	outcome chan Result // receives one result
+	outcome chan Result // receives the invocation's result, exactly once
 }
 
 // start starts a function's bootstrap binary. On failure it returns the Result that the function's caller receives.
@@ -150,7 +150,8 @@ func (b *Bridge) environment(f Function, dir, api string) ([]string, error) {
 	return out, nil
 }
 
-// ready waits until the process requests its first event. It kills the process if the wait exceeds limit.
+// ready waits until a new Lambda process requests its first event, and then returns nil. It kills the process if the wait exceeds limit. If
+// the process does not become ready, the result describes the failure.
 func (p *process) ready(ctx context.Context, limit time.Duration, requestID string) *Result {
 	expired, stop := after(ctx, p.clock, limit)
 	defer stop()
@@ -255,7 +256,8 @@ func after(ctx context.Context, clk clock.Clock, d time.Duration) (expired chan 
 	return expired, stop
 }
 
-// failed returns an error from Lambda itself, in Lambda's format.
+// failed returns the Result of an invocation that Lambda itself has failed, for example because of a timeout. The payload has Lambda's
+// error format.
 func failed(requestID, kind, message string) Result {
 	payload, err := json.Marshal(map[string]string{"errorType": kind, "errorMessage": "RequestId: " + requestID + " Error: " + message})
 	if err != nil {
@@ -269,6 +271,6 @@ func errorResult(body []byte) Result {
 	var said struct {
 		ErrorType string `json:"errorType"`
 	}
-	_ = json.Unmarshal(body, &said) // invalid JSON leaves the type empty
+	_ = json.Unmarshal(body, &said) // if the body is not valid JSON, ErrorType stays empty
 	return Result{Payload: body, FunctionError: "Unhandled", ErrorType: said.ErrorType}
 }

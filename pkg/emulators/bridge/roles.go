@@ -20,14 +20,14 @@ import (
 // roleCacheTTL is how long a role is cached. Changes in IAM also take seconds to propagate.
 const roleCacheTTL = 5 * time.Second
 
-// roles reads roles and their policies from the emulator.
+// roles reads IAM roles and their policies from the AWS emulator, and caches them.
 type roles struct {
 	base  aws.Config
 	clock clock.Clock
 
 	mu        sync.Mutex
-	functions map[string]cacheEntry[string]        // role ARNs, keyed by account and function
-	known     map[string]cacheEntry[attached.Role] // by ARN
+	functions map[string]cacheEntry[string]        // the ARN of each Lambda function's role, by account and function
+	known     map[string]cacheEntry[attached.Role] // the roles that have been read, by ARN
 }
 
 // cacheEntry is a cached value or error, with its expiry.

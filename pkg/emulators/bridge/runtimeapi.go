@@ -21,7 +21,7 @@ func (p *process) runtimeAPI() http.Handler {
 	return mux
 }
 
-// next blocks until there is an event.
+// next serves the Runtime API's /invocation/next request. It blocks until there is an invocation for the process.
 func (p *process) next(w http.ResponseWriter, r *http.Request) {
 	p.mu.Lock()
 	if p.current != nil {
@@ -58,7 +58,7 @@ func (p *process) next(w http.ResponseWriter, r *http.Request) {
 func (p *process) completeInvocation(w http.ResponseWriter, r *http.Request, result func([]byte) Result) {
 	body, err := io.ReadAll(io.LimitReader(r.Body, maxPayload+1))
 	if err != nil {
-		return // the process is gone
+		return // the Lambda process has disconnected
 	}
 	p.mu.Lock()
 	inv := p.current
@@ -74,8 +74,8 @@ func (p *process) completeInvocation(w http.ResponseWriter, r *http.Request, res
 		writeRuntimeError(w, http.StatusRequestEntityTooLarge, "RequestEntityTooLarge", "Exceeded maximum allowed payload size (6291456 bytes).")
 		return
 	}
-	// Store the result before acknowledging it. The process may exit after the acknowledgement, and the result must be seen before the
-	// exit.
+	// Store the result before responding to the Lambda process. The process may exit as soon as it has the response, and an exit without a
+	// stored result counts as a failed invocation.
 	inv.outcome <- result(body)
 	accepted(w)
 }

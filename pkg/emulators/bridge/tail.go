@@ -16,14 +16,14 @@ const tailSize = 4 << 10
 // as soon as that response arrives.
 type tail struct {
 	file *os.File
-	out  io.Writer   // receives every line, with the function's name; may be nil
-	lock *sync.Mutex // guards out
+	out  io.Writer   // optionally receives each line of output, labelled with the Lambda function's name
+	lock *sync.Mutex // protects the out field
 	name string
 
 	mu     sync.Mutex
 	read   int64
 	closed bool
-	rest   []byte // output that was unread when the file was closed
+	rest   []byte // the output that had not been read yet when the file was closed
 }
 
 func (b *Bridge) newTail(name string) (*tail, error) {
