@@ -216,7 +216,7 @@ func TestARolloutTakesOneAppThroughThreeAccountsAndTwoRegions(t *testing.T) {
 		}
 		roll("v1", "deploy", "SUCCEEDED", all...)
 		e.want("v1", all...)
-		// The rollout stops at dev, whose stack rolls back.
+		// Make a stack in the dev account fail. That stack rolls back, and the rollout stops there.
 		e.failing = true
 		roll("v2", "deploy", "FAILED", all...)
 		e.want("v2", all[:2]...)

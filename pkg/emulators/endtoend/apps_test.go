@@ -38,7 +38,8 @@ type example struct {
 	name, rest string
 	// secret is true if the app takes a Password parameter and stores it in /apps/login.
 	secret bool
-	// published checks that the app's assets were published, and then deletes them. The value of /apps/NAME lists the assets.
+	// published checks that the app's assets were published, and then deletes them. The app lists its assets in the SSM parameter
+	// /apps/NAME.
 	published func(w *world, words []string)
 }
 
@@ -119,7 +120,8 @@ func filesOf(t *testing.T, dir string) map[string]string {
 	if err != nil {
 		t.Fatal(err)
 	}
-	delete(bodies, "performance-counters.json") // timings for the CDK CLI's telemetry, written if synthesis was slow
+	// Ignore this file. It holds timings for the CDK CLI's telemetry, and is written only if the synthesis was slow.
+	delete(bodies, "performance-counters.json")
 	return bodies
 }
 
@@ -151,7 +153,8 @@ func (app example) runLifecycle(w *world, u user, mode string, versions map[stri
 		r := change(want, append([]string{"deploy", "**", "--app", versions[version]}, more...)...)
 		if slices.Contains(more, "--no-rollback") {
 			args := []string{"rollback"}
-			if mode == "plane" { // pass the stack's name, because the CLI can't look up the failed stack on a control plane
+			// If the command uses a control plane, pass the name of the failed stack. The CLI can't look it up in that mode.
+			if mode == "plane" {
 				args = append(args, r.failed())
 			}
 			change(runlog.ResultSucceeded, args...)

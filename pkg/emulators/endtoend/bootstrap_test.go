@@ -35,8 +35,8 @@ func installArgs(t *testing.T, plane string) []string {
 	}
 }
 
-// bootstrap installs a control plane as users do, and reads its descriptor. It also creates the CDK's bootstrap bucket, for the assets of
-// the stacks that the tests deploy.
+// bootstrap installs a control plane as users do, and reads its descriptor (the SSM parameter that describes it). It also creates the CDK's
+// bootstrap bucket, for the assets of the stacks that the tests deploy.
 func bootstrap(t *testing.T, cfg aws.Config, plane string) (controlplane.Descriptor, error) {
 	t.Helper()
 	assets := "cdk-hnb659fds-assets-" + account + "-" + region
@@ -143,7 +143,8 @@ func (w *world) checkDoctor(plane string) {
 		w.Logf("doctor: %s: %s: %s", c.Name, c.Verdict, c.Detail)
 		if _, list, _ := strings.Cut(c.Detail, "format: "); c.Name == resourceChecks && c.Verdict == "unknown" &&
 			!slices.ContainsFunc(strings.Split(list, ", "), func(property string) bool { return !strings.HasSuffix(property, "Machine.TracingConfiguration") }) {
-			seen[c.Name] = "ok" // unlike AWS, the emulator drops the tracing setting of state machines
+			// Accept this result. It concerns only the state machines' TracingConfiguration, which the emulator drops and AWS keeps.
+			seen[c.Name] = "ok"
 		}
 	}
 	for _, name := range []string{"credentials", "state bucket", "control plane", "release", resourceChecks} {

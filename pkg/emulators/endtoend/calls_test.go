@@ -42,7 +42,7 @@ func TestMain(m *testing.M) {
 	os.Exit(code)
 }
 
-// policies reads the policies of the functions' roles as they were installed.
+// policies returns the IAM policies of the control plane's Lambda functions. It reads them from the state of the control plane's stack.
 func (w *world) policies() map[string][]iampolicy.Document {
 	w.Helper()
 	rec := w.stackState(install.StackName(w.prefix))
@@ -112,8 +112,8 @@ func (w *world) checkCallsAgainstPolicies() {
 			if err != nil {
 				w.Fatal(err)
 			}
-			// A principal that is listed in a role's trust policy needs no permission of its own to assume the role. The call succeeded, so it
-			// has already passed the test proxy's check of the trust policy.
+			// A principal that is listed in a role's trust policy needs no permission of its own to assume the role. So accept any STS call
+			// that succeeded. The test proxy has already checked such a call against the trust policy.
 			trusted := strings.HasPrefix(need.Action, "sts:") && c.Status == http.StatusOK
 			if !d.Allowed && !trusted {
 				refused[fmt.Sprintf("%s may not %s on %s %v, and does", part, need.Action, need.Resource, need.Context)] = true

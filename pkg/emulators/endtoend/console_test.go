@@ -79,7 +79,8 @@ func TestAFailureIsDiagnosedAndShownInBothPlanesOfAnAccount(t *testing.T) {
 		u, stack := userOf(t, w.prefix).with("SLIPWAY_DIRECT="+c.direct, "SLIPWAY_STATE_BUCKET="+w.descriptor.StateBucket), "Shop"+randomHex(3)
 		get, app := u.console(t), assemblyFromTemplate(t, stack, first).Dir
 		u.must(t, "deploy", "--all", "--yes", "--app", app)
-		get("runs") // Fill the console's cache of runs. The next run must still appear in the console.
+		// Fill the web console's cache of runs. The next deploy must appear in the console despite that cache.
+		get("runs")
 		if _, err := u.changes(t, runlog.ResultFailed, "deploy", "--disable-validation", "--all", "--app", assemblyFromTemplate(t, stack, second).Dir); err != nil {
 			t.Fatal(err)
 		}

@@ -26,16 +26,16 @@ const costsVariable = "SLIPWAY_TEST_COSTS"
 type cost struct {
 	Resources  int `json:"resources"`
 	Executions int `json:"executions"`
-	// Transitions is the number of state transitions, including those within waves.
+	// Transitions is the number of Step Functions state transitions, including those inside Map states.
 	Transitions int `json:"stateTransitions"`
-	// Waits is the number of times that a Step Functions execution waited for running operations. Each wait costs one invocation of the
-	// planner function and three transitions ("Wait", "Plan next wave", "What next"). The emulator's waits are ten times shorter than on AWS,
-	// so it needs more of them.
+	// Waits is the number of times that a Step Functions execution waited for running operations. Each wait costs three state transitions
+	// ("Wait", "Plan next wave", "What next") and one invocation of the Lambda function named planner. On the emulator, each wait lasts a
+	// tenth as long as on AWS, so there are more of them.
 	Waits     int              `json:"waits"`
 	Functions map[string]*used `json:"functions"`
 	// Calls counts the functions' AWS calls, by service and operation.
 	Calls map[string]map[string]int `json:"calls"`
-	// BytesRead is the size of the responses to those calls, by service.
+	// BytesRead is the total size of the responses to the Lambda functions' AWS calls, by service.
 	BytesRead map[string]int `json:"bytesRead"`
 }
 
@@ -83,14 +83,15 @@ func TestWhatADeployUses(t *testing.T) {
 	}
 }
 
-// count computes a deployment's usage from the bridge's Book and the execution histories.
+// count computes the billable usage of a deploy. It uses the recorded Lambda invocations and AWS calls, and the histories of the Step
+// Functions executions.
 func (w *world) count(root runlog.Header) cost {
 	w.Helper()
 	c := cost{Resources: root.Counts.Created, Functions: map[string]*used{}, Calls: map[string]map[string]int{}, BytesRead: map[string]int{}}
 	for _, h := range w.runs(root.RunID) {
 		if h.Inline {
-			// If a deployment has only one stack, the stack's run shares the deployment's Step Functions execution. Don't count that execution
-			// twice.
+			// This stack's run has no Step Functions execution of its own. In a deploy of a single stack, it uses the execution of its
+			// parent run, which must not be counted twice.
 			continue
 		}
 		c.Executions++
@@ -129,7 +130,8 @@ func (w *world) count(root runlog.Header) cost {
 		}
 		operation := call.Operation
 		if strings.Contains(operation, "/") {
-			operation = "REST" // count REST calls together, because their services don't charge per call
+			// Count all operations that are named by a URL path under one key, because their services don't charge per call.
+			operation = "REST"
 		}
 		c.Calls[call.Service][operation]++
 		c.BytesRead[call.Service] += call.Received

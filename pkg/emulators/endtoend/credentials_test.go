@@ -37,7 +37,7 @@ type issuer struct {
 	codes   int
 }
 
-// key returns the only temporary key that is valid.
+// key returns the one temporary access key ID that is currently valid.
 func (i *issuer) key() string {
 	if i.expired {
 		return "ASIASECOND"

@@ -68,7 +68,8 @@ func TestTheHandlersOfTheCDK(t *testing.T) {
 	a.expectNoSecretVersions("the destroy")
 }
 
-// handlersWork returns the expected effects of the custom resource handlers for a version of the app.
+// handlersWork returns what the custom resource handlers should have created for a version of the app, such as buckets and SSM parameters.
+// The map holds each item's expected value.
 func handlersWork(version, retention string, references ...string) map[string]string {
 	work := map[string]string{
 		"bucket handlers-shared":          "",
@@ -117,8 +118,8 @@ func newHandlersApp(t *testing.T) *handlersApp {
 	return a
 }
 
-// assume returns a user who has assumed a new role. The bridge enforces the role's policy, and accepts URLs presigned with the role's
-// credentials.
+// assume returns a user who has assumed a new IAM role. The test proxy in front of the emulator (package bridge) enforces the role's
+// policy. It also accepts URLs that are presigned with the role's credentials.
 func (a *handlersApp) assume(name, actions string) user {
 	t := a.t
 	t.Helper()
@@ -219,7 +220,8 @@ func (a *handlersApp) expect(after string, want map[string]string) {
 	}
 }
 
-// work queries the AWS services for the actual effects of the handlers.
+// work reads from AWS what the custom resource handlers have actually created, such as buckets and SSM parameters. The result can be
+// compared with that of handlersWork.
 func (a *handlersApp) work() map[string]string {
 	t := a.t
 	work := a.buckets()

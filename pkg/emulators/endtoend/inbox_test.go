@@ -39,7 +39,8 @@ func zipped(t *testing.T, asm *assembly.Assembly) []byte {
 	return b.Bytes()
 }
 
-// notices routes the events that match a pattern to a new queue. The returned function receives one event from the queue.
+// notices routes the EventBridge events that match a pattern to a new SQS queue. The returned Go function receives one event from the
+// queue.
 func (w *world) notices(pattern string) (take func() []byte) {
 	w.Helper()
 	ctx := w.Context()

@@ -81,7 +81,7 @@ func (w *world) inventory() map[string]bool {
 		page, err := pages.NextPage(ctx)
 		must(err)
 		for _, g := range page.LogGroups {
-			// The emulator creates a function's log group on the first invocation.
+			// Skip the log groups of Lambda functions, because the emulator creates them by itself on a function's first invocation.
 			if !strings.HasPrefix(aws.ToString(g.LogGroupName), "/aws/lambda/") {
 				add("log group", g.LogGroupName)
 			}

@@ -101,8 +101,9 @@ func testLifecycle(t *testing.T, shared *world) {
 	}
 }
 
-// nestedAccessKey deploys and destroys a nested stack with an IAM access key. The provisioner function has to encrypt the key's secret
-// under its own role. The deploy also needs an approval, and assumes the execution role with a source identity.
+// nestedAccessKey deploys and destroys a nested stack with an IAM access key. The Lambda function that creates resources (the provisioner)
+// has to encrypt the secret access key with its own role's permissions. The deploy also needs an approval, and assumes the execution role
+// with an STS source identity.
 func (w *world) nestedAccessKey() {
 	w.Helper()
 	dir := assemblyDir(w.T, "Keys"+randomHex(3), `{"Resources":{"Inner":{"Type":"AWS::CloudFormation::Stack",

@@ -137,7 +137,8 @@ func machineARN(name string) string {
 	return "arn:aws:states:" + region + ":" + motoAccount + ":stateMachine:" + name
 }
 
-// setUp creates the template's state machines in moto and its functions in the bridge.
+// setUp creates the control plane's state machines in the moto emulator. It registers the control plane's Lambda functions with the bridge,
+// which runs them as local processes.
 func setUp(t *testing.T, machines *sfn.Client, prefix string, values map[string]string) {
 	t.Helper()
 	dir := requireEnv(t, planeVariable)
@@ -155,7 +156,7 @@ func setUp(t *testing.T, machines *sfn.Client, prefix string, values map[string]
 		case "AWS::Lambda::Function":
 			arns[id] = "arn:aws:lambda:" + region + ":" + motoAccount + ":function:" + prefix + "-" + id
 		case "AWS::StepFunctions::StateMachine":
-			// The functions look up the "run" state machine by name.
+			// Use the real naming scheme, because the Lambda functions look up the state machine "<prefix>-run" by its name.
 			arns[id] = machineARN(prefix + "-" + strings.ToLower(strings.TrimSuffix(id, "Machine")))
 		}
 	}
@@ -210,7 +211,7 @@ func setUp(t *testing.T, machines *sfn.Client, prefix string, values map[string]
 	}
 }
 
-// lastState returns the last state that an execution entered.
+// lastState returns the name of the last state that a Step Functions execution entered.
 func lastState(t *testing.T, machines *sfn.Client, arn string) string {
 	t.Helper()
 	last := ""

@@ -51,7 +51,7 @@ func appWithAssets(t *testing.T, stack, region string) string {
 }
 
 // The policy that the test gives the execution role allows only SQS actions. Publishing the assets therefore relies on the permissions that
-// `slipway onboard` adds. The bridge enforces the role's trust policy, and its permissions for S3.
+// `slipway onboard` adds. The test proxy (package bridge) enforces the role's trust policy, and its permissions for S3.
 func TestAnOnboardedAccountTakesDeploysWithAssets(t *testing.T) {
 	w := newWorld(t)
 	there := w.cfg.Copy()

@@ -102,7 +102,8 @@ func (p previewUser) allowPreviews() {
 	p.setPolicy(string(body))
 }
 
-// use fills a stack's bucket and invokes the stack's function. The sandbox supports neither S3 objects nor running code.
+// use puts objects into a stack's S3 bucket, and invokes the stack's Lambda function. It does nothing with --local, because that simulation
+// supports neither S3 objects nor running code.
 func (p previewUser) use(stack string) {
 	if p.mode == "local" {
 		return

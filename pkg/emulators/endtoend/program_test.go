@@ -20,7 +20,8 @@ import (
 )
 
 // slipway runs the CLI against a control plane, and returns stdout, stderr and the exit code. The AWS settings are passed in the
-// environment. The CLI's requests go through the bridge, so the CLI sees the same eventual consistency as the functions.
+// environment. The CLI's requests go through the test proxy (package bridge), so the CLI sees the same simulated eventual consistency as
+// the control plane's Lambda functions.
 func slipway(t *testing.T, plane string, args ...string) (out, errOut []byte, code int) {
 	t.Helper()
 	return slipwayIn(t, t.TempDir(), plane, args...)

@@ -78,7 +78,8 @@ func (u user) wantOutput(t *testing.T, args []string, want int, text, secret str
 	return out
 }
 
-// allowTasks lets callers run all commands that operate on state, until the next test replaces the admission policy.
+// allowTasks changes the admission policy (the file that says who may run which commands), so that callers may run all commands that
+// inspect or edit state. The change lasts until the next test replaces the policy.
 func (w *world) allowTasks() {
 	commands, _ := json.Marshal(run.TaskCommands())
 	body := bytes.Replace(policy(w.descriptor, w.prefix), []byte(`"drift"`), bytes.Trim(commands, "[]"), 1)
@@ -87,8 +88,8 @@ func (w *world) allowTasks() {
 	}
 }
 
-// runScheduledDriftCheck runs a scheduled drift detection, by invoking the janitor function as its schedule would. It checks that the planner's
-// final response reports one drifted resource.
+// runScheduledDriftCheck invokes the janitor (the Lambda function for scheduled work) with the event that starts a drift check. It checks
+// that the final response of the planner Lambda function reports one drifted resource.
 func (w *world) runScheduledDriftCheck(stack string) {
 	var answer struct {
 		Started []string

@@ -104,7 +104,8 @@ func TestAnAlarmReturnsProductionToItsPreviousVersion(t *testing.T) {
 	})
 }
 
-// failInProduction releases a version, and fires the alarm of the second region during the bake. It returns the types of the events.
+// failInProduction rolls out a version, and fires the alarm of the second production region while the rollout is watching it. It returns
+// the types of the rollout's events.
 func (r release) failInProduction(version, previous string) (events []string) {
 	r.setAlarm("eu", alarmtypes.StateValueOk)
 	id := r.start(version, releaseFlow, "WAITING").ID
@@ -153,7 +154,7 @@ func (r release) failInProduction(version, previous string) (events []string) {
 	return events
 }
 
-// start writes a version of the app, and runs a flow until it ends or waits for an approval.
+// start writes a version of the app, and starts a rollout with the given steps. It returns when the rollout ends or waits for an approval.
 func (r release) start(version, steps, status string) rolloutOutput {
 	r.Helper()
 	parameter := func(name, value string) string {
@@ -186,7 +187,7 @@ func (r release) rollout(u user, status string, args ...string) (s rolloutOutput
 	return s
 }
 
-// colleague returns another caller on another machine.
+// colleague returns a second simulated user, who has different AWS credentials and a different home directory.
 func (r release) colleague() user {
 	session, err := sts.NewFromConfig(r.cfg).AssumeRole(r.Context(), &sts.AssumeRoleInput{RoleArn: &r.roles[0], RoleSessionName: aws.String("colleague")})
 	r.check(err)
@@ -285,9 +286,9 @@ func (r release) wantNoSecrets() {
 	}
 }
 
-// repeatWithKills repeats the release, killing Lambda invocations at random AWS calls, until enough have been killed. "calls" is the number
-// of AWS calls in a release without kills. The calls to kill at are drawn from 0 to 2*calls, because retries after a kill add calls. A
-// release may end before it reaches all of them.
+// repeatWithKills repeats the test's rollout, and kills Lambda invocations at random AWS calls, until enough have been killed. The calls
+// argument is the number of AWS calls in a rollout without kills. The random positions go up to twice that number, because retries after a
+// kill add calls. A rollout may therefore end before it reaches all of the positions.
 func (r release) repeatWithKills(calls int, previous string, want []string) {
 	seed, err := strconv.ParseUint(cmp.Or(os.Getenv("SLIPWAY_KILL_SEED"), "0"), 10, 64)
 	r.check(err)

@@ -25,7 +25,7 @@ func (c lockedDownAccount) rule(plane, logicalID string) *string {
 	return out.Rules[0].Name
 }
 
-// shortenSweepInterval schedules the janitor's sweep at the shortest possible interval.
+// shortenSweepInterval makes EventBridge run the control plane's periodic cleanup every minute, which is the shortest possible interval.
 func (c lockedDownAccount) shortenSweepInterval(plane string) {
 	c.ok(eventbridge.NewFromConfig(c.cfg).PutRule(c.Context(), &eventbridge.PutRuleInput{Name: c.rule(plane, "Sweep"), ScheduleExpression: new("rate(1 minute)")}))
 }

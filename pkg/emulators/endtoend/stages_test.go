@@ -20,7 +20,7 @@ import (
 // stageAccounts has the account of each Stage of the app.
 var stageAccounts = map[string]string{"Dev": account, "Staging": devAccount, "Prod": prodAccount}
 
-// The production alarm never receives data, so every bake step fails.
+// The production alarm never receives data, so every bake step (a step that watches alarms after a deploy) fails.
 const stagesFlow = `steps:
   - {type: com.slipway.steps.deploy, environment: dev, options: OPTIONS}
   - {type: com.slipway.steps.deploy, environment: staging, options: OPTIONS}
@@ -41,7 +41,7 @@ func TestAnAppWithThreeStagesIsRevertedToItsResources(t *testing.T) {
 		r.createStageBucket(account)
 		r.createStageBucket(devAccount)
 
-		// Production has no asset storage yet, so nothing is deployed anywhere.
+		// The production account has no asset bucket yet, so the rollout fails before it deploys to any account.
 		refused := r.rollStages("FAILED", "Page", true, "{}", "")
 		if f := refused.Failure; !strings.Contains(f.Error, "prod is not ready") || len(r.tables(account)) > 0 {
 			e.Fatalf("the rollout has failed for %+v, and dev has the tables %v", f, r.tables(account))
@@ -55,7 +55,8 @@ func TestAnAppWithThreeStagesIsRevertedToItsResources(t *testing.T) {
 			e.Fatalf("the rollout has failed for %+v", f)
 		}
 
-		// The bad version changes the logical ID of an SSM parameter and drops the table. It also reads a different "image" value from SSM.
+		// The next version is meant to fail and be reverted. It changes the logical ID of an SSM parameter and drops the table. It also
+		// reads a different "image" value from SSM.
 		r.putParameter(prodAccount, "image", "bad")
 		bake := ", {type: com.slipway.steps.bake, environment: prod, seconds: 1}"
 		bad := r.rollStages("FAILED", "Renamed", false, "{moves: {Web.Page: Web.Renamed}, onDrift: revert}", bake)
@@ -75,7 +76,8 @@ func TestAnAppWithThreeStagesIsRevertedToItsResources(t *testing.T) {
 	})
 }
 
-// rollStages writes a version of the app and rolls it out. logicalID is the logical ID of an SSM parameter in that version.
+// rollStages writes a version of the app with three CDK Stages, and rolls it out. The logicalID argument is the logical ID that the app's
+// SSM parameter has in this version.
 func (r release) rollStages(status, logicalID string, hasTable bool, options, bake string) rolloutOutput {
 	r.Helper()
 	table, tableName := "", "none"

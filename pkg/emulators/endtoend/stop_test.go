@@ -88,7 +88,8 @@ func TestAnExecutionThatIsStoppedInAWaveIsRecoveredAndNothingIsLost(t *testing.T
 		t.Fatalf("the execution is %s, %v", x.Status, err)
 	}
 
-	// The test does not invoke the janitor itself. EventBridge starts a state machine, which invokes the janitor.
+	// The janitor (the Lambda function that cleans up after stopped runs) must now end the run. The test does not invoke it. EventBridge
+	// starts a state machine, which does.
 	child = w.wait(child.RunID)
 	if child.Result != runlog.ResultFailed {
 		t.Errorf("the stopped run ended as %s", child.Result)

@@ -60,7 +60,8 @@ type world struct {
 	// plane gives the tests direct access to the control plane's engine, with full permissions. They use it to read state.
 	plane    *controlplane.Plane
 	machines *sfn.Client
-	// caller is the control plane's client. If it is nil, the fixture submits runs through the engine and starts their executions itself.
+	// caller is the client through which users submit runs to the control plane. If it is nil, the fixture bypasses it: it creates each run
+	// directly, and starts the Step Functions execution itself.
 	caller *remote.Plane
 	prefix string
 }
