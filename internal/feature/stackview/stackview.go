@@ -80,7 +80,7 @@ type Rights struct {
 	Approves bool
 }
 
-// Reader responds to queries. It writes nothing, and is safe for concurrent use.
+// Reader answers the console's queries about deployed stacks. It writes nothing, and is safe for concurrent use.
 type Reader struct {
 	States *state.Store
 	Log    stackstate.Runs

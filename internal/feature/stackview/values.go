@@ -25,8 +25,8 @@ import (
 // plainName matches the digests and run IDs that are safe to use in an object key.
 var plainName = lazy.Regexp(`^[\w-]{1,100}$`)
 
-// deployed holds the template and the parameters that produced a state. It is empty for a state that another tool wrote. The template
-// field is nil if the stored template has been deleted.
+// deployed holds the template and the parameters with which a stack was last deployed. It is empty if a tool other than Slipway wrote the
+// stack's state. The template field is nil if the stored template has been deleted.
 type deployed struct {
 	generation state.Generation
 	template   *template.Template

@@ -19,9 +19,9 @@ type Assets struct {
 	Objects objectstore.Store
 }
 
-// Prepare computes the changes that the asset bucket and the image repository need, and passes each plan to the apply callback. It returns
-// the names of both resources. A marker file in the state bucket records those names, but Prepare does not write it. The result marked is
-// true if that file already exists.
+// Prepare computes a Plan for the asset bucket and another for the image repository, and passes each to apply. It returns the names of the
+// bucket and the repository. The result marked is true if the state bucket already has the marker file that records these names. Prepare
+// does not write that file.
 func (a Assets) Prepare(ctx context.Context, cfg aws.Config, apply func(*Plan) error) (names assetstore.Storage, marked bool, err error) {
 	names, err = assetstore.Read(ctx, a.Objects, a.Region)
 	if err != nil {

@@ -30,9 +30,10 @@ type Bucket struct {
 	Prefixes []string
 	// Expires lists the key prefixes whose objects expire.
 	Expires []string
-	// Days is the number of days after which those objects expire.
+	// Days is the number of days after which the objects under the prefixes in Expires are deleted.
 	Days int32
-	// RunDays is how many days the files of runs are kept. It matters only if it is greater than Days, or is Forever.
+	// RunDays is how many days the files that record Slipway's runs are kept. It takes effect only if it is greater than Days, or is
+	// Forever.
 	RunDays int32
 }
 
@@ -75,8 +76,8 @@ func (b Bucket) Plan(ctx context.Context, cfg aws.Config) (*Plan, error) {
 	return p, p.read(ctx)
 }
 
-// DeniedByOrganization tests whether a service control policy prevents the caller from checking that a bucket exists. If so, it returns
-// AWS's error, and otherwise nil. A HEAD request can't reveal the cause of a denial, because its response has no error message.
+// DeniedByOrganization finds out whether a service control policy denies the caller access to a bucket. If so, it returns AWS's error, and
+// otherwise nil. It calls ListObjectsV2, because the response to HeadBucket has no error message that would name the cause of a denial.
 func DeniedByOrganization(ctx context.Context, client *s3.Client, bucket string) error {
 	_, err := client.ListObjectsV2(ctx, &s3.ListObjectsV2Input{Bucket: &bucket, MaxKeys: new(int32(0))})
 	if err != nil && strings.Contains(err.Error(), "service control policy") {
@@ -85,7 +86,8 @@ func DeniedByOrganization(ctx context.Context, client *s3.Client, bucket string)
 	return nil
 }
 
-// create sends the tags with the create request, because policies that require tags check the aws:RequestTag condition key.
+// create creates the bucket. It includes the tags in the CreateBucket request, because policies that require tags check the aws:RequestTag
+// condition key.
 func (c bucketClient) create(ctx context.Context) error {
 	in := &s3.CreateBucketInput{Bucket: &c.Name, ObjectOwnership: types.ObjectOwnershipBucketOwnerEnforced}
 	configuration := types.CreateBucketConfiguration{Tags: BucketTags(c.Tags)}

@@ -51,10 +51,10 @@ func (c bucketClient) lifecycle(ctx context.Context) (*Change, error) {
 			actions = append(actions, describe(rules[i]))
 		}
 	}
-	// Add Slipway's rules only if the bucket has none of them. If it has some, the user must have removed the others.
+	// Add Slipway's lifecycle rules only if the bucket has none of them. If only some are missing, the user has removed them on purpose.
 	if !slices.ContainsFunc(rules, func(r types.LifecycleRule) bool { return strings.HasPrefix(aws.ToString(r.ID), "slipway-") }) {
-		// Expire old versions of state files only in a new bucket. An existing bucket may be shared with cdkd (another deploy tool), for
-		// which those versions are its state history.
+		// Expire noncurrent versions of state files only in a new bucket. An existing bucket may be shared with cdkd (another deploy tool),
+		// which uses those versions as its state history.
 		for _, rule := range append(c.versionRules(c.isNew), c.runRules()...) {
 			if !slices.ContainsFunc(rules, func(r types.LifecycleRule) bool { return rulesOverlap(r, rule) }) {
 				c.extendRunExpiration(&rule)

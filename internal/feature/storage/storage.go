@@ -12,7 +12,7 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/diag"
 )
 
-// Change is a setting that a resource lacks.
+// Change describes a missing setting of a bucket or an image repository, and how to add it.
 type Change struct {
 	// Problem says what is wrong without the change.
 	Problem string

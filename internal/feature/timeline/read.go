@@ -21,14 +21,14 @@ type Log interface {
 const (
 	// parallelReads is how many runs are read at once.
 	parallelReads = 8
-	// perPoll controls how often all of a run's events are read again. The more events a run has, the more polls pass between two full
-	// reads. On average, the full reads then cost at most perPoll extra events per poll.
+	// perPoll controls how often all of a run's events are read again. The more events a run has, the rarer these full reads are. Averaged
+	// over all polls, they add at most perPoll events to each poll.
 	perPoll = 16
 )
 
-// position tracks how much of a run's event log has been read. Event IDs sort by wave (a batch of operations) and not by time, so a new
-// event can sort before events that were already read. Every poll therefore rereads the two newest waves. All events are reread
-// periodically, and once more when the run ends.
+// position tracks how much of a run's event log has been read. A run starts its operations in batches, called waves. Event IDs sort by wave
+// and not by time, so a new event can sort before events that were already read. Every poll therefore rereads the events of the two newest
+// waves. All events are reread periodically, and once more when the run ends.
 type position struct {
 	seen        map[string]bool
 	wave, polls int
@@ -43,7 +43,7 @@ func (p *position) after(closed bool) string {
 	return fmt.Sprintf("%05d", max(1, p.wave-1))
 }
 
-// poll is the result of reading a run once.
+// poll holds the status and the events that one read of a run returned.
 type poll struct {
 	header runlog.Header
 	events []runlog.Event
@@ -62,7 +62,7 @@ func (r *Run) read(ctx context.Context, log Log) (l poll) {
 // Refresh reads new headers and events. After an error, the timeline has everything that could be read, and Refresh may be called again.
 func (c *Timeline) Refresh(ctx context.Context, log Log) error {
 	var failure error
-	for done := 0; done < len(c.Runs); { // each iteration discovers the next level of child runs
+	for done := 0; done < len(c.Runs); { // Each iteration reads the child runs that the previous iteration discovered.
 		round := c.Runs[done:]
 		done = len(c.Runs)
 		polls := make([]poll, len(round))
@@ -80,7 +80,7 @@ func (c *Timeline) Refresh(ctx context.Context, log Log) error {
 			case err == nil:
 				c.merge(r, polls[i])
 			case r != c.Runs[0] && errors.Is(err, runlog.ErrNotFound):
-				// A child run is announced before it is created, so keep polling for it until the top-level run ends.
+				// A parent's events mention a child run before that run exists, so keep polling for it until the top-level run ends.
 				r.closed = c.Runs[0].closed
 			default:
 				failure = fmt.Errorf("reading run %s: %w", r.RunID, err)
@@ -110,8 +110,8 @@ func (c *Timeline) merge(r *Run, l poll) {
 	}
 }
 
-// FindAbandoned sets Run.Abandoned on the runs whose process has died. The callback dead lists those runs, and is normally
-// plane.Capabilities.Dead. The callback is nil if the backend recovers such runs automatically.
+// FindAbandoned sets Run.Abandoned on the runs whose process has died. It calls dead, normally plane.Capabilities.Dead, to list those runs.
+// If such runs are recovered automatically, dead is nil and FindAbandoned does nothing.
 func (c *Timeline) FindAbandoned(ctx context.Context, dead func(context.Context) ([]runlog.Header, error)) error {
 	if dead == nil || c.Finished() {
 		return nil

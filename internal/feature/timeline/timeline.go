@@ -83,7 +83,8 @@ func New(runID string) *Timeline {
 	return c
 }
 
-// Stacks returns the stacks of all runs whose headers have been read. It also includes each skipped stack whose account is known.
+// Stacks returns the stacks of all runs that have been read so far. A stack that was skipped has no run, and is included only if its
+// account can be determined from the operation ID.
 func (c *Timeline) Stacks() *addrs.Set {
 	stacks := &addrs.Set{}
 	for _, r := range c.Runs {
@@ -97,8 +98,8 @@ func (c *Timeline) Stacks() *addrs.Set {
 	return stacks
 }
 
-// name returns the display name of an operation's resource. If two stacks of a deployment have the same name, they are shown as
-// "account/region/name".
+// name returns the text to display for the resource or stack that the operation works on. If two stacks that are deployed together have the
+// same name, each is shown as "account/region/name".
 func (op *Op) name() string {
 	if stack, ok := addrs.OfOperation(op.ID); ok {
 		return stack.String()
@@ -118,7 +119,8 @@ func (c *Timeline) changed(r *Run, id string) *Op {
 	op := r.byID[id]
 	if op == nil {
 		op = &Op{PlannedOp: runlog.PlannedOp{ID: id}, Run: r.RunID, Status: Pending}
-		if plan.RoleOf(id).Undo { // Derive the phase from the ID, because earlier releases did not record the phase of a planned operation.
+		// The ID shows whether the operation is part of a rollback. Earlier releases did not record that in the plan's Phase field.
+		if plan.RoleOf(id).Undo {
 			op.Phase = string(plan.PhaseRollback)
 		}
 		r.byID[id] = op
@@ -179,7 +181,7 @@ func (op *Op) apply(e runlog.Event, status Status) {
 	op.Status = status
 	op.Attempt = max(op.Attempt, e.Attempt)
 	op.Message = e.Message
-	if status != Running { // keep the last error while the operation is retried
+	if status != Running { // A retry has the status Running, and must not clear the error of the previous attempt.
 		op.Error = e.Error
 	}
 	if ends {

@@ -2,9 +2,9 @@ package timeline
 
 import "github.com/slipway-cdk/slipway/pkg/runlog"
 
-// WaitingRun chooses the run whose wait is displayed for the deployment h. A deployment is a run over several stacks, and each stack has a
-// run of its own. The candidates are h and the runs of its stacks, which are looked up in others. That slice may also include runs of
-// unrelated deployments.
+// WaitingRun chooses which run to show when explaining what the deployment h is waiting for. A deployment is a run over several stacks, and
+// it has a child run for each stack. The result is h or one of its child runs. The child runs are taken from others, and any unrelated runs
+// in that list are ignored.
 //
 // A run that waits for an approval takes priority, because somebody has to act. If no run is waiting, the result is h.
 func WaitingRun(h runlog.Header, others []runlog.Header) runlog.Header {

@@ -101,8 +101,8 @@ func matching(list []Resource, address string, fits func(r Resource, text string
 	return found
 }
 
-// hasPath reports whether text, an address that a user gave, is one of the accepted spellings of a construct path. The argument path is the
-// construct path of the resource or of an enclosing construct.
+// hasPath reports whether text, which a user has typed, refers to the construct at path. Several spellings of a path are accepted. path is
+// the construct path of the resource or of a construct that encloses it.
 func (r Resource) hasPath(text, path string) bool {
 	if path == "" {
 		return false

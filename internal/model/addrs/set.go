@@ -41,8 +41,8 @@ func OfEvent(e runlog.Event) runlog.StackRef {
 var identity = regexp.MustCompile(`([0-9]{12})/([a-z0-9-]+)/([^/]+)$`)
 
 // OfOperation parses a stack's account, region and name from the ID of the operation that deploys the stack. The ID contains all three only
-// if two stacks of the same deployment have the same name. A skipped stack has no run or events, so this is the only way to learn its
-// account.
+// if two stacks that are deployed together have the same name. Otherwise ok is false. For a stack that was skipped, the ID is the only
+// source of the account, because the stack has no run or events.
 func OfOperation(id string) (stack runlog.StackRef, ok bool) {
 	m := identity.FindStringSubmatch(id)
 	if m == nil {
@@ -74,8 +74,8 @@ func (s *Set) Account(ref runlog.StackRef) string {
 	return ref.Account
 }
 
-// Label returns the stack's name if all stacks are in one account. Otherwise it returns "account/name", or "account/region/name" if the
-// account has that name in several regions.
+// Label returns the text with which to display a stack. That is the stack's name if all stacks of the set are in one account. Otherwise it
+// is "account/name", or "account/region/name" if that account has stacks of the same name in several regions.
 func (s *Set) Label(ref runlog.StackRef) string {
 	if s.Account(ref) == "" || ref.Name == "" {
 		return ref.Name
@@ -103,7 +103,8 @@ func (s *Set) Key(ref runlog.StackRef) string {
 	return ref.Name
 }
 
-// Named returns the stacks with the given name, in the order in which they were added.
+// Named returns the stacks that have the given name, in the order in which they were added. Stacks in different accounts or regions can
+// share a name.
 func (s *Set) Named(name string) []runlog.StackRef { return slices.Clone(s.byName[name]) }
 
 // All returns the stacks of a set, in no particular order.

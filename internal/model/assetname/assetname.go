@@ -15,7 +15,8 @@ import (
 const (
 	// digestLength is the length of the SHA-256, in hex, that the CDK puts into the name of every asset.
 	digestLength = 64
-	// shortestEncoded is the minimum length at which a word is decoded as Base64 and searched for asset names.
+	// shortestEncoded is the minimum length of a word that is decoded as Base64 to search it for asset names. Shorter words are not
+	// decoded.
 	shortestEncoded = 24
 )
 
@@ -37,8 +38,8 @@ func Key(name string) string {
 
 // Set is a set of names to search for. It is safe for concurrent use.
 type Set struct {
-	// digests and words both map a result of Key to the asset names that have that key. The keys of digests are SHA-256 digests, and words
-	// has all other keys.
+	// digests and words both map a search string (the result of Key) to the asset names that it stands for. digests has the search strings
+	// that are SHA-256 digests, and words has the rest.
 	digests, words map[string][]string
 }
 

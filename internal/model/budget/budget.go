@@ -19,12 +19,13 @@ const (
 	// PerValue is the fixed overhead, in bytes, that is counted for every string, number, list and object. It approximates the memory used by
 	// one list item.
 	PerValue = 32
-	// perReference is how much a dynamic reference ({{resolve:…}}) adds to Size.Values. The reference is parsed into that many fields.
+	// perReference is the number of values that one dynamic reference ({{resolve:…}}) counts as in Size.Values. It is the number of fields
+	// that a parsed reference has.
 	perReference = 8
 )
 
-// Size is the size of a value as if it were written out. A part that occurs several times counts each time, even if the
-// occurrences share their memory, because the value is later copied, compared and serialized.
+// Size measures a template value as if it were serialized. A part that occurs several times is counted each time, even if all occurrences
+// share the same memory. That reflects the cost of later copying, comparing and serializing the value.
 type Size struct {
 	// Bytes is the length of all strings, numbers and keys.
 	Bytes int
@@ -32,7 +33,7 @@ type Size struct {
 	Values int
 }
 
-// Text is the size of one string of n bytes.
+// Text returns the Size of a string that is n bytes long.
 func Text(n int) Size { return Size{Bytes: n, Values: 1} }
 
 // Add adds another size.
@@ -83,11 +84,12 @@ func (s *Size) measure(v any) (fits bool) {
 	return s.Fits()
 }
 
-// Work counts the work of one pass over a template, in bytes. The zero value is ready, and it is safe for concurrent use.
+// Work measures the effort of evaluating a template once, as the number of bytes processed. The zero value is ready to use, and it is safe
+// for concurrent use.
 type Work struct{ spent atomic.Int64 }
 
-// Spend counts n bytes and reports whether the pass is still within its limit. Once it has returned false, all later calls return false
-// too.
+// Spend adds n bytes to the work done, and reports whether the total is still within limits.Evaluation. Once it has returned false, all
+// later calls return false too.
 func (w *Work) Spend(n int) bool { return w.spent.Add(int64(n)) <= limits.Evaluation }
 
 const (
@@ -96,7 +98,7 @@ const (
 	tooMuchNested = "the nested stacks are too large"
 )
 
-// TooLarge returns the error for a value that exceeds the size limit.
+// TooLarge returns the error for a template value that exceeds limits.Value. path locates the value in the template.
 func TooLarge(path string) diag.Diagnostic {
 	return diag.Diagnostic{
 		Severity: diag.Error, Path: path, Summary: tooLarge,
@@ -105,7 +107,8 @@ func TooLarge(path string) diag.Diagnostic {
 	}
 }
 
-// TooMuchWork returns the error for a pass that exceeds its work limit at path.
+// TooMuchWork returns the error for a template whose evaluation exceeds limits.Evaluation. path is the place in the template at which the
+// limit was reached.
 func TooMuchWork(path string) diag.Diagnostic {
 	return diag.Diagnostic{
 		Severity: diag.Error, Path: path, Summary: tooMuchWork,
@@ -124,8 +127,8 @@ func TooMuchNested(parent, logicalID string) diag.Diagnostic {
 	}
 }
 
-// Message returns the text of an error. If a limit was exceeded, it appends the advice on what to do next. Use it where there is no
-// separate field for that advice, such as in the failure of an operation.
+// Message returns the text of err. If err reports an exceeded limit, Message appends the advice on how to fix the template. Use it where
+// only one string can be shown, such as in the error message of a failed operation.
 func Message(err error) string {
 	if exceeded := Exceeded(diag.From(err)); exceeded != nil {
 		return err.Error() + ". " + exceeded[0].Next

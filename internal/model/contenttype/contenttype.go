@@ -40,7 +40,7 @@ func With(ctx context.Context, contentType string) context.Context {
 	return context.WithValue(ctx, key{}, contentType)
 }
 
-// From returns the content type that With has set, or application/octet-stream.
+// From returns the content type that the function With has stored in ctx. The default is application/octet-stream.
 func From(ctx context.Context) string {
 	if contentType, ok := ctx.Value(key{}).(string); ok {
 		return contentType

@@ -20,7 +20,7 @@ func HandlerChanges(was *state.Resource, typeName string, properties map[string]
 	if was == nil || !template.IsCustomResource(was.ResourceType) || !template.IsCustomResource(typeName) {
 		return false
 	}
-	token, known := was.Properties[ServiceToken] // the entry of an imported resource may lack the token
+	token, known := was.Properties[ServiceToken] // If the resource was imported, its entry in the state may have no ServiceToken.
 	return was.ResourceType != typeName || known && !reflect.DeepEqual(token, properties[ServiceToken])
 }
 
@@ -46,7 +46,8 @@ func SetStackID(r *state.Resource, id string) {
 	r.Extra = collections.Merge(r.Extra, map[string]json.RawMessage{stackIDField: raw})
 }
 
-// DerivedStackID returns the StackId that releases up to 0.3.0 sent to every handler.
+// DerivedStackID computes a StackId from a stack's account, region and name. Releases up to 0.3.0 sent this value to every custom resource
+// handler.
 func DerivedStackID(account, region, stack string) string {
 	return intrinsic.PseudoFor(account, region, stack).StackID
 }

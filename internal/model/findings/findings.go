@@ -7,14 +7,15 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/diag"
 )
 
-// Rules are the user's settings for annotations and validation findings. StrictName and IgnoreErrorsName are the user-facing names of the
-// two settings, for use in messages.
+// Rules are the user's settings that decide which CDK annotations and validation findings stop a deploy. Strict makes warnings stop it, and
+// IgnoreErrors lets it continue despite errors. StrictName and IgnoreErrorsName are what messages call these two settings.
 type Rules struct {
 	Strict, IgnoreErrors         bool
 	StrictName, IgnoreErrorsName string
 }
 
-// Diagnostic converts a stack's message to a diagnostic. The result is an error if the message stops the deploy, and a warning otherwise.
+// Diagnostic converts a CDK annotation or validation finding of a stack to a diagnostic. The result is an error if the message stops the
+// deploy, and a warning otherwise.
 func (r Rules) Diagnostic(s *assembly.Stack, m assembly.Message) diag.Diagnostic {
 	d := diag.Diagnostic{Severity: diag.Warning, Summary: m.Text, Stack: s.Name, Path: m.Path}
 	switch {

@@ -41,7 +41,8 @@ func Overlaps(blocks []netip.Prefix) map[int]int {
 		return cmp.Or(blocks[a].Addr().Compare(blocks[b].Addr()), cmp.Compare(blocks[a].Bits(), blocks[b].Bits()))
 	})
 	found := map[int]int{}
-	// around is the index of the last block seen that lies within no other. Two CIDR blocks are always either nested or disjoint.
+	// around is the index of the most recent block that is not inside another block. Comparing with it is enough, because the blocks are
+	// sorted, and two CIDR blocks are always either nested or disjoint.
 	around := -1
 	for _, i := range order {
 		if around >= 0 && blocks[around].Overlaps(blocks[i]) {
