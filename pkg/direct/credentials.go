@@ -14,9 +14,9 @@ import (
 
 // useCredentials configures the IAM role or AWS profile to use for each target account.
 //
-// A run stores the roles of its stacks, so every process that continues or recovers the run uses the same roles. A run does not store
-// profiles, because profile names are local to a machine. If a run was started with a profile, a process that takes over the run uses its
-// own profile or role for that account.
+// Role ARNs are stored with the deploy, so any process that continues or recovers the deploy uses the same roles. Profile names are not
+// stored, because they are local to a machine. If a deploy was started with a profile, a process that takes it over uses its own profile or
+// role for that account.
 func (p *Plane) useCredentials(opts Options) {
 	p.Roles, p.accounts.Roles, p.accounts.Profiles = map[string]string{}, map[string]string{}, map[string]*accounts.Profile{}
 	if opts.Role != "" {

@@ -14,8 +14,8 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/runlog"
 )
 
-// slowTargets simulates one round trip of latency for each target that it checks. Like accounts.AssetStorage, it caches the targets
-// that it has found.
+// slowTargets is a fake that checks whether an asset bucket or repository exists. Each check takes one simulated round trip. Like
+// accounts.AssetStorage, it remembers what it has found.
 type slowTargets struct {
 	checks atomic.Int32
 	found  sync.Map

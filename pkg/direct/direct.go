@@ -143,7 +143,8 @@ func Open(ctx context.Context, opts Options) (*Plane, error) {
 		Commands: true,
 		Create: new(func(ctx context.Context, at asset.Location, body io.ReadSeeker, size int64) (bool, error) {
 			if p.commit.Load() != nil {
-				// The plan has no changes, so the asset probably exists. This error makes the publisher check for it instead of uploading it.
+				// This deploy is expected to change nothing, so the asset is probably in S3 already. Returning an error makes the publisher
+				// check whether the asset exists before it uploads anything.
 				return false, errors.ErrUnsupported
 			}
 			return storage.Create(ctx, at, body, size)
@@ -180,7 +181,8 @@ func (p *Plane) engine(account, prefix string, clk clock.Clock, logger *slog.Log
 	})
 }
 
-// inProcess returns a plane that executes the engine's runs in this process.
+// inProcess returns the runner that executes the engine's commands, such as deploys, in this process instead of in Step Functions and
+// Lambda.
 func (p *Plane) inProcess(engine *run.Engine) *inprocess.Plane {
 	records := &executions{objects: p.writeBehind}
 	engine.Alias = func(ctx context.Context, name, runID string) error { return records.alias(ctx, p.Alias(name, runID)) }
@@ -190,8 +192,8 @@ func (p *Plane) inProcess(engine *run.Engine) *inprocess.Plane {
 	}
 }
 
-// withFlushBeforeDetach wraps the function that hands a run over to a background process. The wrapper first stores the run's buffered
-// writes in the state bucket, where that process will read them.
+// withFlushBeforeDetach wraps the function that hands a run, such as a deploy, over to a background process. Before the handover, the
+// wrapper sends the run's buffered writes to the state bucket, because the background process reads the run from there.
 func (p *Plane) withFlushBeforeDetach(carrier inprocess.Carrier) inprocess.Carrier {
 	if carrier == nil {
 		return nil
@@ -276,8 +278,8 @@ func (p *Plane) Close() error {
 	return errors.Join(stopped, p.writeBehind.FlushAll(ctx), p.heartbeat.Close(ctx), p.writeBehind.Wait(ctx))
 }
 
-// heartbeatExecutions is an execution store that sends this process's first heartbeat before it creates an execution. Without a heartbeat,
-// other processes would consider the execution's process dead.
+// heartbeatExecutions wraps the store of state machine executions. It sends this process's first heartbeat before it stores a new
+// execution. Otherwise, other processes would find an execution whose owner has no heartbeat, and would consider that owner dead.
 type heartbeatExecutions struct {
 	*executions
 	heartbeat *heartbeater

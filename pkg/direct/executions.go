@@ -17,9 +17,11 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/objectstore"
 )
 
-// executions stores state machine executions in the state bucket, so that any process can find out which process is executing a run. It
-// implements asl.Store, without histories. Each execution is one object, written conditionally when the execution starts and when it ends.
-// A second, empty object marks the execution as running.
+// executions stores state machine executions in the state bucket, so that any process can find out which process is carrying out a deploy.
+// It implements asl.Store, but keeps no execution history.
+//
+// Each execution is one S3 object, which is written conditionally when the execution starts and when it ends. A second, empty object exists
+// while the execution is running.
 type executions struct {
 	objects objectstore.Store
 	mu      sync.Mutex
@@ -27,7 +29,7 @@ type executions struct {
 	written map[string]writtenExecution
 }
 
-// writtenExecution is an execution as this process last wrote it, with the ETag of that write.
+// writtenExecution is a state machine execution as this process last wrote it to S3, with the ETag of that object.
 type writtenExecution struct {
 	execution asl.Execution
 	etag      string
@@ -56,8 +58,8 @@ func (s *executions) create(ctx context.Context, e asl.Execution) (asl.Execution
 	var etag string
 	var both sync.WaitGroup
 	both.Go(func() {
-		// Write the marker that lists the execution as running. An error is ignored, because recovery also looks at the list of unfinished
-		// runs.
+		// Write the empty object that marks the execution as running. Ignore an error. If this process dies, other processes can also find
+		// the interrupted deploy in the separate list of unfinished runs.
 		_, _ = s.objects.Put(ctx, runningKey(e.ARN), nil, objectstore.Condition{})
 	})
 	both.Go(func() {
@@ -69,7 +71,8 @@ func (s *executions) create(ctx context.Context, e asl.Execution) (asl.Execution
 		if err != nil || by != mark {
 			return old, false, err
 		}
-		// The existing object has this call's token, so an earlier attempt of the same Put wrote it, and only the response was lost.
+		// The object in S3 has the random token that this call generated. So this call's own Put succeeded, but its response was lost and
+		// the request was retried.
 	} else if err != nil {
 		return asl.Execution{}, false, err
 	}
@@ -77,8 +80,9 @@ func (s *executions) create(ctx context.Context, e asl.Execution) (asl.Execution
 	return e, true, nil
 }
 
-// alias stores a placeholder execution under the name that releases up to 0.2.0 look for. Without it, they would treat the run as
-// interrupted. The placeholder has no "running" marker object, so it is not listed as running and never needs to be finished.
+// alias stores a placeholder for a state machine execution, under the name that Slipway 0.2.0 and earlier look for. If they found nothing
+// there, they would treat the deploy as interrupted. Unlike a real execution, the placeholder has no second S3 object that marks it as
+// running, so it never needs to be finished.
 func (s *executions) alias(ctx context.Context, e asl.Execution) error {
 	body, err := inprocess.EncodeExecution(e, "")
 	if err == nil {

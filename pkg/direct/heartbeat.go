@@ -25,8 +25,9 @@ const (
 	// heartbeatValidity is how long a process may keep sending requests after its last heartbeat. If a process is suspended or offline for longer, it
 	// gives up its runs so that other processes can recover them.
 	heartbeatValidity = time.Minute
-	// heartbeatTimeout is how long after its last heartbeat other processes consider a process dead. The process stops sending requests
-	// earlier, after heartbeatValidity. The gap lets its requests in flight finish before another process takes over.
+	// heartbeatTimeout is how long a process may go without a heartbeat before other processes consider it dead. It is longer than
+	// heartbeatValidity, after which the process itself stops sending requests. Requests in flight can therefore finish before another
+	// process takes over.
 	heartbeatTimeout = 2 * time.Minute
 )
 
@@ -103,8 +104,8 @@ func (p *heartbeater) beat(ctx context.Context) error {
 	return err
 }
 
-// measureClockOffset determines the offset of S3's clock by writing an object. It does so only once. LastModified has a resolution of one second,
-// which is precise enough for timeouts measured in minutes.
+// measureClockOffset measures how far S3's clock is ahead of this machine's, unless that is already known. It writes an object and reads
+// the object's LastModified time. That time has a resolution of one second, which is precise enough for timeouts of minutes.
 func (p *heartbeater) measureClockOffset(ctx context.Context) error {
 	p.mu.Lock()
 	defer p.mu.Unlock()
@@ -159,8 +160,8 @@ func (p *heartbeater) Alive(ctx context.Context, name string) bool {
 	case inprocess.Alive:
 		return true
 	case inprocess.Dead:
-		// Remember that the process is dead. Look has just removed its lock file, so it can't tell a second time. A later check would fall back
-		// to the heartbeat in S3, which may still look recent.
+		// Remember that the process is dead. The check above found that out from the process's lock file, and then removed the file. A
+		// later check would have only the heartbeat in S3, which may still look recent.
 		p.mu.Lock()
 		if p.dead == nil {
 			p.dead = map[string]bool{}
@@ -211,8 +212,8 @@ func (p *heartbeater) Close(ctx context.Context) error {
 		stop()
 		<-done
 		if err := p.objects.Delete(ctx, processKey(p.Name()), objectstore.Condition{}); err != nil {
-			// The heartbeat object remains in S3. Return without removing the local lock file, from which the next command on this machine can
-			// tell at once that this process has ended.
+			// The heartbeat object could not be deleted, so in S3 this process still looks alive. Keep the local lock file. The next
+			// command on this machine will find that file unlocked, and know at once that this process has ended.
 			return fmt.Errorf("taking this process out of the state bucket: %w", err)
 		}
 	}

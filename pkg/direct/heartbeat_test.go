@@ -156,7 +156,8 @@ func TestASuspendedProcessSendsNoMoreRequests(t *testing.T) {
 		}
 		return err
 	}
-	// An hour without a heartbeat must not block requests yet. The process has started no run, so other processes have nothing to take over.
+	// The process has not started a deploy yet, so there is nothing that another process could take over. It may therefore still send
+	// requests after an hour without a heartbeat.
 	own.Advance(time.Hour)
 	server.Advance(time.Hour)
 	if err := ask(); err != nil {

@@ -15,8 +15,9 @@ import (
 // bucket's region.
 func KeysParameter(bucket string) string { return "/slipway/direct/" + bucket }
 
-// sealer chooses the key that encrypts secrets. If a control plane uses the same state bucket, it chooses the control plane's KMS key.
-// Both must use one key, or they would disagree on whether a NoEcho value has changed. Otherwise the keys come from an SSM parameter.
+// sealer chooses the key that encrypts secrets. If a control plane (Slipway's deploy service) uses the same state bucket, sealer chooses
+// that service's KMS key. With different keys, the CLI and the service would disagree on whether a NoEcho value has changed. If there is no
+// such service, the keys come from an SSM parameter.
 func (p *Plane) sealer(ctx context.Context) (secret.Sealer, error) {
 	found, err := p.bucket.Found(ctx)
 	if err != nil {

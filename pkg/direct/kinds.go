@@ -9,8 +9,8 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/runlog/objects"
 )
 
-// Kind classifies a key of the state bucket, or the prefix of a listing. The store that writes objects in the background uses the kind to
-// decide which writes must come first. Kind also returns the run or stack that the object belongs to.
+// Kind says what sort of object an S3 key or key prefix of the state bucket stands for. Objects are written to the bucket in the
+// background, and their kinds determine which writes must come first. The second result names the run or stack that the object belongs to.
 func Kind(key string) (k behind.Kind, of string) {
 	entry := layout.Lookup(key)
 	k = behind.Kind(entry.Order)
@@ -22,7 +22,9 @@ func Kind(key string) (k behind.Kind, of string) {
 		}
 		return k, ""
 	case entry.Retention == layout.WithLog:
-		return objects.Kind(key) // the run log has its own encoding of run IDs
+		// This key belongs to the run log (the stored status and events of runs). Its keys encode the run ID in their own way, so let that
+		// package parse it.
+		return objects.Kind(key)
 	}
 	return k, entry.Group(key)
 }

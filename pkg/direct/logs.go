@@ -8,11 +8,12 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/runlog"
 )
 
-// functionLogs returns a log reader that uses the stack's deploy credentials. It avoids the Plane's clients, because they stop sending
-// requests once this process's heartbeat has stopped.
+// functionLogs returns a reader for the logs of a stack's Lambda functions, with the credentials that deploy the stack. It creates its own
+// AWS clients, because the ones used for deploys refuse to send requests once this process's heartbeat has stopped.
 func (p *Plane) functionLogs(stack runlog.StackRef) functionlogs.Reader {
 	clients := &accounts.Accounts{Base: p.cfg, Own: p.Account, Direct: true, Roles: p.accounts.Roles, Profiles: p.accounts.Profiles}
-	as := run.Acting{Stack: stack, RunID: run.NewRunID(p.Clock.Now())} // the run ID is used for the role session name
+	// Make up a run ID. It is needed only to name the session when the IAM role is assumed.
+	as := run.Acting{Stack: stack, RunID: run.NewRunID(p.Clock.Now())}
 	if arn, listed := p.Roles[stack.Account]; listed {
 		as.Role.ARN = arn
 	} else if p.Role != nil {

@@ -27,8 +27,8 @@ import (
 // sequential.
 var chain = flag.Bool("chain", false, "print the calls of TestSequentialRoundTrips")
 
-// trip is the simulated latency of a request to the state bucket. Dividing the elapsed time by it gives the number of sequential round
-// trips.
+// trip is the simulated latency of one request to the state bucket. The tests use it to count sequential requests: a command that takes 300
+// ms has made three round trips, one after another.
 const trip = 100 * time.Millisecond
 
 // instant is a provider without latency.
@@ -42,7 +42,7 @@ func (instant) Delete(_ context.Context, req provider.Request) (provider.Progres
 	return provider.Progress{Done: true, PhysicalID: req.PhysicalID}, nil
 }
 
-// noFacts fails every lookup.
+// noFacts is a fake for the lookups that a template can need, such as a region's Availability Zones. Every lookup fails.
 type noFacts struct{}
 
 func (noFacts) Zones(context.Context, string, string) ([]string, error) {

@@ -25,8 +25,8 @@ func (p *Plane) Submit(ctx context.Context, asm *assembly.Assembly, stacks []*as
 	return id, err
 }
 
-// expectsNoChanges reports whether a deploy applies the plan that this process has just computed in memory, and that plan has no changes.
-// It always returns false for a deploy that continues in a background process (sub.Detach).
+// expectsNoChanges reports whether a deploy is expected to change nothing. That is so if this process has just computed the deploy's plan
+// in memory, and the plan is empty. It always returns false for a deploy that continues in a background process (sub.Detach).
 func (p *Plane) expectsNoChanges(ctx context.Context, sub run.Submission) bool {
 	if sub.Command != runlog.CommandDeploy || sub.Detach || p.transient.Load() != sub.PlanRun {
 		return false
@@ -35,13 +35,14 @@ func (p *Plane) expectsNoChanges(ctx context.Context, sub run.Submission) bool {
 	return err == nil && !slices.ContainsFunc(views, func(v plan.StackView) bool { return len(v.Changes) > 0 || v.Undecided != "" })
 }
 
-// holdTransient keeps the data of a plan run in memory, instead of writing it to the state bucket.
+// holdTransient keeps the data of a command that only computes a plan in memory, instead of writing it to the state bucket.
 func (p *Plane) holdTransient(runID string) {
 	p.transient.Store(runID)
 	p.writeBehind.Hold(runID)
 }
 
-// commitBatch starts storing the buffered writes of a deploy that expected no changes. It does nothing if there is no such batch.
+// commitBatch starts sending buffered writes to the state bucket. Writes are buffered like this only during a deploy that is expected to
+// change nothing. After any other deploy, commitBatch does nothing.
 func (p *Plane) commitBatch(ctx context.Context) {
 	if commit := p.commit.Load(); commit != nil {
 		(*commit)(ctx)

@@ -17,7 +17,7 @@ const (
 	warmConnections = 20
 	// warmEvery is the interval between the requests that keep the connections to S3 open. S3 closes idle connections.
 	warmEvery = 5 * time.Second
-	// warmRounds is the maximum number of times that those requests are sent.
+	// warmRounds is the maximum number of times that Slipway sends a round of requests to keep its S3 connections open before a deploy.
 	warmRounds = 12
 )
 

@@ -21,7 +21,8 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/state"
 )
 
-// otherAccount is an account that contains a role from the admission policy and is not the caller's account.
+// otherAccount is an AWS account, other than the caller's, that the control plane deploys to. Such an account is known from the ARN of a
+// role in the admission policy (the file that says who may deploy what).
 type otherAccount struct {
 	id    string
 	roles []admission.Role
@@ -90,7 +91,7 @@ func (x *checkRun) otherAccounts(ctx context.Context, policy admission.Policy, s
 	}
 }
 
-// otherAccountAdvice returns instructions for the checks that can't be run from the control plane's account.
+// otherAccountAdvice tells the user how to check a role in another account, for when the caller's credentials are not enough to check it.
 func otherAccountAdvice(role string) string {
 	_, name, _ := strings.Cut(role, ":role/")
 	return "If slipway onboard created the role, run `slipway onboard --dry-run --role-name " + name + "` with credentials of account " + accountOf(role) + "."
@@ -131,7 +132,8 @@ func (x *checkRun) planeMayAssume(name, role string, planner []iampolicy.Documen
 	return false
 }
 
-// plannerPolicies returns the inline policies of the planner's role as bootstrap deployed them, or nil if they are not known.
+// plannerPolicies returns the inline IAM policies of the control plane's planner Lambda function, or nil if they are not known. It reads
+// them from the state of the control plane's stack, not from IAM.
 func (x *checkRun) plannerPolicies(ctx context.Context, states *state.Store) []iampolicy.Document {
 	rec, _, err := states.Load(ctx, bootstrap.StackName(x.Plane), x.Config.Region)
 	if err != nil || rec.Resources["PlannerRole"] == nil {

@@ -166,7 +166,8 @@ func TestOnboardedAccountsAreCheckedAsFarAsTheCredentialsAllow(t *testing.T) {
 	}
 }
 
-// savePlanner saves the state of a control plane with the default ExecutionRoleNames.
+// savePlanner saves the state of a control plane's stack, with only the IAM role of the planner Lambda function. That role may assume roles
+// named slipway-execution-*, which is the default of ExecutionRoleNames.
 func savePlanner(t *testing.T, objects objectstore.Store) {
 	t.Helper()
 	statement := map[string]any{"Effect": "Allow", "Action": "sts:AssumeRole", "Resource": "arn:aws:iam::*:role/slipway-execution-*"}

@@ -21,17 +21,18 @@ import (
 // assetStorage is the name under which the checks in this file are reported.
 const assetStorage = "asset storage"
 
-// ownStorage checks the asset storage of the caller's account and region. If the state bucket configures Slipway's own storage, that
-// storage is checked. The CDK's storage is checked if no storage is configured, or if the control plane does not use the configured
-// storage. The objects parameter is nil if there is no state bucket.
+// ownStorage checks the asset bucket and repository in the caller's account and region. If Slipway's own asset storage is configured in the
+// state bucket, it checks that storage. It checks the CDK's storage if Slipway's is not configured, or if the control plane does not use
+// Slipway's. The objects parameter is the state bucket, or nil if there is none.
 func (x *checkRun) ownStorage(ctx context.Context, objects objectstore.Store) {
 	region := x.Config.Region
 	checker := accounts.NewAssetStorage(&accounts.Accounts{Base: x.Config, Own: x.account}, false)
 	var own assetstore.Storage
 	if objects != nil {
 		var err error
-		// Users of a control plane have no permission to read the state bucket. If the control plane uses only the CDK's asset storage, the
-		// result is not needed, so a read error is ignored.
+		// Find out whether Slipway's own asset storage is configured. The read may be denied, because users of a control plane have no
+		// access to the state bucket. Ignore an error if the control plane uses only the CDK's asset storage, because the result is not
+		// needed then.
 		if own, err = assetstore.Read(ctx, objects, region); err != nil && !x.cdkStorageOnly {
 			x.addCheck(assetStorage, Unknown, "the storage that the state bucket names is not known: "+err.Error(), "")
 			return
@@ -48,8 +49,10 @@ func (x *checkRun) ownStorage(ctx context.Context, objects objectstore.Store) {
 }
 
 // sharedStorage warns if Slipway publishes to the asset storage of a CDK bootstrap stack. `cdk gc` would delete Slipway's assets there,
-// because no CloudFormation stack uses them. `slipway onboard` creates storage with the same names that is safe, so the bootstrap stack is
-// detected by its SSM version parameter. cfg must have credentials for the account.
+// because no CloudFormation stack uses them. cfg must have credentials for the account.
+//
+// The storage's names don't prove that there is a bootstrap stack, because `slipway onboard` can create storage with the same names. So the
+// check looks for the bootstrap stack's SSM version parameter.
 func (x *checkRun) sharedStorage(ctx context.Context, name string, cfg aws.Config, account, region string) {
 	parameter := "/cdk-bootstrap/" + cmp.Or(x.Qualifier, assetstore.DefaultQualifier) + "/version"
 	_, err := ssm.NewFromConfig(cfg, func(o *ssm.Options) { o.Region = region }).GetParameter(ctx, &ssm.GetParameterInput{Name: &parameter})

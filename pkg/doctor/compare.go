@@ -13,15 +13,16 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/schema"
 )
 
-// compare returns two lists of property names: the properties whose live value differs from the state, and the properties that can't be
-// compared. It never returns property values.
+// compare compares a resource's properties in the stack's state with its live properties in AWS. It returns the names of the properties
+// that differ, and of those about which it is unsure. It never returns property values.
 //
 // A live value must contain everything that the template set. Services may add keys to objects, but must not add items to lists. The order
-// of a list matters only if the schema says so. A difference that could result from the service normalizing a value goes in the "unsure"
-// list, because false alarms would teach users to ignore the check.
+// of a list matters only if the schema says so. If the service could have caused a difference by normalizing a value, the property goes in
+// the "unsure" list, because false alarms would teach users to ignore the check.
 //
-// Set "whole" to true if the live properties have the same structure as in the template. The conformance suite verifies this for SDK
-// providers. If "whole" is false, only scalars at the top level or inside objects can count as different.
+// Set "whole" to true if the live properties have the same structure as in the template. That is so if Slipway's own code for the resource
+// type (an SDK provider) has read them, as the conformance tests verify. If "whole" is false, only scalars outside lists can count as
+// different.
 func compare(typeName string, whole bool, recorded, live map[string]any) (differ, unsure []string) {
 	t, _ := schema.Lookup(typeName)
 	for _, name := range slices.Sorted(maps.Keys(recorded)) {
@@ -30,8 +31,8 @@ func compare(typeName string, whole bool, recorded, live map[string]any) (differ
 		switch {
 		case hasSecret(want), empty(want), direct.Covers(typeName, name, got, want):
 		case got == nil:
-			// The live resource lacks the property. That is suspicious only if it was read by an SDK provider ("whole"), which returns every
-			// property that is not write-only.
+			// AWS did not return the property. That is suspicious only if "whole" is true, which means that Slipway read the resource
+			// through the service's own API. Such a read returns every property that is not write-only.
 			if whole && t != nil && !t.IsWriteOnly([]string{name}) && !partlyWriteOnly(t, name) {
 				unsure = append(unsure, name)
 			}

@@ -20,7 +20,8 @@ func TestALivePropertyMustContainTheTemplatesValue(t *testing.T) {
 	for _, c := range []struct {
 		what, typeName string
 		recorded, live string
-		// differs is true if a difference is expected when Cloud Control reads the resource. direct is the same for the service's own API.
+		// differs is true if the test expects a difference when the resource is read through Cloud Control. direct is true if it expects
+		// one when the resource is read through the service's own API.
 		differs, direct    bool
 		unsure, unsureThen bool
 	}{

@@ -162,7 +162,8 @@ func (x *checkRun) stateBucket(ctx context.Context) (statebucket.Found, bool) {
 	return found, true
 }
 
-// setting reports on one setting of the state bucket.
+// setting adds the check result for one setting of the state bucket. The message is "good" if ok is true, and "bad" otherwise. A non-nil
+// err means that the setting could not be read.
 func (x *checkRun) setting(name string, err error, ok bool, good, bad string) {
 	switch {
 	case err != nil:

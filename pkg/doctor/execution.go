@@ -50,7 +50,8 @@ func (x *checkRun) executionRoles(ctx context.Context, objects objectstore.Store
 	x.otherAccounts(ctx, policy, stacks, x.plannerPolicies(ctx, states))
 }
 
-// resourcesUnder returns the resources of every stack for which the admission policy may select the given execution role.
+// resourcesUnder returns the resources of every stack that may be deployed under the given IAM role. The admission policy (the file that
+// says who may deploy what) determines which stacks those are.
 func resourcesUnder(policy admission.Policy, stacks []deployedStack, role string) []grants.Resource {
 	var all []grants.Resource
 	for _, s := range stacks {
@@ -120,7 +121,8 @@ func ProposedRole(ctx context.Context, cfg aws.Config, p Proposal) []Check {
 	return x.checks
 }
 
-// managed reads managed policies, and reports each one that it can't read.
+// managed fetches the documents of IAM managed policies, given their ARNs. For each policy that it can't read, it adds a check result that
+// says so.
 func (x *checkRun) managed(ctx context.Context, policies ...string) []iampolicy.Document {
 	client := iam.NewFromConfig(x.Config)
 	var documents []iampolicy.Document

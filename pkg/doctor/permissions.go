@@ -16,8 +16,9 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/statebucket"
 )
 
-// permissions uses IAM's policy simulator to check that the caller may deploy through the control plane. Without a control plane, it checks
-// the state bucket permissions that --direct needs. If the simulation fails, it tries to list the bucket instead.
+// permissions checks the caller's IAM permissions with the policy simulator. If a control plane is installed, it checks the permissions to
+// deploy through it. Otherwise it checks the permissions on the state bucket that --direct needs. If the simulator call fails, it tries to
+// list the bucket instead.
 func (x *checkRun) permissions(ctx context.Context, bucket statebucket.Found, found bool, plane descriptor.Descriptor, has bool) {
 	const name = "permissions"
 	var needed []iampolicy.Statement
@@ -25,7 +26,7 @@ func (x *checkRun) permissions(ctx context.Context, bucket statebucket.Found, fo
 	case has:
 		needed = descriptor.CallerPolicy(plane.Scope(x.Plane)).Statement
 		// Don't require s3:GetEncryptionConfiguration. It is needed only if a policy requires uploads to have the server-side encryption
-		// header, and in that case the upload's error message mentions the permission.
+		// header. If it is missing then, the failed upload's error message tells the user.
 		needed = slices.DeleteFunc(needed, func(s iampolicy.Statement) bool { return slices.Contains(s.Action, "s3:GetEncryptionConfiguration") })
 	case found:
 		arn := "arn:" + partition(x.arn) + ":s3:::" + bucket.Name
