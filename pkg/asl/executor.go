@@ -52,7 +52,7 @@ type Executor struct {
 	Entering func(ctx context.Context, execution, state, kind string)
 
 	init    sync.Once
-	base    context.Context // cancelled when the executor is closed
+	base    context.Context // base is the parent of the executions' contexts. Close cancels it.
 	closing context.CancelFunc
 	timers  clock.Clock
 	random  *rand.Rand
@@ -160,7 +160,7 @@ func (e *Executor) begin() bool {
 	return true
 }
 
-// executionInput checks the input of an execution.
+// executionInput parses the input of an execution. It rejects invalid JSON and input over the size limit, and treats empty input as {}.
 func executionInput(input []byte) (doc, error) {
 	if len(input) == 0 {
 		input = []byte("{}")
@@ -179,7 +179,8 @@ func executionInput(input []byte) (doc, error) {
 	return in, nil
 }
 
-// alreadyExists returns ExecutionAlreadyExists, unless the existing execution is running and has the same input.
+// alreadyExists handles a StartExecution call whose name is taken. It returns nil if the existing execution is still running and has the
+// same input. Otherwise it returns the error ExecutionAlreadyExists.
 func alreadyExists(existing Execution, in doc) error {
 	if existing.Status == StatusRunning {
 		if v, err := decode(existing.Input); err == nil {
@@ -275,7 +276,7 @@ func (e *Executor) Carries(arn string) bool {
 	}
 }
 
-// Describe returns the record of an execution, or ErrNotFound.
+// Describe returns an execution's stored status, input and output, like DescribeExecution. It returns ErrNotFound for an unknown ARN.
 func (e *Executor) Describe(ctx context.Context, arn string) (Execution, error) {
 	return e.Store.Get(ctx, arn)
 }

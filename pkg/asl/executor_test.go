@@ -260,7 +260,8 @@ func twoProcesses(t *testing.T, f asl.Functions, definition string) (first, seco
 
 func TestAnotherProcessCanStopAndWait(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		// The second process stops the execution while the first process is in its first Lambda invocation. The history must end there.
+		// The second executor stops the execution while the first executor is still in the first Lambda invocation. The execution's history
+		// must have no events from the state that follows.
 		g := newGate()
 		first, second := twoProcesses(t, functions{"f": g.invoke}, `{"StartAt":"S","States":{"S":{"Type":"Task","Resource":"arn:aws:states:::lambda:invoke","Parameters":{"FunctionName":"f","Payload":{}},"Next":"S2"},"S2":{"Type":"Task","Resource":"arn:aws:states:::lambda:invoke","Parameters":{"FunctionName":"f","Payload":{}},"End":true}}}`)
 		x := begin(t, first, machineARN, "x", "")

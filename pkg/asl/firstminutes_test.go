@@ -18,13 +18,13 @@ import (
 // roleNotPropagatedMessage is an error that tasks can get in the first minutes after their role was created. IAM is eventually consistent.
 const roleNotPropagatedMessage = "The principal states.amazonaws.com is not authorized to assume the provided role."
 
-// planner is a fake of the planner, the Lambda function that tells the state machine what to do next. It returns scripted responses for
-// each action. Until the duration in its "until" field has passed, it fails with the error type in its "name" field.
+// planner is a fake of the Lambda function that tells the state machine what to do next. It fails for a while at the start of a test, and
+// otherwise returns prepared responses.
 type planner struct {
 	clock  func() time.Time
-	action string // the action that fails, or "" for all
+	action string // action is the Action of the invocations that fail. "" means that all invocations fail.
 	name   string
-	// fail, if set, returns the error to fail with. The name field is then ignored.
+	// fail, if set, returns the error with which the fake Lambda function fails. It takes precedence over the error type in the name field.
 	fail  func() error
 	until time.Duration
 
@@ -55,15 +55,15 @@ func (p *planner) Invoke(_ context.Context, _ string, payload []byte) ([]byte, e
 	return []byte(answer), nil
 }
 
-// counts returns the number of calls of each action. It takes the lock, because a recovery may still be running.
+// counts returns how many times the fake Lambda function was called with each action. It locks p.mu, because a second execution that
+// recovers the failed run may still be calling the function.
 func (p *planner) counts() map[string]int {
 	p.mu.Lock()
 	defer p.mu.Unlock()
 	return maps.Clone(p.calls)
 }
 
-// failingCreateStore is a store whose Create fails at first for one execution. The "execution" field names that execution. Create fails
-// "times" times, with the error code in "code", and then succeeds.
+// failingCreateStore is a store of executions whose Create method fails the first few times for one execution, and then succeeds.
 type failingCreateStore struct {
 	asl.Store
 	execution, code string
@@ -84,7 +84,8 @@ func (s *failingCreateStore) Create(ctx context.Context, x asl.Execution, first 
 	return s.Store.Create(ctx, x, first)
 }
 
-// runShipped executes Slipway's real "run" state machine with the given fake planner and store.
+// runShipped executes the state machine that Slipway uses for real deploys. p fakes the Lambda functions that it invokes, and s, if not
+// nil, stores the executions.
 func runShipped(t *testing.T, p *planner, s *failingCreateStore, input string) asl.Execution {
 	t.Helper()
 	machines := map[string]*asl.Machine{}

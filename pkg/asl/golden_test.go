@@ -25,7 +25,8 @@ const (
 type script struct {
 	mu    sync.Mutex
 	calls []string
-	// response holds the prepared responses. A key is a function's name and the action or operation ID, such as "planner open".
+	// response lists the responses to return, in order. Each map key is a Lambda function's name followed by the Action or Op field of its
+	// payload, such as "planner open" or "provisioner o-1".
 	response map[string][]string
 }
 
@@ -50,8 +51,8 @@ func (s *script) Invoke(_ context.Context, function string, payload []byte) ([]b
 	return []byte(response), nil
 }
 
-// startDates matches the start and stop dates in a history, which can't be compared with a golden file. The dates vary, because they depend
-// on how many times the fake clock's Sleep was called.
+// startDates matches the start and stop dates in an execution history, so that they can be masked before the comparison with a golden file.
+// The dates vary, because they depend on how many times the fake clock's Sleep was called.
 var startDates = regexp.MustCompile(`(StartDate|StopDate)\\":\d+`)
 
 const (
@@ -59,7 +60,8 @@ const (
 	done = `{"kind":"DONE","runId":"r-1","decision":9}`
 )
 
-// wave returns a response of the planner function that tells the state machine to run a wave (a batch of operations) with one item.
+// wave returns the JSON with which the planner Lambda function tells the state machine to run the nth batch of resource operations. The
+// batch contains only the given item.
 func wave(n int, item string) string {
 	return fmt.Sprintf(`{"kind":"WAVE","runId":"r-1","decision":%d,"wave":%d,"epoch":1,"slice":20,"items":[%s]}`, n, n, item)
 }
@@ -71,7 +73,7 @@ func TestTheRunMachine(t *testing.T) {
 		name, input string
 		response    map[string][]string
 		want        string
-		others      []string // the expected outcomes of the other executions that this one starts
+		others      []string // others lists the expected outcomes of the child executions that the tested execution starts.
 	}{
 		{"a deploy", `{"runId":"r-1"}`, map[string][]string{
 			"planner open":    {next},
@@ -158,7 +160,8 @@ func TestTheRunMachine(t *testing.T) {
 				}
 				id := strings.TrimPrefix(other.ARN, "arn:aws:states:eu-west-1:111122223333:execution:")
 				history := render(t, historyOf(t, e, other.ARN))
-				// An execution of the "settle" machine has a generated name. Replace that name, so that the output is always the same.
+				// The "settle" state machine, which recovers interrupted deploys, gives its executions random names. Replace the name, so
+				// that the output is always the same.
 				if strings.HasPrefix(id, "settle:") {
 					name := other.Name
 					id = "settle:GENERATED"

@@ -91,7 +91,7 @@ func (v *visit) invokeResult(function string, a response) (any, error) {
 // deadline is a context that times out on an injected clock. context.WithTimeout supports only the wall clock.
 type deadline struct {
 	parent context.Context
-	at     time.Time // zero if there is no deadline
+	at     time.Time // at is the time at which the context expires, or zero if it never does.
 	done   chan struct{}
 
 	mu  sync.Mutex

@@ -57,12 +57,12 @@ func (l *loader) addProblem(state, format string, args ...any) {
 	l.problems = append(l.problems, &DefinitionError{State: state, Reason: fmt.Sprintf(format, args...)})
 }
 
-// partition is the name of the ${Partition} placeholder. Unlike other placeholders, it has a default value.
+// partition is the name of the ${Partition} placeholder in a state machine definition. It is the only placeholder with a default: "aws".
 const partition = "Partition"
 
 var placeholder = regexp.MustCompile(`\$\{([^}]*)\}`)
 
-// substitute replaces the placeholders in every string value of the tree.
+// substitute replaces each placeholder, such as ${Name}, in the strings of the decoded JSON value v.
 func (l *loader) substitute(field string, v any) any {
 	switch v := v.(type) {
 	case string:
@@ -125,8 +125,8 @@ func (l *loader) scope(where string, o *object) scope {
 	return sc
 }
 
-// connections checks that every transition leads to a state of the scope, and that every state and at least one terminal state are
-// reachable.
+// connections checks the transitions among the states of a machine, or among the states inside a Map. Every transition must lead to one of
+// those states. Every state must be reachable from StartAt, and at least one must end the execution or the iteration.
 func (l *loader) connections(where string, sc scope) {
 	if sc.startAt != "" && sc.states[sc.startAt] == nil {
 		l.addProblem(where, "StartAt names state %q, which does not exist", sc.startAt)

@@ -13,7 +13,8 @@ import (
 type object struct {
 	l     *loader
 	state string // the name of the state, for error messages
-	// what names this object in error messages. It is "" if the object is the state itself, rather than a part of the state.
+	// what names this JSON object in error messages. It is "" if the object is a whole state of the state machine, rather than a part of
+	// one such as a Retry rule.
 	what   string
 	fields map[string]any
 	read   map[string]bool
@@ -27,7 +28,7 @@ func (l *loader) object(state, what string, v any) *object {
 	return &object{l: l, state: state, what: what, fields: fields, read: map[string]bool{}}
 }
 
-// field returns the name of a field for error messages.
+// field returns a field's name as error messages show it. The name is prefixed with the enclosing object, if there is one.
 func (o *object) field(name string) string {
 	if o.what == "" || o.what == "definition" {
 		return name
@@ -171,7 +172,8 @@ func (o *object) resultPath() *path {
 	return p
 }
 
-// template reads a payload template, which must be an object.
+// template reads a field such as Parameters or ResultSelector, which Step Functions calls a payload template. The field must be a JSON
+// object. The result is nil if the field is absent.
 func (o *object) template(name string) *template {
 	v, ok := o.get(name)
 	if !ok {

@@ -51,7 +51,8 @@ func (l *loader) state(name string, v any) *state {
 	return s
 }
 
-// textOrPath reads a field of a Fail state, which is given as text or as a path.
+// textOrPath reads the Error or Cause field of a Fail state. The definition gives either literal text, as in "Error", or a JSONPath, as in
+// "ErrorPath". Giving both is an error.
 func (l *loader) textOrPath(s *state, o *object, field string) (string, *path) {
 	text := o.text(field)
 	if !o.has(field + "Path") {

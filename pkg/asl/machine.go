@@ -7,7 +7,7 @@ type Machine struct {
 	// Comment is the Comment field of the definition.
 	Comment string
 	states  scope
-	timeout time.Duration // 0 means no timeout
+	timeout time.Duration // timeout is the TimeoutSeconds of the whole execution, or 0 if there is no limit.
 }
 
 // scope is a set of states that can transition to one another: either the machine's top-level states, or the states of a Map's item
@@ -34,19 +34,20 @@ const (
 type state struct {
 	name string
 	kind kind
-	next string // "" for a terminal state
+	next string // next is the name of the following state, or "" if this state ends the execution or the Map iteration.
 
 	// Each of these paths is nil if the definition sets it to null. The state's input or output is then an empty object.
 	inputPath, outputPath *path
-	resultPath            *path // nil if ResultPath is null, in which case the result is discarded
-	parameters            *template
-	resultSelector        *template
-	retriers              []retrier
-	catchers              []catcher
+	// resultPath says where the state's result is put in its input. It is nil if ResultPath is null, which discards the result.
+	resultPath     *path
+	parameters     *template
+	resultSelector *template
+	retriers       []retrier
+	catchers       []catcher
 
 	// Fields of a Task state.
 	resource    resource
-	timeout     time.Duration // 0 means no timeout
+	timeout     time.Duration // timeout is the task's TimeoutSeconds, or 0 if the definition sets none.
 	timeoutPath *path
 
 	// Fields of a Map state.
@@ -75,7 +76,8 @@ type state struct {
 
 // resource describes the service integration that a Task state calls.
 type resource struct {
-	// service and action appear in the task's history events, as the resourceType and resource fields.
+	// service and action are the two parts of the task's Resource ARN, such as "lambda" and "invoke". History events show them as
+	// resourceType and resource.
 	service, action string
 	// fields are the keys allowed in the task's Parameters. The value is true for a required key.
 	fields map[string]bool
@@ -93,8 +95,9 @@ type retrier struct {
 
 // catcher is one entry of Catch.
 type catcher struct {
-	errors     []string
-	resultPath *path // nil if ResultPath is null, in which case the error is discarded
+	errors []string
+	// resultPath says where the caught error is put in the state's input. It is nil if ResultPath is null, which discards the error.
+	resultPath *path
 	next       string
 }
 

@@ -37,8 +37,8 @@ func (v *visit) mapItems() (doc, error) {
 	if err := v.add(Event{Type: MapStateSucceeded}); err != nil {
 		return doc{}, err
 	}
-	// The add call above has changed v.last, so set it again. In Step Functions, the previousEventId of MapStateExited is not
-	// MapStateSucceeded. It is the event that ended the last iteration.
+	// v.last becomes the previousEventId of the next event, MapStateExited. Step Functions links that event to the end of the last
+	// iteration, not to MapStateSucceeded. So restore v.last, which the add call above has changed.
 	v.last = its.last
 	return v.result(its.results)
 }
@@ -68,8 +68,8 @@ type iterations struct {
 
 	mu      sync.Mutex
 	results []any
-	last    int64 // the ID of the event that ended the last iteration
-	failed  error // the first failure
+	last    int64 // last is the ID of the history event that ended the most recently finished iteration.
+	failed  error // failed is the error of the first iteration that failed.
 }
 
 // run starts the iterations and waits for all of them. It returns the first failure.
@@ -119,7 +119,7 @@ func (its *iterations) fail(err error) {
 	its.cancel(errSibling)
 }
 
-// isFirst stores err as the Map's failure and returns true, unless another iteration has already failed.
+// isFirst reports whether err is the first failure among the Map state's iterations. If so, it stores err in its.failed.
 func (its *iterations) isFirst(err error) bool {
 	its.mu.Lock()
 	defer its.mu.Unlock()
@@ -130,7 +130,7 @@ func (its *iterations) isFirst(err error) bool {
 	return true
 }
 
-// iterate runs one iteration and returns the ID of the event that records its success.
+// iterate runs the Map state's inner states for one item. It returns the ID of the MapIterationSucceeded event.
 func (its *iterations) iterate(it item, last int64, details *MapIterationDetails) (int64, error) {
 	v := its.visit
 	out, last, err := its.walk(&it, last)

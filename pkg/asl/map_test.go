@@ -74,7 +74,7 @@ func TestMapLimitsConcurrencyAndKeepsTheOrder(t *testing.T) {
 					}
 				}
 				mu.Unlock()
-				<-full // block until the concurrency limit is reached
+				<-full // Each invocation waits here until the maximum number of Map iterations are running at once.
 				mu.Lock()
 				running--
 				mu.Unlock()
@@ -216,7 +216,8 @@ func TestAMapIsRetriedAsAWhole(t *testing.T) {
 func TestTransitionsAreFast(t *testing.T) {
 	began := time.Now()
 	_, events := execute(t, mapping(invokeItem, `"MaxConcurrency":40`), items(200), functions{"f": echo})
-	// Five seconds is enough even on a busy machine. The executor would still exceed it if it polled, or if it missed a signal to continue.
+	// The limit of five seconds allows for a busy computer. It still catches an executor that polls between states, or that misses a
+	// wake-up.
 	if took := time.Since(began); took > 5*time.Second {
 		t.Errorf("200 items took %v", took)
 	}
@@ -238,7 +239,7 @@ func BenchmarkTransition(b *testing.B) {
 	const loop = `{"StartAt":"A","States":{"A":{"Type":"Pass","Next":"B"},"B":{"Type":"Choice","Choices":[{"Variable":"$.a","IsPresent":true,"Next":"A"}],"Default":"C"},"C":{"Type":"Succeed"}}}`
 	e := newExecutor(b, nil, map[string]*asl.Machine{machineARN: mustLoad(b, loop)})
 	for i := 0; b.Loop(); i++ {
-		// The machine loops until its history is full, which takes 12,499 transitions.
+		// The state machine loops until the execution history reaches its limit of 25,000 events. That takes 12,499 state transitions.
 		outcome(b, e, machineARN, strconv.Itoa(i), `{"a":1}`)
 	}
 	b.ReportMetric(float64(b.Elapsed().Nanoseconds())/float64(b.N)/12499, "ns/transition")

@@ -11,7 +11,7 @@ import (
 // MemoryStore is a Store that lives as long as the process.
 type MemoryStore struct {
 	mu         sync.Mutex
-	executions map[string]*memoryExecution // by ARN
+	executions map[string]*memoryExecution // maps an execution's ARN to the execution
 	names      map[[2]string]string        // maps a machine and an execution name to the execution's ARN
 }
 
@@ -78,8 +78,8 @@ func (s *MemoryStore) Finish(_ context.Context, arn string, o Outcome, last []Ev
 	return x.record, nil
 }
 
-// Numbered returns a copy of events with missing IDs filled in. An event with ID 0 gets the next ID in sequence, and its PreviousEventID
-// is set to the preceding ID. The "last" parameter is the ID that precedes the first event. Every implementation of Store.Finish must
+// Numbered returns a copy of events in which each event with ID 0 has been numbered. It gets the ID of the event before it plus 1, and its
+// PreviousEventID points to that event. last is the ID of the event that precedes events[0]. Every implementation of Store.Finish must
 // number events this way.
 func Numbered(events []Event, last int64) []Event {
 	events = slices.Clone(events)

@@ -30,8 +30,9 @@ func TestEveryTaskOutsideAWaveOutlastsAnHourOfThrottling(t *testing.T) {
 			t.Fatal(err)
 		}
 		for name, s := range machine.States {
-			// Two tasks need no retry rules, because they have fallbacks. If "Wait for the end of a stack" is throttled, a Wait state runs instead. If
-			// "Poll resources" fails, the planner schedules the polls with its next batch of operations.
+			// These two tasks need no Retry rules, because the state machine can go on without them. If "Wait for the end of a stack" is
+			// throttled, a Wait state runs instead. If "Poll resources" fails, the resources are polled along with the next batch of
+			// operations.
 			if s.Type != "Task" || name == "Wait for the end of a stack" || name == "Poll resources" {
 				continue
 			}

@@ -20,7 +20,7 @@ type path struct {
 	steps   []step
 }
 
-// step is one field name, or an array index if isIndex is set.
+// step is one segment of a JSONPath. It is a field name, or an array index if isIndex is set. For example, $.a[0] has two steps.
 type step struct {
 	name    string
 	index   int
@@ -110,7 +110,8 @@ func normalized(steps []step) string {
 	return b.String()
 }
 
-// conflict reports that a value cannot be set at a path, because an intermediate value is not an object.
+// conflict is the error for a value that can't be written at a JSONPath, because the path leads through something other than an object. For
+// example, $.a.b can't be set if $.a is a number.
 type conflict struct {
 	path, step string
 	in         any

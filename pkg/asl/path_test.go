@@ -17,7 +17,7 @@ func TestAReferencePathFindsOneValueOrNone(t *testing.T) {
 		t.Fatal(err)
 	}
 	for _, test := range []struct {
-		path, want string // want is "" if the path should match nothing
+		path, want string // want is the value at the path as JSON, or "" if the path should match nothing
 	}{
 		{"$", sample},
 		{"$.n", "1.50"},

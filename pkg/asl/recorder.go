@@ -21,16 +21,17 @@ type recorder struct {
 	// execution has ended or no longer exists.
 	lost func()
 
-	mu             sync.Mutex
-	last           int64
-	pending        []Event
-	sealed         bool
-	outcomeUnknown bool // true if a write returned an error but may still have succeeded
+	mu      sync.Mutex
+	last    int64
+	pending []Event
+	sealed  bool
+	// outcomeUnknown is true if a write to the store returned an error, although the store may have saved the events.
+	outcomeUnknown bool
 
 	// wake tells the background writer that there are events to write. It has a buffer of 1.
 	wake    chan struct{}
 	stopped chan struct{}
-	idle    chan struct{} // closed when the writer has returned
+	idle    chan struct{} // idle is closed when the goroutine that writes the events has exited.
 }
 
 // newRecorder returns a recorder that continues a history after the given event ID.
