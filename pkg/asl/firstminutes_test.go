@@ -23,9 +23,11 @@ const roleNotPropagatedMessage = "The principal states.amazonaws.com is not auth
 type planner struct {
 	clock  func() time.Time
 	action string // action is the Action of the invocations that fail. "" means that all invocations fail.
-	name   string
+	// name is the error type of the failures.
+	name string
 	// fail, if set, returns the error with which the fake Lambda function fails. It takes precedence over the error type in the name field.
-	fail  func() error
+	fail func() error
+	// until is how long the failures last.
 	until time.Duration
 
 	mu        sync.Mutex
@@ -66,9 +68,11 @@ func (p *planner) counts() map[string]int {
 // failingCreateStore is a store of executions whose Create method fails the first few times for one execution, and then succeeds.
 type failingCreateStore struct {
 	asl.Store
+	// execution names the execution for which Create fails, and code is the error code of the failures.
 	execution, code string
 
-	mu       sync.Mutex
+	mu sync.Mutex
+	// times is how many times Create fails.
 	times    int
 	attempts int
 }
