@@ -89,7 +89,7 @@ func (a *Accounts) withDestinationRole(ctx context.Context) context.Context {
 // Facts returns a run.Facts that looks up values in AWS during planning, such as availability zones and SSM parameters.
 func (a *Accounts) Facts() run.Facts { return facts{aws: a} }
 
-// Secrets returns the source that resolves dynamic references.
+// Secrets returns the secret.Source that resolves dynamic references, such as {{resolve:secretsmanager:...}}, by calling AWS.
 func (a *Accounts) Secrets() secret.Source {
 	return &secret.AWS{SSM: a.ssmAPI, SecretsManager: a.secretsManager}
 }
@@ -97,7 +97,7 @@ func (a *Accounts) Secrets() secret.Source {
 // AssetBuckets returns the storage for file assets in the buckets of the stacks' accounts.
 func (a *Accounts) AssetBuckets() asset.Bucket { return NewAssetStorage(a, false) }
 
-// cloudControl returns the cached client for cloudcontrol.Provider.
+// cloudControl returns the cached Cloud Control API client for an account and region.
 func (a *Accounts) cloudControl(account, region string) cloudcontrol.API {
 	a.mu.Lock()
 	defer a.mu.Unlock()
@@ -130,7 +130,7 @@ func (a *Accounts) ssm(account, region string) *ssm.Client {
 	return ssm.NewFromConfig(a.Config(account, region))
 }
 
-// ssmAPI and secretsManager return the clients for secret.AWS.
+// ssmAPI returns the SSM client that resolves dynamic references. secretsManager does the same for Secrets Manager.
 func (a *Accounts) ssmAPI(_ context.Context, in secret.Where) (secret.SSMAPI, error) {
 	return a.ssm(in.Account, in.Region), nil
 }

@@ -44,9 +44,9 @@ type AssetStorage struct {
 	found   map[asset.Target]time.Time
 }
 
-// NewAssetStorage returns an AssetStorage that can reach every account in a. ownStorage is true if deploys to the process's own account
-// publish assets to the storage of `slipway bootstrap --assets` instead of the CDK's. It determines which command an error message
-// suggests.
+// NewAssetStorage returns an AssetStorage for all accounts that the argument a can reach. ownStorage is true if the process's own account
+// uses the asset storage of `slipway bootstrap --assets` instead of the CDK's. That decides which command is suggested in the error for a
+// missing bucket or repository.
 func NewAssetStorage(a *Accounts, ownStorage bool) *AssetStorage {
 	return &AssetStorage{aws: a, ownStorage: ownStorage, clients: map[ownedBucket]*sdk.Client{}, found: map[asset.Target]time.Time{}}
 }

@@ -21,8 +21,8 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/statebucket"
 )
 
-// CloudFormationExports returns the exports of CloudFormation's stacks. The planner falls back to them when an imported value is not
-// exported by any stack in the state bucket.
+// CloudFormationExports returns the exports of the stacks that CloudFormation manages. Slipway uses them to resolve an Fn::ImportValue if
+// none of its own stacks exports the name.
 func (f facts) CloudFormationExports(ctx context.Context, account, region string) (map[string]any, error) {
 	pages := cloudformation.NewListExportsPaginator(cloudformation.NewFromConfig(f.aws.Config(account, region)), &cloudformation.ListExportsInput{})
 	list, err := awscall.All(ctx, pages, func(out *cloudformation.ListExportsOutput) []types.Export { return out.Exports })
@@ -36,8 +36,8 @@ func (f facts) CloudFormationExports(ctx context.Context, account, region string
 	return values, nil
 }
 
-// CloudFormationOutputs returns the outputs of a CloudFormation stack, or nil if it does not exist. The planner uses them for a stack
-// that has no state.
+// CloudFormationOutputs returns the outputs of a CloudFormation stack, or nil if the stack does not exist. Slipway uses them when a
+// template refers to the outputs of a stack that Slipway has no state for.
 func (f facts) CloudFormationOutputs(ctx context.Context, account, role, region, stack string) (map[string]any, error) {
 	cfg, err := f.configForRole(ctx, account, role, region)
 	if err != nil {
@@ -89,14 +89,14 @@ func (f facts) AssumeRole(ctx context.Context, account, role, region string) (de
 	return "", err
 }
 
-// notAssumed is the reason why a stack may not assume a role.
+// notAssumed is an error that says why the credentials that deploy a stack may not assume a role that the stack's template names.
 type notAssumed string
 
 func (e notAssumed) Error() string { return string(e) }
 
-// configForRole assumes a role that a stack's template names, and returns a configuration for that role. It calls STS with the credentials
-// that deploy the stack. On a control plane, those must be an execution role's and not the Lambda function's own. Otherwise anyone who can
-// upload an assembly could pick any role that trusts the function.
+// configForRole assumes a role that a stack's template names, and returns an AWS configuration for that role. It calls STS with the
+// credentials that deploy the stack. On a control plane, those credentials must come from the stack's execution role, and not from the
+// Lambda function's own role. Otherwise anyone who can upload an assembly could pick any role that trusts the Lambda function.
 func (f facts) configForRole(ctx context.Context, account, role, region string) (aws.Config, error) {
 	cfg := f.aws.Config(account, region)
 	acting := run.ActingOf(ctx)

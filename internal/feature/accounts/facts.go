@@ -60,8 +60,8 @@ func (f facts) SSMParameter(ctx context.Context, account, region, name string) (
 	return aws.ToString(out.Parameter.Value), nil
 }
 
-// TypeSchema returns the schema of a type that is registered or activated in the account, or nil if there is none. The client is created
-// on demand, because few stacks use such a type.
+// TypeSchema returns the schema of a resource type that is registered or activated in the account's CloudFormation registry, or nil if
+// there is none. The CloudFormation client is created on demand, because few stacks use such a resource type.
 func (f facts) TypeSchema(ctx context.Context, account, region, typeName string) ([]byte, error) {
 	out, err := cloudformation.NewFromConfig(f.aws.Config(account, region)).DescribeType(ctx, &cloudformation.DescribeTypeInput{
 		Type: "RESOURCE", TypeName: &typeName,
@@ -72,7 +72,8 @@ func (f facts) TypeSchema(ctx context.Context, account, region, typeName string)
 	case err != nil:
 		return nil, fmt.Errorf("describing the type in %s: %w", region, err)
 	case out.DeprecatedStatus == "DEPRECATED" || out.Schema == nil:
-		return nil, nil // the type has been deregistered
+		// The resource type has been deregistered from the CloudFormation registry.
+		return nil, nil
 	}
 	return []byte(*out.Schema), nil
 }

@@ -39,7 +39,7 @@ type registryLogin struct {
 	until time.Time
 }
 
-// Registry returns the storage for image assets in the ECR registries of the stacks' accounts.
+// Registry returns an image.Remote that publishes Docker image assets to ECR in the accounts of the stacks.
 func (a *Accounts) Registry() image.Remote {
 	r := &registries{aws: a, logins: map[registryUser]registryLogin{}}
 	return image.Remote{Find: r.find, Slots: make(chan struct{}, asset.Uploads)}

@@ -10,9 +10,9 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/run"
 )
 
-// Macros returns a run.Macros that uses CloudFormation to expand a template's macros. Requests use the account, region and role of the
-// stack in the context. denied is the advice to show if AWS denies a request for a stack that has no role. If denied is "", the user is
-// advised to allow the denied actions.
+// Macros returns a run.Macros that uses CloudFormation to expand a template's macros. Its requests use the account, region and role of the
+// stack that their context names. The denied argument is the advice to show if a stack has no role and AWS denies a request. If it is "",
+// the advice is to allow the denied actions.
 func (a *Accounts) Macros(templates macro.Templates, clk clock.Clock, denied string) run.Macros {
 	return macros{aws: a, templates: templates, clock: clk, denied: denied}
 }
@@ -24,7 +24,8 @@ type macros struct {
 	denied    string
 }
 
-// expander returns the expander for the context's stack. The client is created on demand, because few stacks have macros.
+// expander returns the object that expands CloudFormation macros for the stack that ctx names. Its CloudFormation client is created on
+// demand, because few stacks have macros.
 func (m macros) expander(ctx context.Context) *macro.Expander {
 	acting := run.ActingOf(ctx)
 	e := &macro.Expander{

@@ -18,7 +18,8 @@ import (
 
 var _ cfn.Connector = macros{}
 
-// CloudFormation implements cfn.Connector. Like macros, migrations to and from CloudFormation use the stack's role.
+// CloudFormation returns the CloudFormation client that migrates a stack to or from CloudFormation. The client uses the stack's role. The
+// method implements cfn.Connector.
 func (m macros) CloudFormation(ctx context.Context, keep func(context.Context, []byte) (string, error)) cfn.Service {
 	at := run.ActingOf(ctx).Stack
 	cfg := m.aws.Config(at.Account, at.Region)
@@ -34,7 +35,7 @@ func (m macros) CloudFormation(ctx context.Context, keep func(context.Context, [
 	}
 }
 
-// Identifiers lists the resources of a type, for an import by name or tag.
+// Identifiers lists the identifiers of the existing resources of a CloudFormation type. An import searches them for a name or a tag.
 func (f facts) Identifiers(ctx context.Context, account, region, typeName string) ([]string, error) {
 	cfg := f.aws.Config(account, region)
 	if resourcetype.Of(typeName).Identity.IsQueueURL { // List queues with the SQS API, so that no Cloud Control permission is needed.

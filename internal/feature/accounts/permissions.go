@@ -40,8 +40,8 @@ func (f facts) MissingPermissions(ctx context.Context, needs []plan.Need) diag.D
 	return diag.Diagnostics{d}
 }
 
-// deployingRole reads from IAM the role that deploys a stack. It uses that role's own credentials. If the read fails with --direct, and the
-// stack is in the user's account, it tries again with the user's credentials.
+// deployingRole fetches the IAM role that deploys a stack from the IAM API. It calls IAM with that role's own credentials. With --direct,
+// if that call fails and the stack is in the user's account, it tries again with the user's credentials.
 func (f facts) deployingRole(ctx context.Context, at runlog.StackRef) (name string, role attached.Role, _ error) {
 	cfg := f.aws.Config(at.Account, at.Region)
 	if name = physical.Last(run.ActingOf(ctx).Role.ARN); name == "" {

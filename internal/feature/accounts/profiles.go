@@ -22,8 +22,8 @@ type Profile struct {
 	account     string
 }
 
-// ProfileError reports that a profile has no credentials, or has credentials for the wrong account. Like RoleError, it is a
-// smithy.APIError with the code AccessDenied, so that the engine knows that the call was not made.
+// ProfileError reports that a profile has no credentials, or has credentials for the wrong account. Like RoleError, it is a smithy.APIError
+// with the code AccessDenied, so that the deploy knows that the AWS request had no effect.
 type ProfileError struct {
 	Profile string
 	// Account is the stack's account. Actual is the profile's account, or "" if the lookup failed with Err.

@@ -18,8 +18,8 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/provider/services"
 )
 
-// Providers returns the registry of resource providers. A type uses its SDK provider if it has one, and otherwise Cloud Control if that
-// supports the type. CloudFormation is the last resort.
+// Providers returns the registry that chooses how each resource type is deployed. The first choice is Slipway's own code for the type,
+// which calls the service's API. The second is Cloud Control, if it supports the type. The last resort is CloudFormation.
 func (a *Accounts) Providers(clk clock.Clock, responses custom.Responses) *provider.Registry {
 
 	handlers := &custom.Provider{Functions: a.functions, Topics: a.topics, Responses: responses, Clock: clk}
@@ -43,7 +43,8 @@ func (a *Accounts) Providers(clk clock.Clock, responses custom.Responses) *provi
 	}
 }
 
-// ownStacks returns the CloudFormation client with which lastresort.Provider manages its single-resource stacks.
+// ownStacks returns a CloudFormation client for the fallback provider (package lastresort), which deploys each resource through a stack of
+// its own.
 func (a *Accounts) ownStacks(account, region string, creates bool) lastresort.Service {
 	return client.Client{API: cloudformation.NewFromConfig(a.Config(account, region)), Account: account, RetainExceptOnCreate: creates}
 }

@@ -28,11 +28,12 @@ const (
 )
 
 // RoleError reports that a role can't be used. An AWS call that needs the role fails with this error before the request is sent. RoleError
-// is a smithy.APIError with the code AccessDenied, so that the engine knows that the request had no effect.
+// is a smithy.APIError with the code AccessDenied, so that the deploy knows that the request had no effect.
 type RoleError struct {
 	// Role is the ARN of the role. It is "" if the stack is in another account and was given no role.
-	Role    string
-	Account string // the stack's account
+	Role string
+	// Account is the AWS account of the stack that needs the role.
+	Account string
 	Own     string // Own is the control plane's account or, with --direct, the user's account.
 	// ExternalID is true if the request to assume the role had an external ID.
 	ExternalID bool
@@ -133,7 +134,7 @@ type session struct {
 	until  time.Time
 }
 
-// retrieve returns credentials for the role that the run.Acting argument specifies.
+// retrieve returns credentials for the role that the argument a names, in a session for a's stack and run.
 func (s *sessions) retrieve(ctx context.Context, a run.Acting) (aws.Credentials, error) {
 	c, err := s.session(a).retrieve(ctx, s.clock)
 	if isDenied(err) {
@@ -215,8 +216,8 @@ func newSessions(cfg aws.Config, clk clock.Clock) *sessions {
 	return &sessions{client: sts.NewFromConfig(cfg), clock: clk}
 }
 
-// Check implements run.Roles. It tries to get credentials for the context's stack, and returns a diagnostic if its role or profile can't
-// be used.
+// Check implements run.Roles. It tries to get credentials for the stack that ctx names. It returns a diagnostic if the stack's IAM role or
+// AWS profile can't be used.
 func (a *Accounts) Check(ctx context.Context, account string) (*diag.Diagnostic, error) {
 	_, err := a.credentials(ctx, account)
 	var unusable interface {

@@ -103,7 +103,8 @@ func TestRequestsForAStackUseItsRole(t *testing.T) {
 	if err := get(t.Context(), a, a.Own); err != nil {
 		t.Fatal(err)
 	}
-	// The stacks share one client. Each stack has its own session, and assumes the role only once.
+	// The two stacks share one client, but each has its own role session and assumes the role only once. The last call goes to the
+	// process's own account, so it is signed without a role.
 	if got := strings.Join(s.signers, " "); got != "ASIA1 ASIA1 ASIA2 ASIA1 AKID" {
 		t.Errorf("the calls were signed by %s", got)
 	}
@@ -186,7 +187,7 @@ func TestADeniedRoleIsAnErrorWithANextStep(t *testing.T) {
 	if asked != 1+len(retryDelays()) {
 		t.Errorf("STS was asked %d times", asked)
 	}
-	// Each later call sends one request to STS, and does not retry when the request is denied.
+	// After the first call has used up its retries, each later call sends only one request to STS, although that request is denied too.
 	if err := get(ctx, a, otherAccount); err == nil || len(s.requests) != asked+1 {
 		t.Errorf("STS was asked %d times more: %v", len(s.requests)-asked, err)
 	}
@@ -271,7 +272,8 @@ func TestAnAssetGoesToAnotherAccountUnderTheRoleThatItNames(t *testing.T) {
 	if got := strings.Join(s.owners, " "); !strings.HasPrefix(got, "111111111111") || !strings.HasSuffix(got, otherAccount) {
 		t.Errorf("the buckets of %s were meant", got)
 	}
-	// A user who uploads to a control plane must not be able to pick one of the roles that trust the control plane.
+	// On a control plane, the role that the asset manifest names must not be assumed. Otherwise anyone who can upload an assembly could
+	// pick any role that trusts the control plane.
 	s, err = publish(false)
 	var refused *RoleError
 	if !errors.As(err, &refused) || len(s.requests) != 0 {

@@ -53,10 +53,12 @@ func (t templates) Template(ctx context.Context, address string) ([]byte, error)
 	switch query := u.Query(); {
 	case bucket == "" || key == "":
 		return nil, unreadable("it names no bucket or no key", "Correct the URL.")
-	case query.Has("X-Amz-Signature") || query.Has("Signature"): // the Serverless Application Repository uses presigned URLs
+	// The URL is presigned. The Serverless Application Repository uses such URLs.
+	case query.Has("X-Amz-Signature") || query.Has("Signature"):
 		body, err = getPresigned(ctx, cfg, u)
 	case acting.Role.ARN == "" && !t.aws.Direct:
-		// Never read the template with the Lambda function's own role, because that role can read the state of every stack.
+		// The stack has no role, so the control plane would have to read the template with its own Lambda role. Refuse that, because the
+		// Lambda role can read the state of every stack.
 		return nil, unreadable("the stack has no execution role, and a control plane does not read objects for callers with its own",
 			"Name an execution role for the stack in the admission policy, and allow it s3:GetObject on the template.")
 	default:

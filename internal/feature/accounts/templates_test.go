@@ -12,7 +12,7 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/runlog"
 )
 
-// vendorBucket adds a fake S3 to tokenService. Its bucket is in us-east-2 and has the object t.json.
+// vendorBucket extends the fake STS (tokenService) with an S3 bucket. The bucket is in us-east-2 and has the object t.json.
 type vendorBucket struct {
 	*tokenService
 	signers []string

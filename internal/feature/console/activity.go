@@ -14,7 +14,7 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/state"
 )
 
-// concurrentReads is the maximum number of run headers or event lists that are read concurrently.
+// concurrentReads is how many runs have their summary or their events read at the same time.
 const concurrentReads = 32
 
 // activity caches the runs from which the console derives the status of stacks. A finished run never changes, so it is read only once. An
@@ -22,7 +22,8 @@ const concurrentReads = 32
 type activity struct {
 	log     runlog.Store
 	headers map[string]runlog.Header
-	// absent is the set of run IDs that were not found in the run log. Such a run has expired or was performed by the cdkd tool.
+	// absent is the set of run IDs for which no run is stored. Such a run has expired, or was performed by cdkd (another tool that uses the
+	// same state format).
 	absent map[string]bool
 	// findings holds the results of finished drift checks. The key is the ID of the run that checked the stack.
 	findings map[string]findings
@@ -30,7 +31,8 @@ type activity struct {
 	abandoned map[string]bool
 	// examined is the time of the last search for abandoned runs, in Unix milliseconds.
 	examined int64
-	// changes is the number of finished runs that are known to have changed a stack.
+	// changes counts the finished runs that have changed a stack. When the count increases, the console knows that its cached data about
+	// stacks may be out of date.
 	changes int
 }
 
@@ -58,8 +60,8 @@ func (a *activity) list(ctx context.Context, f runlog.Filter) ([]runlog.Header, 
 	return list, nil
 }
 
-// fetch reads the headers of the given runs and of their parent deployments. It skips runs that are known to have finished or to be
-// missing from the run log.
+// fetch reads the summaries of the given runs, and of the deployments that those runs belong to. It skips a run that is already known to
+// have finished or to be missing.
 func (a *activity) fetch(ctx context.Context, ids []string) error {
 	if err := a.read(ctx, ids); err != nil {
 		return err
@@ -120,8 +122,8 @@ func (a *activity) open() (list []runlog.Header) {
 	return list
 }
 
-// examine updates a.abandoned, the set of unfinished runs whose process has died. It gets them from the dead callback
-// (plane.Capabilities.Dead), which it calls at most once every examineEvery milliseconds.
+// examine updates a.abandoned, the set of unfinished runs whose process has died. It calls the function in the dead argument to list them,
+// at most once every examineEvery milliseconds.
 func (a *activity) examine(ctx context.Context, dead func(context.Context) ([]runlog.Header, error), now int64) error {
 	if dead == nil || now-a.examined <= examineEvery || len(a.open()) == 0 {
 		return nil
@@ -135,7 +137,8 @@ func (a *activity) examine(ctx context.Context, dead func(context.Context) ([]ru
 	return err
 }
 
-// root returns the header of the deployment that a run belongs to. If the deployment is not known, it returns the run's own header.
+// root returns the summary of the deployment that the run h belongs to. A deployment has one such run for each stack. If the deployment is
+// not known, root returns h.
 func (a *activity) root(h runlog.Header) runlog.Header {
 	if root, ok := a.headers[h.Root]; ok {
 		return root
@@ -148,12 +151,13 @@ type history struct {
 	own []runlog.Header
 	// nested holds the runs of this stack's nested stacks.
 	nested []runlog.Header
-	// unreached holds the deployments that include the stack but have not started a run for it. Such a deployment is either still waiting, or
-	// ended before it got to the stack.
+	// unreached holds the deployments that include this stack but have not started to deploy it. Such a deployment is either still waiting,
+	// or ended before it got to this stack.
 	unreached []runlog.Header
 }
 
-// byStack groups the cached runs by stack. If "only" is not nil, all runs are put under that one stack, which may be a nested stack.
+// byStack groups the cached runs by stack. If the argument named only is not nil, byStack puts all runs under that one stack, which may be
+// a nested stack.
 func (a *activity) byStack(only *runlog.StackRef) map[runlog.StackRef]*history {
 	type visit struct {
 		root  string
@@ -198,7 +202,7 @@ func (a *activity) byStack(only *runlog.StackRef) map[runlog.StackRef]*history {
 	return all
 }
 
-// requested returns the stacks that are listed in a deployment's header. Release 0.2.0 did not record that list.
+// requested returns the stacks that a deployment was asked to deploy, as listed in its summary h. Release 0.2.0 did not record that list.
 func requested(h runlog.Header) (list []runlog.StackRef) {
 	if h.Audit != nil {
 		for _, s := range h.Audit.Stacks {

@@ -17,8 +17,8 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/runlog"
 )
 
-// runApproval describes an approval that the admission policy requires for a run. It contains only the part of the plan that the caller
-// may review.
+// runApproval describes the approval that a run needs before the control plane lets it proceed. It contains only the planned changes that
+// the console's user may review.
 type runApproval struct {
 	// Digest identifies the plan. An approval must include this digest.
 	Digest string   `json:"digest"`
@@ -73,7 +73,8 @@ func (s *Server) review(ctx context.Context, id string, d approval.Decision) (an
 	return out, nil
 }
 
-// plan returns the plan that a run of `slipway plan` computed. A control plane shows the plan only to the caller who requested it.
+// plan serves the list of changes that `slipway plan` computed earlier. A control plane shows that list only to the caller who ran the
+// command.
 func (s *Server) plan(ctx context.Context, r *http.Request) (any, error) {
 	views, err := s.plane.PlanViews(ctx, r.PathValue("id"))
 	return planOf(views), err
@@ -96,9 +97,10 @@ func planOf(views []plan.StackView) stepPlan {
 	return p
 }
 
-// dryRunOf converts the dry-run report of a state command to a plan that the page can display.
+// dryRunOf converts the result of a dry run to a list of changes that the page can display. The command is one that works on a stack's
+// state, such as import.
 func dryRunOf(command runlog.Command, body []byte) (stepPlan, error) {
-	// Each command's report uses different JSON keys, so one struct can decode any of the reports.
+	// The results of the different commands share no JSON keys, so one struct can decode any of them.
 	var report struct {
 		tasks.EditReport
 		tasks.DriftReport

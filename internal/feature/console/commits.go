@@ -30,7 +30,7 @@ type commits struct {
 	subjects map[string]string
 }
 
-// describe fills in the commit subject of each run whose commit is in the checkout.
+// describe fills in each run's commit subject (the first line of the commit message), if the user's git checkout has the commit.
 func (c *commits) describe(ctx context.Context, runs []*heading) {
 	if c.dir == "" {
 		return

@@ -29,7 +29,7 @@ import (
 )
 
 const (
-	// minPollInterval is the shortest polling interval. It is used if reading from the backend costs no money.
+	// minPollInterval is the shortest time between the web page's polls. It applies if polling causes no AWS charges.
 	minPollInterval = 150 * time.Millisecond
 	// requestTimeout is how long the backend may take to serve one request.
 	requestTimeout = time.Minute
@@ -41,7 +41,7 @@ const (
 type Options struct {
 	// Address is the host and port that the console is served at.
 	Address string
-	// Place is the name that the page displays for the backend.
+	// Place is the text with which the page tells the user where its data comes from.
 	Place string
 	// AllowActions lets the page approve, reject and cancel runs on behalf of Caller.
 	AllowActions bool
@@ -53,7 +53,8 @@ type Options struct {
 	NextLink func(link string)
 }
 
-// Server serves the web console for one backend (a plane.Plane). It is safe for concurrent use.
+// Server serves Slipway's web console. It gets its data from one backend: simulated AWS, the user's AWS account, or a control plane. It is
+// safe for concurrent use.
 type Server struct {
 	options  Options
 	plane    plane.Plane

@@ -31,7 +31,8 @@ type Service interface {
 	ForbidReplacement(ctx context.Context, stack string) error
 }
 
-// Provider implements provider.Provider. Every request must have its OwnStack field set.
+// Provider deploys each resource through a CloudFormation stack that contains only that resource. It implements provider.Provider. Every
+// request must have its OwnStack field set, which describes that stack.
 type Provider struct {
 	// Connect returns the CloudFormation client for an account and region. If creates is true, the client executes change sets with
 	// RetainExceptOnCreate, so that rolling back a failed change set deletes the resources that it created.
@@ -40,7 +41,7 @@ type Provider struct {
 
 const handleName = "cloudformation"
 
-// position records the progress of an operation. Between calls it is stored in the handle, the token that the caller passes to the next
+// position records how far a create, update or delete has got. Between calls it is stored in the token that the caller passes to the next
 // poll.
 type position struct {
 	Phase phase `json:"phase"`

@@ -83,7 +83,7 @@ func (o *operation) create(ctx context.Context) error {
 		o.Phase, o.Stack = discarding, o.stack.ID
 		return nil
 	case o.stack != nil && !o.stack.Empty():
-		// Keep the stack, because it is the only record of what the failed create left behind.
+		// Don't delete the CloudFormation stack, because nothing else shows what the failed create left behind.
 		return failure("RollbackFailed", "%s; the resource may exist in part, so look at the stack %s and delete it", o.reason(ctx), o.stack.Name)
 	}
 	change, err := o.desired(o.req.Properties)
@@ -130,7 +130,8 @@ func (o *operation) removeEmpty(ctx context.Context) {
 
 func empty(s *cfn.Stack) bool { return s.Empty() || s.Status == "IMPORT_ROLLBACK_COMPLETE" }
 
-// locate decides whether to use the CloudFormation stack that the state records, or to import the resource into a new stack.
+// locate finds the CloudFormation stack through which the resource will be updated or deleted. It uses the stack that Slipway's state
+// names. If that stack is missing or out of date, it arranges for the resource to be imported into a new stack.
 func (o *operation) locate(ctx context.Context) error {
 	if o.stack == nil && o.Deletes {
 		deleted, err := o.deletedWithStack(ctx)
@@ -192,7 +193,7 @@ func (o *operation) proceed() error {
 	return nil
 }
 
-// checkResource returns an error if the stack manages a different resource from the one in the state.
+// checkResource returns an error if the resource in the CloudFormation stack is not the one that Slipway's state lists.
 func (o *operation) checkResource() error {
 	was := o.req.OwnStack.Ref
 	now := o.stack.Outputs[refOutput]
@@ -211,9 +212,9 @@ func (o *operation) stuck() error {
 	return failure("StackStatus", "the stack %[1]s is %s: run `aws cloudformation %s --stack-name %[1]s`, and try again", o.stack.Name, o.stack.Status, command)
 }
 
-// release frees a resource from its CloudFormation stack, whose template may be out of date, so that the resource can be imported into a
-// new one. It deletes the stack but retains the resource. It does this first for the stack that Slipway's state names, and then for any
-// stack left by an earlier import.
+// release takes a resource out of its CloudFormation stack, so that the resource can be imported into a new stack. That is needed because
+// the old stack's template may be out of date. release deletes the old stack but retains the resource. It then does the same to any stack
+// that an earlier import has left behind.
 func (o *operation) release(ctx context.Context) error {
 	switch {
 	case o.stack == nil && o.Stack == o.importName():
@@ -237,8 +238,8 @@ func (o *operation) importResource(ctx context.Context) error {
 	if o.stack != nil && !empty(o.stack) {
 		return o.proceed()
 	}
-	// The read may fail although the resource exists, because users choose this provider when a resource type's handler is broken. In that
-	// case the import reveals whether the resource exists.
+	// This read may fail although the resource exists, because users choose this fallback provider when a resource type's handler is
+	// broken. If the read fails, the import that follows shows whether the resource exists.
 	live, err := Provider{}.Read(ctx, o.req)
 	switch {
 	case provider.IsNotFound(err) && o.Deletes:

@@ -45,8 +45,9 @@ func (o *operation) readResult(ctx context.Context) error {
 	return nil
 }
 
-// find reads the resource through the type's usual provider, and returns the physical ID that this provider uses for it. That ID can differ
-// from ref, CloudFormation's Ref value, so find may try several candidates. If no read succeeds, it returns the most likely one.
+// find reads the resource through the provider that normally handles its resource type, and returns the physical ID that this provider
+// uses. The ref argument is CloudFormation's Ref value, which is not always that ID, so find may try several candidate IDs. If no read
+// succeeds, it returns the most likely candidate.
 func (o *operation) find(ctx context.Context, ref string) (id string, live provider.Snapshot, err error) {
 	ids := []string{cmp.Or(o.req.PhysicalID, ref)}
 	if o.req.PhysicalID == "" && o.req.OwnStack.Reader != nil {
@@ -69,7 +70,8 @@ func (o *operation) attribute(name string) any {
 	text := o.stack.Outputs[outputName(name)]
 	switch {
 	case o.echoesSecret(name):
-		return jsonvalue.Attribute(o.req.Properties, name) // The attribute has the same name as a secret property, so return the property's value. The engine redacts that value.
+		// The attribute has the same name as a property that contains a secret, so return the property's value. Slipway redacts it later.
+		return jsonvalue.Attribute(o.req.Properties, name)
 	case !o.isList(name):
 		return text
 	case text == "":

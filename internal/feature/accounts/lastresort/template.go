@@ -58,8 +58,9 @@ func (o *operation) deployed(ctx context.Context) (resource, error) {
 	return doc.Resources[logicalID], nil
 }
 
-// withName returns the new properties with the resource's current name added, if that name was generated and not set by the user's
-// template. It takes the name from known, the existing properties. Without the name, the update would replace the resource.
+// withName returns a copy of properties that also sets the resource's current name, if that name was generated and the user's template sets
+// none. It takes the name from the argument known, which has the resource's existing properties. Without the name, the update would replace
+// the resource.
 func (o *operation) withName(properties, known object) object {
 	rule, ok := provider.NameRuleOf(o.req.Type)
 	name, named := known[rule.Property].(string)
@@ -88,7 +89,8 @@ func (o *operation) desired(properties object) (cfn.Change, error) {
 	return o.change(properties, o.req.OwnStack.Properties, outputs)
 }
 
-// imported returns the change that imports the resource. CloudFormation allows no outputs in an import.
+// imported returns the change that imports the existing resource into a CloudFormation stack. Its template has no outputs, because
+// CloudFormation allows none in an import.
 func (o *operation) imported(properties object) (cfn.Change, error) {
 	change, err := o.change(properties, o.req.OwnStack.Previous, nil)
 	change.Imports = []cfn.Import{{LogicalID: logicalID, Type: o.req.Type, Identifier: o.req.OwnStack.Identifier}}
@@ -109,8 +111,8 @@ func (o *operation) echoesSecret(attribute string) bool {
 
 func outputName(attribute string) string { return "Attribute" + hash(attribute) }
 
-// change builds the template and returns it as a cfn.Change. redacted is a copy of properties with the secrets masked, as Slipway's state
-// stores them. Comparing the two shows which values are secrets.
+// change builds the CloudFormation template that contains the one resource, and returns it as a cfn.Change. redacted is a copy of
+// properties with the secrets masked, as Slipway's state stores them. Any value that differs between properties and redacted is a secret.
 func (o *operation) change(properties, redacted, outputs object) (cfn.Change, error) {
 	w := writer{secrets: map[string]string{}}
 	written, _ := w.value("Properties", properties, redacted).(object)
