@@ -16,7 +16,7 @@ import (
 // Event is a kind of change to a resource.
 type Event string
 
-// The events.
+// These are the kinds of change to a resource that can take time to propagate.
 const (
 	// Made means that the resource was created.
 	Made Event = "made"
@@ -53,7 +53,7 @@ type Lag struct {
 	Least, Most, Longest time.Duration
 }
 
-// Draw returns how long a write stays invisible to a service. The same arguments give the same result.
+// Draw picks a pseudo-random delay for which the change n stays invisible to an AWS service. The same arguments give the same delay.
 func (l Lag) Draw(seed uint64, service string, n News) time.Duration {
 	chance := func(what string) float64 {
 		h := fnv.New64a()
@@ -76,18 +76,22 @@ func (l Lag) Draw(seed uint64, service string, n News) time.Duration {
 
 // Rule describes the error that a service returns when a request depends on a write that has not propagated to that service yet.
 type Rule struct {
-	// Types are the resource types whose create or update can fail with this error. A "*" matches the rest of a name.
-	// Calls lists the equivalent requests in the services' own APIs, such as "states CreateStateMachine". If a service's requests contain no
-	// operation name, the method and path are used, as in "lambda POST /2015-03-31/functions".
+	// Types lists the CloudFormation resource types whose create or update can fail with this error. A "*" matches the rest of a type's
+	// name.
+	//
+	// Calls lists the API calls that can fail in the same way, such as "states CreateStateMachine". If a service's requests contain no
+	// operation name, the entry has the method and path, as in "lambda POST /2015-03-31/functions".
 	Types, Calls []string
 	// At lists the paths of the properties that refer to the new resource, without list indexes, such as "Target/RoleArn". "*" matches any
 	// property. If the service's own API uses a different name for a property, that name is listed too.
 	At []string
 	// Of is the type of the recently changed resource that the request depends on, such as an IAM role.
 	Of string
-	// After lists the changes to that resource that can cause the error, such as its creation.
+	// After lists the kinds of change that can cause the error, such as a creation. They are changes to the resource that the request
+	// depends on.
 	After []Event
-	// Behind is true if the properties in At refer to a Lambda function, and the rule applies to that function's role.
+	// Behind is true if the recently changed resource is a Lambda function's role, which the request does not mention itself. The
+	// properties in At then refer to the function.
 	Behind bool
 	Lag    Lag
 	// Code, Status and Message describe the error. In Message, "{}" is replaced by the new resource's name. A placeholder such as
@@ -99,7 +103,8 @@ type Rule struct {
 	Source string
 }
 
-// Says returns the rule's error message for a write. The callback looks up a field of the rejected request.
+// Says returns the rule's error message for a request that depends on the recent change n. It fills in the message's placeholders, and uses
+// the callback to look up fields of the rejected request.
 func (r Rule) Says(n News, field func(name string) string) string {
 	return placeholder.ReplaceAllStringFunc(r.Message, func(p string) string {
 		if p == "{}" {
@@ -160,8 +165,8 @@ func matches(pattern, name string) bool {
 	return false
 }
 
-// Grant describes a resource type, such as an IAM policy, that changes the permissions of other resources. Type is the name of that type.
-// At is its property that refers to the other resources, such as a policy's "Roles". Of is the type of those other resources.
+// Grant describes a resource type that changes the permissions of other resources. For example, an IAM policy changes the permissions of
+// the roles in its "Roles" property. In that example, Type is the policy's CloudFormation type, At is "Roles", and Of is the roles' type.
 type Grant struct{ Type, At, Of string }
 
 // GrantsOf returns the ways in which a resource of the given type changes the permissions of other resources.
@@ -175,8 +180,8 @@ func GrantsOf(typeName string) []Grant {
 	return out
 }
 
-// Report says which resource a call to a service's own API changes, and how. Of is the resource's type. Member is the field of the request
-// or response that contains the resource's name. For example, the call "iam CreateRole" creates the role that its field "RoleName" names.
+// Report says that an API call changes a resource. For example, the call "iam CreateRole" creates an IAM role, whose name is in the field
+// "RoleName". Of is the resource's CloudFormation type. Member is the request or response field that has the resource's name.
 type Report struct {
 	Call, Member, Of string
 	Event            Event

@@ -161,7 +161,8 @@ func randomHex(n int) string {
 	return hex.EncodeToString(b)
 }
 
-// submit uploads a request and starts its execution, as a caller of the control plane does. It returns the header of the new run.
+// submit uploads a request for a run and starts its Step Functions execution, as a user of the control plane does. It returns the new run's
+// header (its status record).
 func (w *world) submit(asm *assembly.Assembly, sub run.Submission) runlog.Header {
 	w.Helper()
 	ctx := w.Context()
@@ -195,7 +196,7 @@ func (w *world) submit(asm *assembly.Assembly, sub run.Submission) runlog.Header
 	return h
 }
 
-// wait returns the header of a run once it is closed.
+// wait waits until a run has ended, and returns its header (its status record).
 func (w *world) wait(runID string) runlog.Header {
 	w.Helper()
 	var h runlog.Header
@@ -270,7 +271,7 @@ func logRuns(t *testing.T, log runlog.Store, root string) {
 	}
 }
 
-// bridgeLog returns the invocations and calls that the bridge has recorded.
+// bridgeLog returns the Lambda invocations and their AWS calls, as recorded by the local Lambda runtime (package bridge).
 func (w *world) bridgeLog() bridge.Book {
 	w.Helper()
 	var b bridge.Book

@@ -16,7 +16,8 @@ import (
 // simulation injects this fault. The callback passed to Proxy.Use can't choose it.
 const Unheard Fault = "unheard"
 
-// FaultHeader is set on the response to an Unheard call, to show that the proxy generated it.
+// FaultHeader is an HTTP header that marks a response as a simulated eventual consistency error (the fault Unheard). It shows that the
+// response came from the proxy and not from the emulator.
 const FaultHeader = "X-Faultproxy-Fault"
 
 // Eventually starts simulating eventual consistency, by the rules of package eventual. For a while after a resource is created through the
@@ -30,9 +31,9 @@ func (p *Proxy) Eventually(seed uint64, speed float64, clk clock.Clock) {
 	})
 }
 
-// Steadily simulates eventual consistency with fixed delays. Tests use it if their result must not depend on generated resource names,
-// which affect the random delays of Eventually. A delay with a probability (Lag.Share) of at least 50% always occurs, and rarer delays
-// never do. Each delay lasts for "usual", or for Lag.Least if that is longer.
+// Steadily simulates eventual consistency with fixed delays. It is for tests that need the same result every time: the random delays of
+// Proxy.Eventually depend on generated resource names. A delay whose probability (Lag.Share) is at least 50% always occurs, and a rarer
+// delay never does. Each delay lasts as long as the usual argument says, or for Lag.Least if that is longer.
 func (p *Proxy) Steadily(usual time.Duration, clk clock.Clock) {
 	p.mu.Lock()
 	defer p.mu.Unlock()
@@ -56,7 +57,7 @@ type account struct {
 	lag       lagOf
 	clock     clock.Clock
 	changedAt map[eventual.News]time.Time
-	roles     map[string]string       // the role of each function
+	roles     map[string]string       // the IAM role of each Lambda function
 	lists     map[string]listResponse // the latest response to each list request
 }
 
@@ -89,7 +90,7 @@ func (a *account) lagging(lag time.Duration, at time.Time) bool {
 
 func requestOf(d delivery) string { return d.method + " " + d.uri + "\n" + string(d.body) }
 
-// namesOf returns the two strings that the rules of package eventual can match a request by. One has the operation, as in "states
+// namesOf returns a request's two names, either of which a rule in package eventual may list. One has the operation, as in "states
 // CreateStateMachine". The other has the method and URI, as in "lambda POST /2015-03-31/functions".
 func namesOf(d delivery, from apiCall) []string {
 	return []string{from.service + " " + from.operation, from.service + " " + d.method + " " + d.uri}
@@ -111,7 +112,8 @@ func (a *account) propagationError(d delivery, from apiCall) (u propagationError
 			if n.Type != rule.Of || !slices.Contains(rule.After, n.Event) || !a.refersTo(text, n.Name, rule) {
 				continue
 			}
-			// A request that creates a resource contains that resource's name. Don't mistake this for a reference to a new resource.
+			// A request that creates a resource contains that resource's name, but does not depend on the resource. So don't fail a
+			// repeated create because the first create is still propagating.
 			if slices.ContainsFunc(makes, func(m eventual.Report) bool {
 				return m.Event == eventual.Made && m.Of == n.Type && n.Event != eventual.Deleted && eventual.NameOf(fieldOf(text, m.Member)) == n.Name
 			}) {
@@ -156,7 +158,9 @@ func (a *account) recordChanges(d delivery, from apiCall, answer *bufferedRespon
 			a.changedAt[eventual.News{Type: r.Of, Name: name, Event: r.Event}] = a.clock.Now()
 		}
 	}
-	if from.service != "lambda" { // Scanning the body of an S3 upload would block all requests for seconds.
+	// Only Lambda requests set a function's role, so skip all others. Searching the large body of an S3 upload would block the proxy for
+	// seconds.
+	if from.service != "lambda" {
 		return
 	}
 	if role := fieldOf(text, "Role"); role != "" {

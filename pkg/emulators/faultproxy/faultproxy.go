@@ -73,7 +73,7 @@ type Proxy struct {
 	account *account   // nil unless eventual consistency is simulated
 }
 
-// delivery is a request that can be sent to the service any number of times.
+// delivery is a buffered copy of an HTTP request, which the proxy can send to the emulator any number of times.
 type delivery struct {
 	method, uri, host string
 	header            http.Header
@@ -246,7 +246,7 @@ func (p *Proxy) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 		panic(http.ErrAbortHandler)
 	}
 	p.recordCall(d, from, a)
-	// Deliver pending requests after this call has taken effect, but before its caller gets the response.
+	// Forward the delayed and duplicated requests now: after this call has taken effect, but before its caller gets the response.
 	p.Deliver()
 	switch fault {
 	case Lost:
@@ -280,7 +280,8 @@ func (p *Proxy) chooseFault(d delivery, from apiCall) (Fault, propagationError) 
 	return c.Fault, u
 }
 
-// stale returns an outdated response for a list request that should not show new resources yet, or nil.
+// stale simulates a list request that does not show new resources yet, by returning an earlier response to the same request. It returns nil
+// if the request should get a current response.
 func (p *Proxy) stale(d delivery, from apiCall) *bufferedResponse {
 	p.mu.Lock()
 	defer p.mu.Unlock()

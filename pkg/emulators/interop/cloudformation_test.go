@@ -86,9 +86,11 @@ func (w *world) checkSingleOwner(first map[string][]string, after string) {
 	}
 }
 
-// checkNothingDestroyed runs `destroy --dry-run` after a migration to or from CloudFormation was killed. The command must fail, because the
-// stack's state is still marked as migrating. There is one exception: an export to CloudFormation that only had to remove Slipway's state.
-// The command's recovery step finishes such an export, and the result "over" is then true.
+// checkNothingDestroyed runs `destroy --dry-run` after a migration to or from CloudFormation was killed. The destroy must fail, because the
+// stack's state is still marked as migrating.
+//
+// The exception is an export to CloudFormation that was killed just before its last step, the removal of Slipway's state. The destroy first
+// finishes such an export, and checkNothingDestroyed then returns true.
 func (w *world) checkNothingDestroyed(first map[string][]string) (over bool) {
 	w.Helper()
 	said, err := w.slipway("destroy App --dry-run").CombinedOutput()
@@ -156,7 +158,7 @@ func TestAStackMovesToSlipwayAndBackThoughItIsKilled(t *testing.T) {
 			t.Fatalf("CloudFormation still has %v", named)
 		}
 		if round > 0 {
-			// The previous round's export to CloudFormation has changed the nested stack's TemplateURL.
+			// Deploy first, because the previous round's `slipway export` to CloudFormation changed the nested stack's TemplateURL.
 			w.mustRun("deploy App --yes" + word)
 		}
 		w.expect(w.slipwayDiff())

@@ -133,8 +133,8 @@ func (s subject) checkCounts(w *world, resources, stacks int) {
 	}
 }
 
-// killedAtEachWrite kills a command after each request that changes a CloudFormation stack, and reruns the command until it completes. It
-// never kills at the same API action twice in a row, so that a rerun can get past that action.
+// killedAtEachWrite runs a command, and kills it after a request that changes a CloudFormation stack. It repeats this until the command
+// completes. It never kills at the same API action twice in a row, so that the next attempt can get past that action.
 func (w *world) killedAtEachWrite(line string) {
 	w.Helper()
 	last := ""

@@ -22,8 +22,8 @@ type counted struct {
 	Resources   int            `json:"resources"`
 	Executions  int            `json:"executions"`
 	Transitions int            `json:"transitions"` // state transitions, summed over all executions
-	Looks       int            `json:"looks"`       // how often the deployment waited for a stack to finish
-	Invocations map[string]int `json:"invocations"` // by function
+	Looks       int            `json:"looks"`       // how often the parent run polled for the end of a stack's run
+	Invocations map[string]int `json:"invocations"` // Lambda invocations, by function name
 	Requests    map[string]int `json:"requests"`    // by IAM action, including the requests of the client that starts the deploy
 }
 
@@ -84,9 +84,9 @@ func (w *world) count() {
 	var known []counted
 	w.must(json.Unmarshal(b, &known))
 	for i, c := range got {
-		// Wait states take no time in this test, so the number of times that a deployment polls its stacks varies. Each poll adds two
-		// invocations of the planner function and three transitions. rest() subtracts the transitions that vary. The other counts are
-		// deterministic.
+		// Wait states take no time in this test, so the number of times that a deploy polls its stacks varies. Each poll adds state
+		// transitions and invocations of the planner function. So compare only the counts that don't vary. rest() is the number of
+		// transitions without those of the polls.
 		if c.rest() != known[i].rest() || c.Executions != known[i].Executions || c.Invocations["provisioner"] != known[i].Invocations["provisioner"] {
 			w.Errorf("%s takes %d transitions and %v invocations; infra/testdata/counts.json says %d and %v", c.What, c.Transitions, c.Invocations, known[i].Transitions, known[i].Invocations)
 		}

@@ -26,7 +26,7 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/runlog"
 )
 
-// recording is the file that package infra reads.
+// recording is the file that lists the recorded AWS calls. The tests in package infra check the control plane's IAM policies against it.
 const recording = "../../../infra/testdata/calls.jsonl"
 
 // app returns an app of two stacks. The first uses every feature for which a control plane function calls AWS. The second imports from the
@@ -88,7 +88,7 @@ func zipped(t *testing.T, files map[string]string) []byte {
 	return b.Bytes()
 }
 
-// byCaller runs a command as a caller of the control plane would, and returns the deployment's header.
+// byCaller runs a command as a user of the control plane would. It waits for the run, and returns the run's header (its status record).
 func (w *world) byCaller(command, of runlog.Command, asm *assembly.Assembly, change func(*run.Submission)) runlog.Header {
 	w.Helper()
 	p := w.caller()
@@ -125,8 +125,9 @@ func (w *world) rules(roles string) {
 	w.put(stateBucket, admission.PolicyKey, []byte(`{"version":1,"rules":[{"principals":["`+userID+`"],"inboxes":["ci"],"stacks":["*"],"commands":["deploy","destroy","rollback","plan","cancel"],"options":["*"]`+roles+`}]}`))
 }
 
-// TestEveryCallOfWholeRunsIsRecorded exercises a control plane's features, once under an execution role and once with the functions' own
-// permissions. It also covers the recovery of interrupted runs.
+// TestEveryCallOfWholeRunsIsRecorded exercises a control plane's features twice. The first time, stacks are deployed under an execution
+// role. The second time, the control plane's Lambda functions use their own permissions. The test also covers the recovery of interrupted
+// runs.
 func TestEveryCallOfWholeRunsIsRecorded(t *testing.T) {
 	if emulated.Name() == emulated.Moto {
 		return // moto lacks S3's conditional requests and some of the services
@@ -141,7 +142,8 @@ func TestEveryCallOfWholeRunsIsRecorded(t *testing.T) {
 		files := func(shown int) map[string]string {
 			files := app(t, fmt.Sprint(shown+i))
 			if roles != "" {
-				// Custom resource handlers are invoked only under an execution role.
+				// Add a custom resource only if there is an execution role, because the control plane invokes custom resource handlers only
+				// under such a role.
 				files["web.template.json"] = strings.Replace(files["web.template.json"], `"Resources":{`, fmt.Sprintf(`"Resources":{"Thing":%s,`, customResourceJSON(shown)), 1)
 			}
 			return files
@@ -167,8 +169,8 @@ func TestEveryCallOfWholeRunsIsRecorded(t *testing.T) {
 	w.count()
 }
 
-// secretAttribute deploys a custom resource that responds with NoEcho. This scenario runs first, while the key for hashing secrets does not
-// exist yet. The provisioner function therefore has to create that key, and its calls get recorded.
+// secretAttribute deploys a custom resource that responds with NoEcho. This scenario runs first, while Slipway's key for hashing secrets
+// does not exist yet. The Lambda function that creates resources therefore has to create that key, and the AWS calls for that get recorded.
 func (w *world) secretAttribute() {
 	w.Helper()
 	w.rules(`,"roles":[{"arn":"` + role + `","externalId":"acme"}]`)
@@ -198,8 +200,8 @@ func (w *world) inbox(i int) {
 	w.must(err)
 }
 
-// deadRuns interrupts two runs during a create. The second run recovers the first one, and the janitor function recovers the second one.
-// The janitor then runs its periodic sweep.
+// deadRuns interrupts two successive deploys of a stack while they create a resource. The second deploy recovers the first one. The janitor
+// (the control plane's cleanup function) recovers the second one, and then runs its periodic cleanup.
 func (w *world) deadRuns(i int) {
 	w.Helper()
 	planner := w.planes["planner"].Engine
@@ -230,8 +232,8 @@ func (w *world) deadRuns(i int) {
 	w.call("janitor", run.SettleInput{Action: run.ActionSweep}, &swept)
 }
 
-// abandonRun opens a deployment and its stack's run, drops the AWS request of the first operation, and abandons the run. It returns the
-// ID of the stack's run.
+// abandonRun simulates a deploy that dies. It starts the parent run with the given ID and the child run for its one stack. It drops the AWS
+// request of the stack's first operation, and then leaves the runs unfinished. It returns the child run's ID.
 func (w *world) abandonRun(deployment string) string {
 	w.Helper()
 	var step run.Step
@@ -246,7 +248,7 @@ func (w *world) abandonRun(deployment string) string {
 	}
 	child := wave.Items[0].ChildRun
 	opened := ask(run.ActionOpen, child, 0)
-	// Poll while the new run is still recovering the interrupted run before it.
+	// Keep polling while this run is still recovering the stack's previous run, which was interrupted.
 	for opened.Kind == run.StepWait {
 		opened = ask(run.ActionNext, child, 1)
 	}
@@ -261,7 +263,8 @@ func (w *world) abandonRun(deployment string) string {
 	return child
 }
 
-// These patterns match the parts of names that differ in every recording. No policy depends on those parts.
+// These patterns match the timestamps and hashes in resource names, which differ each time the AWS calls are recorded. No IAM policy
+// depends on them.
 var (
 	auditTime     = regexp.MustCompile(`/(audit|audit-reads)/\d{4}/\d\d/\d\d/[\d.]+-`)
 	executionHash = regexp.MustCompile(`-[0-9a-f]{12}-([a-z]+-\{run\})`)

@@ -54,7 +54,7 @@ func (x mirroredExecutions) Start(ctx context.Context, name string, input []byte
 }
 
 func (x mirroredExecutions) Ending(ctx context.Context, name string) (string, error) {
-	// Record a fixed execution name, because the real name differs in every run.
+	// This call exists only to be recorded. Give it a fixed execution name, because the real name differs every time.
 	_, _ = x.stepFunctions.Ending(ctx, "rollout")
 	return x.inProcess.Ending(ctx, name)
 }
@@ -64,7 +64,7 @@ func (x mirroredExecutions) Wake(ctx context.Context, token string) error {
 	return x.inProcess.Wake(ctx, token)
 }
 
-// rollout rolls out a stack with every kind of step, including an approval.
+// rollout runs a rollout of one stack that uses every kind of step, including an approval.
 func (w *world) rollout() {
 	cfg, p := w.config("rollout"), w.caller()
 	w.rollouts = hosted.New(controlplane.Stores(cfg, w.env, nil), cfg, w.env)
@@ -90,9 +90,9 @@ func (w *world) rollout() {
 	w.revert(p)
 }
 
-// revert rolls out two versions, each to two accounts at once. The second version fails its bake step (which watches an alarm) and is
-// reverted. The admission policy assigns no execution role in the control plane's own account. In that account, the rollout's Lambda
-// function therefore reads the alarm with its own permissions.
+// revert rolls out two versions, each to two accounts at once. The second version fails the step that watches an alarm, and is reverted.
+// The test configures no execution role for the control plane's own account. There, the rollout's Lambda function therefore reads the alarm
+// with its own permissions.
 func (w *world) revert(p *remote.Plane) {
 	w.put(stateBucket, admission.PolicyKey, []byte(`{"version":1,"rules":[{"principals":["*"],"stacks":["*"]},
 		{"principals":["*"],"stacks":["*"],"accounts":["`+otherAccount+`"],"roles":["`+strings.Replace(role, account, otherAccount, 1)+`"]}]}`))
@@ -118,8 +118,8 @@ func (w *world) revert(p *remote.Plane) {
 	}
 }
 
-// follow starts a rollout, approves its plans, and returns when the rollout has ended. The alarm is updated continuously, so that a bake
-// step has to read the alarm's history.
+// follow starts a rollout, approves its plans, and returns when the rollout has ended. It keeps updating a CloudWatch alarm, so that the
+// rollout step that watches the alarm has to read the alarm's history.
 func (w *world) follow(p *remote.Plane, o *spec.Order, asm *assembly.Assembly) (s eventlog.Summary) {
 	ctx, rollouts := w.Context(), p.Capabilities().Rollouts
 	admin := emulators.Config(w.T)

@@ -51,7 +51,7 @@ import (
 // These names appear in the recorded calls (calls.jsonl). The tests in package infra substitute the same names into the control plane's
 // template, so that the ARNs in its policies match the recorded calls.
 const (
-	// No other suite uses this account, because bucket names are global.
+	// No other test suite uses this account. Bucket names are global, so buckets that are named after a shared account would collide.
 	account     = "210987654321"
 	region      = "us-east-1"
 	stateBucket = "state-bucket"
@@ -83,7 +83,7 @@ type world struct {
 	bucket   *sdk.Client // uses the administrator's credentials, whose calls are not recorded
 
 	mu          sync.Mutex
-	invocations map[string]int // by function
+	invocations map[string]int // the number of invocations of each Lambda function
 }
 
 // router sends Cloud Control calls to the sandbox, Lambda calls to the custom resource handler, and all other calls to the emulator. The
@@ -121,7 +121,7 @@ func (r *router) RoundTrip(req *http.Request) (*http.Response, error) {
 			return nil, err
 		}
 		if bytes.Contains(body, []byte(`"/aws/service/`)) {
-			// These are AWS's public parameters, which can't be created in an emulator.
+			// The request reads one of AWS's public SSM parameters. Those can't be created in an emulator, so return a fixed value.
 			return httpResponse(req, http.StatusOK, `{"Parameter":{"Type":"String","Value":"image-1"}}`), nil
 		}
 		req = req.Clone(req.Context())
@@ -225,7 +225,7 @@ func (w *world) setUp(admin aws.Config) {
 	w.must(err)
 }
 
-// connect sets up the functions and the state machines. Each function gets its own access key.
+// connect sets up the control plane's Lambda handlers and state machines in this process. Each handler gets its own access key.
 func (w *world) connect(clk clock.Clock) {
 	w.Helper()
 	variables := map[string]string{
@@ -241,7 +241,8 @@ func (w *world) connect(clk clock.Clock) {
 	for _, name := range []string{"planner", "provisioner", "publisher", "janitor"} {
 		p := controlplane.New(w.config(name), env, nil)
 		p.Engine.Clock = clk
-		// Create all resources through Cloud Control. Permissions for other services belong to the execution roles, and are not recorded.
+		// Create all resources through Cloud Control, and not through each service's own API. The permissions for those APIs belong to the
+		// execution roles, which this test does not cover.
 		p.Engine.Providers.(*provider.Registry).Direct = nil
 		p.Engine.Executions = mirroredQueries{w: w, stepFunctions: p.Engine.Executions}
 		theirs := p.Engine.Wake
@@ -258,8 +259,8 @@ func (w *world) connect(clk clock.Clock) {
 	w.trigger.Executions = mirroredStarter{w: w, client: sfn.NewFromConfig(w.config("trigger"))}
 }
 
-// mirroredQueries sends each query to Step Functions, only so that the call is recorded. It gets the real result from the in-process executor,
-// which runs the executions.
+// mirroredQueries looks up the status of state machine executions. The executions run in this process, and the results come from there. It
+// also sends each request to the emulator's Step Functions, only so that the AWS call is recorded.
 type mirroredQueries struct {
 	w             *world
 	stepFunctions run.Executions
