@@ -42,9 +42,12 @@ const (
 	// kindRuns tells the state machine to execute all runs in step.Runs in parallel.
 	kindRuns = "RUNS"
 	// kindWait tells the state machine to wait for step.Seconds. The wait is shortened if AWS is simulated.
-	kindWait     = "WAIT"
-	kindPark     = "PARK"     // wait for a decision or a stop request, for at most Seconds of real time
-	kindContinue = "CONTINUE" // continue in a new execution named Execution
+	kindWait = "WAIT"
+	// kindPark tells the state machine to wait for an approval decision or a stop request, for at most step.Seconds. This wait is not
+	// shortened if AWS is simulated.
+	kindPark = "PARK"
+	// kindContinue tells the state machine to continue the rollout in a new execution, named step.Execution.
+	kindContinue = "CONTINUE"
 	kindEnded    = "ENDED"
 )
 

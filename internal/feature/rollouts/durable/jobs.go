@@ -33,7 +33,7 @@ type job struct {
 	preview bool
 }
 
-// errNeedsNewRun means that the job needs a new run.
+// errNeedsNewRun means that the current attempt at a deploy, destroy or plan can't finish, and must be repeated under a new run ID.
 var errNeedsNewRun = errors.New("the job needs another run")
 
 // progress returns the replay log's entry for a job, and creates it if necessary.
@@ -131,7 +131,7 @@ func (t *turn) advanceJob(ctx context.Context, j job, p *replaylog.Job) error {
 		}
 		return &step{Kind: kindRun, launch: launch{RunID: h.RunID, Execution: execution}}
 	case h.Status != runlog.StatusClosed:
-		return pause(kindWait, pollInterval) // the run is being recovered
+		return pause(kindWait, pollInterval) // Wait while the interrupted run is recovered.
 	}
 	if err := t.recordResult(ctx, j, p, h); err != nil {
 		return err
@@ -151,14 +151,16 @@ func (t *turn) advanceJob(ctx context.Context, j job, p *replaylog.Job) error {
 		t.j.Partial = true
 		t.warn("run %s is incomplete: %s", h.RunID, cause(h))
 	case interrupted:
-		return errNeedsNewRun // a new run continues from the saved state
+		// The run was interrupted. A new run continues from the state that it saved.
+		return errNeedsNewRun
 	case crashed && p.Crashes < maxCrashes:
 		p.Crashes++
 		t.warn("a function crashed during run %s, so a new run continues from the saved state", h.RunID)
 		return errNeedsNewRun
 	case h.Failure != nil && h.Failure.Summary == request.SummaryUnexpectedState && p.Attempts < maxAttempts:
 		p.Attempts++
-		return errNeedsNewRun // another run changed the stack; the next attempt checks whether the rollout may still overwrite it
+		// Another run changed the stack first. The next attempt checks whether the rollout may still overwrite the stack.
+		return errNeedsNewRun
 	case j.approved != nil && strings.Contains(cause(h), restore.HasChanged):
 		return t.freshness().stale(false, "%s", cause(h))
 	default:
@@ -188,8 +190,8 @@ func (t *turn) runOf(ctx context.Context, j job, p *replaylog.Job) (runlog.Heade
 			return h, err
 		}
 		if p.Execution != t.runner.Execution {
-			// An earlier execution chose this run ID but never created the run. It may have stored a request that refers to its own dead
-			// process, so use a new ID.
+			// An earlier state machine execution chose this run ID but never created the run. It may have stored a run request that refers
+			// to a process that no longer exists, so use a new ID.
 			return h, errNeedsNewRun
 		}
 	}

@@ -37,8 +37,8 @@ func (t *turn) planOf(key string) *replaylog.Plan {
 	return nil
 }
 
-// preview is a plan to compute for approvers. Its "own" field lists the stacks under review. The job may plan more stacks than these,
-// because the stacks under review may import their exports.
+// preview is a job that computes a plan for approvers. The field "own" lists the stacks that the approvers review. The job may plan
+// additional stacks, because the reviewed stacks may import values from them.
 type preview struct {
 	job
 	step rollout.Data
@@ -88,8 +88,8 @@ func (t *turn) planCoveredSteps(ctx context.Context, request rollout.Data) error
 				// that validation reports the error later.
 				continue
 			}
-			// A stack may import a value from a stack that an earlier step has not deployed yet. The plan therefore includes the stacks of earlier
-			// steps.
+			// A stack may import a value from a stack that an earlier step will deploy, but has not deployed yet. This step's plan
+			// therefore also includes the stacks of the earlier steps in the same environment.
 			key := string(command) + "/" + environment
 			earlier[key] = append(earlier[key], slices.DeleteFunc(slices.Clone(own), func(t spec.Target) bool { return has(earlier[key], t.Place) })...)
 			if w, err := builtin.NewWork(t.order, command, slices.Clone(earlier[key]), s.Options); err == nil {
@@ -116,8 +116,8 @@ func (t *turn) planCoveredSteps(ctx context.Context, request rollout.Data) error
 	return nil
 }
 
-// checkNotBlocked returns a *spec.Failure if a planned step is certain to be rejected. Rejection is not certain if an earlier step under
-// the same approval could remove the cause.
+// checkNotBlocked returns a *spec.Failure if the plan of a step shows that the step is certain to be rejected. That is not certain if an
+// earlier step could remove the cause first. The parameter "released" lists the steps that wait for the same approval.
 func (t *turn) checkNotBlocked(ctx context.Context, released []spec.Step, p preview) error {
 	made := t.planOf(p.key)
 	if made.Blocked == nil {
@@ -213,7 +213,7 @@ func (t *turn) makePlans(ctx context.Context, previews []preview, reply string) 
 	return nil
 }
 
-// show reads the changes and the warnings of a plan.
+// show loads the changes and the warnings of a stored plan, in the form in which they are shown to approvers.
 func (e *Engine) show(ctx context.Context, p replaylog.Plan) (review.Plan, error) {
 	shown := review.Plan{Step: p.Step, Version: p.Version, Run: p.Run, Stacks: []plan.StackView{}}
 	for _, stack := range p.Stacks {
@@ -289,8 +289,8 @@ func (t *turn) announce(ctx context.Context, request eventlog.Event) error {
 	return nil
 }
 
-// Plans returns the plans that belong to a rollout's open approval request. It withholds a plan if the callback returns false for any of
-// the plan's stacks.
+// Plans returns the plans that an approver should review for a rollout's pending approval request. A plan is withheld if visible returns
+// false for any of its stacks.
 func (e *Engine) Plans(ctx context.Context, id string, visible func(runlog.StackRef) bool) (review.Request, error) {
 	request := review.Request{Plans: []review.Plan{}}
 	o, err := e.Order(ctx, id)

@@ -68,7 +68,7 @@ func (t *turn) evaluate(ctx context.Context, c rollout.Call) (any, error) {
 func policyInputs(o *spec.Order, in policy.Input) []policy.Input {
 	var position []int
 	for _, index := range strings.Split(in.Resource, "/steps/")[1:] {
-		n, _ := strconv.Atoi(index) // the engine wrote the index, so it is valid
+		n, _ := strconv.Atoi(index) // Slipway generated this path, so the index is a number.
 		position = append(position, n)
 	}
 	if len(position) == 0 {

@@ -60,7 +60,8 @@ func TestACancellationEndsAPoll(t *testing.T) {
 
 func TestAnAttemptWhoseResultIsLostIsRepeated(t *testing.T) {
 	runInVirtualTime(t, func(w *world) {
-		var cut atomic.Bool // true during a simulated object store outage, from the first read until the rollout next advances
+		// cut simulates an S3 outage while it is true. The outage begins during the first poll, and lasts until the rollout next advances.
+		var cut atomic.Bool
 		objects := w.engine.Runs.Objects
 		w.engine.Runs.Objects = intercept.Objects(func(c intercept.Call, do func(objectstore.Store) error) error {
 			if cut.CompareAndSwap(true, c.Writes) {

@@ -42,7 +42,7 @@ func (t *turn) runDeploys(ctx context.Context, deploys []job) error {
 	return nil
 }
 
-// begun returns the progress of a job, or nil if it has not begun.
+// begun returns the stored progress of the job (a deploy, destroy or plan) with the given key, or nil if the job has not begun.
 func (t *turn) begun(key string) *replaylog.Job {
 	if i := slices.IndexFunc(t.j.Pending.Jobs, func(j *replaylog.Job) bool { return j.Key == key }); i >= 0 {
 		return t.j.Pending.Jobs[i]
@@ -71,7 +71,8 @@ func taskJob(deploy job, command runlog.Command, input any) *job {
 	return &job{key: deploy.key + "\n" + string(command), work: deploy.work.Task(command, input), approved: deploy.approved}
 }
 
-// refactorJob returns the refactor that a deploy still needs, or nil.
+// refactorJob returns a job that moves resources to their new logical IDs or stacks before a deploy. It returns nil if the deploy needs no
+// such moves, or if they are done.
 func (t *turn) refactorJob(ctx context.Context, deploy job) (*job, error) {
 	if !deploy.work.Returning && len(deploy.work.Moves) == 0 {
 		return nil, nil
@@ -94,7 +95,8 @@ func (t *turn) refactorJob(ctx context.Context, deploy job) (*job, error) {
 	return task, nil
 }
 
-// driftJob returns the drift check or the revert of drift that a deploy still needs, or nil. It applies the rules of deploy --on-drift.
+// driftJob returns the next drift job that must run before a deploy: first a drift check, and then a revert of the drift if the step's
+// option onDrift asks for one. It returns nil if no such job is left. The rules are those of `slipway deploy --on-drift`.
 func (t *turn) driftJob(ctx context.Context, deploy job) (*job, error) {
 	policy := deploy.work.OnDrift
 	if policy == "" {
@@ -124,7 +126,8 @@ func (t *turn) driftJob(ctx context.Context, deploy job) (*job, error) {
 	return nil, nil
 }
 
-// driftReport returns the replay log entry and the report of a job that checks or reverts drift. The entry is nil until the job is done.
+// driftReport returns the outcome of a job that checks or reverts drift: the job's stored progress, and the drift that the job found. The
+// first result is nil until the job is done.
 func (t *turn) driftReport(ctx context.Context, key string) (*replaylog.Job, tasks.DriftReport, error) {
 	var report tasks.DriftReport
 	p := t.begun(key)

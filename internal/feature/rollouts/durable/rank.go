@@ -12,9 +12,9 @@ type counter struct {
 	Rank string `json:"rank"`
 }
 
-// takeRank returns a rank for a new rollout. Ranks order rollouts from oldest to newest, regardless of the callers' clocks. The result is
-// greater than the last rank in the stored counter. It is also greater than the rank that each of the rollout's stacks has recorded,
-// because earlier releases don't update the counter.
+// takeRank returns a rank for a new rollout. Ranks order rollouts from oldest to newest, regardless of the callers' clocks. The new rank is
+// greater than the last one in the stored counter. Earlier releases don't update that counter, so the new rank is also greater than the
+// ranks that are stored for the rollout's stacks.
 func (e *Engine) takeRank(ctx context.Context, o *spec.Order) (string, error) {
 	claimed, err := readAll(o.Targets(), func(target spec.Target) (string, error) {
 		r, _, err := e.recordOf(ctx, target.Place)
@@ -33,8 +33,8 @@ func (e *Engine) takeRank(ctx context.Context, o *spec.Order) (string, error) {
 			claimed = append(claimed, last.Rank)
 		}
 		next := &counter{Rank: o.RankAfter(claimed)}
-		// On a write conflict, the result is the other writer's document, and the loop retries. The loop terminates, because each conflict means
-		// that another rollout has made progress.
+		// If another rollout updates the counter first, write returns that rollout's counter instead of next, and the loop tries again. The
+		// loop terminates, because each conflict means that another rollout has made progress.
 		if stored, err := write(ctx, e, key, next, etag); err != nil || stored == next {
 			return next.Rank, err
 		}

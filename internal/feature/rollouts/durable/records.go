@@ -64,7 +64,8 @@ func (e *Engine) records(ctx context.Context) ([]*versions.Record, error) {
 	})
 }
 
-// observeRecords returns the version records that match the predicate, each compared with the current state of its stack.
+// observeRecords reads each stack's version record (the list of versions that rollouts have deployed to it). It returns those for which
+// wanted is true, each with the result of comparing it with the stack's current state.
 func (e *Engine) observeRecords(ctx context.Context, wanted func(*versions.Record) bool) ([]versions.Observed, error) {
 	all, err := e.records(ctx)
 	if err != nil {
@@ -83,8 +84,8 @@ func (e *Engine) observeRecord(ctx context.Context, stack runlog.StackRef) (vers
 	return e.compare(ctx, r)
 }
 
-// compare checks whether a stack's current state still matches its version record. If the state can't be read, the stack is treated as
-// changed.
+// compare checks whether a stack's current state is still the one that the last rollout left, according to r. If the state can't be read,
+// the stack is treated as changed.
 func (e *Engine) compare(ctx context.Context, r *versions.Record) (versions.Observed, error) {
 	now, err := e.observe(ctx, r.Stack)
 	if err != nil {
@@ -142,8 +143,8 @@ func (e *Engine) forgetVersions(ctx context.Context) error {
 	return nil
 }
 
-// forgetDestroyed deletes a stack's version record if the stack was destroyed before the given time. If the record is kept,
-// forgetDestroyed returns the versions in it.
+// forgetDestroyed deletes r, the record of the versions that rollouts have deployed to a stack, if the stack was destroyed before the given
+// time. Otherwise it returns the versions that r lists, which are still needed.
 func (e *Engine) forgetDestroyed(ctx context.Context, r *versions.Record, before time.Time) ([]versions.Version, error) {
 	if len(r.Versions) > 0 && r.Versions[0].Began.After(before) {
 		return r.All(), nil
@@ -167,7 +168,7 @@ func (e *Engine) forgetDestroyed(ctx context.Context, r *versions.Record, before
 	return now.All(), err
 }
 
-// openVersions returns the versions that the open rollouts deploy.
+// openVersions returns the IDs of the app versions that unfinished rollouts are deploying.
 func (e *Engine) openVersions(ctx context.Context) (map[string]bool, error) {
 	infos, err := e.Runs.Objects.List(ctx, openPrefix)
 	if err != nil {
@@ -193,9 +194,9 @@ func (t *turn) recordsIn(ctx context.Context, environment string) ([]*versions.R
 	})
 }
 
-// appOf returns the ID that identifies the CDK app of an environment's stacks (versions.Record.App). An app is identified by the oldest
-// known rollout that deployed it. The result is therefore the lowest of the IDs that those stacks already store, and the ID of the version
-// being deployed.
+// appOf returns an ID for the CDK app that an environment's stacks belong to (versions.Record.App). The ID of an app is the ID of the
+// oldest known rollout that deployed it. appOf therefore compares the app IDs that the stacks already have with the ID of the version being
+// deployed, and returns the lowest.
 func (t *turn) appOf(ctx context.Context, environment string) (string, error) {
 	records, err := t.recordsIn(ctx, environment)
 	if err != nil {

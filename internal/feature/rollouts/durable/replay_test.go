@@ -98,7 +98,9 @@ func TestARolloutHaltsIfItsReplayDiffers(t *testing.T) {
 func TestAFunctionWhoseResponseIsLostIsRetriedOnlyIfIdempotent(t *testing.T) {
 	for calls, end := range map[int]string{1: "outcome_unknown", 2: "SUCCEEDED"} {
 		runInVirtualTime(t, func(w *world) {
-			var cut atomic.Bool // true during a simulated object store outage, from the function call until the rollout next advances
+			// cut simulates an S3 outage while it is true. The outage begins during the function call, and lasts until the rollout next
+			// advances.
+			var cut atomic.Bool
 			objects := w.engine.Runs.Objects
 			w.engine.Runs.Objects = intercept.Objects(func(c intercept.Call, do func(objectstore.Store) error) error {
 				if cut.CompareAndSwap(true, c.Writes) {

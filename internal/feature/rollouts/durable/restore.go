@@ -79,7 +79,8 @@ func stackRefsOf(targets []spec.Target) []runlog.StackRef {
 	return collections.Map(targets, func(target spec.Target) runlog.StackRef { return target.Place })
 }
 
-// restoration returns the resources of earlier versions that w must restore, and the resource moves that w needs. w is a deploy or a plan.
+// restoration determines what w has to do besides applying the templates: which resources of earlier app versions it must bring back, and
+// which resources it must first move to another logical ID or stack. w is a deploy or a plan.
 func (t *turn) restoration(ctx context.Context, w builtin.Work) (versions.Restoration, error) {
 	if w.Returning {
 		return t.restorationOfReturn(ctx, w)
@@ -149,8 +150,9 @@ func (t *turn) pendingMoves(ctx context.Context, w builtin.Work) ([]versions.Mov
 	return pending, nil
 }
 
-// specsOf returns a restore.Spec for each stack in a job. If the job is a plan for approvers, the specs include the resource moves that are
-// still to be done. The plan then shows the stacks as they will be after the moves.
+// specsOf returns a restore.Spec for each stack in a job. A spec lists the resources of earlier versions that the deploy must bring back.
+// If the job is a plan for approvers, the specs also include the resource moves that are still to be done, so that the plan shows the
+// stacks as they will be after the moves.
 func (t *turn) specsOf(ctx context.Context, j job) (map[runlog.StackRef]*restore.Spec, error) {
 	if j.work.Command != runlog.CommandDeploy && (!j.preview || j.work.Of != runlog.CommandDeploy) {
 		return nil, nil

@@ -53,7 +53,8 @@ func (t *turn) afterFailure(ctx context.Context) (*replaylog.Revert, error) {
 	return t.revertOf(ctx, deployed)
 }
 
-// begunIn returns the stacks on which a stage has started a step of the given type, most recent first.
+// begunIn returns the stacks for which a step of the given type has started within one stage (a group of steps). The most recently started
+// stack comes first.
 func (t *turn) begunIn(stage int, stepType string) (targets []spec.Target) {
 	for _, e := range slices.Backward(t.j.Events) {
 		if e.Type == rollout.ServiceStarted && e.Data.StepType == stepType && e.Data.Position[0] == stage {
@@ -65,8 +66,8 @@ func (t *turn) begunIn(stage int, stepType string) (targets []spec.Target) {
 	return targets
 }
 
-// revertOf returns a revert that undoes this rollout's changes to the given stacks. It skips environments in which the rollout's version
-// changed nothing.
+// revertOf prepares a revert of this rollout's changes to the given stacks. It skips the environments in which this rollout changed
+// nothing.
 func (t *turn) revertOf(ctx context.Context, targets []spec.Target) (*replaylog.Revert, error) {
 	revert := &replaylog.Revert{}
 	for len(targets) > 0 {
@@ -114,14 +115,16 @@ func (e *Engine) returnWork(ctx context.Context, o *spec.Order, r spec.Return) (
 		return builtin.Work{}, err
 	}
 	asVersion := *o
-	asVersion.Settings = nil // r.Options already includes the settings of the version that is being restored.
+	// Drop this rollout's cdk.json settings. r.Options already includes those of the version that is being restored.
+	asVersion.Settings = nil
 	w, err := builtin.NewWork(&asVersion, runlog.CommandDeploy, targets, r.Options)
 	w.Version = r.To
 	w.Returning = true
 	w.Inherits = r.Parameters
 	w.Commit = source.Origin.Commit
 	w.Options.Replace = r.Replace
-	w.Options.AllowHandlerChange = true // like a rollback, a revert may switch custom resources back to their earlier handlers
+	// Like a rollback, a revert may switch a custom resource back to its earlier handler (ServiceToken), which a deploy normally refuses.
+	w.Options.AllowHandlerChange = true
 	return w, err
 }
 
@@ -168,8 +171,8 @@ func (t *turn) revert(ctx context.Context) (*step, error) {
 	return nil, nil
 }
 
-// endReturn reports the result of reverting one environment. A nil failure means success. If the rollout was started by a revert command,
-// the last environment's result ends the rollout.
+// endReturn emits the event that says whether one environment was reverted. failed is nil on success. If the user started this rollout only
+// to revert, the rollout ends after its last environment.
 func (t *turn) endReturn(r spec.Return, failed *spec.Failure) {
 	e := eventlog.Event{Type: eventlog.RevertSucceeded, Data: rollout.Data{Environment: r.Environment}, Version: r.To}
 	if len(r.Left) > 0 {
@@ -292,8 +295,8 @@ func (t *turn) awaitRevertApproval(ctx context.Context) error {
 	return nil
 }
 
-// deployReturn deploys the plan that reverts the next environment. Any replacement of a stateful resource in that plan has already been
-// approved.
+// deployReturn reverts the next environment to its earlier version, by deploying the plan that was made for it. If that plan replaces a
+// stateful resource, the replacement has already been approved.
 func (t *turn) deployReturn(ctx context.Context) error {
 	key := returnKey(t.j.Revert.Next)
 	r := t.j.Revert.Returns[t.j.Revert.Next]

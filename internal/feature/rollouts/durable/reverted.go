@@ -10,8 +10,8 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/rollout"
 )
 
-// revertedBefore describes the environments that this rollout deployed and that have since been reverted. It considers only steps before
-// the given position in the flow. It omits stacks that a later step deploys again.
+// revertedBefore returns a sentence for each environment that this rollout has deployed to, and that has since been reverted. It considers
+// only the steps before the given position in the list of steps. It ignores a stack that a later step deploys again.
 func (e *Engine) revertedBefore(ctx context.Context, o *spec.Order, position []int) ([]string, error) {
 	if o.Start == nil {
 		return nil, nil
@@ -28,7 +28,8 @@ func (e *Engine) revertedBefore(ctx context.Context, o *spec.Order, position []i
 	return slices.DeleteFunc(slices.Compact(found), func(sentence string) bool { return sentence == "" }), err
 }
 
-// revertedBeforeApproval is like revertedBefore, but takes the position from an approval request.
+// revertedBeforeApproval returns a sentence for each environment that this rollout deployed to before an approval request, and that has
+// since been reverted.
 func (e *Engine) revertedBeforeApproval(ctx context.Context, o *spec.Order, request rollout.Data) ([]string, error) {
 	if request.Reply == eventlog.RevertReply {
 		return nil, nil
@@ -36,8 +37,8 @@ func (e *Engine) revertedBeforeApproval(ctx context.Context, o *spec.Order, requ
 	return e.revertedBefore(ctx, o, request.Position)
 }
 
-// checkConfirmed returns a *spec.Failure if an earlier stage has been reverted and the approver did not acknowledge this with
-// --allow-stale.
+// checkConfirmed returns a *spec.Failure if an environment that this rollout deployed to earlier has since been reverted, unless the
+// approver acknowledged that by approving with --allow-stale.
 func (t *turn) checkConfirmed(ctx context.Context, request rollout.Data, d *spec.Decision) error {
 	if d.Result != spec.Approve || d.AllowStale {
 		return nil

@@ -35,7 +35,8 @@ type runner struct {
 	Holder string `json:"holder,omitempty"`
 	// Token is the Step Functions task token of the execution's latest wait.
 	Token string `json:"token,omitempty"`
-	// Awaits lists S3 keys. The waiting execution is woken when an object is created under any of them.
+	// Awaits lists the S3 keys at which an approval decision or a stop request would be written. The waiting execution is woken as soon as
+	// one of these objects exists.
 	Awaits []string `json:"awaits,omitempty"`
 	Sealed []byte   `json:"sealed,omitempty"`
 }
@@ -46,7 +47,8 @@ func (c *runner) is(execution string) bool {
 	return c != nil && c.Execution != "" && strings.HasPrefix(execution, c.Execution)
 }
 
-// takeOver assigns the rollout to a new execution and starts it. It does nothing if another process takes over first.
+// takeOver assigns the rollout to a new state machine execution and starts that execution. It does nothing if another process assigns one
+// first.
 func (e *Engine) takeOver(ctx context.Context, id string, was *runner, etag string) error {
 	name := fmt.Sprintf("rollout-%s-%016x", id, e.random())
 	now, err := write(ctx, e, openKey(id), &runner{Execution: name, Holder: e.Runs.Holder, Sealed: was.Sealed}, etag)
@@ -122,7 +124,7 @@ func (e *Engine) Resume(ctx context.Context, id string, ready func() error) (boo
 			return !e.idle(ctx, id, c), err
 		}
 		if now, _, err := read[runner](ctx, e, openKey(id)); err != nil || !now.is(c.Execution) {
-			return now != nil, err // the execution has ended normally in the meantime
+			return now != nil, err // The execution has ended normally since c was read.
 		}
 		return true, fmt.Errorf("the execution of rollout %s has ended as %s", id, status)
 	case c.Holder != "" && e.Runs.Executions.HolderAlive(ctx, c.Holder):

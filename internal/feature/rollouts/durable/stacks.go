@@ -73,7 +73,8 @@ func (t *turn) deployAll(ctx context.Context, c builtin.Call) (any, error) {
 	return map[string]any{"failures": failures}, nil
 }
 
-// stepJobs returns the jobs for the work of the current step. If an approval covers the step, each job must follow its approved plan.
+// stepJobs returns one job (a deploy, destroy or plan to run) for each environment of the current step. If the step needed an approval,
+// each job gets the plan that was approved, and must follow it.
 func (t *turn) stepJobs(ctx context.Context, work []builtin.Work) ([]job, error) {
 	var jobs []job
 	for _, w := range work {
@@ -115,8 +116,8 @@ func (t *turn) submit(ctx context.Context, j job, p *replaylog.Job, states []obs
 	for i := range req.Stacks {
 		s := &req.Stacks[i]
 		s.Restore = specs[s.StackRef]
-		// Make the run expect the state's ETag from the first attempt to submit this run, and not the current ETag. That attempt may
-		// already have stored the request with its ETag.
+		// The run fails if the stack's state no longer has the expected ETag. If submitting this run is being retried, expect the ETag that
+		// the first attempt saw, not the current one. The first attempt may already have stored the request with that ETag.
 		if was, known := p.States[s.String()]; known {
 			s.ExpectedState = &was.ETag
 			seen[s.String()] = was.ETag
@@ -142,7 +143,8 @@ func (t *turn) submit(ctx context.Context, j job, p *replaylog.Job, states []obs
 	return t.Runs.Submit(ctx, req)
 }
 
-// request builds the run request for w, using the parameter values of the version that w deploys.
+// request builds the request that starts the run for w. The parameter values are those that were stored with the app version that w
+// deploys.
 func (t *turn) request(ctx context.Context, w builtin.Work, runID string) (run.Request, error) {
 	secrets, err := t.parameters(ctx, w.Version)
 	if err != nil {
@@ -200,7 +202,8 @@ func (t *turn) parameters(ctx context.Context, version string) (spec.Secrets, er
 	return kept.Of(t.Runs).Parameters(ctx, version)
 }
 
-// unavailable converts err to a *spec.Failure if err means that a stored version was deleted or is encrypted with another key.
+// unavailable converts err to a *spec.Failure if it means that the stored cloud assembly or parameters of a version can't be used. They may
+// have been deleted, or be encrypted with a key that this process doesn't have.
 func unavailable(version string, err error) error {
 	if errors.Is(err, kept.ErrAbsent) || errors.Is(err, secret.ErrSealed) {
 		return spec.Failf("version_unavailable", "the version %s can't be deployed: %v", version, err)
@@ -263,8 +266,8 @@ func (t *turn) claimAll(ctx context.Context, w builtin.Work, req run.Request, st
 	return "", pause(kindPark, pollInterval)
 }
 
-// recordResult updates the version record of each stack in a finished run. If the run's plan was not shown to anyone, recordResult also
-// reports the plan's warnings.
+// recordResult stores the result of a finished run in each stack's version record (the list of versions that rollouts have deployed to it).
+// If no approver has seen the run's plan, recordResult also emits the plan's warnings as events.
 func (t *turn) recordResult(ctx context.Context, j job, p *replaylog.Job, h runlog.Header) error {
 	if j.work.Command == runlog.CommandPlan || j.work.Options.Task != nil && h.Result != runlog.ResultFailed {
 		return nil
@@ -288,7 +291,8 @@ func (t *turn) recordResult(ctx context.Context, j job, p *replaylog.Job, h runl
 	return t.reportWarnings(ctx, p, h.RunID)
 }
 
-// succeededStacks returns the stacks whose own runs have succeeded. The others have failed, or were not begun.
+// succeededStacks returns the set of stacks that succeeded in the deployment h. Each stack has a child run of its own, so some stacks can
+// succeed even if the deployment fails.
 func (t *turn) succeededStacks(ctx context.Context, w builtin.Work, h runlog.Header) (map[runlog.StackRef]bool, error) {
 	succeeded := map[runlog.StackRef]bool{}
 	if h.Result != runlog.ResultFailed {
@@ -333,7 +337,7 @@ func (t *turn) recordStack(ctx context.Context, w builtin.Work, stack runlog.Sta
 	}
 	left := versions.Result{Fingerprint: now.fingerprint, Content: now.Content, Parameters: now.parameters}
 	var after stackTree
-	if err != nil { // somebody else has changed the stack since the run, so the state that the run left is unknown
+	if err != nil { // Somebody else has changed the stack since the run, so the state that the run left is unknown.
 		left = versions.Result{Fingerprint: "unknown", Content: "unknown"}
 	} else if after, err = t.stackTreeOf(ctx, stack, now); unlessFailure(err) != nil {
 		return err
@@ -379,8 +383,9 @@ func (t *turn) reportWarnings(ctx context.Context, p *replaylog.Job, runID strin
 	return err
 }
 
-// checkDependency checks a stack that the target stack depends on. It fails if the rollout deploys that stack only to other environments,
-// and the stack does not already exist in the target's environment. dependency lists every place to which the rollout deploys that stack.
+// checkDependency checks that a stack on which target depends will exist in target's environment. It fails if that stack is not there yet
+// and the rollout deploys it only to other environments. The parameter "dependency" has one entry for each place to which the rollout
+// deploys that stack.
 func (t *turn) checkDependency(ctx context.Context, w builtin.Work, target spec.Target, dependency []spec.Target) error {
 	for _, other := range dependency {
 		here := runlog.StackRef{Name: other.Place.Name, Account: cmp.Or(other.Stack.Account, target.Place.Account), Region: target.Place.Region}

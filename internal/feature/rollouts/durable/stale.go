@@ -35,12 +35,14 @@ import (
 // observed is the current state of a stack.
 type observed struct {
 	replaylog.State
-	// fingerprint identifies the deployed template and parameters. writer is the run that wrote the state, or "" if another tool did.
+	// fingerprint identifies the deployed template and parameters. writer is the ID of the run that wrote the state, or "" if a tool other
+	// than Slipway wrote it.
 	fingerprint, writer string
 	modified            time.Time
 	record              *state.Record
 	parameters          *request.Inherited
-	// generation is nil if another tool wrote the state.
+	// generation has the details that Slipway stores with this version of the state, such as the run that saved it. It is nil if a tool
+	// other than Slipway wrote the state.
 	generation *state.Generation
 }
 
@@ -93,8 +95,8 @@ func unlessFailure(err error) error {
 	return err
 }
 
-// baseline returns a digest of each stack's current state, for spec.Start.Baseline. It ignores unreadable state, because the rollout's
-// checks report that problem.
+// baseline returns a digest of each stack's current state. The digests are stored when a rollout starts, so that it can detect later
+// changes. Unreadable state is ignored here, because the checks before the first step report it.
 func (e *Engine) baseline(ctx context.Context, targets []spec.Target) (map[string]string, error) {
 	states, err := readAll(targets, func(t spec.Target) (observed, error) {
 		now, err := e.observe(ctx, t.Place)
@@ -157,8 +159,8 @@ func (f freshness) check(ctx context.Context, stack runlog.StackRef, approved *r
 	return now, nil
 }
 
-// noteDiscarded is called when a revert is about to overwrite a stack. If the stack's last change was not made by any rollout, it records
-// in r.Discarding which state is being overwritten.
+// noteDiscarded is called when a revert is about to overwrite a stack. If the stack was last changed outside any rollout, for example by a
+// manual deploy, noteDiscarded stores the ETag and the digest of that state in r.Discarding.
 func (f freshness) noteDiscarded(ctx context.Context, r *versions.Record, now observed) error {
 	if now.record == nil {
 		return nil
@@ -170,7 +172,7 @@ func (f freshness) noteDiscarded(ctx context.Context, r *versions.Record, now ob
 	return err
 }
 
-// superseded returns a *spec.Failure if a newer rollout has claimed the stack.
+// superseded returns a *spec.Failure if a newer rollout has reserved the stack, so that this rollout may no longer change it.
 func (f freshness) superseded(r *versions.Record) error {
 	if r.Rank > f.order.Rank() {
 		return f.stale(true, "the newer rollout %s has begun to change %s", r.Rollout, r.Stack)
@@ -178,8 +180,8 @@ func (f freshness) superseded(r *versions.Record) error {
 	return nil
 }
 
-// stale returns the failure for a rollout that is out of date because a stack has changed. The argument "newer" is true if the change was
-// made after the rollout began. The message then suggests --allow-stale.
+// stale returns the failure for a rollout that is out of date because a stack has changed. Pass true for newer if the change was made after
+// the rollout began. The message then suggests overwriting the change with --allow-stale.
 func (f freshness) stale(newer bool, format string, args ...any) error {
 	next := spec.StartNew
 	switch {
@@ -225,7 +227,7 @@ func (e *Engine) lastRun(ctx context.Context, stack runlog.StackRef) (runlog.Hea
 	return e.header(ctx, last)
 }
 
-// header returns the header of a run, or an empty one if the run log doesn't have it.
+// header returns the summary of a run from the run log. The summary is empty if the run log doesn't have the run.
 func (e *Engine) header(ctx context.Context, runID string) (runlog.Header, error) {
 	h, err := e.Runs.Log.Header(ctx, runID)
 	if errors.Is(err, runlog.ErrNotFound) {
@@ -245,7 +247,7 @@ type writer struct {
 	own bool
 	// rank is set if another rollout made the change. It is that rollout's spec.Order.Rank, which orders rollouts by age.
 	rank string
-	// change is the text that completes the message "the stack was …".
+	// change says what happened to the stack. It completes the error message "the stack was …".
 	change string
 }
 
@@ -275,7 +277,8 @@ func sameSSMValues(r *versions.Record, now observed) bool {
 	return true
 }
 
-// deploymentOf returns the header of the deployment that a run belongs to, or an empty one.
+// deploymentOf returns the summary of the deployment (the top-level run over several stacks) that a run belongs to. The summary is empty if
+// the run log doesn't have it.
 func (e *Engine) deploymentOf(ctx context.Context, runID string) (runlog.Header, error) {
 	h, err := e.header(ctx, runID)
 	if err == nil && h.Root != "" && h.Root != h.RunID {
@@ -342,7 +345,8 @@ const submitTime = 24 * time.Hour
 // returns the IDs of other rollouts' runs that may still change the stack.
 func (t *turn) claim(ctx context.Context, stack runlog.StackRef, runID string, command runlog.Command, push func(*versions.Record) error) ([]string, error) {
 	var earlier []string
-	abandoned := state.DeploymentRunID(t.now().Add(-submitTime), 0) // run IDs sort by time
+	// Run IDs sort by time, so any ID below this one was generated more than submitTime ago.
+	abandoned := state.DeploymentRunID(t.now().Add(-submitTime), 0)
 	err := t.updateRecord(ctx, stack, func(r *versions.Record) (err error) {
 		if err := t.freshness().superseded(r); err != nil {
 			return err
@@ -362,8 +366,8 @@ func (t *turn) claim(ctx context.Context, stack runlog.StackRef, runID string, c
 	if err != nil {
 		return nil, err
 	}
-	// Now that the claim is stored, it is safe to ignore runs that don't exist yet. A rollout that submits such a run later will see the claim
-	// and cancel the run.
+	// The stack is now reserved for this rollout, so runs that have not been created yet can be ignored. If another rollout creates such a
+	// run later, it will see the reservation and cancel the run.
 	return t.runsWhere(ctx, earlier, func(_ string, h runlog.Header) bool { return h.RunID != "" && h.Status != runlog.StatusClosed })
 }
 

@@ -133,7 +133,7 @@ func (t *turn) execute(ctx context.Context, c rollout.Call) (any, error) {
 		if err := t.report(c); err != nil {
 			return nil, err
 		}
-		return t.record(c, rollout.Accepted()) // the event is only queued here, and is delivered later
+		return t.record(c, rollout.Accepted()) // The event is only queued here. It is delivered later.
 	}
 	if t.j.Pending == nil {
 		t.j.Pending = &replaylog.Pending{Since: t.now()}
@@ -177,7 +177,8 @@ func (t *turn) perform(ctx context.Context, c rollout.Call) (any, error) {
 	switch {
 	case err != nil:
 		return nil, err
-	case stop != nil && len(t.j.Pending.Running()) == 0: // if a run has already started, wait for it to end before stopping
+	// Stop only if no run is in progress. A run that has already started must end first.
+	case stop != nil && len(t.j.Pending.Running()) == 0:
 		return nil, stop
 	case c.Kind == rollout.KindRequest:
 		return rollout.Accepted(), t.planAndRequestApproval(ctx, c)
