@@ -221,7 +221,8 @@ func TestAnImageThatIsInterruptedAtEveryLayerArrivesOnce(t *testing.T) {
 	w.sentNothing(before)
 }
 
-// sentNothing checks that only the submission has been uploaded since the call with the given index.
+// sentNothing checks that no assembly or image has been uploaded since the bucket call with the given index. Only the deploy request and
+// its result may have been written.
 func (w *world) sentNothing(since int) {
 	w.Helper()
 	puts := 0

@@ -26,7 +26,8 @@ func (p *Plane) runLinks(h runlog.Header) (links plane.RunLinks) {
 	return links
 }
 
-// logsLink returns a query for the lines that the control plane's functions have logged for a run.
+// logsLink returns the URL of a CloudWatch Logs query. The query finds the lines that the control plane's Lambda functions have logged for
+// a run.
 func logsLink(d descriptor.Descriptor, h runlog.Header) string {
 	prefix := strings.TrimSuffix(d.StateMachine[strings.LastIndexByte(d.StateMachine, ':')+1:], "run")
 	var groups []string
@@ -35,7 +36,7 @@ func logsLink(d descriptor.Descriptor, h runlog.Header) string {
 	}
 	id := h.RunID
 	if h.Kind == runlog.KindDeployment {
-		// Search by the ID's timestamp prefix, which the runs of all the deployment's stacks share.
+		// The runs of all the deployment's stacks have IDs that start with the same timestamp. Search the logs for that timestamp.
 		id, _, _ = strings.Cut(id, "-")
 	}
 	query := "fields @timestamp, level, msg, runId, op, @message\n| filter runId like " + strconv.Quote(id) + "\n| sort @timestamp asc"

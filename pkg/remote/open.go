@@ -85,7 +85,7 @@ func incompleteUploadsDir() string {
 	return filepath.Join(dir, "slipway", "uploads")
 }
 
-// machine is a state machine.
+// machine is a client for one Step Functions state machine.
 type machine struct {
 	client *sfn.Client
 	arn    string

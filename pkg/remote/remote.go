@@ -49,7 +49,8 @@ type ReportAPI interface {
 	GetObject(context.Context, *sdk.GetObjectInput, ...func(*sdk.Options)) (*sdk.GetObjectOutput, error)
 }
 
-// Plane is a control plane as one caller sees it. It is safe for concurrent use.
+// Plane is one caller's client for a control plane, the service in an AWS account that runs deploys for a team. It is safe for concurrent
+// use.
 type Plane struct {
 	// Account is the control plane's account. Region is the caller's region for environment-agnostic stacks, and may differ from the
 	// control plane's.
@@ -58,7 +59,7 @@ type Plane struct {
 	Who string
 	// Uploads writes requests and archives to the control plane's uploads bucket.
 	Uploads *upload.Client
-	// Reports reads the results that the control plane writes to the same bucket.
+	// Reports reads the results of runs, such as plans and outputs, which the control plane writes to its uploads bucket.
 	Reports ReportAPI
 	// Runs is the run log, which stores each run's status and events. Plane reads only the parts that callers have access to.
 	Runs  runlog.Store
@@ -174,8 +175,8 @@ func (p *Plane) Submit(ctx context.Context, asm *assembly.Assembly, stacks []*as
 				DependsOn: stack.DependsOnAmong(stacks), TerminationProtection: stack.TerminationProtection,
 			}
 		}
-		// Set Account even for a destroy, which does not need it. A control plane of release 0.2.0 rejects a request that has this field.
-		// Without the field, it would mistakenly use the state of a stack in its own account.
+		// Set Account even for a destroy, which does not need it. A control plane that still runs Slipway 0.2.0 rejects a request that has
+		// this field, and that is intended. Without the field, it would mistakenly use the state of a stack in its own account.
 		if stack.AccountAssigned && stack.Account != p.Account {
 			s.Account = stack.Account
 		}
@@ -197,7 +198,8 @@ func (p *Plane) Submit(ctx context.Context, asm *assembly.Assembly, stacks []*as
 		}
 		s.Assembly = archive.Digest
 	}
-	// Nothing reads the submission before the execution starts, so the submission and the archive can be uploaded concurrently.
+	// The control plane reads nothing before its Step Functions execution is started. The request and the zipped assembly can therefore be
+	// uploaded concurrently.
 	var uploads errgroup.Group
 	uploads.Go(func() error { return p.putSubmission(ctx, s) })
 	var err error
@@ -210,7 +212,7 @@ func (p *Plane) Submit(ctx context.Context, asm *assembly.Assembly, stacks []*as
 	return s.RunID, p.admit(ctx, s)
 }
 
-// parameters adds the parameter values to a submission, and encrypts the secret values.
+// parameters adds the stacks' template parameter values to s, the request for the control plane. It encrypts the secret values.
 func (p *Plane) parameters(ctx context.Context, s *admission.Submission, stacks []*assembly.Stack, sub run.Submission) error {
 	secrets := map[string]map[string]string{}
 	for _, stack := range stacks {
@@ -294,7 +296,8 @@ func (p *Plane) upload(ctx context.Context, archive *upload.Package) error {
 	return err
 }
 
-// begin uploads a submission that has no archive, starts its execution and waits until the run exists. Each step is idempotent.
+// begin sends the control plane a request that needs no cloud assembly, such as a query. It uploads the request to S3, and starts the Step
+// Functions execution that processes it. It then waits until the control plane has created a run for the request. Each step is idempotent.
 func (p *Plane) begin(ctx context.Context, s admission.Submission) error {
 	if err := p.putSubmission(ctx, s); err != nil {
 		return err
@@ -310,7 +313,8 @@ func (p *Plane) putSubmission(ctx context.Context, s admission.Submission) error
 	return p.Uploads.Put(ctx, admission.SubmissionKey(p.Who, s.RunID), bytes.NewReader(body), int64(len(body)))
 }
 
-// admit starts the execution of an uploaded submission, and waits until the run exists.
+// admit starts the Step Functions execution that checks and accepts the request s, which must already be uploaded. It waits until the
+// control plane has created a run for the request.
 func (p *Plane) admit(ctx context.Context, s admission.Submission) error {
 	key := admission.SubmissionKey(p.Who, s.RunID)
 	x := run.UploadExecution{RunID: s.RunID, Command: s.Command, Upload: run.UploadRef{Key: key}}
@@ -331,7 +335,7 @@ func (p *Plane) admit(ctx context.Context, s admission.Submission) error {
 	})
 }
 
-// Wait returns the header of a run once it is CLOSED.
+// Wait blocks until a run has ended (status CLOSED), and returns the run's status and result.
 func (p *Plane) Wait(ctx context.Context, runID string) (runlog.Header, error) {
 	began := p.Clock.Now()
 	for {
@@ -397,7 +401,8 @@ func (p *Plane) Outputs(ctx context.Context, runID string) (map[string]any, erro
 	return r.Outputs, nil
 }
 
-// taskReport returns the result that the control plane has written for this caller after a task, such as a query.
+// taskReport returns the result of a command such as a query. It reads the result from the S3 object that the control plane has written for
+// this caller.
 func (p *Plane) taskReport(ctx context.Context, runID string) (request.TaskReport, error) {
 	r, err := p.report(ctx, runID)
 	return cmp.Or(r, &admission.Report{}).Task, err
@@ -418,7 +423,8 @@ func (p *Plane) report(ctx context.Context, runID string) (*admission.Report, er
 	return r, nil
 }
 
-// read reads a small object under the caller's prefix. It returns nil if the object does not exist.
+// read reads a small object from the caller's own folder in the control plane's uploads bucket. It returns nil if the object does not
+// exist.
 func (p *Plane) read(ctx context.Context, key string) ([]byte, error) {
 	out, err := p.Reports.GetObject(ctx, &sdk.GetObjectInput{Bucket: &p.Uploads.Bucket, Key: &key, ExpectedBucketOwner: aws.String(p.Uploads.Owner)})
 	var response *smithyhttp.ResponseError

@@ -19,7 +19,7 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/sandbox"
 )
 
-// secretValue is a submission with a value for the app's NoEcho parameter.
+// secretValue returns a request for a run, which includes a value for the app's NoEcho parameter.
 func secretValue(command, of runlog.Command) run.Submission {
 	return run.Submission{
 		Command: command, Of: of, Caller: "ann@laptop",
@@ -89,7 +89,7 @@ func TestADeployThroughTheControlPlane(t *testing.T) {
 			t.Errorf("the operations are %+v, %v", ops, err)
 		}
 	}
-	// The plan run and the deploy run share one uploaded archive.
+	// Planning and deploying use the same zipped cloud assembly, so it must have been uploaded only once.
 	if n := len(slices.DeleteFunc(w.bucket.Keys(), func(k string) bool { return !strings.HasSuffix(k, ".zip") })); n != 1 {
 		t.Errorf("%d archives were uploaded: %v", n, w.bucket.Keys())
 	}
@@ -99,7 +99,7 @@ func TestADeployThroughTheControlPlane(t *testing.T) {
 	}
 }
 
-// valueID is the physical id of the parameter that the app creates.
+// valueID returns the physical ID of the test app's resource "Value", which is an SSM parameter.
 func valueID(t *testing.T, w *world) string {
 	t.Helper()
 	rec, _, err := w.plane.States().Load(w.ctx, "web-app", sandbox.DefaultRegion)
@@ -247,7 +247,8 @@ func TestAnUploadOfSomebodyElseIsNotARun(t *testing.T) {
 			t.Fatal(err)
 		}
 	}
-	// Mallory tries to replace Ann's run with a different submission, and then to start a new run from Ann's submission. Neither may work.
+	// Mallory tries to replace Ann's run by uploading a different request with the same run ID. Mallory then tries to start a new run from
+	// Ann's uploaded request. Neither may work.
 	w.bucket.Store(admission.SubmissionKey(mallory, theirs), []byte(`{"version":1,"runId":"`+theirs+`","command":"destroy","stacks":[{"id":"web","name":"web-app"}],"options":{}}`))
 	start(theirs, runlog.CommandDestroy, admission.SubmissionKey(mallory, theirs))
 	if after := w.header(theirs); after.Result != before.Result || after.Command != before.Command || after.Owner != before.Owner {

@@ -86,7 +86,8 @@ func (r rollouts) Versions(ctx context.Context) (list []versions.Deployed, err e
 	return list, err
 }
 
-// query sends a message and reads the response from the control plane's report.
+// query sends the control plane a message that asks about rollouts. It reads the response from the S3 object that the control plane writes
+// for the caller, and decodes it.
 func (r rollouts) query(ctx context.Context, m spec.Message, into any) error {
 	id := run.NewRunID(r.plane.Clock.Now())
 	if err := r.sendAs(ctx, id, m, spec.Secrets{}); err != nil {

@@ -40,7 +40,8 @@ const (
 	toProduction = `{"type":"com.slipway.steps.deploy","environment":"production"}`
 )
 
-// staging is a test control plane with one rollout. The rollout advances only when the test checks its status.
+// staging is a test control plane with one rollout (a sequence of deploys to several environments). The rollout makes progress only when
+// the test checks its status.
 type staging struct {
 	*world
 	admitter      hosted.Admitter
@@ -268,8 +269,8 @@ func TestFalseClaimsInAnOrderGrantNoAccess(t *testing.T) {
 	s.refused(s.begin(ann), "dated in the future")
 	s.order.CreatedAt = time.Now()
 
-	// The rollout request claims a different stack name than the assembly has. The driver below does not check the name, so the control
-	// plane must detect the mismatch.
+	// The rollout request claims a different stack name than the assembly has. The custom Starlark step below does not check the name, so
+	// the control plane must detect the mismatch.
 	s.order.Stacks[0].Name = "hers"
 	s.order.Callback = ""
 	s.order.Drivers = []rollout.Driver{{Name: "own", Source: "def deploy():\n  register('own', run = lambda *_: " +

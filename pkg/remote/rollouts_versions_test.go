@@ -14,7 +14,7 @@ import (
 
 const bob = "AIDABOB"
 
-// withRule returns the policy with one more rule, which is for bob.
+// withRule returns the test's admission policy (who may deploy which stacks) with one more rule, which applies to the user bob.
 func withRule(rule string) string {
 	return strings.Replace(rules, `"rules":[`, `"rules":[{"principals":["`+bob+`"],`+rule+`},`, 1)
 }
@@ -156,7 +156,8 @@ func TestAnOrderCannotClaimAnotherRolloutsVersionOrUpload(t *testing.T) {
 		t.Errorf("the control plane has stored %s: %v", toJSON(t, stored), err)
 	}
 
-	// A retry inherits the flow and the environments of the failed rollout. Bob's rule does not allow those environments.
+	// A retry inherits the steps and the environments of the failed rollout. The admission policy does not allow Bob to deploy to those
+	// environments.
 	s.nextRollout(claim)
 	s.order.Retry = &spec.Retry{Of: first.ID, AllowStale: true}
 	s.send(bob)

@@ -10,7 +10,7 @@ import (
 )
 
 const (
-	// admissionTimeout is the longest time that a control plane normally takes to admit an upload.
+	// admissionTimeout is the longest time that a control plane normally takes to check and accept an uploaded request.
 	admissionTimeout = 3 * time.Minute
 	// maxThrottledWait is how long the command line waits for a control plane that is throttled.
 	maxThrottledWait = 3 * time.Hour
@@ -28,8 +28,8 @@ func (p *Plane) pause(ctx context.Context, polled time.Time, interval time.Durat
 	return p.Clock.Sleep(ctx, max(interval, minPoll)-p.Clock.Now().Sub(polled))
 }
 
-// start starts an execution, and waits until the `done` callback reports that the upload has been admitted. If the upload is not admitted
-// in time, it returns the error passed as `late`.
+// start starts the Step Functions execution that checks and accepts an uploaded request. It waits until the `done` callback reports that
+// the control plane has processed the request. If that does not happen in time, it returns the error passed as `late`.
 func (p *Plane) start(ctx context.Context, machine Starter, name string, input []byte, late error, done func(context.Context) (bool, error)) error {
 	// Ignore cancellation here. Once the request is sent, the run may exist, and an interrupted caller needs the run's ID to cancel it.
 	steady := context.WithoutCancel(ctx)
@@ -52,7 +52,7 @@ func (p *Plane) start(ctx context.Context, machine Starter, name string, input [
 		}
 		if runs, err := running(steady, machine, name, input); waited > maxThrottledWait || !runs && !awscall.Temporary(err) {
 			if ok, _ := done(steady); ok {
-				return nil // the execution admitted the upload and ended since the last check
+				return nil // The control plane processed the request, and its execution ended, after the previous check.
 			}
 			return late
 		}

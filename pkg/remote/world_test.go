@@ -93,7 +93,7 @@ func (w *world) policy(text string) {
 	}
 }
 
-// header returns the header of a run, which must be closed.
+// header returns the stored status and result of a run. It fails the test if the run has not ended.
 func (w *world) header(runID string) runlog.Header {
 	w.Helper()
 	h, err := w.plane.Log().Header(w.ctx, runID)
@@ -169,7 +169,7 @@ func webApp() map[string]string {
 	}
 }
 
-// synthesized writes an app to a directory and reads it.
+// synthesized writes the files of a cloud assembly to a directory, and loads the assembly from there.
 func (w *world) synthesized(files map[string]string) *assembly.Assembly {
 	w.Helper()
 	asm, err := assembly.Read(testfiles.Dir(w, files))

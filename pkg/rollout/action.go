@@ -36,9 +36,9 @@ func (a *action) Freeze() { a.captured.Freeze() }
 // captured holds the Starlark values that a Go closure uses. They are frozen when the value that contains the closure is frozen.
 type captured struct{ values starlark.Tuple }
 
-// Freeze freezes the captured values. The values may refer back to their owner, so it clears the list first to avoid endless recursion. If
-// the list is already empty, Freeze writes nothing. A write would be a data race, because concurrent programs share the actions of the
-// built-in modules.
+// Freeze freezes the captured Starlark values. They may refer back to the value that holds c, so Freeze clears the list first to avoid
+// endless recursion. If the list is already empty, Freeze writes nothing. A write would be a data race, because concurrent rollouts share
+// the built-in Starlark functions.
 func (c *captured) Freeze() {
 	if values := c.values; values != nil {
 		c.values = nil
@@ -46,8 +46,9 @@ func (c *captured) Freeze() {
 	}
 }
 
-// hostAction returns a Starlark function that returns a future. Running the future sends one call of the given kind to the Host.
-// `arguments` are the names of the function's parameters. If tuple is true and the Host returns a list, the list is converted to a tuple.
+// hostAction returns a Starlark function whose work is deferred. Calling the function only returns a future. Passing that future to
+// gather() sends one Call of the given kind to the Host. `arguments` are the names of the function's parameters. If tuple is true and the
+// Host returns a list, the list is converted to a tuple.
 func hostAction(name string, kind Kind, tuple bool, arguments ...string) *action {
 	return &action{Builtin: starlark.NewBuiltin(name, func(_ *starlark.Thread, b *starlark.Builtin, args starlark.Tuple, kwargs []starlark.Tuple) (starlark.Value, error) {
 		values := make([]starlark.Value, len(arguments))
@@ -96,14 +97,15 @@ func actionArgument(b *starlark.Builtin, v starlark.Value) (*action, error) {
 	return a, nil
 }
 
-// future calls the action and returns the resulting future.
+// future calls a with the given arguments. The call does no work yet. It returns a future, which does the work when it is passed to
+// gather().
 func (a *action) future(thread *starlark.Thread, args starlark.Tuple, kwargs []starlark.Tuple) (*future, error) {
 	v, err := starlark.Call(thread, a, args, kwargs)
 	f, _ := v.(*future)
 	return f, err
 }
 
-// gather runs a future and returns the result.
+// gather implements the Starlark built-in gather(future). It performs the deferred work that the future holds, and returns the result.
 func gather(thread *starlark.Thread, b *starlark.Builtin, args starlark.Tuple, kwargs []starlark.Tuple) (starlark.Value, error) {
 	var v starlark.Value
 	if err := starlark.UnpackPositionalArgs(b.Name(), args, kwargs, 1, &v); err != nil {

@@ -11,7 +11,8 @@ import (
 	"go.starlark.net/syntax"
 )
 
-// ClashError reports that a driver defines names that conflict with names in the rest of the program.
+// ClashError reports that a driver (a Starlark module that adds step types) defines names that are already taken. Assemble returns it,
+// because all the modules that it combines share one namespace.
 type ClashError struct {
 	Driver string
 	Names  []string
@@ -22,10 +23,12 @@ func (e *ClashError) Error() string {
 	return fmt.Sprintf("driver %s binds names of the engine or of another driver: %s. Give them other names, or use the engine's", e.Driver, strings.Join(e.Names, ", "))
 }
 
-// Assemble combines the engine and the drivers (Starlark modules that add step types) into one source file, for hosts that accept only a
-// single program. That program has one namespace. Assemble therefore fails if two source files define the same name (*ClashError), or if a
-// driver uses a name that no file defines. Each driver's deploy() function is renamed: in "web.star", it becomes web_deploy(). The program
-// calls the renamed functions when it loads.
+// Assemble combines the Starlark script that runs a rollout (engine.star) and the drivers (Starlark modules that add step types) into one
+// source file. That is for systems that can run only a single file. Each driver's deploy() function is renamed: in "web.star", it becomes
+// web_deploy(). The combined file calls the renamed functions when it loads.
+//
+// The combined file has one namespace. Assemble therefore fails if two source files define the same name (*ClashError), or if a driver uses
+// a name that no file defines.
 func Assemble(drivers []Driver) (string, error) {
 	taken, err := reserved(drivers)
 	if err != nil {
@@ -64,7 +67,8 @@ func Assemble(drivers []Driver) (string, error) {
 	return strings.Join(parts, "\n"), nil
 }
 
-// reserved returns the global names that are defined before any driver is loaded. Drivers may not redefine them.
+// reserved returns the global Starlark names that are taken before any driver (a module that adds step types) is loaded. Drivers may not
+// redefine them.
 func reserved(drivers []Driver) (map[string]bool, error) {
 	engine, err := bound(engineFile, engineSource)
 	if err != nil {
@@ -74,8 +78,8 @@ func reserved(drivers []Driver) (map[string]bool, error) {
 	for _, name := range slices.Concat(slices.Collect(maps.Keys(engine)), universe.Keys(), syntaxUniverse) {
 		names[name] = true
 	}
-	// Drivers written for release 0.2.0 may define their own functions named poll or derived_action. So reserve each of these names only if
-	// the engine or a driver uses the built-in function with that name.
+	// A user's Starlark module that was written for Slipway 0.2.0 may define its own poll or derived_action. So reserve each of these two
+	// names only if some source file uses the built-in function with that name.
 	names["poll"], names["derived_action"] = false, false
 	for _, d := range append([]Driver{{engineFile, engineSource}}, drivers...) {
 		_, err := resolved(d, func(name string) bool {
@@ -106,7 +110,8 @@ func resolved(d Driver, defined func(name string) bool) (*syntax.File, error) {
 	return file, err
 }
 
-// syntaxUniverse lists Starlark's built-in names. In a single program, a driver that redefined one would change it for the engine too.
+// syntaxUniverse lists Starlark's built-in names. Assemble puts all modules into one file, so a module that redefined one of these names
+// would change it for all the others.
 var syntaxUniverse = []string{
 	"None", "True", "False", "abs", "all", "any", "bool", "bytes", "chr", "dict", "dir", "enumerate", "fail", "float", "getattr",
 	"hasattr", "hash", "int", "len", "list", "max", "min", "ord", "print", "range", "repr", "reversed", "set", "sorted", "str",
@@ -140,7 +145,8 @@ func bound(name, source string) (map[string]syntax.Position, error) {
 	return out, nil
 }
 
-// renamed returns the source of a resolved file, with every occurrence of one global renamed.
+// renamed returns the Starlark source with every occurrence of the global name from changed to to. The argument file is the parsed source,
+// with its names already resolved.
 func renamed(source string, file *syntax.File, from, to string) string {
 	var at []syntax.Position
 	syntax.Walk(file, func(n syntax.Node) bool {

@@ -2,7 +2,7 @@ package rollout
 
 import "testing"
 
-// document checks that a flow is rejected with the given message and data.
+// document checks that a rollout refuses the flow (the JSON document that lists its steps) as invalid, with the given message and data.
 func document(t *testing.T, flow, message string, data object) {
 	t.Helper()
 	newWorld(t, rolling).refused(flow, "flow_definition_invalid", message, data)

@@ -8,7 +8,7 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/format"
 )
 
-// Topic is the topic of all rollout events.
+// Topic is the topic name under which a rollout sends all of its events.
 const Topic = "com.gitlab.cd.deployment"
 
 // The types of events.
@@ -81,5 +81,6 @@ func (c Call) Argument(name string, into any) error {
 	return format.Unmarshal(body, into)
 }
 
-// Accepted returns the result that a Host gives for a successful KindReport or KindRequest call: an HTTP 202 response.
+// Accepted returns the result that a Host gives after it has sent an event (KindReport) or an approval request (KindRequest). The result
+// represents an HTTP 202 response.
 func Accepted() any { return []any{http.StatusAccepted, map[string]any{}, "", nil} }

@@ -28,20 +28,21 @@ const (
 	KindSleep    Kind = "sleep"    // wait: seconds, clock → null, or the time in RFC 3339 format if clock is true
 )
 
-// Call is a request from a program to its Host, for anything that the program can't compute itself.
+// Call is a request from a rollout's Starlark code to the Go code that runs it (the Host). The Starlark code makes a Call for anything that
+// it can't compute itself, such as sending an event or sleeping.
 type Call struct {
-	// Seq is the call's sequence number within the run, starting at 0.
+	// Seq is the call's position among all calls that the rollout's Starlark code has made, starting at 0.
 	Seq   int
 	Kind  Kind
 	Input map[string]any
 	// At is the source position of the call: file, line and column.
 	At string
 	// Idempotent is true for a read-only call, which is either get_object() or a function call made by poll(). If the outcome of such a
-	// call is unknown, the host may retry it. This field is not saved in the Record from which the call is replayed.
+	// call is unknown, the Host may retry it. This field is not saved when the call is recorded for a later replay.
 	Idempotent bool
 }
 
-// Host performs the calls of programs.
+// Host does the work that a rollout's Starlark code can't do itself, such as sending an event, deploying a stack or sleeping.
 type Host interface {
 	Do(ctx context.Context, c Call) (any, error)
 }
@@ -52,7 +53,7 @@ type HostFunc func(ctx context.Context, c Call) (any, error)
 // Do implements Host.
 func (f HostFunc) Do(ctx context.Context, c Call) (any, error) { return f(ctx, c) }
 
-// Channel is the name of the channel that receives the reply to a request.
+// Channel is a Starlark value that names where the reply to an approval request is delivered, such as "reply-1".
 type Channel string
 
 var _ starlark.Value = Channel("")
@@ -105,8 +106,8 @@ func sleep(thread *starlark.Thread, b *starlark.Builtin, args starlark.Tuple, kw
 	return starlark.None, err
 }
 
-// channel implements the Starlark built-in that creates a reply channel. The channel's name is deterministic, so it is the same in every
-// replay.
+// channel implements the Starlark built-in channel(), which names where the reply to an approval request is delivered. The names are
+// numbered in order, so a rollout that is resumed by replaying its calls gets the same names again.
 func channel(thread *starlark.Thread, b *starlark.Builtin, args starlark.Tuple, kwargs []starlark.Tuple) (starlark.Value, error) {
 	if err := starlark.UnpackPositionalArgs(b.Name(), args, kwargs, 0); err != nil {
 		return nil, err
@@ -119,8 +120,8 @@ func channel(thread *starlark.Thread, b *starlark.Builtin, args starlark.Tuple, 
 	return Channel(fmt.Sprintf("reply-%d", r.channels)), nil
 }
 
-// universe holds the predeclared names of every program. Programs can't read the clock, so the time module provides only units of
-// duration.
+// universe holds the predeclared names that all of a rollout's Starlark code can use. That code can't read the clock, so the time module
+// provides only units of duration.
 var universe = starlark.StringDict{
 	"gather":         starlark.NewBuiltin("gather", gather),
 	"sleep":          starlark.NewBuiltin("sleep", sleep),
@@ -133,7 +134,7 @@ var universe = starlark.StringDict{
 	}},
 }
 
-// modules are the Starlark modules that the engine may load.
+// modules are the Starlark modules that engine.star, the script that runs a rollout's steps, may load.
 var modules = map[string]starlark.StringDict{
 	"module:gitlab": {
 		"call_api":   hostAction("call_api", KindReport, true, "method", "path", "headers", "body"),
@@ -149,9 +150,9 @@ var modules = map[string]starlark.StringDict{
 	"module:kubernetes":      driverModules["module:kubernetes"],
 }
 
-// driverModules are the Starlark modules that both the engine and drivers (the modules that add step types) may load. They have no
-// functions to send events, request approvals or evaluate policies. Only the engine does those things, which keeps them consistent within a
-// rollout.
+// driverModules are the Starlark modules that drivers (the Starlark files that add step types) may load. engine.star, the script that runs
+// the steps, may load them too. These modules can't send events, request approvals or evaluate policies. Only engine.star does those
+// things, which keeps them consistent within a rollout.
 var driverModules = map[string]starlark.StringDict{
 	"module:gitlab-function": {"run": hostAction("run", KindFunction, false, "function", "inputs")},
 	"module:kubernetes": {

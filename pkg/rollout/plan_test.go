@@ -50,7 +50,8 @@ func TestT41ARejectedStepEmitsNoStageEvent(t *testing.T) {
 	})
 }
 
-// validating returns a driver with three step types. Two types share the first validator, and the third type uses the second validator.
+// validating returns the source of a driver (a Starlark module that adds step types) with three step types. Two of them share the validator
+// first, and the third uses the validator second.
 func validating(first, second string) string {
 	return `
 def _run(step, environment, services, version_set, report):
@@ -106,7 +107,8 @@ func TestT46AStepCanNotBeChanged(t *testing.T) {
 	}
 }
 
-// building returns the source of a driver with two step types. A single builder function creates the handlers of both types.
+// building returns the source of a driver (a Starlark module that adds step types) with two step types. One Starlark function, with the
+// given body, builds the handlers of both.
 func building(body string) string {
 	return `
 def _build(steps):
@@ -137,7 +139,8 @@ return {"com.x.a": run, "com.x.b": run}, None`))
 	}
 }
 
-// checkBuilderFailure checks how a rollout fails when the driver's handler builder returns the given Starlark expression.
+// checkBuilderFailure checks that a rollout fails with the given reason and message. The rollout uses a Starlark function that is meant to
+// build a step's handler, but that returns the given expression.
 func checkBuilderFailure(t *testing.T, expression, reason, message string) {
 	t.Helper()
 	newWorld(t, building("return "+expression)).refused(flow(c, b), reason, message, object{"position": []any{1}, "step_type": "com.x.b", "environment": "stg"})

@@ -17,7 +17,8 @@ const (
 	// has elapsed. Every attempt is recorded so that the rollout can resume, and slowing down keeps that log small. For example, a poll of
 	// one day at an interval of one second makes fewer than 800 attempts.
 	steadyAttempts = 100
-	// maxCheckCost limits one evaluation of a check to about a tenth of a second. Policies have the same limit.
+	// maxCheckCost is the CEL cost limit for one evaluation of poll()'s check expression. It amounts to about a tenth of a second. The CEL
+	// policies that allow or refuse a plan have the same limit.
 	maxCheckCost = 1_000_000
 )
 

@@ -10,7 +10,7 @@ import (
 	"time"
 )
 
-// cluster is a fake host with a clock and one object. The object's field n counts how many times the object was read.
+// cluster is a fake Host that has a clock and one Kubernetes object. The object's field n counts how many times the object was read.
 type cluster struct {
 	*world
 	now time.Time
