@@ -23,10 +23,10 @@ import (
 //go:embed engine.star
 var engineSource string
 
-// engineFile is the file name in the engine's source positions.
+// engineFile is the file name of the Starlark script that runs a rollout's steps. It appears in the source positions of errors.
 const engineFile = "engine.star"
 
-// Driver is a program that implements some step types. Its deploy() function registers those types.
+// Driver is a Starlark module that adds step types to rollouts. Its deploy() function registers those step types.
 type Driver struct {
 	Name   string `json:"name"`
 	Source string `json:"source"`
@@ -35,42 +35,47 @@ type Driver struct {
 //go:embed stacks.star
 var stacksSource string
 
-// stacksFile is the name of the built-in driver.
+// stacksFile is the file name of the Starlark module that implements Slipway's built-in step types.
 const stacksFile = "stacks.star"
 
-// StacksSteps is the prefix of the step types of the built-in driver.
+// StacksSteps is the prefix of the names of Slipway's built-in rollout step types.
 const StacksSteps = "com.slipway.steps."
 
-// Stacks returns the built-in driver. The driver needs a Host that provides the functions named builtin://slipway.*.
+// Stacks returns stacks.star, the Starlark module that implements Slipway's built-in step types. The module needs a Host that provides the
+// functions named builtin://slipway.*.
 func Stacks() Driver { return Driver{Name: stacksFile, Source: stacksSource} }
 
-// Program is the Starlark rollout engine together with a set of drivers, which implement the step types. It may run any number of rollouts.
+// Program is the Starlark code of a rollout. It consists of engine.star, which runs the steps in order, and of drivers, the modules that
+// implement the step types. One Program may run any number of rollouts.
 type Program struct {
 	engine  string
 	drivers []Driver
-	// compiled holds the compiled code of the engine and of each driver. NewProgram fills it.
+	// compiled holds the compiled Starlark code of engine.star and of each module that adds step types. NewProgram fills it.
 	compiled map[Driver]*starlark.Program
 	// Hash identifies the program. A rollout can resume only with the program that started it.
 	Hash string
 }
 
-// ErrNoDeploy means that a driver doesn't define the function that registers its step types.
+// ErrNoDeploy means that a driver (a Starlark module that adds step types) lacks the deploy() function, which must register those step
+// types.
 var ErrNoDeploy = errors.New("it defines no function deploy()")
 
 // options enables no Starlark extensions, such as while loops or recursion, so every program terminates.
 var options = &syntax.FileOptions{}
 
-// NewProgram checks the drivers and returns the program. An error includes the driver's name and, if known, the line number.
+// NewProgram checks the drivers (Starlark modules that add step types), and combines them with the current engine.star. An error includes
+// the driver's name and, if known, the line number.
 func NewProgram(drivers []Driver) (*Program, error) { return current.NewProgram(drivers) }
 
-// Hash returns the hash of the program that consists of the current engine and these drivers. It does not run any Starlark code.
+// Hash returns a hash of the Starlark sources that a new rollout would run: the current engine.star and these drivers (modules that add
+// step types). It does not run any Starlark code.
 func Hash(drivers []Driver) string { return current.Hash(drivers) }
 
-// driverGlobals lists the engine's globals that drivers may use.
+// driverGlobals lists the globals of engine.star that drivers (the Starlark modules that add step types) may use.
 var driverGlobals = []string{"register", "failure", "gl_run"}
 
-// load executes the engine and the drivers, and freezes their globals. The drivers register their step types during this call. It returns
-// the engine's globals.
+// load executes the top level of engine.star and of the drivers (the Starlark modules that add step types), and freezes their globals. The
+// drivers register their step types during this call. It returns the globals of engine.star.
 func (p *Program) load(thread *starlark.Thread) (starlark.StringDict, error) {
 	thread.Load = modulesFor(modules)
 	engine, err := p.execute(thread, Driver{engineFile, p.engine}, universe, true)
@@ -129,7 +134,7 @@ func compile(d Driver, predeclared starlark.StringDict, embedded bool) (*starlar
 	return program, err
 }
 
-// ProgramError reports that a program failed or was stopped.
+// ProgramError reports that a rollout's Starlark code failed or was stopped.
 type ProgramError struct {
 	// Position is the source position of the failure, or "" if it is unknown.
 	Position string
@@ -160,13 +165,13 @@ func withPosition(err error) error {
 	return out
 }
 
-// position returns the source position of the innermost stack frame that is in a driver. If no frame is in a driver, it returns the
-// innermost position in the engine.
+// position returns the source position to show for a Starlark call stack. That is the innermost frame in a driver (a module that adds step
+// types). If there is no such frame, it is the innermost frame in engine.star.
 func position(stack starlark.CallStack) string {
 	engine := ""
 	for i := range stack {
 		switch pos := stack.At(i).Pos; {
-		case !pos.IsValid() || strings.HasPrefix(pos.Filename(), "<"): // a built-in function
+		case !pos.IsValid() || strings.HasPrefix(pos.Filename(), "<"): // Skip the frame of a built-in function.
 		case pos.Filename() != engineFile:
 			return pos.String()
 		case engine == "":

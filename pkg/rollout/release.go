@@ -32,15 +32,15 @@ var (
 	stacks030 string
 )
 
-// current is the program that new rollouts start with.
+// current holds this version's Starlark sources. New rollouts start with them.
 var current = Release{engine: engineSource, stacks: stacksSource}
 
 // releases lists the releases, oldest first. Two releases can have the same program, and thus the same hash. Select returns the first
 // match, so adding a release does not change which release an existing hash selects.
 var releases = []Release{{"0.2.0", engine020, stacks020}, {"0.3.0", engine030, stacks030}, current}
 
-// Select returns the release whose program has the given hash when it is combined with the user's drivers. userDrivers does not
-// include the built-in driver. Select reports false if no release matches.
+// Select finds the Slipway release that started a rollout, from the hash of the rollout's Starlark sources. That hash covers the release's
+// own sources and userDrivers, the user's modules that add step types. Select reports false if no release matches.
 func Select(hash string, userDrivers []Driver) (Release, bool) {
 	for _, r := range releases {
 		if r.Hash(r.Drivers(userDrivers)) == hash {
@@ -60,12 +60,13 @@ func ReleaseNamed(name string) (Release, bool) {
 	return Release{}, false
 }
 
-// Drivers returns the release's built-in driver, followed by the user's drivers.
+// Drivers returns the Starlark modules that add step types: the release's built-in module, followed by the user's modules.
 func (r Release) Drivers(userDrivers []Driver) []Driver {
 	return append([]Driver{{Name: stacksFile, Source: r.stacks}}, userDrivers...)
 }
 
-// Hash returns the hash of the program that consists of the release's engine and exactly these drivers. It does not run any Starlark code.
+// Hash returns a hash of the Starlark sources that a rollout would run: the release's engine.star and exactly these drivers (modules that
+// add step types). It does not run any Starlark code.
 func (r Release) Hash(drivers []Driver) string {
 	h := sha256.New()
 	fmt.Fprintf(h, "%d:%s", len(r.engine), r.engine)
@@ -75,7 +76,7 @@ func (r Release) Hash(drivers []Driver) string {
 	return hex.EncodeToString(h.Sum(nil))
 }
 
-// NewProgram is like the function NewProgram, but it uses the release's engine.
+// NewProgram is like the package-level function NewProgram, but uses the engine.star of release r instead of the current one.
 func (r Release) NewProgram(drivers []Driver) (*Program, error) {
 	p := &Program{engine: r.engine, drivers: drivers, compiled: map[Driver]*starlark.Program{}, Hash: r.Hash(drivers)}
 	return p, limited(context.Background(), nil, func(thread *starlark.Thread) error {

@@ -10,7 +10,7 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/format"
 )
 
-// Record is a completed call and its result.
+// Record is a saved call from a rollout's Starlark code to its Host, with the call's result. A rollout resumes by replaying these.
 type Record struct {
 	Kind Kind `json:"kind"`
 	// Input is a digest of the call's input. The input itself is not stored because it may contain a token.
@@ -18,7 +18,7 @@ type Record struct {
 	Answer any    `json:"answer"`
 }
 
-// ErrChanged means that a replayed program made a different call than the recorded one.
+// ErrChanged means that a rollout can't be resumed. When its Starlark code was run again, it made a different call than the recorded one.
 var ErrChanged = errors.New("the program does not do what it did before")
 
 // Waiting is the error that stops a replay when the program makes a call that has no recorded result yet. Call is that call.
@@ -29,7 +29,8 @@ func (w *Waiting) Error() string {
 	return fmt.Sprintf("call %d (%s) has no response yet", w.Call.Seq, w.Call.Kind)
 }
 
-// Replay is a Host that returns the recorded results of earlier calls, in the same order.
+// Replay is a Host that performs no calls. It responds to each call with the result that was recorded earlier, so that a rollout's Starlark
+// code can run again up to the point where it stopped.
 type Replay []Record
 
 var _ Host = Replay(nil)
@@ -49,7 +50,7 @@ func (r Replay) Do(_ context.Context, c Call) (any, error) {
 	return r[c.Seq].Answer, nil
 }
 
-// Answered returns the Record of a call and its result.
+// Answered builds the Record that saves a call and its result, so that the call can be replayed when the rollout resumes.
 func Answered(c Call, answer any) (Record, error) {
 	input, err := format.Marshal(c.Input)
 	if err != nil {

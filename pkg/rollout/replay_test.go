@@ -68,7 +68,8 @@ func TestT82ARolloutResumesAfterItsLastCall(t *testing.T) {
 		}
 	}
 	for inputs, n := range called {
-		if n != 4 { // two rollouts with two steps each
+		// The test has run two rollouts, and each has two steps that call f.
+		if n != 4 {
 			t.Errorf("f(%s) was called %d times", inputs, n)
 		}
 	}

@@ -10,13 +10,15 @@ import (
 	"go.starlark.net/starlark"
 )
 
-// maxSteps limits the Starlark steps of a run. It is far more than a flow needs, and amounts to one or two seconds of CPU time.
+// maxSteps limits the execution steps of the Starlark interpreter in one call of Program.Run. It is far more than a rollout needs, and
+// amounts to one or two seconds of CPU time.
 const maxSteps = 50_000_000
 
-// ErrTooLong means that a program has exceeded its limit of Starlark steps.
+// ErrTooLong means that a rollout's Starlark code has exceeded the limit on the interpreter's execution steps.
 var ErrTooLong = errors.New("the program computes without end")
 
-// Log receives the text that a program prints. The `at` argument is the source position in a driver, or "" for the engine.
+// Log receives the text that a rollout's Starlark code prints. The `at` argument is the source position of the print call if that call is
+// in a driver (a module that adds step types). It is "" for engine.star.
 type Log func(at, text string)
 
 // Run runs a rollout. arguments are passed to the engine's main function: flow_definition, environments, version_set and any other details

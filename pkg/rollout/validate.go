@@ -7,8 +7,8 @@ import (
 	"maps"
 )
 
-// ErrCalls means that a driver tried to call the Host while a flow was only being validated. Such a call is available only in a real
-// rollout.
+// ErrCalls means that a driver (a Starlark module that adds step types) tried to call the Host while a rollout was only being validated.
+// Such a call is available only in a real rollout.
 var ErrCalls = errors.New("a check of a driver calls something, which is done in a rollout only")
 
 // errValidated stops the program once all checks have passed.
@@ -18,12 +18,13 @@ var errValidated = errors.New("the flow is walked")
 type Validation struct {
 	// All, if true, makes the validation continue with the remaining valid steps after it finds a problem.
 	All bool
-	// Functions is the Host for function calls made by the drivers' checks. If it is nil, a check that calls a function fails with ErrCalls.
+	// Functions performs the function calls that drivers (the Starlark modules that add step types) make while they validate a step. If it
+	// is nil, such a call fails with ErrCalls.
 	Functions Host
 }
 
-// Problems returns the problems that would block a rollout. Each one is the data of the failure event that the rollout would emit. The
-// `run` callback executes the program, like Program.Run.
+// Problems validates a rollout without running its steps, and returns the problems that would block it. Each problem is the data of the
+// failure event that the rollout would emit. The `run` callback must execute the rollout's Starlark code, as Program.Run does.
 func (v Validation) Problems(arguments map[string]any, run func(Host, map[string]any) error) ([]Data, error) {
 	given := map[string]any{"callback_token": "none", "rollout_id": "0", "organization_id": "0", "all_problems": v.All}
 	maps.Copy(given, arguments)
@@ -31,7 +32,8 @@ func (v Validation) Problems(arguments map[string]any, run func(Host, map[string
 	err := run(HostFunc(func(ctx context.Context, c Call) (any, error) {
 		switch {
 		case c.Kind == KindEvaluate:
-			return map[string]any{"verdict": "allow"}, nil // policies are evaluated only in a real rollout
+			// Allow everything, because policies are evaluated only in a real rollout and not during validation.
+			return map[string]any{"verdict": "allow"}, nil
 		case c.Kind == KindFunction && v.Functions != nil:
 			return v.Functions.Do(ctx, c)
 		case c.Kind != KindReport:

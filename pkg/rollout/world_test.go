@@ -155,7 +155,7 @@ func (w *world) refused(flow, reason, message string, data object) {
 	w.failed(reason, message, data)
 }
 
-// failed checks the first failure that was reported.
+// failed checks the reason code, the message and the data of the first failure event that the rollout emitted.
 func (w *world) failed(reason, message string, data object) {
 	w.t.Helper()
 	i := slices.IndexFunc(w.events, func(e event) bool { return strings.HasSuffix(e.name, "_failed") })
@@ -206,7 +206,7 @@ func flow(steps ...string) string {
 	return `{` + environments + `,"steps":[` + strings.Join(steps, ",") + `]}`
 }
 
-// rolling is a driver whose steps do nothing.
+// rolling is a Starlark module that adds the step type com.x.roll. Steps of that type do nothing.
 const rolling = `
 def _roll(step, environment, services, version_set, report):
 	return None

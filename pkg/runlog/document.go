@@ -8,7 +8,7 @@ import (
 // documents is the versioned JSON format in which all stores encode headers, operations and events.
 var documents = format.Document{Member: "v", Newest: EventVersion}
 
-// Encode renders a Header, an Op or an Event for a store.
+// Encode serializes a Header, an Op or an Event to the JSON that a run log stores.
 func Encode(entry any) ([]byte, error) { return documents.Encode(entry) }
 
 // Decode decodes a stored entry into a *Header, an *Op or an *Event. The `file` argument is the name that the entry is stored under. If

@@ -49,7 +49,7 @@ func (l *Log) Header(ctx context.Context, runID string) (runlog.Header, error) {
 	return l.Standing(ctx, runID)
 }
 
-// Standing reads the header from the store, bypassing the cache.
+// Standing reads a run's current header (its status record) from the store, bypassing the cache.
 func (l *Log) Standing(ctx context.Context, runID string) (runlog.Header, error) {
 	seen := l.Memory.beginRead(runID)
 	h, err := l.Store.Header(ctx, runID)

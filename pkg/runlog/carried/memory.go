@@ -27,7 +27,7 @@ type runCache struct {
 	ops map[string]runlog.Op
 	// sorted are the events, ordered by ID.
 	sorted []*runlog.Event
-	// arrived are the same events in arrival order.
+	// arrived holds the run's events in the order in which they were appended.
 	arrived []*runlog.Event
 	// foreign is true once another process has written to the run.
 	foreign bool
@@ -54,7 +54,8 @@ func (m *Memory) begin(h runlog.Header, now time.Time) {
 	m.runs[h.RunID] = &runCache{header: h, at: now, ops: map[string]runlog.Op{}, pendingWrites: map[string]int{}}
 }
 
-// beginWrite records the start of a write, and returns a function that records its end. opID is "" for the header.
+// beginWrite notes that a write to the store has started, and returns a function to call when the write ends. opID is the operation being
+// written, or "" if the run's header (its status record) is being written.
 func (m *Memory) beginWrite(runID, opID string) (end func()) {
 	m.mu.Lock()
 	defer m.mu.Unlock()
@@ -138,8 +139,8 @@ func (v readToken) isCurrent() bool {
 	return v.run != nil && len(v.run.pendingWrites) == 0 && v.run.writes == v.writes
 }
 
-// checkHeader compares a header that was just read from the store with the cached header. If the versions match, the cached header counts
-// as fresh again. If they differ, it marks the run's cache as stale.
+// checkHeader compares a run's header (its status record) that was just read from the store with the cached header. If the versions match,
+// the cached header counts as fresh again. If they differ, checkHeader marks everything that is cached for the run as stale.
 func (m *Memory) checkHeader(v readToken, h runlog.Header, now time.Time) {
 	m.mu.Lock()
 	defer m.mu.Unlock()
@@ -176,7 +177,8 @@ func (m *Memory) put(runID string, op runlog.Op) {
 	m.mu.Lock()
 	defer m.mu.Unlock()
 	if r := m.runs[runID]; r != nil && r.ops != nil && op.Version > r.ops[op.OpID].Version {
-		op.Before, op.After = bytes.Clone(op.Before), bytes.Clone(op.After) // drop the spare capacity of the encoder's buffers
+		// Copy the two byte slices, so that the cache doesn't keep the unused capacity of the JSON encoder's buffers alive.
+		op.Before, op.After = bytes.Clone(op.Before), bytes.Clone(op.After)
 		r.ops[op.OpID] = op
 	}
 }
@@ -215,7 +217,8 @@ func (m *Memory) opsByID(runID string, ids []string) (list []runlog.Op, ok bool)
 	return list, true
 }
 
-// setOps caches the operations that were read from the store.
+// setOps caches the operations of a run that were just read from the store. It does nothing if a write overlapped the read, or if another
+// process has written to the run.
 func (m *Memory) setOps(v readToken, ops []runlog.Op) {
 	m.mu.Lock()
 	defer m.mu.Unlock()

@@ -145,14 +145,15 @@ func (h history) create(run runlog.Header) {
 	}
 }
 
-// deploy creates two runs, "{id}" and "{id}-{stack}", and advances the clock by two hours.
+// deploy records a deploy of one stack. It creates the deployment's run "{id}" and the stack's run "{id}-{stack}", and advances the clock
+// by two hours.
 func (h history) deploy(id, stack string) {
 	h.create(h.header(id, id, ""))
 	h.create(h.header(id+"-"+stack, id, stack))
 	h.clock.Advance(2 * time.Hour)
 }
 
-// list returns the IDs of the runs and the number of items that were read for them.
+// list returns the IDs of the runs that match f, and the number of DynamoDB items that were read to find them.
 func (h history) list(f runlog.Filter) (string, int) {
 	h.table.read = 0
 	runs, err := h.store.ListRuns(h.Context(), f)

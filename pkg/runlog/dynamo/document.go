@@ -48,7 +48,7 @@ func (s *Store) document(ctx context.Context, v any, pk, sk, object string) (ite
 	return item, object, nil
 }
 
-// decode reads the document of an item.
+// decode decodes the JSON document of a DynamoDB item into v. If the document was too large for the item, decode fetches it from S3.
 func (s *Store) decode(ctx context.Context, item map[string]types.AttributeValue, v any) error {
 	body := []byte(textOf(item, "body"))
 	name := "item " + textOf(item, "pk") + " " + textOf(item, "sk")

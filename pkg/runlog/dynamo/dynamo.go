@@ -102,9 +102,9 @@ func (s *Store) Header(ctx context.Context, runID string) (runlog.Header, error)
 	return h, nil
 }
 
-// UpdateHeader implements runlog.Store. Raising the header's Epoch fences the run: the store then rejects writes from the processes that
-// were executing it. After such an update, UpdateHeader waits until all operations that were accepted earlier can be read. Opening a NEW
-// run also raises Epoch, but needs no wait, because the run has no operations yet.
+// UpdateHeader implements runlog.Store. Raising the header's Epoch locks out the processes that were executing the run: the store rejects
+// their later writes. After such an update, UpdateHeader waits until their earlier writes of operations can all be read. Starting a NEW run
+// also raises Epoch, but needs no wait, because the run has no operations yet.
 func (s *Store) UpdateHeader(ctx context.Context, h runlog.Header) (runlog.Header, error) {
 	read := h.Version
 	h.Version++
@@ -181,7 +181,7 @@ func (s *Store) headerItem(ctx context.Context, h runlog.Header) (item map[strin
 	return item, overflow, nil
 }
 
-// header reads a header from its item.
+// header decodes a run's header (its status record) from its DynamoDB item.
 func (s *Store) header(ctx context.Context, item map[string]types.AttributeValue) (runlog.Header, error) {
 	var h runlog.Header
 	if err := s.decode(ctx, item, &h); err != nil {

@@ -60,7 +60,8 @@ func (s *Store) Append(ctx context.Context, events ...runlog.Event) error {
 	return s.appendBatch(ctx, batch)
 }
 
-// entry is an event ready to be written.
+// entry is an event that has been encoded as a DynamoDB item. If the event is too large for an item, overflow is the key of the S3 object
+// that holds it.
 type entry struct {
 	item     map[string]types.AttributeValue
 	overflow string

@@ -14,7 +14,7 @@ import (
 
 var _ runlog.Forgetter = (*Store)(nil)
 
-// deleteBatchSize is the number of maximum-size items that fit in a transaction of 4 MB.
+// deleteBatchSize is how many items are deleted in one transaction. Ten items of the maximum size still fit in DynamoDB's limit of 4 MB.
 const deleteBatchSize = 10
 
 // ForgetEvents implements runlog.Forgetter.

@@ -90,7 +90,7 @@ func (s *Store) queriesFor(ctx context.Context, f runlog.Filter) ([]*dynamodb.Qu
 		if !f.Before.IsZero() {
 			to = max(from, timeSort(f.Before))
 		}
-	case f.Open: // OpenIndex has only the open runs
+	case f.Open: // No time range is needed, because OpenIndex has only the runs that have not ended.
 	case f.Root != "":
 		root, err := s.Header(ctx, f.Root)
 		if errors.Is(err, runlog.ErrNotFound) {
@@ -138,7 +138,8 @@ func indexQuery(f runlog.Filter, from, to string) *dynamodb.QueryInput {
 	return in
 }
 
-// narrow adds a filter expression for f.Root and f.Stack to the query.
+// narrow adds a filter expression to the query, so that it returns only the runs of the deployment f.Root and of the stack f.Stack. Empty
+// fields of f are ignored.
 func narrow(in *dynamodb.QueryInput, f runlog.Filter) {
 	var where []string
 	for _, c := range []struct{ name, value string }{

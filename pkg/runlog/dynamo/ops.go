@@ -14,7 +14,7 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/runlog"
 )
 
-// PutOp implements runlog.Store: one transaction checks the header and writes the record.
+// PutOp implements runlog.Store. A single transaction checks the run's status and epoch, and writes the operation.
 func (s *Store) PutOp(ctx context.Context, runID string, in runlog.Status, op runlog.Op) (runlog.Op, error) {
 	op.Version++
 	err := s.putOp(ctx, runID, in, op)
@@ -50,8 +50,8 @@ func (s *Store) PutOpWithEvent(ctx context.Context, runID string, in runlog.Stat
 	return stored, false, err
 }
 
-// putOp writes an operation whose version has already been incremented. The transaction's first item is the condition check on the header.
-// Any items in the `more` argument come last.
+// putOp writes a resource operation whose version has already been incremented. The first item of the DynamoDB transaction checks the run's
+// status and epoch. Any items in the `more` argument come last.
 func (s *Store) putOp(ctx context.Context, runID string, in runlog.Status, op runlog.Op, more ...types.TransactWriteItem) error {
 	if runID == "" || op.OpID == "" {
 		return errors.New("it needs a run id and an operation id")
@@ -96,8 +96,9 @@ func (s *Store) putOp(ctx context.Context, runID string, in runlog.Status, op ru
 	return err
 }
 
-// whyRejected returns the error for an operation whose transaction failed a condition. ErrFenced (the run's status or epoch has changed)
-// takes precedence over a version conflict. whyRejected therefore always reads the run's header, whichever condition DynamoDB reported.
+// whyRejected returns the error for a write of an operation whose transaction failed a condition. If another process has changed the run's
+// status or epoch, the error is ErrFenced, even if the operation's version conflicts too. whyRejected therefore always reads the run's
+// status and epoch, whichever condition DynamoDB reported.
 func (s *Store) whyRejected(ctx context.Context, runID string, in runlog.Status, op runlog.Op, headerFailed bool) error {
 	h, err := s.get(ctx, runKey(runID), headerSort)
 	switch {
@@ -106,8 +107,8 @@ func (s *Store) whyRejected(ctx context.Context, runID string, in runlog.Status,
 	case textOf(h, "status") != string(in) || intOf(h, "epoch") != int64(op.Epoch):
 		return runlog.ErrFenced
 	case headerFailed:
-		// The condition on the header failed during the write, although the header matches now. Report ErrFenced, because there is no evidence of
-		// a version conflict.
+		// The transaction's check of the run's status and epoch failed, although both match now. Nothing points to a version conflict, so
+		// return ErrFenced, which tells the caller that another process has taken over the run.
 		return runlog.ErrFenced
 	}
 	return runlog.ErrConflict
@@ -170,7 +171,7 @@ func (s *Store) Some(ctx context.Context, runID string, ids []string) ([]runlog.
 	return out, nil
 }
 
-// op reads an operation's record from its item.
+// op decodes a resource operation, such as a create, from its DynamoDB item.
 func (s *Store) op(ctx context.Context, item map[string]types.AttributeValue) (runlog.Op, error) {
 	var op runlog.Op
 	if err := s.decode(ctx, item, &op); err != nil {
