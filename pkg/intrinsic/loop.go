@@ -55,7 +55,7 @@ func (x *expansion) loop(key string, v any, path string, b bindings, into *expan
 	if err := x.checkName(key, path, b); err != nil {
 		return err
 	}
-	// Starting a loop counts against the size limit, even if the loop's collection is empty.
+	// Count every Fn::ForEach loop toward the size limit, even one that iterates over an empty list.
 	if err := x.grow(2*valueSize, path); err != nil {
 		return err
 	}
@@ -121,7 +121,7 @@ func (x *expansion) checkName(key, path string, b bindings) error {
 	return nil
 }
 
-// readLoop checks the three parts of a loop and evaluates the collection.
+// readLoop validates the three arguments of an Fn::ForEach (loop variable, list and body), and evaluates the list.
 func (x *expansion) readLoop(v any, path string, b bindings) (loop, error) {
 	var l loop
 	list, ok := v.([]any)
@@ -173,8 +173,8 @@ func (x *expansion) collection(v any, path string, b bindings) ([]string, error)
 	return items, x.grow(8*len(items), path)
 }
 
-// propertyLoops expands the Fn::ForEach loops in a value that no other loop encloses. It returns an error for a loop that is not inside a
-// resource's Properties.
+// propertyLoops expands the Fn::ForEach loops inside v, which must not itself be inside a loop. It returns an error if it finds a loop
+// outside a resource's Properties.
 func (x *expansion) propertyLoops(v any, path string, b bindings) (any, error) {
 	switch v := v.(type) {
 	case map[string]any:

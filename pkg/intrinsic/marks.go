@@ -18,8 +18,9 @@ type Mark struct {
 	// Secrets are the sorted names of the secrets that the value derives from. A name is "Name" for a parameter, and "LogicalID.Attribute"
 	// for an attribute (see NameOf).
 	Secrets []string
-	// Origin is the template expression with everything resolved except the references to secrets. It allows detecting a change without
-	// looking at the value: if Origin and the secrets are both unchanged, so is the value.
+	// Origin is the template expression that produced the value, with everything resolved except the references to secrets. With it, a
+	// deploy can detect changes without comparing secret values. If neither Origin nor the secrets have changed, the value has not changed
+	// either.
 	Origin any
 	// Waits is the sorted list of references that the value depends on and that can't be resolved yet.
 	Waits []string
@@ -45,8 +46,8 @@ func (r *Resolver) marking() *marking {
 // be computed.
 func (r *Resolver) importedSecrets(v any) (names []string) {
 	if !mayImport(v) {
-		// Skip the evaluation if possible. This method is called at every level of an expression, and each evaluation counts against the work
-		// limit.
+		// The value can't read another stack, so don't evaluate it. That matters because this method is called at every nesting level of an
+		// expression, and each evaluation counts toward a limit on the total work.
 		return nil
 	}
 	note := func(name string) bool {
@@ -59,8 +60,8 @@ func (r *Resolver) importedSecrets(v any) (names []string) {
 	return names
 }
 
-// mayImport reports whether an expression has a function that can read another stack. Fn::FindInMap counts too, because a value in the
-// Mappings section can contain such a function.
+// mayImport reports whether an expression contains Fn::ImportValue or Fn::GetStackOutput, which read other stacks. Fn::FindInMap counts
+// too, because a value in the Mappings section can contain one of those two.
 func mayImport(v any) bool {
 	switch v := v.(type) {
 	case []any:
@@ -84,7 +85,7 @@ type marking struct {
 	read    bool     // true if the current intrinsic function has read a secret
 }
 
-// reads records that the named reference is being evaluated.
+// reads notes that the current intrinsic function has read the named parameter or attribute. If that is a secret, it sets m.read.
 func (m *marking) reads(name string) {
 	if m != nil && m.inside {
 		m.read = m.read || m.origins.Secret(name)
@@ -109,20 +110,21 @@ func (m *marking) leave() {
 	}
 }
 
-// refers reports whether a value refers to a secret in any of its branches.
+// refers reports whether a template value refers to a secret. It searches both branches of every Fn::If.
 func (m *marking) refers(v any) bool {
 	found := false
 	template.WalkReferences(v, "", func(ref template.Reference) { found = found || m.origins.Secret(NameOf(ref)) })
 	return found
 }
 
-// mark records that the value at the current position derives from secrets. It returns the new Mark, which describes those secrets.
+// mark records that the part of the result that is being evaluated now derives from secrets. It returns the new record, which names those
+// secrets.
 func (m *marking) mark(expression any) Mark {
 	mark := m.origins.Of(expression)
 	for _, name := range mark.Secrets {
 		if id, _, attribute := strings.Cut(name, "."); attribute && !Foreign(name) {
-			// The secret is a resource's attribute, so replacing that resource may change it. Resolving a Ref to the resource adds the resource
-			// to mark.Waits (the unresolved references) if it is about to be replaced.
+			// The secret is an attribute of a resource, so it may change if that resource is replaced. Resolve a Ref to the resource only
+			// for its side effect: if a replacement is planned, the resource is added to mark.Waits, the list of unresolved references.
 			m.origins.resolved(map[string]any{"Ref": id}, &mark.Waits)
 		}
 	}
@@ -132,8 +134,8 @@ func (m *marking) mark(expression any) Mark {
 	return mark
 }
 
-// marked evaluates an intrinsic function. If the result derives from a secret, it records a Mark for that result. For Fn::If, the marks are
-// recorded within the selected branch.
+// marked evaluates an intrinsic function. If the result derives from a secret, it records a Mark (a note of which part of the result is
+// secret). For an Fn::If, it marks only the secret parts of the selected branch, and not the whole result.
 func (e *evaluation) marked(expression any, name string, arg any, path string) any {
 	m := e.marking
 	switch {

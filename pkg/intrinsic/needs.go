@@ -73,8 +73,8 @@ func (c *collector) zone(region string) { c.needs.Zones = append(c.needs.Zones, 
 
 func (c *collector) output(o StackOutput) { c.needs.StackOutputs = append(c.needs.StackOutputs, o) }
 
-// unresolvable reports an error if the name of an imported export or stack output depends on a resource that does not exist yet. It does
-// nothing on a nil receiver.
+// unresolvable checks v, the name of an export or of another stack's output that the template reads. It records an error if the name
+// depends on a resource that does not exist yet. It does nothing on a nil receiver.
 func (c *collector) unresolvable(v any, path string) {
 	if refs := HasUnknown(v); c != nil && refs != nil {
 		c.diags = append(c.diags, diag.Diagnostic{Severity: diag.Error, Summary: "the name depends on a resource", Detail: "it waits for " + strings.Join(refs, ", "),

@@ -7,11 +7,12 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/template"
 )
 
-// Origins resolves the parts of an expression that are not secret, and leaves the references to secrets in place.
+// Origins describes where a secret value comes from, without revealing it. It resolves the parts of a template expression that are not
+// secret, and leaves the references to secrets unresolved.
 type Origins struct {
 	// Secret reports whether a parameter or attribute is secret. The name has the format that NameOf returns.
 	Secret func(name string) bool
-	// Conditions are the evaluated conditions: only the chosen branch of an Fn::If counts.
+	// Conditions has the values of the template's conditions. They are used to ignore the branch of an Fn::If that is not selected.
 	Conditions map[string]bool
 	// Mappings is the template's Mappings section.
 	Mappings map[string]any
@@ -30,7 +31,8 @@ func NameOf(ref template.Reference) string {
 	return ref.Target + "." + ref.Attribute
 }
 
-// Of returns a Mark that describes the secrets in an expression. The Mark's Path is left empty.
+// Of describes how an expression depends on secrets. The result has the names of those secrets, and the expression with everything else
+// resolved. The result's Path is left empty.
 func (o Origins) Of(expression any) Mark {
 	m := Mark{Secrets: o.secrets(expression)}
 	m.Origin = o.origin(expression, &m.Waits)
@@ -38,7 +40,8 @@ func (o Origins) Of(expression any) Mark {
 	return m
 }
 
-// References visits the references of a value, in the chosen branches of Fn::If only.
+// References calls visit for each reference to a parameter or resource in a template value. It skips the branch of an Fn::If that is not
+// selected.
 func (o Origins) References(v any, visit func(template.Reference)) {
 	template.WalkReferences(o.choose(v), "", visit)
 }
@@ -56,7 +59,7 @@ func (o Origins) secrets(v any) (names []string) {
 	return collections.SortUnique(names)
 }
 
-// Branch returns the selected branch of an Fn::If, and any other value unchanged.
+// Branch returns the selected branch if v is an Fn::If. Otherwise it returns v unchanged.
 func (o Origins) Branch(v any) any {
 	for {
 		name, arg, _ := template.Intrinsic(v)
@@ -142,8 +145,8 @@ func (o Origins) function(v any, name string, arg any, waits *[]string) any {
 	return []any{name, o.origin(arg, waits)}
 }
 
-// sub is like the method origin, for an Fn::Sub that refers to a secret. The result holds the template string and the values of its
-// placeholders, with the references to secrets left unresolved.
+// sub resolves the non-secret parts of an Fn::Sub that refers to a secret. The result holds the Fn::Sub's string and the values of its
+// placeholders. The references to secrets stay unresolved.
 func (o Origins) sub(body string, vars map[string]any, waits *[]string) any {
 	values := map[string]any{}
 	for _, k := range template.Keys(vars) {

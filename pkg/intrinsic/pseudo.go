@@ -43,8 +43,9 @@ func (p Pseudo) stackIDPrefix() string {
 	return fmt.Sprintf("arn:%s:cloudformation:%s:%s:stack/%s/", p.Partition, p.Region, p.AccountID, p.StackName)
 }
 
-// WithRecordedStackID keeps the AWS::StackId of a stack that was deployed by cdkd, the tool whose state format Slipway shares. It switches
-// to cdkd's form of the ID if any of the stored properties or outputs contains it. Names that derive from the ID then stay the same.
+// WithRecordedStackID returns p with the AWS::StackId that the deployed stack already uses. The tool cdkd, whose state format Slipway
+// shares, ends its stack IDs in "cdkd". If any of the given stored properties or outputs contains such an ID, the result uses that ID.
+// Resource names that are derived from the ID then don't change.
 func (p Pseudo) WithRecordedStackID(recorded ...any) Pseudo {
 	id := p.stackIDPrefix() + "cdkd"
 	for _, v := range recorded {

@@ -36,7 +36,8 @@ var refIsNotThePhysicalID = []string{
 	"AWS::OpenSearchServerless::SecurityPolicy",
 }
 
-// identifierOfModel returns Cloud Control's identifier, or "" if the model lacks a part of it.
+// identifierOfModel builds Cloud Control's identifier from a resource's properties, such as "a|b" for an identifier of two properties. It
+// returns "" if one of those properties is missing.
 func identifierOfModel(t *schema.Type, model map[string]any) string {
 	var parts []string
 	for _, path := range t.PrimaryIdentifier {

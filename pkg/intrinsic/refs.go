@@ -70,9 +70,9 @@ func (e *evaluation) refersOutside(name string) string {
 	return ""
 }
 
-// resource looks up the target of a Ref or Fn::GetAtt. If the resource is not available, "problem" is the value that the reference
-// evaluates to. It is an Unknown that refers to waitsFor if the resource is yet to be created or replaced, and failed{} if the reference is
-// invalid.
+// resource looks up the resource that a Ref or Fn::GetAtt refers to. If the resource is not available, the reference evaluates to the
+// result "problem". For a resource that is yet to be created or replaced, that is an Unknown that depends on waitsFor. For an invalid
+// reference, it is failed{}.
 func (e *evaluation) resource(name, path, waitsFor string) (r Resource, problem any) {
 	r, recorded := e.scope.Resources[name]
 	t := e.scope.Template
@@ -168,7 +168,8 @@ func (e *evaluation) predictAttribute(name, attr string, fallback any) any {
 	if e.predictions == nil {
 		e.predictions = map[string]any{}
 	}
-	// Cache the fallback first, so that a cycle of references finds it and the recursion ends.
+	// Cache the fallback value before recursing. If the resources refer to each other in a cycle, the recursion then finds this entry and
+	// stops.
 	e.predictions[key] = fallback
 	inner := *e
 	inner.diags = nil // discard errors here; they are reported when the referenced resource itself is resolved
@@ -177,8 +178,8 @@ func (e *evaluation) predictAttribute(name, attr string, fallback any) any {
 		if _, stop := blocked(v); !stop {
 			e.predictions[key] = v
 			if !e.document {
-				// Cache the value for the resources that are resolved later. Reading it from the cache needs no recursion. maxPredictionDepth
-				// therefore does not limit a long series of references, as long as its resources are resolved in dependency order.
+				// Cache the predicted value for the resources that are resolved later, so that they need no recursion to get it. If
+				// resources are resolved in dependency order, even a long series of references then stays below maxPredictionDepth.
 				e.sharedPredictions.Store(key, v)
 			}
 		}
@@ -194,7 +195,7 @@ func (e *evaluation) attributesOf(r Resource) []string {
 	return names
 }
 
-// sub evaluates Fn::Sub. A placeholder that can't be filled is an error; cdkd leaves it in the text.
+// sub evaluates Fn::Sub. A placeholder that can't be filled is an error. (The similar tool cdkd leaves such a placeholder in the text.)
 func (e *evaluation) sub(arg any, path string) any {
 	if list, ok := arg.([]any); ok && len(list) == 1 {
 		arg = list[0]
@@ -256,7 +257,7 @@ func (e *evaluation) sub(arg any, path string) any {
 	return strings.Join(texts, "")
 }
 
-// placeholder evaluates a placeholder that is not one of the variables of its Fn::Sub.
+// placeholder evaluates an Fn::Sub placeholder such as ${Bucket} or ${Role.Arn}, when the Fn::Sub's own variable map does not define it.
 func (e *evaluation) placeholder(part template.SubPart, path string) any {
 	if part.Attribute == "" {
 		return e.named(part.Name, path)

@@ -41,9 +41,9 @@ func refValue(scope *Scope, r Resource) (v any, problem string) {
 	return schemaRef(scope, r)
 }
 
-// refFromAttribute returns the Ref value of a type whose Ref is one of its attributes. If the state lacks that attribute, the physical ID
-// is used instead. For a compound ID such as "a|b", the first part is used. That part can't stand in for an ARN, so the result is an error
-// message if the attribute is an ARN.
+// refFromAttribute returns the Ref value for a resource type whose Ref equals one of its attributes. If the stack's state lacks that
+// attribute, it returns the physical ID instead, or the first part of a compound ID such as "a|b". That first part is not an ARN, so in
+// that case it returns an error message if the attribute is an ARN.
 func refFromAttribute(r Resource, attribute string) (any, string) {
 	if v, ok := r.Attributes[attribute]; ok && v != nil {
 		return v, ""
@@ -65,8 +65,9 @@ func (r Resource) deployed(p Pseudo) resourcetype.Deployed {
 	}
 }
 
-// schemaRef builds the Ref value that the type's schema describes. It takes the parts from the Cloud Control identifier or the state,
-// and joins them with "|" or fills them into the schema's template. The fallback is the physical ID.
+// schemaRef builds a Ref value as the resource type's schema describes it. The value may consist of several properties, which come from the
+// Cloud Control identifier or from the stack's state. They are joined with "|", or filled into a pattern from the schema. The fallback is
+// the physical ID.
 func schemaRef(scope *Scope, r Resource) (any, string) {
 	t, ok := scope.lookupSchema(r.Type)
 	if !ok {
@@ -102,7 +103,7 @@ func schemaRef(scope *Scope, r Resource) (any, string) {
 	return strings.Join(parts, "|"), ""
 }
 
-// refPart returns one part of the Ref value, or "" if it is not available.
+// refPart returns the value of one of the properties that make up a resource's Ref value, or "" if it is not available.
 func refPart(scope *Scope, t *schema.Type, r Resource, path string) string {
 	if part, ok := identifierPart(t, r.PhysicalID, path); ok {
 		return part
@@ -136,8 +137,8 @@ func refPart(scope *Scope, t *schema.Type, r Resource, path string) string {
 	return ""
 }
 
-// identifierPart is the part of a Cloud Control identifier that holds a property or attribute. It only
-// applies to an ID with as many parts as the type's primary identifier.
+// identifierPart extracts the value of the named property from a Cloud Control identifier such as "a|b". It returns false if the property
+// is not part of the resource type's primary identifier, or if id has the wrong number of parts.
 func identifierPart(t *schema.Type, id, name string) (string, bool) {
 	parts := strings.Split(id, "|")
 	if len(parts) != len(t.PrimaryIdentifier) {

@@ -93,7 +93,7 @@ type Resolver struct {
 	predictions *sync.Map
 }
 
-// NewResolver returns a resolver for the scope, which it does not change.
+// NewResolver returns a resolver for the scope. The resolver never modifies the scope.
 func NewResolver(scope *Scope) *Resolver {
 	return &Resolver{scope: scope, work: new(budget.Work), predictions: new(sync.Map)}
 }
@@ -127,7 +127,7 @@ func (r *Resolver) resolve(v any, path string, m *marking) (any, error) {
 	return out, nil
 }
 
-// ResolveProperties resolves a resource's properties. nil stays nil.
+// ResolveProperties evaluates the intrinsic functions in a resource's properties. If props is nil, the result is nil.
 func (r *Resolver) ResolveProperties(props map[string]any, path string) (map[string]any, error) {
 	out, _, err := r.ResolvePropertiesMarked(props, path)
 	return out, err

@@ -71,7 +71,7 @@ func TestRefAndGetAttGiveWhatTheTableSays(t *testing.T) {
 	}
 }
 
-// valueOf returns a string in the format that the property's name implies.
+// valueOf returns a made-up value in the format that a property's name implies, such as an ARN for "RoleArn".
 func valueOf(path string, i int) string {
 	switch {
 	case strings.HasSuffix(strings.ToUpper(path), "ARN"):
@@ -84,7 +84,7 @@ func valueOf(path string, i int) string {
 	return fmt.Sprintf("value%d", i)
 }
 
-// expected fills values into a Ref pattern from the table.
+// expected returns the expected Ref value. It fills the given values into a pattern from returns.tsv, such as "A|B" or "${A}/${B}".
 func expected(ref string, values map[string]string) string {
 	if strings.Contains(ref, "${") {
 		for path, value := range values {

@@ -17,13 +17,15 @@ type RuleAttribute struct {
 	IDs []string
 	// List is true if the parameter is a list. Only then can there be several IDs.
 	List bool
-	// Type is the type of each ID, such as "AWS::EC2::VPC::Id". Name is the attribute, such as "VpcId" or "Tags.Department".
+	// Type is the type of the template parameter, or of its items if it is a list, such as "AWS::EC2::VPC::Id". Name is the attribute that
+	// the rule reads, such as "VpcId" or "Tags.Department".
 	Type, Name string
 }
 
-// RuleAttributes lists the distinct attributes that CheckRules needs. The caller passes each value under its ValueOfFact key, as a
-// string, or as []any for a list parameter. An Unknown value lets the rule pass. Attributes that the parameter's type does not support
-// are omitted (https://docs.aws.amazon.com/AWSCloudFormation/latest/TemplateReference/intrinsic-function-reference-rules.html).
+// RuleAttributes lists the attributes that the template's Rules read with Fn::ValueOf and Fn::ValueOfAll, without duplicates. The caller
+// fetches them and passes them to CheckRules, each under the key that ValueOfFact returns. A value is a string, or []any for a list
+// parameter. An Unknown value lets the rule pass. Attributes that the parameter's type does not support are omitted
+// (https://docs.aws.amazon.com/AWSCloudFormation/latest/TemplateReference/intrinsic-function-reference-rules.html).
 func RuleAttributes(t *template.Template, params map[string]any) []RuleAttribute {
 	var out []RuleAttribute
 	add := func(name, attribute string) {

@@ -108,8 +108,9 @@ func (e *evaluation) texts(v any, path string) ([]string, any) {
 	return out, nil
 }
 
-// textsAndText evaluates the arguments [[strings], string]. In error messages, the single string is described by "purpose". If an argument
-// is unknown or invalid, the result "stop" is not nil, and the caller should return that result.
+// textsAndText evaluates the two arguments of a rule function such as Fn::Contains: a list of strings, and a single string. Error messages
+// call the single string "the value to PURPOSE". If an argument is unknown or invalid, "stop" is not nil, and the caller should return it
+// as the function's result.
 func (e *evaluation) textsAndText(arg any, path, purpose string) (values []string, s string, stop any) {
 	list, ok := e.arguments(arg, path, 2, 2, "a list of strings and a string")
 	if !ok {
@@ -169,7 +170,7 @@ func (e *evaluation) eachMemberIn(arg any, path string) any {
 	return true
 }
 
-// parametersOfType lists the parameters of a type, in name order.
+// parametersOfType returns the sorted names of the template parameters that have the type v, such as "AWS::EC2::VPC::Id".
 func (e *evaluation) parametersOfType(v any, path string) ([]string, any) {
 	typ, ok := v.(string)
 	if !ok {

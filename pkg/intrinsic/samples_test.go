@@ -180,7 +180,8 @@ func compareSample(t *testing.T, label string, tmpl *template.Template, state sa
 	return resources, outputs
 }
 
-// publish adds the outputs and exports of the step's other stacks to the scope.
+// publish lets a template read the outputs and exports of the other stacks. It adds them to the scope from the sample state files that were
+// saved at the same step.
 func publish(t *testing.T, scope *intrinsic.Scope, states []string, label string) {
 	t.Helper()
 	step, _, _ := strings.Cut(label, " ")

@@ -161,7 +161,8 @@ func (e *evaluation) toJSONString(arg any, path string) any {
 	e.document = true
 	v := e.value(arg, path)
 	e.document = inside
-	// This estimate leaves out JSON punctuation, which is smaller than the fixed charge for each value (budget.PerValue).
+	// Estimate the length of the JSON without its punctuation. The size limit already charges a fixed amount for each value
+	// (budget.PerValue), which is more than the punctuation needs.
 	length := e.size.Bytes + escapes(v)
 	if b, stop := blocked(v); stop {
 		return atLeast(length, b)

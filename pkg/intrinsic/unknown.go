@@ -2,7 +2,8 @@ package intrinsic
 
 import "github.com/slipway-cdk/slipway/pkg/template"
 
-// HasUnknown returns the sorted, distinct Refs of all Unknowns in a value, or nil if the value is fully known.
+// HasUnknown returns the references that keep a value from being fully known, such as "Role.Arn", sorted and without duplicates. It returns
+// nil if the value is fully known.
 func HasUnknown(v any) []string {
 	var refs []string
 	gather(v, &refs)

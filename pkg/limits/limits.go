@@ -14,8 +14,8 @@ const (
 	// Depth is the maximum nesting depth of the objects and lists in a document. Real templates stay under 40. The limit keeps recursive
 	// functions from overflowing the call stack.
 	Depth = 512
-	// Nested is the maximum depth of nested stacks. A nested stack's object keys include the logical IDs of all levels, and S3 limits keys
-	// to 1,024 bytes.
+	// Nested is the maximum depth of nested stacks. The S3 keys of a nested stack's files include its logical ID and those of all enclosing
+	// nested stacks, and S3 limits a key to 1,024 bytes.
 	Nested = 8
 	// Resources is how many resources a template may declare. CloudFormation accepts 500.
 	Resources = 12_000
