@@ -27,21 +27,23 @@ import (
 
 // childSpec tells a test's child process what to do. It is passed as JSON in an environment variable.
 type childSpec struct {
-	Dir      string // the local folder
+	Dir      string // the --local directory
 	Assembly string
 	Command  runlog.Command
 	Options  run.Options
-	// Die is the step at which the process kills itself. If it is empty, the process survives.
+	// Die names the step at which the child process kills itself, such as "after create Queue". If it is empty, the process runs to the
+	// end.
 	Die string
 	// Fail is a step that always fails, such as "create New".
 	Fail string
 	// Start is the time at which the child begins its work.
 	Start time.Time
-	// Gate is the path of a file. Every provider call blocks until this file exists.
+	// Gate is the path of a file that the test creates to let the child process continue. Until then, every call to a resource provider
+	// blocks.
 	Gate string
 }
 
-// childResult is the output of a child process that has survived.
+// childResult is the output of a child process that ran to the end without being killed.
 type childResult struct {
 	Header runlog.Header
 	Error  string
@@ -191,7 +193,7 @@ type crashPhase struct {
 	redeploy *assembly.Assembly
 	// steps lists the provider calls and writes of the command when it is not killed.
 	steps []string
-	// done counts the operations that the sandbox performs in that uninterrupted run.
+	// done counts the operations that the simulated AWS performs when the command is not killed.
 	done map[string]int
 }
 
@@ -228,7 +230,8 @@ func TestDeployAfterACrashFinishesAndDuplicatesNothing(t *testing.T) {
 // crashOptions allows the replacement of the queue, which is stateful.
 var crashOptions = run.Options{ForceStatefulRecreation: true}
 
-// crashPhases runs the app's lifecycle once without a crash, and keeps a copy of the folder before each command.
+// crashPhases deploys, updates and destroys the test app once without a crash. Before each of these commands, it saves a copy of the
+// --local directory.
 func crashPhases(t *testing.T) []*crashPhase {
 	v1, v2 := crashApp(t, 1), crashApp(t, 2)
 	phases := []*crashPhase{
@@ -259,7 +262,7 @@ func crashPhases(t *testing.T) []*crashPhase {
 	return phases
 }
 
-// killSteps selects the steps at which to kill the process.
+// killSteps selects the steps at which to kill the process. For frequent kinds of step, such as polls, it takes only a sample.
 func killSteps(steps []string) []string {
 	var out []string
 	polls, befores, ops := 0, 0, 0
@@ -295,8 +298,8 @@ func killAndRepeat(t *testing.T, ph *crashPhase, step string) {
 
 	p := openPlane(t, Options{Dir: dir})
 	dead := newestRun(t, p)
-	// If the killed run had already stored a result in its header (its status record), that result must stand. Otherwise the run must end as
-	// failed. The final event and the audit record are written after the header, in either order, so they can't be relied on here.
+	// If the killed run had already stored its result, recovery must keep that result. Otherwise the run must end as failed. Read the
+	// result from the run's header (its status record). The run's final event and audit record are written later, so they may be missing.
 	want := cmp.Or(dead.Result, runlog.ResultFailed)
 	h := submit(t, p, ph.asm, run.Submission{Command: ph.command, Options: crashOptions})
 	if h.Result != runlog.ResultSucceeded {
@@ -307,8 +310,8 @@ func killAndRepeat(t *testing.T, ph *crashPhase, step string) {
 	}
 	checkConsistent(t, p, "after the second run")
 	if dead.RunID != "" {
-		// If a deployment has only one stack, it executes that stack's run itself ("inline") and takes over its result. That run may have
-		// completed all its work before the crash. The deployment is then expected to have that run's result.
+		// A deployment with only one stack executes that stack's child run itself ("inline"), and adopts the child run's result. If the
+		// child run completed all its work before the crash, expect its result for the deployment too.
 		for _, h := range must(p.Log().ListRuns(t.Context(), runlog.Filter{Root: dead.RunID}))(t) {
 			if h.Inline && h.Counts.Skipped == 0 && h.Failure == nil {
 				want = h.Result
@@ -329,7 +332,8 @@ func killAndRepeat(t *testing.T, ph *crashPhase, step string) {
 	unchanged(t, p, ph.asm, "third run")
 }
 
-// TestACrashDuringRecoveryIsRecoveredToo kills the process that recovers an interrupted run, at each of its writes and calls.
+// TestACrashDuringRecoveryIsRecoveredToo interrupts a run, and then also kills the process that recovers that run. It repeats this for each
+// write and provider call of the recovery.
 func TestACrashDuringRecoveryIsRecoveredToo(t *testing.T) {
 	change := crashPhases(t)[1]
 	first := childSpec{Assembly: change.asm.Dir, Command: change.command, Options: crashOptions, Die: "after create Queue"}

@@ -231,7 +231,7 @@ func sameScalar(a, b any) bool {
 	return errA == nil && errB == nil && strings.Trim(string(x), `"`) == strings.Trim(string(y), `"`)
 }
 
-// noIntrinsic finds functions that were left in a value.
+// noIntrinsic reports a problem for each intrinsic function, such as Ref, that remains in a deployed value.
 func (c *deployCheck) noIntrinsic(path string, v any) {
 	switch x := v.(type) {
 	case map[string]any:

@@ -12,7 +12,7 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/sandbox"
 )
 
-// sourceApp creates the resources that dynamicApp refers to.
+// sourceApp returns an app with two secrets and an SSM parameter. The dynamic references in dynamicApp read them.
 func sourceApp(t *testing.T, password string) *assembly.Assembly {
 	return writeApp(t, map[string]object{"Source": {"Resources": object{
 		"Secret": resource("AWS::SecretsManager::Secret", object{"Name": "prod/db", "GenerateSecretString": object{

@@ -92,7 +92,7 @@ func TestAParameterThatAnEarlierStackCreatesIsReadAfterIt(t *testing.T) {
 	}
 }
 
-// named returns the change to one property of the only resource in a stack's plan.
+// named returns the planned change to the property at the given path. It fails the test if the plan has no such change.
 func named(t *testing.T, v plan.StackView, path string) diff.PropertyChange {
 	t.Helper()
 	for _, c := range v.Changes {

@@ -9,7 +9,8 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/localdb"
 )
 
-// keepHistories keeps the histories of executions for a test. Call it before the first execution.
+// keepHistories makes p keep the event history of each state machine execution, so that the test can inspect it. Call it before the first
+// execution starts.
 func keepHistories(t *testing.T, p *Plane) {
 	t.Helper()
 	p.Executions = asltest.Remember(p.Executions)

@@ -57,7 +57,7 @@ func (f *faults) on(step string, kind provider.Kind) {
 	})
 }
 
-// once makes the first call of a step fail.
+// once makes a step, such as "create Queue", fail the first time that it is called.
 func (f *faults) once(step string, kind provider.Kind) {
 	f.set(func(s string, nth int) *provider.Error {
 		if s != step || nth > 1 {
@@ -101,8 +101,8 @@ func snapshotOf(t *testing.T, p *Plane, stack string) stackSnapshot {
 			t.Fatal(err)
 		}
 		delete(w.Record, "lastModified")
-		// Ignore the record of generated resource names that have already been used. A rollback does not restore that record, because a used
-		// name never becomes available again.
+		// Ignore the field of the state that tracks which generated resource names have been used. A rollback does not restore that field,
+		// because a used name never becomes available again.
 		delete(w.Record, "retiredNameGenerations")
 		resources, _ := w.Record["resources"].(map[string]any)
 		for _, r := range resources {

@@ -73,7 +73,7 @@ func write(t *testing.T, file string, v any) {
 // "read". Calling "call" performs the real provider call.
 type intercept func(step string, req provider.Request, call func() (provider.Progress, error)) (provider.Progress, error)
 
-// through turns f into a decorator for Options.WrapProvider.
+// through converts f to a function for Options.WrapProvider, so that every call to a resource provider passes through f.
 func through(f intercept) func(provider.Provider) provider.Provider {
 	return func(p provider.Provider) provider.Provider { return &intercepted{p, f} }
 }
@@ -158,7 +158,8 @@ func failing(step string) func(provider.Provider) provider.Provider {
 	})
 }
 
-// trace opens a Plane that reports its steps to tr. If opts already has a provider decorator, the tracer wraps that decorator.
+// trace opens a local engine that reports each provider call and each of its own writes to tr. If opts.WrapProvider is already set, the
+// tracing is added around that wrapper.
 func trace(ctx context.Context, opts Options, tr *tracer) (*Plane, error) {
 	inner := opts.WrapProvider
 	outer := through(tr.provider)

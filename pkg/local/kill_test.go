@@ -53,8 +53,8 @@ func (v victim) command(speed string) *exec.Cmd {
 	return cmd
 }
 
-// progress measures how far a deploy in the --local directory has come. It counts the events in the run log and the writes of operation
-// records.
+// progress returns a number that grows as a deploy in the --local directory advances. It is the number of stored events plus the number of
+// writes to the records of resource operations.
 func progress(t *testing.T, dir string) int {
 	t.Helper()
 	n := 0

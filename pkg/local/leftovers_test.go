@@ -116,7 +116,8 @@ func (w tables) wantRemovals(got []string, want ...string) {
 	}
 }
 
-// replaced replaces a table and makes the deletion of the old table fail. It returns the IDs of both tables.
+// replaced deploys a DynamoDB table and then replaces it, while making the deletion of the old table fail. It returns the IDs of both
+// tables.
 func (w tables) replaced() (old, current string) {
 	w.deploy(w.app(keyedTable("a", ""), nil), run.Options{}, runlog.ResultSucceeded)
 	old = w.current()

@@ -51,7 +51,7 @@ func recursiveDiff(t *testing.T, p *Plane, app *assembly.Assembly, values map[st
 	return h, list
 }
 
-// brief summarizes each view in one line.
+// brief summarizes each stack's plan in one line.
 func brief(list []plan.StackView) string {
 	var b strings.Builder
 	for _, v := range list {

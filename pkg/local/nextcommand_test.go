@@ -80,7 +80,8 @@ func TestCancelRecoversADeployThatDiedBeforeItsStacksBegan(t *testing.T) {
 			v := victim{binary: binary, dir: t.TempDir(), asm: ph.asm}
 			copyPlane(t, ph.base, v.dir)
 			p := openPlane(t, Options{Dir: v.dir})
-			// This Plane can't start background processes, so a detached run is created but never started.
+			// The test has configured no way to start a background process. With Detach, Submit therefore creates the run but can't start
+			// it.
 			runID, err := p.Submit(t.Context(), ph.asm, ph.asm.Stacks, run.Submission{Command: runlog.CommandDeploy, Caller: "test", Detach: true})
 			if runID == "" || err == nil {
 				t.Fatalf("Submit returned %q and %v, want a run that was not started", runID, err)
@@ -98,7 +99,7 @@ func TestCancelRecoversADeadRunThatHasNothingLeftToCancel(t *testing.T) {
 	asm := crashPhases(t)[0].asm
 	dir := t.TempDir()
 	p := openPlane(t, Options{Dir: dir})
-	// This Plane can't start background processes, so a detached run never gets an execution.
+	// The test has configured no way to start a background process. With Detach, Submit therefore creates the run but can't start it.
 	runID, err := p.Submit(t.Context(), asm, asm.Stacks, run.Submission{Command: runlog.CommandDeploy, Caller: "test", Detach: true})
 	if runID == "" || err == nil {
 		t.Fatalf("Submit returned %q and %v, want a run that was not started", runID, err)
@@ -175,7 +176,7 @@ func TestTheRecoveryOfADeadRunIsAnnounced(t *testing.T) {
 	asm := crashPhases(t)[0].asm
 	dir := t.TempDir()
 	p := openPlane(t, Options{Dir: dir})
-	// This Plane can't start background processes, so a detached run is created but never started.
+	// The test has configured no way to start a background process. With Detach, Submit therefore creates the run but can't start it.
 	runID, _ := p.Submit(t.Context(), asm, asm.Stacks, run.Submission{Command: runlog.CommandDeploy, Caller: "test", Detach: true})
 	if err := p.Close(); err != nil {
 		t.Fatal(err)

@@ -12,7 +12,7 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/sandbox"
 )
 
-// parameterApp has one topic, which is named by a parameter.
+// parameterApp returns an app with one SNS topic, whose DisplayName contains the template parameter P.
 func parameterApp(t *testing.T, parameter object, more object) *assembly.Assembly {
 	template := object{
 		"Parameters": object{"P": parameter},

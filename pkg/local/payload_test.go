@@ -23,8 +23,8 @@ const (
 	historyBound = 15_000
 )
 
-// TestThreeThousandResourcesKeepPayloadsAndHistoriesSmall deploys resources without dependencies, so that all are ready at once, and checks
-// the input and output of every state.
+// TestThreeThousandResourcesKeepPayloadsAndHistoriesSmall deploys resources that have no dependencies, so that all of them can start at
+// once. It checks the size of the input and output of every Step Functions state.
 func TestThreeThousandResourcesKeepPayloadsAndHistoriesSmall(t *testing.T) {
 	const n = 3000
 	ctx, cancel := context.WithTimeout(context.Background(), 15*time.Minute)
@@ -93,7 +93,7 @@ type payload struct {
 	where string
 }
 
-// of returns the largest payload in an event.
+// of returns the largest input or output in an event from the history of a Step Functions execution.
 func of(e asl.Event) payload {
 	largest := payload{}
 	see := func(text, name string) {

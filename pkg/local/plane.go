@@ -40,7 +40,7 @@ type Options struct {
 	Region  string
 	// Speed is the speed of the sandbox: 0 is instant, and N is N times faster than real time.
 	Speed float64
-	// Typical makes every operation take its median duration.
+	// Typical makes every simulated resource operation take its median duration, with no random variation.
 	Typical bool
 	// Eventual makes the sandbox eventually consistent, with delays that are derived from Seed. If Seed is 0, a random seed is used.
 	Eventual bool
@@ -48,11 +48,12 @@ type Options struct {
 	Logger   *slog.Logger
 	// ImageBuilder is the command that builds container images, such as docker.
 	ImageBuilder string
-	// Carrier starts the background process of a detached run. If it is nil, runs can't be detached.
+	// Carrier starts the background process in which a run continues after the command exits (--detach). If it is nil, runs can't be
+	// detached.
 	Carrier inprocess.Carrier
 	// Clock defaults to the system clock. It may jump backwards.
 	Clock clock.Clock
-	// WrapProvider, when set, decorates every provider. Tests inject faults with it.
+	// WrapProvider, if set, wraps every resource provider. Tests use it to inject faults.
 	WrapProvider func(provider.Provider) provider.Provider
 }
 
@@ -76,7 +77,7 @@ type Plane struct {
 
 var _ plane.Plane = (*Plane)(nil)
 
-// Open opens a local folder, and creates it if necessary.
+// Open opens the --local directory opts.Dir, and creates it if necessary.
 func Open(ctx context.Context, opts Options) (*Plane, error) {
 	p := &Plane{account: cmp.Or(opts.Account, sandbox.DefaultAccount), region: cmp.Or(opts.Region, sandbox.DefaultRegion), dir: opts.Dir}
 	// Check both databases first, so that neither is modified unless both are usable.
@@ -140,7 +141,7 @@ func (p *Plane) open(ctx context.Context, opts Options) error {
 	return p.Start()
 }
 
-// connectSandbox makes the engine deploy to the sandbox, and publish assets to the plane's directory.
+// connectSandbox makes the engine deploy to the sandbox (the simulated AWS), and publish assets to the --local directory.
 func (p *Plane) connectSandbox(endpoint string, opts Options) {
 	e := p.engine
 	e.Providers = sandboxproviders.Registry(endpoint, sandbox.NewHTTPClient(), e.Clock, opts.WrapProvider)

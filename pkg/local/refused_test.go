@@ -129,8 +129,8 @@ func TestAStackWhoseLastRunIsOfANewerFormatIsLeftAlone(t *testing.T) {
 	}
 }
 
-// changeObject rewrites every object whose key contains the run ID followed by the string "part". It returns the key of the last such
-// object.
+// changeObject applies "change" to every stored object whose key contains h.RunID+part. It returns the key of the last object that it
+// changed.
 func changeObject(t *testing.T, store objectstore.Store, h runlog.Header, part string, change func([]byte) []byte) string {
 	t.Helper()
 	infos := must(store.List(t.Context(), "slipway/"))(t)

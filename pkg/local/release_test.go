@@ -113,7 +113,8 @@ func TestTheFolderOfAnEarlierReleaseStillWorks(t *testing.T) {
 	}
 }
 
-// upgraded is a control plane that runs the current code on a state bucket and a sandbox that an earlier release wrote.
+// upgraded simulates a control plane just after an upgrade. It runs the current code, but its state bucket and its simulated AWS resources
+// were written by an earlier release.
 type upgraded struct {
 	*run.Engine
 	asl.Functions
@@ -189,7 +190,7 @@ func (u *upgraded) execute(t *testing.T, h runlog.Header) asl.Execution {
 	return x
 }
 
-// inFlight returns the two runs that the earlier release left unfinished.
+// inFlight returns the two runs that the earlier release left unfinished: a deployment, and its child run for one stack.
 func (u *upgraded) inFlight(t *testing.T) (stack, deployment runlog.Header) {
 	t.Helper()
 	open, err := u.Log.ListRuns(t.Context(), runlog.Filter{Open: true})

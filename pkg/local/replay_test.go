@@ -45,7 +45,7 @@ var identifiers = map[string]string{
 	"AWS::S3::Bucket": "BucketName",
 }
 
-// install installs a stack's files and resources, as if p had deployed them.
+// install stores a stack's state file and rollback journal, and creates its resources in the simulated AWS, as if p had deployed the stack.
 func install(t *testing.T, p *Plane, dir, stack string, record, journal []byte) {
 	t.Helper()
 	ctx := context.Background()
@@ -117,8 +117,8 @@ func TestAJournalWithoutARunIsRolledBack(t *testing.T) {
 	checkRollback(t, "../state/testdata/formats", "failed", "rolled-back", "Shop")
 }
 
-// checkRollback starts with the stack's files from the step "from", and rolls back. The result must match the state of the step "to". If
-// "to" is empty, no state may remain.
+// checkRollback loads a stack's files from the sample directory "from", and rolls the stack back. The resulting state must match the one in
+// the sample directory "to". If "to" is empty, no state may remain.
 func checkRollback(t *testing.T, root, from, to, stack string) {
 	t.Helper()
 	record := sampleFile(t, root, from, stack, "state.json")

@@ -105,7 +105,7 @@ func TestNoPropertyValueIsInHistoriesEventsHeadersLogsOrErrors(t *testing.T) {
 		Logger: slog.New(slog.NewJSONHandler(&logs, &slog.HandlerOptions{Level: slog.LevelDebug})),
 	})
 	keepHistories(t, p)
-	// Fail the write of one event, so that something is logged.
+	// Make the write of one event fail, so that the engine writes a log message that the test can check for leaked values.
 	p.engine.Log = &lossyLog{Store: p.engine.Log}
 	v1 := writeApp(t, map[string]object{"Marked": markedTemplate(1)}, nil)
 	v2 := writeApp(t, map[string]object{"Marked": markedTemplate(2)}, nil)
@@ -226,7 +226,8 @@ func clean(t *testing.T, where string, data []byte) {
 	}
 }
 
-// rawRows looks for the marker in the rows of a database and counts them.
+// rawRows fails the test if the marker string (a stand-in for a secret) appears in the given columns of an SQLite database. It returns the
+// number of rows that it checked in each table.
 func rawRows(t *testing.T, dir, file string, columns map[string]string) map[string]int {
 	t.Helper()
 	db, err := sql.Open("sqlite", "file:"+filepath.Join(dir, file)+"?mode=ro&_pragma=busy_timeout(20000)")
