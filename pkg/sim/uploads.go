@@ -36,7 +36,8 @@ func (w *world) putPolicy() {
 	must(w.objects.Put(context.Background(), admission.PolicyKey, []byte(policy), objectstore.Condition{}))
 }
 
-// submissionOf returns the submission for a command. If the command needs a cloud assembly, submissionOf uploads the assembly first.
+// submissionOf builds the request that a user would upload in order to run a command, such as a deploy. If the command needs a cloud
+// assembly, submissionOf first uploads that assembly.
 func (w *world) submissionOf(id string, o order) admission.Submission {
 	sub := admission.NewSubmission(id, o.command)
 	sub.Of = o.of
@@ -60,7 +61,8 @@ func (w *world) submissionOf(id string, o order) admission.Submission {
 	return sub
 }
 
-// upload stores a caller's submission and starts its execution.
+// upload stores a user's request (a submission) in the fake uploads bucket. It then starts the Step Functions execution that processes the
+// request.
 func (w *world) upload(p *process, caller string, sub admission.Submission) {
 	x := execution.Upload{RunID: sub.RunID, Command: sub.Command, Upload: run.UploadRef{Key: admission.SubmissionKey(caller, sub.RunID)}}
 	w.uploads.Store(x.Upload.Key, must(sub.Encode()))
@@ -69,7 +71,7 @@ func (w *world) upload(p *process, caller string, sub admission.Submission) {
 	})
 }
 
-// uploadsOf connects the engine of a function to the uploads bucket.
+// uploadsOf returns a function that connects the engine in a simulated Lambda function to the fake bucket to which users upload requests.
 func (w *world) uploadsOf(p *process) func(*run.Engine) wiring.Uploads {
 	return func(e *run.Engine) wiring.Uploads {
 		api := uploadsAPI{p, w}

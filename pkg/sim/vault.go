@@ -36,7 +36,7 @@ func (s sealer) Open(_ context.Context, sealed []byte, context string) ([]byte, 
 	return hex.AppendDecode(nil, encoded)
 }
 
-// Digest implements secret.Sealer. It makes no request, because a process keeps the digest key in memory.
+// Digest implements secret.Sealer. It simulates no KMS request, because a real process keeps the key for these digests in memory.
 func (sealer) Digest(_ context.Context, context string, value []byte) (string, error) {
 	return digestOf(seal(value, context)), nil
 }
@@ -67,9 +67,9 @@ func (secretsManager) Parameter(context.Context, secret.Where, string, string) (
 	return secret.Parameter{}, secret.ErrNotFound
 }
 
-// stableVaultKeys wraps the store of a run's encrypted secrets, and replaces the random IDs in its object keys with sequence numbers. The
-// scheduler orders calls by key, so with random keys a seed would not be reproducible. Deletes need no translation, because they only use
-// keys that a listing has returned.
+// stableVaultKeys wraps the object store that holds a deploy's encrypted secrets. It replaces the random IDs in the S3 keys with sequence
+// numbers. The simulation's scheduler sorts pending calls by S3 key, so with random keys the same seed would give different results.
+// Deletes are passed through unchanged, because they only use keys that a listing has returned.
 type stableVaultKeys struct {
 	objectstore.Store
 	secrets *secrets

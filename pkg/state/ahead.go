@@ -16,19 +16,19 @@ func (s *Store) AheadOfPlan(ctx context.Context, stack, region string) context.C
 	return ahead.Read(ctx, s.Objects, keys...)
 }
 
-// AheadOfWork prefetches the stack's lock, and the files that a step of a run reads while it holds the lock.
+// AheadOfWork prefetches a stack's lock file, and the state files that each step of a deploy reads while it holds the lock.
 func (s *Store) AheadOfWork(ctx context.Context, stack, region string) context.Context {
 	return ahead.Read(ctx, s.Objects, append(s.stateKeys(stack, region), s.LockKey(stack, region))...)
 }
 
-// AheadOfMore prefetches the lock and the state's ETag. It is for a step of a run that has already cached the state, and only needs to
-// check that the cached copy is current.
+// AheadOfMore prefetches a stack's lock file and the ETag of its state file. Use it in a later step of a deploy, when the state is already
+// cached. The ETag is enough to check that the cached copy is current.
 func (s *Store) AheadOfMore(ctx context.Context, stack, region string) context.Context {
 	return ahead.Look(ahead.Read(ctx, s.Objects, s.LockKey(stack, region)), s.Objects, s.StateKey(stack, region))
 }
 
-// AheadOfEnd prefetches the additional files that a run reads when it ends: the rollback journal, the exports index of the command's
-// region, and the index of the stack's runs.
+// AheadOfEnd prefetches the files that a deploy needs only when it ends. These are the stack's list of changes to roll back, the stack's
+// list of past runs, and the index of exports in the region where the command runs.
 func (s *Store) AheadOfEnd(ctx context.Context, commandRegion, stack, region string) context.Context {
 	return ahead.Read(ctx, s.Objects, s.JournalKey(stack, region), s.ExportsKey(commandRegion), s.stackKey(stack, region, layout.DeploymentIndex))
 }

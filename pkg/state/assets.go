@@ -20,8 +20,8 @@ type AssetUse struct {
 	// Resources lists the assets of the last successful deploy and of all later failed deploys, by logical ID. The key "" holds the assets
 	// that a parameter, a mapping or an output refers to.
 	Resources map[string][]string `json:"resources,omitempty"`
-	// Previous lists the assets that the stack used before a successful deploy removed them from Resources. It covers only the latest deploy
-	// that removed any. These assets are needed as long as that deploy can be rolled back.
+	// Previous lists the assets that the stack has most recently stopped using. When a successful deploy removes assets from the Resources
+	// field, they replace the contents of this field. They must be kept for as long as that deploy can be rolled back.
 	Previous map[string][]string `json:"previous,omitempty"`
 	// Incomplete is true if the state has resources whose assets are not listed. The next successful deploy clears the flag.
 	Incomplete bool `json:"incomplete,omitempty"`
@@ -29,7 +29,8 @@ type AssetUse struct {
 	Retained RetainedAssets `json:"retained,omitzero"`
 }
 
-// Describes reports whether the asset lists were saved together with the state that has this digest. It returns false if u is nil.
+// Describes reports whether these lists of assets are valid for a given version of the stack's state, identified by its digest. They are
+// valid if they were saved together with that version. It returns false if u is nil.
 func (u *AssetUse) Describes(digest string) bool {
 	return u != nil && slices.Contains(u.StateDigests, digest)
 }

@@ -8,19 +8,22 @@ import (
 	"strings"
 )
 
-// baselineField is the JSON field that marks a resource's ObservedProperties, the baseline for drift detection, as complete. If they are
-// complete, a property that is missing from them had no value in AWS, unless this field lists it as unread.
+// baselineField is the name of a JSON field in a resource's state entry. The field is present if ObservedProperties, the snapshot that
+// drift detection compares with AWS, is complete. A property that is missing from a complete snapshot had no value in AWS, unless this
+// field lists it as one that could not be read.
 const baselineField = "slipwayBaseline"
 
 type baselineJSON struct {
-	// Keys is a checksum of the property names in ObservedProperties. It detects the case where cdkd or an older release has replaced
-	// ObservedProperties without updating this field. The checksum excludes property values, because they may be secret.
+	// Keys is a checksum of the property names in ObservedProperties, the live properties that were last read from AWS. If it no longer
+	// matches, another tool (cdkd) or an older Slipway has replaced those properties, and the data in this struct is stale. The checksum
+	// leaves out the property values, because they may be secret.
 	Keys   string   `json:"keys"`
 	Unread []string `json:"unread,omitempty"`
 }
 
-// Baseline reports whether ObservedProperties, which drift detection compares with AWS, is complete. If it is, unread lists the properties
-// that could not be read, and any other missing property had no value in AWS. If it is not, nothing is known about a missing property.
+// Baseline says how to interpret a property that is missing from ObservedProperties, the snapshot that drift detection compares with AWS.
+// If complete is false, nothing is known about such a property. If complete is true, the property had no value in AWS, unless it is listed
+// in unread, which means that it could not be read.
 func (r *Resource) Baseline() (complete bool, unread []string) {
 	var b baselineJSON
 	if raw := r.Extra[baselineField]; raw == nil || unmarshal(raw, &b) != nil || b.Keys != keysChecksum(r.ObservedProperties) {

@@ -59,7 +59,7 @@ type DeploymentCounts struct {
 	Skipped int `json:"skipped,omitempty"`
 }
 
-// DeploymentError is the error of an event, with secrets redacted.
+// DeploymentError describes a failure in a stored event of a deploy. Secrets in it are redacted.
 type DeploymentError struct {
 	Name         string `json:"name"`
 	Message      string `json:"message"`
@@ -164,8 +164,8 @@ func (s *Store) WriteDeployment(ctx context.Context, stack, region string, event
 	if err != nil {
 		return fail(err)
 	}
-	// Read the index before writing the events. If the index is missing, LoadDeployments rebuilds it from all event files. In this order, it
-	// does not have to read back this run's file.
+	// Read the index of past runs before writing this run's event file. If the index is missing, LoadDeployments rebuilds it by reading all
+	// event files, and it should not have to read this one too.
 	x, etag, loadErr := s.LoadDeployments(ctx, stack, region)
 	if _, err := s.Objects.Put(ctx, s.eventsKey(stack, region, run.RunID), body, objectstore.Condition{}); err != nil {
 		return fail(err)
@@ -290,9 +290,10 @@ func (s *Store) LoadDeploymentEvents(ctx context.Context, stack, region, runID s
 	return events, nil
 }
 
-// pruneDeployments deletes the events of every run whose ID sorts before oldest. It finds these runs by listing the event files. indexed
-// holds the runs that were in the index, newest first. If the last of them must go, its events are deleted while the listing is still in
-// progress.
+// pruneDeployments deletes the event file of every run whose ID sorts before oldest. It finds these files with an S3 listing.
+//
+// indexed has the runs that the stack's index listed, newest first. It only saves time: if the last of those runs is too old, its file is
+// deleted without waiting for the listing.
 func (s *Store) pruneDeployments(ctx context.Context, stack, region, oldest string, indexed []DeploymentRun) error {
 	base := s.eventsPrefix(stack, region)
 	ctx = ahead.List(ctx, s.Objects, base)

@@ -75,8 +75,9 @@ func (r *Record) inOrder() ([]byte, error) {
 	if err != nil || !bytes.Contains(body, []byte(`\ufffd`)) {
 		return body, err
 	}
-	// The state may contain invalid UTF-8, which is encoded as the escape \ufffd. Once the state has been saved and read back, the character
-	// is encoded differently. Decode and encode again, so that both give the same digest.
+	// The state may contain invalid UTF-8, which the encoder writes as the escape \ufffd. After the state is saved and read back, that is a
+	// valid character, and is written without an escape. Decode and encode once more, so that the digest is the same before and after
+	// saving.
 	var read any
 	if err := unmarshal(body, &read); err != nil {
 		return nil, err

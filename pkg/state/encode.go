@@ -47,8 +47,8 @@ type resourceJSON struct {
 	NoEchoAttributeNames []string `json:"noEchoAttributeNames,omitempty"`
 }
 
-// typicalResourceJSON is the JSON form of a resource whose Extra map has only the two usual entries. With these entries as struct fields,
-// the resource can be encoded without the slower MarshalJSON.
+// typicalResourceJSON is a faster way to encode a resource's state entry. It applies if the entry's Extra map has nothing but constructPath
+// and slipwayBaseline, as is usual. Both are struct fields here, so the slower MarshalJSON method is not needed.
 type typicalResourceJSON struct {
 	resourceJSON
 	ConstructPath json.RawMessage `json:"constructPath,omitempty"`

@@ -32,7 +32,8 @@ func IsModified(err error) bool { return errors.Is(err, ErrModified) }
 // VersionError reports a file whose format version this release does not know. Such a file is not read partially, because an ignored
 // field could be essential.
 type VersionError struct {
-	File    string // "state record", "rollback journal", "exports index", "sidecar"
+	// File says what kind of file it is, such as "state record", "rollback journal", "exports index" or "sidecar".
+	File    string
 	Stack   string
 	Version string // as written in the file
 	Known   int    // the highest version that can be read

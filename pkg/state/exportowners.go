@@ -40,9 +40,10 @@ func (s *Store) ExportOwners(ctx context.Context, indexRegion string, names []st
 	return owners, nil
 }
 
-// ExportOwnersIn returns the stacks, other than self, that export these names. It considers only stacks that the scope includes. It looks
-// the names up in the exports index of self.Region, and a name that is not in the index counts as unused. The index holds only one stack
-// per name. If the scope excludes that stack, ExportOwnersIn searches the state files instead.
+// ExportOwnersIn finds out which stacks, other than self, already export the given names. It considers only stacks that scope includes.
+//
+// It looks the names up in the exports index of self.Region, and a name that is not in that index counts as unused. The index holds only
+// one stack per name. If scope excludes that stack, another may export the name too, so ExportOwnersIn then searches the state files.
 func (s *Store) ExportOwnersIn(ctx context.Context, scope Scope, names []string, self Ref) (map[string]Ref, error) {
 	self.Region = Region(self.Region)
 	x, err := s.storedExports(ctx, self.Region)

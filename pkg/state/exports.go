@@ -93,7 +93,8 @@ func (s *Store) LoadExports(ctx context.Context, region string) (*ExportsIndex, 
 	return s.loadExports(ctx, region, Ref{})
 }
 
-// loadExports is like LoadExports, but skips one stack when it rebuilds the index. The caller already has that stack's exports.
+// loadExports is like LoadExports. If it has to rebuild the index, it does not read the state of the stack "known", because the caller
+// already has that stack's exports.
 func (s *Store) loadExports(ctx context.Context, region string, known Ref) (*ExportsIndex, string, error) {
 	obj, err := s.Objects.Get(ctx, s.ExportsKey(region))
 	if err != nil && !errors.Is(err, objectstore.ErrNotFound) {
@@ -124,10 +125,12 @@ func (s *Store) loadExports(ctx context.Context, region string, known Ref) (*Exp
 	return x, obj.ETag, nil
 }
 
-// UpdateExports replaces the stack's exports in the index of indexRegion, which is the command's region
-// (docs/state-format.md#outputs-and-exports). A nil map removes the stack's exports. Nothing is written if the index is unchanged. After a
-// conflict with a concurrent update, UpdateExports merges and retries, for up to five attempts. The index is a cache, so the caller should
-// treat an error as a warning.
+// UpdateExports replaces a stack's entries in the exports index, a file that maps export names to stacks
+// (docs/state-format.md#outputs-and-exports). It uses the index of indexRegion, the region in which the command runs. A nil map removes the
+// stack's entries. Nothing is written if the index is unchanged.
+//
+// After a conflict with a concurrent update, UpdateExports merges and retries, for up to five attempts. The index is only a cache, so the
+// caller should treat an error as a warning.
 func (s *Store) UpdateExports(ctx context.Context, indexRegion, stack, region string, exports map[string]any) error {
 	return s.changeExports(ctx, indexRegion, Ref{stack, Region(region)}, func(x *ExportsIndex) {
 		for name, e := range x.Exports {
@@ -194,10 +197,12 @@ func (s *Store) LookupExport(ctx context.Context, indexRegion, name string, self
 	return s.LookupExportIn(ctx, Scope{}, indexRegion, name, self)
 }
 
-// LookupExportIn finds the stack in the scope that has an output of this name, for Fn::ImportValue. It ignores the importing stack (self).
-// The index of indexRegion is only a hint, so its entry is checked against the producer's state. If there is no valid entry,
-// LookupExportIn searches the state of every region, starting with indexRegion, and corrects the index. It returns ErrNotFound if no stack
-// has the output.
+// LookupExportIn finds the stack that exports a name, for Fn::ImportValue. It considers only the stacks that scope includes, and never the
+// importing stack (self). It returns ErrNotFound if no stack has the export.
+//
+// It first consults the exports index of indexRegion. That index is only a cache, so the entry is checked against the exporting stack's
+// state. If there is no valid entry, LookupExportIn searches the state files of every region, starting with indexRegion, and corrects the
+// index.
 func (s *Store) LookupExportIn(ctx context.Context, scope Scope, indexRegion, name string, self Ref) (Export, error) {
 	self.Region = Region(self.Region)
 	if e, ok := s.indexedExport(ctx, scope, indexRegion, name, self); ok {
@@ -230,7 +235,7 @@ func (s *Store) LookupExportIn(ctx context.Context, scope Scope, indexRegion, na
 			continue
 		}
 		e := Export{Value: value, ProducerStack: r.ref.Stack, ProducerRegion: r.ref.Region}
-		// This update is best effort. The result does not depend on it.
+		// Add the export to the index, so that the next lookup need not search. A failure is ignored, because the index is only a cache.
 		indexed := e
 		e.Preview = r.rec.Preview()
 		indexed.Value = r.rec.ResolvedExports()[name]
@@ -243,7 +248,8 @@ func (s *Store) LookupExportIn(ctx context.Context, scope Scope, indexRegion, na
 	return Export{}, fmt.Errorf("export %s: %w", Printable(name), ErrNotFound)
 }
 
-// indexedExport looks up an export in the index, and returns it if the producer's state confirms the entry.
+// indexedExport looks up an export in the index that maps export names to stacks. The index may be stale, so it returns the export only if
+// the state of the exporting stack confirms it.
 func (s *Store) indexedExport(ctx context.Context, scope Scope, indexRegion, name string, self Ref) (Export, bool) {
 	x, err := s.storedExports(ctx, indexRegion)
 	if err != nil || x == nil {
@@ -279,8 +285,8 @@ func (s *Store) storedExports(ctx context.Context, region string) (*ExportsIndex
 	return x, nil
 }
 
-// scanned is one state file that a search has read. rec holds the readable part of the file, without resources. err is set if the file
-// could not be read completely.
+// scanned is the result of reading one stack's state file during a search of all stacks. rec has what could be read of the file, but
+// without the stack's resources. err is set if the file could not be read completely.
 type scanned struct {
 	ref           Ref
 	rec           *Record

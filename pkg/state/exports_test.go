@@ -187,7 +187,7 @@ func TestLookupExport(t *testing.T) {
 	if got := index(t, s)["Far"]; got != "2 of B in us-west-2" {
 		t.Fatalf("what was found by searching is not in the index: %q", got)
 	}
-	// The state takes precedence over the index.
+	// If a stack's state file and the exports index have different values, the lookup must return the value from the state file.
 	stack(t, s, "A", "eu-west-1", map[string]any{"X": "new"})
 	want("X", Ref{"C", "eu-west-1"}, "new", "A", "eu-west-1")
 	stack(t, s, "B", "us-west-2", map[string]any{})

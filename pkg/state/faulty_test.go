@@ -17,9 +17,10 @@ import (
 
 var errCrash = errors.New("the connection broke")
 
-// faulty is a store that makes one write fail. Writes are numbered from 1. The write whose number is in the field before fails without
-// reaching the store. The write whose number is in after takes effect and then fails, as if the response was lost. 0 selects no write.
-// While down is set, every call fails.
+// faulty is an object store that can make a chosen write fail. Writes are numbered from 1, and 0 chooses none.
+//
+// With before set to 3, the third write fails without reaching the store. With after set to 3, the third write takes effect and then fails,
+// as if its response was lost. While down is true, every call fails.
 type faulty struct {
 	Store  *memory.Objects
 	mu     sync.Mutex

@@ -45,8 +45,8 @@ func ParseFormat(value string) (int, error) {
 	return version, nil
 }
 
-// CheckNewVersion rejects a state version that is not allowed for a new stack. The two newest versions are not allowed, because they only
-// add fields that Slipway does not write.
+// CheckNewVersion returns an error if a new stack may not use the given version of the state file format. The two newest versions that
+// Slipway can read are not allowed, because they only add fields that Slipway does not write.
 func CheckNewVersion(version int) error {
 	if version < OldestNewVersion || version > DefaultVersion {
 		return noNewVersion(strconv.Itoa(version))
@@ -65,7 +65,7 @@ func noNewVersion(value string) error {
 // NamesExports reports whether state of this version lists which outputs are exports.
 func NamesExports(version int) bool { return version >= versionExportNames }
 
-// MarksNoEcho reports whether state of this version records the positions at which "***" replaces NoEcho values.
+// MarksNoEcho reports whether this version of the state file format records which property values are NoEcho values hidden as "***".
 func MarksNoEcho(version int) bool { return version >= versionNoEchoLeaves }
 
 // HasInstance reports whether a stack that is created with this format version gets an instance ID. That is a random UUID from which the
@@ -96,7 +96,8 @@ func (r *Record) versionToWrite() int {
 	return version
 }
 
-// eachResource visits every resource entry: live, orphaned or superseded.
+// eachResource calls visit for every resource in the state: those in use, those that a rollback retained, and those that were replaced but
+// not deleted yet.
 func (r *Record) eachResource(visit func(*Resource)) {
 	for _, res := range r.Resources {
 		visit(res)
@@ -121,16 +122,17 @@ var (
 	describeOutputs = []string{"outputReferenceProvenance", "skippedOutputs", "conditionVerdicts", "nestedSsmNamesChecked"}
 )
 
-// These are the names of two fields of a resource's entry. The first marks a resource whose live properties must not be stored, because
-// they may hold secrets. The second holds the reason for the mark.
+// These are the names of two JSON fields in a resource's state entry, and one possible value of the second. The first field says that the
+// resource's live properties must not be stored, because they may hold secrets. The second field gives the reason.
 const (
 	baselineRefusedField       = "observedBaselineRefused"
 	baselineRefusalReasonField = "observedBaselineRefusalReason"
 	refusedByCdkd              = "incomplete-resolution"
 )
 
-// AfterUpdate fills in next, the resource's entry after an in-place update, from r, its entry before. It copies the metadata, the counters
-// for generated names, and unknown fields. It omits the fields in which cdkd described the previous property values.
+// AfterUpdate completes a resource's state entry after an in-place update. r is the entry from before the update, and next is the new one.
+// It copies the metadata, the counters for generated names, and the fields that Slipway does not know. It omits the fields in which cdkd,
+// another tool that writes this state format, described the old property values.
 func (r *Resource) AfterUpdate(next *Resource) {
 	next.Metadata = r.Metadata
 	next.NameGeneration = r.NameGeneration
@@ -148,8 +150,8 @@ func (r *Resource) AfterUpdate(next *Resource) {
 	next.ObservedProperties = nil
 }
 
-// DropOutputDetails removes the fields in which cdkd described the previous outputs. It also removes the fields that only cdkd's own
-// deploy could compute, such as the results of conditions.
+// DropOutputDetails removes the fields in which cdkd, another tool that writes this state format, described the stack's previous outputs.
+// It also removes the fields that only a deploy by cdkd can keep up to date, such as the results of the template's conditions.
 func (r *Record) DropOutputDetails() { r.Extra = without(r.Extra, collections.Set(describeOutputs)) }
 
 // Exports returns the outputs that other stacks may import. These are the outputs in ExportNames, or all outputs if ExportNames is nil.
@@ -166,7 +168,8 @@ func (r *Record) Exports() map[string]any {
 	return out
 }
 
-// Superseded is a replaced resource that has not been deleted yet, in cdkd's format.
+// Superseded is the old resource of a replacement that has not been deleted yet. This is the form in which cdkd, another tool that writes
+// this state format, stores such a resource.
 type Superseded struct {
 	LogicalID string
 	Resource  *Resource
@@ -202,8 +205,8 @@ func (r *Record) Retire(logicalID string, res *Resource) {
 	r.RetiredNameGenerations[logicalID] = high
 }
 
-// ExportList returns the sorted value of ExportNames for these exports. If there are no exports, it returns an empty slice, so that the
-// file contains an empty list. It returns nil only if the state's format version can't list exports.
+// ExportList returns the given export names as a sorted list, to be stored in the ExportNames field. If there are no exports, the result is
+// empty but not nil, so that the state file contains []. It is nil only if the file's format version has no such field.
 func (r *Record) ExportList(exports map[string]bool) []string {
 	if !NamesExports(r.Version) {
 		return nil

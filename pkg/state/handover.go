@@ -13,8 +13,8 @@ type Handover struct {
 	// Command is "import" or "export". RunID is the run that started the migration.
 	Command string `json:"command"`
 	RunID   string `json:"runId"`
-	// Stacks lists the CloudFormation stacks, parents first. Stacks to be deleted are listed by ID, and stacks to be created are listed by
-	// name.
+	// Stacks lists the CloudFormation stacks that the migration deletes or creates, with parents before their nested stacks. A stack that
+	// is to be deleted is listed by its stack ID. A stack that is to be created is listed by its name.
 	Stacks []string `json:"stacks,omitempty"`
 	// Resources is a digest of the resources in the CloudFormation stack that will be deleted. It is computed when the Handover is written.
 	Resources string `json:"resources,omitempty"`
@@ -48,7 +48,8 @@ func (r *Record) Handover() *Handover {
 // SetHandover records an unfinished migration from or to CloudFormation. A nil h removes that information.
 func (r *Record) SetHandover(h *Handover) { r.Extra = withField(r.Extra, handoverField, h, h != nil) }
 
-// Refusal returns the diagnostic that other commands report while the stack is being migrated.
+// Refusal returns the error or warning that a command shows if it finds that a stack is in the middle of a migration from or to
+// CloudFormation.
 func (h *Handover) Refusal(stack string, severity diag.Severity) diag.Diagnostics {
 	way := "to"
 	again := "slipway export " + OutermostStack(stack)

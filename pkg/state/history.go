@@ -47,6 +47,7 @@ func (s *Store) ForgetDeployments(ctx context.Context, stack, region, newest str
 			return fmt.Errorf("pruning the deployments index of stack %s: %w", stack, err)
 		}
 	}
-	// pruneDeployments deletes only IDs that sort before its bound. Append \x00, so that it also deletes the run newest.
+	// pruneDeployments deletes the runs whose IDs sort strictly before the given ID. Append \x00, so that the run with the ID in "newest"
+	// is deleted too.
 	return s.pruneDeployments(ctx, stack, region, newest+"\x00", nil)
 }

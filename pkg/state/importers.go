@@ -81,7 +81,8 @@ func (s *Store) importsOf(ctx context.Context, r scanned) ([]Import, error) {
 		return nil, r.err
 	}
 	d := decoder{severity: diag.Warning}
-	return d.imports(m), r.err // a newer format may list more imports elsewhere
+	// Return the error along with the imports. The file may have a newer format, which could list more imports in another field.
+	return d.imports(m), r.err
 }
 
 // Importers is like FindImporters, but fails if the imports of any stack can't be read.

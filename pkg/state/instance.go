@@ -52,11 +52,10 @@ func StackIDEnd(instanceID string) string {
 	return id.String()
 }
 
-// NextGeneration returns the generation for the next resource with the given logical ID. A generation is a counter that gives each
-// successive resource a different generated name. The result is 0 if the stack has never had such a resource, and otherwise the highest
-// generation so far plus one.
+// NextGeneration returns the counter from which the generated name of a new resource is derived. Each successive resource with the same
+// logical ID gets a higher counter, and so a different name. The first gets 0, and each later one gets the highest so far plus one.
 //
-// replaced is the resource that is being replaced, or nil. NextGeneration skips a generation whose name suffix already appears in that
+// replaced is the resource that is being replaced, or nil. NextGeneration skips a counter whose name suffix already appears in that
 // resource's physical ID, so that the replacement can't get the same name.
 func (r *Record) NextGeneration(logicalID string, replaced *Resource) int {
 	next := 0
