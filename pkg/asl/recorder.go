@@ -122,7 +122,7 @@ func (r *recorder) seal() {
 	r.mu.Unlock()
 }
 
-// unwritten returns the events that are not written yet. The recorder must be sealed.
+// unwritten returns the history events that are not in the store yet. Call seal first, to stop the goroutine that writes them.
 func (r *recorder) unwritten() []Event {
 	r.pending = r.unrecorded(r.pending)
 	return r.pending

@@ -9,7 +9,7 @@ import (
 	"time"
 )
 
-// run holds the in-memory state of an execution that is running in this executor.
+// run holds what this executor keeps in memory about one running execution of a state machine.
 type run struct {
 	e       *Executor
 	machine *Machine
@@ -22,7 +22,7 @@ type run struct {
 	ctx    context.Context
 	cancel context.CancelCauseFunc
 
-	// woken signals that the current or the next Wait state should end immediately.
+	// woken receives a signal from Executor.Wake. The signal ends the execution's current Wait state at once, or else its next one.
 	woken chan struct{}
 
 	// ended is set once the execution's outcome is stored. The "done" channel is closed later, after the Executor.Ended callback has run.
@@ -72,7 +72,8 @@ func (r *run) drive() {
 	case errors.Is(err, errLost):
 		r.final, r.err = r.e.Store.Get(context.Background(), r.record.ARN)
 	default:
-		// The executor is closed. Store the remaining events, which help to recover the execution.
+		// The executor was closed before the execution ended. Store the history events that are still queued, because they help whoever
+		// recovers the execution.
 		if rest := r.history.unwritten(); len(rest) > 0 {
 			// an error is ignored, because the executor is closing either way
 			_ = r.e.Store.AppendHistory(context.Background(), r.record.ARN, rest)
@@ -80,8 +81,8 @@ func (r *run) drive() {
 		r.err = ErrClosed
 	}
 	if r.err == nil {
-		// Set this flag before r.e.report calls the Executor.Ended callback. Otherwise a caller that the callback wakes would find the
-		// execution still running, and would wait again.
+		// Mark the execution as ended before r.e.report calls the Executor.Ended callback. The callback may wake a goroutine that waits for
+		// this execution. That goroutine would otherwise see the execution as still running, and would wait again.
 		r.ended.Store(true)
 		r.e.report(r.final)
 		r.e.mu.Lock()
@@ -91,7 +92,8 @@ func (r *run) drive() {
 	close(r.done)
 }
 
-// outcome returns the execution's outcome and its final event. The outcome is zero if the execution has not ended.
+// outcome converts the result of running the states (out or err) into the execution's final status and its last history event. The Outcome
+// is zero if the execution has not ended.
 func (r *run) outcome(out doc, last int64, err error) (Outcome, Event) {
 	now := r.e.Clock.Now()
 	o := Outcome{StoppedAt: now}
@@ -135,7 +137,8 @@ func (r *run) outcome(out doc, last int64, err error) (Outcome, Event) {
 // finishAttempts is the maximum number of attempts to store an execution's outcome.
 const finishAttempts = 5
 
-// finish stores the outcome. If another process has already stored one, that outcome wins.
+// finish stores the execution's final status and its last history event. If another process has already ended the execution, finish returns
+// what that process stored.
 func (r *run) finish(o Outcome, end Event) (Execution, error) {
 	delay := 100 * time.Millisecond
 	for attempt := 1; ; attempt++ {
@@ -152,7 +155,8 @@ func (r *run) finish(o Outcome, end Event) (Execution, error) {
 	}
 }
 
-// add records an event of the execution. It fails if the run has been cancelled or the history is full.
+// add appends an event to the execution history, and returns its ID. previous becomes its previousEventId. add fails if r.ctx has been
+// cancelled or the history is full.
 func (r *run) add(previous int64, e Event) (int64, error) {
 	if r.ctx.Err() != nil {
 		return 0, context.Cause(r.ctx)
@@ -162,7 +166,7 @@ func (r *run) add(previous int64, e Event) (int64, error) {
 	return r.history.add(e)
 }
 
-// item is the item that an iteration of a Map works on.
+// item is the array element that one iteration of a Map state processes, with its index.
 type item struct {
 	index int
 	value any

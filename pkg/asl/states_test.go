@@ -77,7 +77,8 @@ func TestAWaitLastsForItsConfiguredDuration(t *testing.T) {
 	}{
 		{`{"Type":"Wait","Seconds":90,"End":true}`, `{}`, 90 * time.Second},
 		{`{"Type":"Wait","SecondsPath":"$.s","End":true}`, `{"s":7}`, 7 * time.Second},
-		{`{"Type":"Wait","SecondsPath":"$.s","End":true}`, `{"s":"1609437600"}`, 1609437600 * time.Second}, // 51 years
+		// a string of digits is accepted, even if it exceeds the maximum for Seconds (this is 51 years)
+		{`{"Type":"Wait","SecondsPath":"$.s","End":true}`, `{"s":"1609437600"}`, 1609437600 * time.Second},
 		{`{"Type":"Wait","SecondsPath":"$$.Execution.Input.s","End":true}`, `{"s":8}`, 8 * time.Second},
 	} {
 		x, events := execute(t, one(test.state), test.input, nil)
@@ -163,7 +164,8 @@ func TestEveryEventFollowsAnEarlierOne(t *testing.T) {
 	for i, e := range events {
 		before := int64(max(i, 0))
 		if i == 1 {
-			before = 0 // as in Step Functions, the first state has no previous event
+			// As in Step Functions, the event for entering the first state has previousEventId 0. It does not point to ExecutionStarted.
+			before = 0
 		}
 		if e.ID != int64(i)+1 || e.PreviousEventID != before {
 			t.Errorf("event %d has id %d and follows %d", i, e.ID, e.PreviousEventID)

@@ -20,7 +20,7 @@ const (
 	StatusAborted   Status = "ABORTED"
 )
 
-// Execution is the record of one execution.
+// Execution describes one execution of a state machine, like the response of DescribeExecution.
 type Execution struct {
 	// ARN is arn:PARTITION:states:REGION:ACCOUNT:execution:MACHINE:NAME. It is unique in a store.
 	ARN string `json:"executionArn"`

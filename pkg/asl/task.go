@@ -65,7 +65,8 @@ func (v *visit) call(of TaskDetails, arguments map[string]any) (any, error) {
 	return v.startExecutionSync(of, arguments)
 }
 
-// taskFailed records the failure of a call and returns it. Other errors, such as a cancellation, are returned without an event.
+// taskFailed adds a TaskFailed or TaskTimedOut event to the history, and returns the failure for Retry and Catch to handle. If err is not a
+// failure of the task, for example a cancellation, it returns err and adds no event.
 func (v *visit) taskFailed(of TaskDetails, err error) error {
 	if errors.Is(err, errTimedOut) {
 		if err := v.add(Event{Type: TaskTimedOut, TaskTimedOut: &TaskErrorDetails{TaskDetails: of, Error: errTimeout}}); err != nil {

@@ -20,7 +20,8 @@ func invoking(fields ...string) string {
 		more(fields) + `}` + catchState(fields) + `}}`
 }
 
-// catchState returns the JSON of a state named "Caught" if one of the task's fields, such as Catch, mentions it. Otherwise it returns "".
+// catchState returns the JSON of a Pass state named "Caught", to be appended to a machine's States. It returns "" unless one of the given
+// JSON fields of the Task state, such as Catch, leads to "Caught".
 func catchState(fields []string) string {
 	if !strings.Contains(more(fields), `"Caught"`) {
 		return ""

@@ -12,7 +12,7 @@ import (
 type template struct {
 	// fill evaluates the template. Its arguments are the state's data and a function that returns the context object.
 	fill func(data any, context func() any) (any, error)
-	// paths are all paths in the template.
+	// paths lists the JSONPaths that the template reads. They are the values of its fields whose names end in ".$".
 	paths []path
 }
 

@@ -18,7 +18,9 @@ func TestATaskWaitsForItsToken(t *testing.T) {
 		"Parameters":{"FunctionName":"f","Payload.$":"$$.Task.Token"},"TimeoutSecondsPath":"$.seconds","End":true}`))
 	for name, test := range map[string]struct {
 		input string
-		after time.Duration // the delay before the callback is sent; if negative, the callback is sent before the function returns
+		// after is the delay before the test calls SendTaskSuccess. If it is negative, the Lambda function makes that call itself, before
+		// it returns.
+		after time.Duration
 		want  string
 	}{
 		"answered by the function itself": {`{"seconds":60}`, -1, `SUCCEEDED {"yes":1}`},
@@ -41,7 +43,9 @@ func TestATaskWaitsForItsToken(t *testing.T) {
 			x := begin(t, e, arn, "x", test.input)
 			synctest.Wait()
 			time.Sleep(test.after)
-			_ = answer() // an error is ignored, because the check below fails if the callback was wrongly rejected
+			// The error is ignored, because some test cases expect SendTaskSuccess to be rejected. The check of the execution's outcome
+			// below covers the rest.
+			_ = answer()
 			if x, err := e.Wait(t.Context(), x.ARN); err != nil || !strings.HasPrefix(summary(x), test.want) {
 				t.Errorf("it ends as %s, %v; want %s", summary(x), err, test.want)
 			}

@@ -22,7 +22,7 @@ type visit struct {
 	item    *item
 	entered int64 // the ID of the StateEntered event
 	since   time.Time
-	last    int64 // the ID of the most recent event
+	last    int64 // last is the ID of the history event that the next event will name as its previousEventId.
 	// timeout is the timeout of a task's current attempt, or 0 if it has none.
 	timeout time.Duration
 	// token is the task token of the current attempt, or "" if the task does not wait for a callback.
@@ -76,7 +76,8 @@ func (v *visit) enter() (doc, string, error) {
 	return out, next, err
 }
 
-// aborted records that the state was aborted because another iteration of the enclosing Map failed.
+// aborted adds an event such as TaskStateAborted to the history, if err says that another iteration of the enclosing Map state has failed.
+// It passes err on to the caller.
 func (v *visit) aborted(err error) error {
 	if errors.Is(err, errSibling) && v.run.ctx.Err() == nil {
 		if e := v.add(Event{Type: EventType(v.state.kind + "StateAborted")}); e != nil {
@@ -86,7 +87,7 @@ func (v *visit) aborted(err error) error {
 	return err
 }
 
-// add records an event and links it to the previous event of this visit.
+// add appends an event to the execution history. Its previousEventId is v.last, which add then sets to the new event's ID.
 func (v *visit) add(e Event) error {
 	id, err := v.run.add(v.last, e)
 	if err == nil {
@@ -100,7 +101,7 @@ func (v *visit) runtime(format string, args ...any) *failure {
 	return &failure{name: errRuntime, cause: fmt.Sprintf("An error occurred while executing the state '%s' (entered at the event id #%d). ", v.state.name, v.entered) + fmt.Sprintf(format, args...)}
 }
 
-// context is the context object ($$).
+// context builds the Step Functions context object, which a JSONPath reads through $$. It is not a Go context.
 func (v *visit) context() any {
 	x := v.run.record
 	c := map[string]any{
@@ -145,7 +146,8 @@ func (v *visit) effective() (any, error) {
 	return v.fill(v.state.parameters, data)
 }
 
-// fill applies a payload template to data. If the template is nil, it returns data unchanged.
+// fill evaluates a field such as Parameters or ResultSelector against data. If t is nil, meaning that the field is absent, it returns data
+// unchanged.
 func (v *visit) fill(t *template, data any) (any, error) {
 	if t == nil {
 		return data, nil
@@ -183,7 +185,7 @@ func (v *visit) put(p *path, result any) (any, error) {
 	return out, nil
 }
 
-// output applies OutputPath and the size limit.
+// output applies the state's OutputPath to data, and encodes the result. It fails if the result exceeds the limit of 256 KiB.
 func (v *visit) output(data any) (doc, error) {
 	data, err := v.filter(v.state.outputPath, data)
 	if err != nil {
@@ -197,8 +199,8 @@ func (v *visit) encodeResult(result any, of string) (doc, error) {
 	return v.encodeWithinLimit(result, "The state/task '"+of+"' returned a result")
 }
 
-// encodeWithinLimit encodes data as JSON, and returns States.DataLimitExceeded if it is too large. The origin parameter is the start of
-// that error's message, and says where the data came from.
+// encodeWithinLimit encodes data as JSON, and returns the error States.DataLimitExceeded if it is too large. origin is a phrase that says
+// where the data came from. The error message begins with it.
 func (v *visit) encodeWithinLimit(data any, origin string) (doc, error) {
 	d, err := newDoc(data)
 	if err != nil {
@@ -210,7 +212,8 @@ func (v *visit) encodeWithinLimit(data any, origin string) (doc, error) {
 	return d, nil
 }
 
-// withRetryAndCatch calls the given function and applies the state's Retry and Catch rules to any failure.
+// withRetryAndCatch calls work, and applies the state's Retry and Catch rules if work fails. It returns the state's output and the name of
+// the next state.
 func (v *visit) withRetryAndCatch(work func() (doc, error)) (doc, string, error) {
 	tried := make([]int, len(v.state.retriers))
 	for {
@@ -253,7 +256,8 @@ func (v *visit) retry(f *failure, tried []int) (time.Duration, bool) {
 	return 0, false
 }
 
-// delay returns the delay after n earlier retries, before jitter is applied. It is rounded down to whole seconds.
+// delay returns how long this Retry rule waits before the next attempt, given that it has already retried n times. The result is rounded
+// down to whole seconds, and does not include jitter.
 func (r retrier) delay(n int) time.Duration {
 	seconds := r.interval.Seconds() * math.Pow(r.backoff, float64(n))
 	limit := time.Duration(maxRetryDelay) * time.Second
@@ -298,7 +302,7 @@ func (v *visit) sleepUntilWoken(d time.Duration) error {
 	return nil
 }
 
-// sleep waits on the executor's clock. If the visit is cancelled first, it returns the cause.
+// sleep waits for d on the executor's clock. If v.ctx is cancelled first, it returns the cause of the cancellation.
 func (v *visit) sleep(d time.Duration) error {
 	if err := v.run.e.Clock.Sleep(v.ctx, d); err != nil {
 		return context.Cause(v.ctx)

@@ -32,9 +32,10 @@ func (s *Stack) DependsOnAmong(selected []*Stack) []string {
 	})
 }
 
-// InOneAccount makes sure that a name does not select stacks in several accounts. The matches parameter has the stacks with that name,
-// construct path or artifact ID. If they are all in one account, it returns them all. Otherwise it returns the single stack with that path
-// or ID, or else an error that lists them. The home parameter is the account of the stacks that don't specify one.
+// InOneAccount makes sure that a name typed by the user does not select stacks in several accounts. matches holds the stacks that have this
+// name as their stack name, construct path or artifact ID. If they are all in one account, InOneAccount returns them all. If not, it
+// returns the one stack whose construct path or artifact ID is the name. If there is not exactly one, it returns an error that lists the
+// matches. home is the account of the stacks that don't specify one.
 func InOneAccount(name string, matches []*Stack, home string) ([]*Stack, error) {
 	account := func(s *Stack) string { return cmp.Or(s.Account, home) }
 	if !slices.ContainsFunc(matches, func(s *Stack) bool { return account(s) != account(matches[0]) }) {
@@ -50,7 +51,8 @@ func InOneAccount(name string, matches []*Stack, home string) ([]*Stack, error) 
 	}}
 }
 
-// withAccounts lists stacks by their paths and accounts.
+// withAccounts formats stacks for an error message, as in "Prod/Web in account 111122223333". home is the account of the stacks that don't
+// specify one.
 func withAccounts(stacks []*Stack, home string) string {
 	var list []string
 	for _, s := range stacks {
@@ -59,12 +61,13 @@ func withAccounts(stacks []*Stack, home string) string {
 	return strings.Join(list, ", ")
 }
 
-// inAccount returns the stacks that are in o.Account. If o.Account is empty, it returns all stacks.
+// inAccount returns the stacks that are in o.Account or that specify no account. If o.Account is empty, it returns all stacks.
 func (o SelectOptions) inAccount(stacks []*Stack) []*Stack {
 	return slices.DeleteFunc(slices.Clone(stacks), func(s *Stack) bool { return o.Account != "" && cmp.Or(s.Account, o.Account) != o.Account })
 }
 
-// narrow takes the stacks that match a pattern, and keeps those that the options Account, OtherAccounts and Unambiguous allow.
+// narrow filters by AWS account the stacks that match a pattern. The fields Account, OtherAccounts and Unambiguous of o decide which stacks
+// remain, and when the match is an error.
 func (o SelectOptions) narrow(pattern string, matches []*Stack) ([]*Stack, error) {
 	if len(matches) == 0 {
 		return nil, nil

@@ -20,7 +20,7 @@ type Assembly struct {
 	// Dir is the directory that contains manifest.json. See ReadFS for an assembly that is not on the disk.
 	Dir     string
 	Version string
-	Stacks  []*Stack // in dependency order; independent stacks in manifest order
+	Stacks  []*Stack // Each stack comes after the stacks that it depends on. Independent stacks keep their order from the manifest.
 	Missing []MissingContext
 
 	files     files
@@ -65,9 +65,10 @@ type Stack struct {
 	deps []*Stack
 	// files maps the S3 key of each of the stack's file assets, including templates, to the asset's local source.
 	files map[string]fileSource
-	// stage is the construct path of the innermost Stage around the stack.
+	// stage is the construct path of the innermost CDK Stage construct that contains the stack.
 	stage string
-	// unbundled holds the IDs of the assets that ReadPartial omitted because the app did not bundle them.
+	// unbundled holds the IDs of the stack's assets for which the CDK app skipped bundling. ReadPartial leaves them out of the stack's
+	// assets.
 	unbundled []string
 }
 

@@ -45,7 +45,8 @@ type destination struct {
 	AssumeRoleARN  string `json:"assumeRoleArn"`
 }
 
-// assets reads one asset manifest. It omits stack templates, because the engine reads those directly from the assembly.
+// assets returns the assets that one asset manifest lists. It omits stack templates, which need no upload because Slipway reads them
+// directly from the cloud assembly.
 func (r *reader) assets(dir, file string, s *Stack) ([]Asset, error) {
 	path, err := resolve(r.root, dir, file, "the asset manifest")
 	if err != nil {
@@ -206,7 +207,7 @@ func badAsset(id, why string) error {
 	}}
 }
 
-// label returns the name of an asset for messages.
+// label returns the name by which error messages refer to an asset: its display name, or else its ID.
 func label(a Asset) string {
 	return cmp.Or(a.DisplayName, a.ID)
 }

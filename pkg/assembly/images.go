@@ -20,7 +20,7 @@ type ImageBuild struct {
 	CacheDisabled                        bool
 }
 
-// Setting is a named value.
+// Setting is one name and value in the settings of an image build, such as a Docker build argument.
 type Setting struct{ Name, Value string }
 
 // CacheOption is a BuildKit cache location.
@@ -29,7 +29,7 @@ type CacheOption struct {
 	Params []Setting
 }
 
-// imageSource is the source of an image asset.
+// imageSource holds the Docker build settings in the "source" object of an image asset in an asset manifest.
 type imageSource struct {
 	Args          ordered[scalar] `json:"dockerBuildArgs"`
 	Contexts      ordered[scalar] `json:"dockerBuildContexts"`
@@ -50,7 +50,8 @@ type cacheOption struct {
 	Params ordered[scalar] `json:"params"`
 }
 
-// scalar is a string that also accepts a JSON number or boolean, which an app in an untyped language may write.
+// scalar is a string that can also be decoded from a JSON number or boolean. A CDK app in a language such as Python may write 5 where "5"
+// is expected.
 type scalar string
 
 // UnmarshalJSON implements json.Unmarshaler.

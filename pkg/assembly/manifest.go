@@ -32,7 +32,7 @@ const (
 	typeAssembly = "cdk:cloud-assembly"
 )
 
-// manifest is manifest.json. The order of artifacts is kept: it is the order in which the app defined them.
+// manifest is the content of a cloud assembly's manifest.json. Its artifacts stay in the order in which the CDK app defined them.
 type manifest struct {
 	Version           string             `json:"version"`
 	MinimumCLIVersion string             `json:"minimumCliVersion"`
@@ -50,7 +50,8 @@ type artifact struct {
 	AdditionalMetadata string                   `json:"additionalMetadataFile"`
 }
 
-// artifactProperties combines the properties of the artifact types that are read.
+// artifactProperties is the "properties" object of an artifact in manifest.json. One struct serves for stacks, asset manifests and nested
+// assemblies.
 type artifactProperties struct {
 	// Properties of a stack artifact.
 	TemplateFile          string            `json:"templateFile"`
@@ -72,7 +73,7 @@ type metadataEntry struct {
 	Trace json.RawMessage `json:"trace"`
 }
 
-// ordered is a JSON object that keeps its key order.
+// ordered holds the keys and values of a JSON object, in the order in which they appear in the file.
 type ordered[T any] []keyValue[T]
 
 type keyValue[T any] struct {

@@ -8,16 +8,15 @@ import (
 	"strings"
 )
 
-// Nested finds the stacks that are nested inside a nested stack, and returns the paths of their templates by logical ID. The s parameter is
-// the root stack. The path and body parameters are the nested stack's template. Nested fails if a template is missing or outside the
-// assembly.
+// Nested returns the template paths of the stacks that a nested stack itself contains, by logical ID. path and body are the file name and
+// the content of the nested stack's template. s is the top-level stack. Nested fails if a template is missing or outside the assembly.
 func (a *Assembly) Nested(s *Stack, path string, body []byte) (map[string]string, error) {
 	r := reader{root: a.Dir, files: a.files}
-	// At every depth, the CDK's paths are relative to the directory of the root stack's template.
+	// However deeply a stack is nested, the CDK writes its template's path relative to the directory of the top-level stack's template.
 	return r.nestedTemplates(filepath.Dir(s.TemplatePath), &Stack{TemplatePath: path, Template: body, files: s.files})
 }
 
-// fileSource is the source of a file asset: a path that is relative to the directory of its manifest.
+// fileSource says where a file asset is in the cloud assembly. path is relative to dir, the directory of the asset manifest.
 type fileSource struct{ dir, path string }
 
 // sourceAt returns the local file that a nested stack's TemplateURL refers to. The URL is an expression such as Fn::Join. sourceAt searches

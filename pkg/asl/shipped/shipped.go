@@ -8,7 +8,7 @@ import (
 	"github.com/slipway-cdk/slipway/statemachine"
 )
 
-// Names contains the function names and state machine ARNs of the environment in which the machines run.
+// Names holds the Lambda function names and the state machine ARNs that fill the placeholders in Slipway's state machine definitions.
 type Names struct {
 	Planner, Provisioner, Publisher, Janitor string
 	Run, Settle                              string
