@@ -32,9 +32,12 @@ const planCap = 10 * time.Second
 // refusedTemplates maps the templates whose plan must fail to a substring of the expected error.
 func refusedTemplates() map[string]string {
 	const (
-		null   = "Fn::GetAZs: null is not allowed here"                    // CloudFormation: null values are not allowed in templates
-		module = "the resource's Type is not a type name: found an object" // the template uses a Rain module, and has not been packaged with Rain
-		embed  = "must be a string"                                        // the template uses {"Rain::Embed": file}, and has not been packaged with Rain
+		// CloudFormation rejects these templates too, because null values are not allowed in templates.
+		null = "Fn::GetAZs: null is not allowed here"
+		// These templates use a module of Rain, the CloudFormation CLI tool, and have not been packaged with that tool.
+		module = "the resource's Type is not a type name: found an object"
+		// These templates use the directive {"Rain::Embed": file} of the Rain CLI, and have not been packaged with that tool.
+		embed = "must be a string"
 	)
 	return map[string]string{
 		// CloudFormation also rejects this template with its default parameters.
@@ -63,7 +66,7 @@ func refusedTemplates() map[string]string {
 		"aws-cloudformation-templates--VPCPeering-Requester.main.cfn": "the template of the nested stack is not in the cloud assembly",
 		// The template's own placeholder, subnet-abc123, is too short for AWS.
 		"sam--function_with_file_system_config": "needs at least 15 characters, has 13",
-		// This template has made-up values from a test of the SAM translator.
+		// This template comes from a test of the SAM translator, and has made-up property values that are not valid.
 		"sam--graphqlapi_api_cache": "must be one of",
 	}
 }
@@ -76,7 +79,7 @@ func undeployable() map[string]string {
 	}
 }
 
-// templateTrip takes one template through plan, deploy and destroy.
+// templateTrip is a test fixture that plans, deploys and destroys one template.
 type templateTrip struct {
 	t     *testing.T
 	plane *Plane
@@ -119,8 +122,8 @@ func TestRealTemplatesPlanOrAreRefusedAndDeploy(t *testing.T) {
 
 const deployedWhole = "deployed, destroyed"
 
-// run plans a template and executes the plan. mustRefuse is a substring of the error expected from planning, and mustFail of the error
-// expected from the deploy. Each is "" if that step must succeed.
+// run plans a template and deploys it. If planning is expected to fail, mustRefuse is a substring of its error. If the deploy is expected
+// to fail, mustFail is a substring of its error. Otherwise these arguments are "".
 func (trip *templateTrip) run(file, mustRefuse, mustFail string) (planned bool) {
 	t := trip.t
 	body, err := os.ReadFile(file)
@@ -170,7 +173,8 @@ func (trip *templateTrip) changes(h runlog.Header) int {
 	return len(views[0].Changes)
 }
 
-// deployAndDestroy deploys and destroys a planned template, and says how far it got.
+// deployAndDestroy deploys a template that is expected to create "want" resources, and then destroys it. It returns the outcome as text,
+// such as "failed: REASON".
 func (trip *templateTrip) deployAndDestroy(want int) string {
 	t := trip.t
 	p := trip.plane
@@ -248,7 +252,8 @@ func secretsOf(tmpl *template.Template) map[string]any {
 
 var missingExport = regexp.MustCompile(`^no stack exports (.+)$`)
 
-// missingExports returns the names of the exports that a plan run did not find.
+// missingExports returns the names of the exports that a template imports but that don't exist. It takes them from the errors of the run
+// that planned the template.
 func missingExports(h runlog.Header) []string {
 	var names []string
 	for _, d := range h.Diagnostics {
@@ -259,7 +264,7 @@ func missingExports(h runlog.Header) []string {
 	return names
 }
 
-// export deploys a stack that exports the names.
+// export deploys a helper stack with an export for each of the given names, so that the template under test can import them.
 func (trip *templateTrip) export(names []string) {
 	outputs := map[string]any{}
 	for i, name := range names {

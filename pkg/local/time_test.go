@@ -25,7 +25,7 @@ func (c *machineClock) Now() time.Time { return time.Now().Round(0).Add(time.Dur
 
 func (c *machineClock) set(by time.Duration) { c.by.Add(int64(by)) }
 
-// threeNames returns a stack of parameters that have the given value.
+// threeNames returns an app with three SSM parameters that all have the given value. They are deployed one after another.
 func threeNames(t *testing.T, value string) *assembly.Assembly {
 	name := func() object { return resource("AWS::SSM::Parameter", object{"Type": "String", "Value": value}) }
 	return writeApp(t, map[string]object{"Shop": {"Resources": object{
@@ -89,7 +89,8 @@ func TestAClockThatGoesBackInARunDoesNoHarm(t *testing.T) {
 
 func TestAnInstantSandboxDoesNotShortenFunctionTimeouts(t *testing.T) {
 	p := openPlane(t, Options{Dir: t.TempDir(), WrapProvider: through(func(_ string, _ provider.Request, call func() (provider.Progress, error)) (provider.Progress, error) {
-		// This provider call outlasts any of the engine's waits, which an instant sandbox shortens. It must not time out.
+		// When simulated operations are instant, the engine shortens its own waits to less than this sleep. The timeout of a provider call
+		// must not shrink with them, so this call must still succeed.
 		time.Sleep(60 * time.Millisecond)
 		return call()
 	})})

@@ -12,14 +12,14 @@ import (
 // Explain adds advice to an error that an unwritable folder has caused. It returns other errors unchanged.
 func (p *Plane) Explain(err error) error { return localdir.Explain(p.dir, err) }
 
-// unwritable reports whether an error comes from a folder that can't be written to.
+// unwritable reports whether err was caused by a failure to write to the --local directory, such as a full disk.
 func (p *Plane) unwritable(err error) bool {
 	var explained *localdir.Unwritable
 	return errors.As(p.Explain(err), &explained)
 }
 
-// bucket wraps the local directory that stands in for an asset bucket. If an asset can't be written, it adds advice to the error. That
-// can't be done later, because the run stores only the error's text and not its type.
+// bucket wraps the local directory that stands in for an asset bucket. If an asset can't be written, bucket adds advice to the error at
+// once. The CLI can't add it later, because only the error's text is stored, and not its Go type.
 type bucket struct {
 	asset.LocalBucket
 	dir string

@@ -84,7 +84,8 @@ func (f facts) SecretString(ctx context.Context, in secret.Where, id, stage, ver
 	return text, missing(err, stage+version)
 }
 
-// missing converts an error from the sandbox to secret.ErrNotFound. version is the requested version, or "" for the latest.
+// missing wraps secret.ErrNotFound if the simulated AWS has rejected the read of a secret or an SSM parameter. It returns other errors
+// unchanged. version is the version that was requested, or "" for the latest.
 func missing(err error, version string) error {
 	var sandboxErr *sandbox.Refusal
 	if errors.As(err, &sandboxErr) && version != "" {

@@ -15,7 +15,7 @@ type Group struct {
 	working bool
 }
 
-// NewGroup returns a Group for a database from Open.
+// NewGroup returns a Group, which combines concurrent writes into one transaction. db must have been opened with Open.
 func NewGroup(db *sql.DB) *Group { return &Group{db: db} }
 
 // maxBatch is the maximum number of writes in one transaction.

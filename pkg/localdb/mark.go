@@ -17,8 +17,8 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/format"
 )
 
-// Mark identifies a kind of SQLite file by the application ID and the user version in its header
-// (https://www.sqlite.org/fileformat.html#application_id).
+// Mark describes how to recognize one of Slipway's SQLite databases: by the application ID and the schema version (user_version) in the
+// file's header (https://www.sqlite.org/fileformat.html#application_id).
 type Mark struct {
 	Application int32
 	// Newest is the schema version that this program writes. It is also the highest version that this program can read.
@@ -130,7 +130,7 @@ func (m Mark) Version(ctx context.Context, path string, c Conn) (version int, ma
 	return version, version == m.Newest && application == m.Application, m.checkVersion(path, version)
 }
 
-// Set writes this kind's application ID and newest version to a file.
+// Set writes m.Application and the schema version m.Newest to the header of an SQLite database.
 func (m Mark) Set(ctx context.Context, c Conn) error {
 	for name, value := range map[string]int{"user_version": m.Newest, "application_id": int(m.Application)} {
 		if _, err := c.ExecContext(ctx, fmt.Sprintf("PRAGMA %s = %d", name, value)); err != nil {
@@ -153,7 +153,7 @@ const (
 
 func (h *head) number(at int) int32 { return int32(binary.BigEndian.Uint32(h[at:])) }
 
-// size returns the minimum size of the file in bytes, according to the header.
+// size returns how many bytes the SQLite file must at least have, from the page size and page count in its header.
 func (h *head) size() int64 {
 	page := int64(binary.BigEndian.Uint16(h[pageSizeAt:]))
 	if page == 1 {

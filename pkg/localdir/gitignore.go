@@ -56,7 +56,7 @@ func exists(path string) (bool, error) {
 	return err == nil, err
 }
 
-// onlyOurs reports whether the folder is empty or contains only Slipway's files.
+// onlyOurs reports whether dir is empty or contains only files that Slipway has created.
 func onlyOurs(dir string) (bool, error) {
 	entries, err := os.ReadDir(dir)
 	if err != nil {
@@ -68,7 +68,8 @@ func onlyOurs(dir string) (bool, error) {
 		case slices.ContainsFunc([]string{Database, Simulation, Key, lockName}, func(own string) bool { return strings.HasPrefix(name, own) }):
 			certain = true
 		case name == Assets, name == Logs, name == Processes, name == Rollouts, strings.HasPrefix(name, ignore):
-			// Slipway uses these names, but they are too common to prove that the folder is Slipway's.
+			// Slipway creates entries with these names, such as "logs", but so might a user. They don't prove that the directory belongs to
+			// Slipway.
 		default:
 			return false, nil
 		}

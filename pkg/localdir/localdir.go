@@ -27,7 +27,7 @@ const (
 	Logs = "logs"
 	// Processes holds the files that identify running processes.
 	Processes = "processes"
-	// Rollouts holds the assemblies of open rollouts.
+	// Rollouts is the subdirectory with the cloud assemblies of unfinished rollouts (deploys to several environments in sequence).
 	Rollouts = "rollouts"
 
 	lockName = "folder.lock"
@@ -41,7 +41,8 @@ const (
 	lockRetryDelay = 10 * time.Millisecond
 )
 
-// Folder is a directory that is in use. Any number of processes can use it at once, and it can't be reset while they do.
+// Folder is an open --local directory, on which this process holds a shared lock. Any number of processes can open the directory at once.
+// StartOver can't reset it while any of them has it open.
 type Folder struct{ lock *flock.Flock }
 
 // Open creates the folder if necessary (mode 0700), keeps it out of Git, and completes an interrupted StartOver. The folder is in use until
@@ -73,7 +74,7 @@ func Open(ctx context.Context, dir string) (*Folder, error) {
 	}
 }
 
-// Close ends the use of the folder.
+// Close releases this process's shared lock on the directory.
 func (f *Folder) Close() error { return f.lock.Unlock() }
 
 // withExclusiveLock calls f while no other process uses the folder. It waits for the lock until ctx ends.

@@ -11,8 +11,8 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/diag"
 )
 
-// discarded is the name to which StartOver renames the database, as the first step of a reset. From then on the reset counts as done: if
-// the process dies, the next Open completes it. A rename also works on a full disk.
+// discarded is the name to which StartOver renames the database, as the first step of resetting the --local directory. The rename commits
+// the reset: if the process dies afterwards, the next Open completes it. Unlike a write, a rename also works on a full disk.
 const discarded = Database + ".discarded"
 
 // lockTimeout is how long StartOver waits for read-only commands to finish.
@@ -43,8 +43,8 @@ func startOver(ctx context.Context, dir string, lockTimeout time.Duration) error
 	return err
 }
 
-// finish completes a reset by deleting the folder's files. The discarded database is deleted last, because its presence marks the reset as
-// unfinished. The caller must hold the exclusive lock.
+// finish completes a reset of the --local directory by deleting its files. It deletes the renamed old database last, because that file's
+// presence shows that the reset is unfinished. The caller must hold the exclusive lock.
 func finish(dir string) error {
 	names := []string{Key}
 	for _, db := range []string{Database, Simulation} {

@@ -66,12 +66,12 @@ func full(err error) bool {
 	return slices.ContainsFunc(noRoom(), func(e error) bool { return errors.Is(err, e) })
 }
 
-// damaged reports whether err is a generic I/O error from SQLite. The cause may be a broken disk, but is just as likely to be a quota or a
-// limit.
+// damaged reports whether err is a generic I/O error from SQLite. Despite this function's name, the cause is just as likely to be a disk
+// quota or a limit as a broken disk.
 func damaged(err error) bool { return sqliteCode(err)&0xff == sqlite3.SQLITE_IOERR }
 
-// forbidden reports whether err means that the user may not write to the folder or a file in it. A permission error can have causes other
-// than the folder. It therefore counts only if it comes from SQLite, or if "file" says that the error names a file.
+// forbidden reports whether err means that the user may not write to the --local directory or a file in it. Not every permission error
+// concerns that directory. The error must therefore either come from SQLite, or name a file. The argument "file" says whether it names one.
 func forbidden(err error, file bool) bool {
 	switch sqliteCode(err) & 0xff {
 	case sqlite3.SQLITE_READONLY, sqlite3.SQLITE_PERM, sqlite3.SQLITE_CANTOPEN:
@@ -80,7 +80,7 @@ func forbidden(err error, file bool) bool {
 	return file && (errors.Is(err, fs.ErrPermission) || errors.Is(err, syscall.EROFS))
 }
 
-// sqliteCode is the extended result code of an error of SQLite, 0 for any other error.
+// sqliteCode returns the extended result code of an SQLite error, or 0 for any other error.
 func sqliteCode(err error) int {
 	var e *sqlite.Error
 	if !errors.As(err, &e) {
@@ -102,7 +102,7 @@ func fileOf(err error) string {
 	return ""
 }
 
-// concerns reports whether a path is inside the folder, or is one of the folder's parent directories.
+// concerns reports whether the path "file" is inside dir, or is one of dir's parent directories.
 func concerns(dir, file string) bool {
 	dir, err := filepath.Abs(dir)
 	if err != nil {

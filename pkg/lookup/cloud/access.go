@@ -40,10 +40,11 @@ func (p *environment) String() string {
 	return s
 }
 
-// caller is the identity behind the caller's credentials.
+// caller holds the AWS account and partition of the user's own credentials.
 type caller struct{ account, partition string }
 
-// access gets the credentials for each environment. It caches the caller's identity and each assumed role.
+// access gets the credentials for context lookups in each account and region. It caches the identity of the user's own credentials, and the
+// credentials of each role that it has assumed.
 type access struct {
 	config  func(context.Context) (aws.Config, error)
 	notify  func(string)
@@ -55,7 +56,7 @@ type access struct {
 	sessions map[string]*assumed
 }
 
-// base is the caller's configuration.
+// base returns the AWS configuration with the user's own credentials. It loads the configuration on first use.
 func (a *access) base(ctx context.Context) (aws.Config, error) {
 	a.mu.Lock()
 	defer a.mu.Unlock()
@@ -226,8 +227,8 @@ func fetch(ctx context.Context, client *sts.Client, input *sts.AssumeRoleInput) 
 	}, nil
 }
 
-// assumeRoleInput builds the AssumeRole request for a lookup role. The query may give additional options, under the parameter names of the
-// STS API. All session tags are marked as transitive, as in the CDK CLI.
+// assumeRoleInput builds the AssumeRole request for the CDK's lookup role. The app may add STS parameters, such as Tags, in the query's
+// assumeRoleAdditionalOptions. All session tags are marked as transitive, as in the CDK CLI.
 func assumeRoleInput(role string, query roleQuery) (*sts.AssumeRoleInput, error) {
 	for _, ours := range []string{"RoleArn", "ExternalId"} {
 		if _, ok := query.AssumeRoleAdditionalOptions[ours]; ok {

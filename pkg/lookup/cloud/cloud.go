@@ -55,7 +55,8 @@ func New(o Options) *Lookups {
 	return l
 }
 
-// Kinds returns the registered kinds of lookup, sorted. The list includes kinds that are registered only to return a specific error.
+// Kinds returns the sorted names of the registered context lookups, such as "vpc-provider". It includes lookups that are not supported, and
+// are registered only to return an error that explains why.
 func (l *Lookups) Kinds() []string { return l.registry.Kinds() }
 
 // Lookup performs q. If nothing matches and the query sets ignoreErrorOnMissingContext, Lookup returns the query's dummyValue. Error
@@ -82,7 +83,7 @@ func (l *Lookups) Identity(ctx context.Context) (account, region string, err err
 	return identity.account, cfg.Region, err
 }
 
-// lookupFunc performs one kind of lookup in an environment.
+// lookupFunc performs one kind of CDK context lookup, such as finding a VPC, in a given account and region.
 type lookupFunc func(ctx context.Context, in *environment, q lookup.Query) (any, error)
 
 func (l *Lookups) runLookup(ctx context.Context, q lookup.Query, f lookupFunc) (any, error) {
@@ -103,7 +104,7 @@ func (l *Lookups) runLookup(ctx context.Context, q lookup.Query, f lookupFunc) (
 	return v, nil
 }
 
-// notices serializes messages for the user, and drops duplicates.
+// notices emits messages for the user one at a time, and drops duplicates.
 type notices struct {
 	mu   sync.Mutex
 	seen map[string]bool

@@ -24,7 +24,7 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/lookup"
 )
 
-// account is an account on an emulator, with a Lookups that queries it.
+// account is a test account on an AWS emulator. The embedded Lookups performs CDK context lookups in that account.
 type account struct {
 	*Lookups
 	cfg aws.Config
@@ -69,7 +69,7 @@ func must[T any](t *testing.T) func(T, error) T {
 	}
 }
 
-// network is a VPC with a public and an isolated subnet.
+// network holds the IDs of a test VPC and its parts: a public and an isolated subnet, two route tables and a security group.
 type network struct{ vpc, public, isolated, main, routed, group string }
 
 func (a *account) network(t *testing.T) network {
