@@ -9,7 +9,7 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/sandbox/published"
 )
 
-// ForThisRun wraps a lookup result that is valid for one run only and must not be cached.
+// ForThisRun wraps a lookup result that may be used only for the current synthesis. It must not be cached for later ones.
 type ForThisRun struct{ Value any }
 
 // Local returns the registry for runs without an AWS account. The availability-zones lookup returns the sandbox's zones, {region}a to

@@ -10,11 +10,11 @@ import (
 	"slices"
 )
 
-// Query is one lookup from the manifest's "missing" list.
+// Query is one context lookup that a CDK app needs. It comes from the list "missing" in the manifest of the app's cloud assembly.
 type Query struct {
 	// Kind names the provider: "availability-zones", "vpc-provider", …
 	Kind string
-	// Account and Region come from the query, and default to those of the run.
+	// Account and Region say where to perform the lookup. If the app's query omits them, they are the ones that the app is synthesized for.
 	Account string
 	Region  string
 	// Props are all properties of the query, account and region included.
@@ -44,14 +44,14 @@ func Kinds() []string {
 	}
 }
 
-// Registry holds a provider for each kind. The zero value holds none.
+// Registry holds a Provider for each kind of context lookup, such as "vpc-provider". The zero value is an empty registry.
 type Registry struct {
 	providers map[string]Provider
 	// why is an optional function that builds the error for a kind without a provider. The default is a plain *UnavailableError.
 	why func(kind string) error
 }
 
-// Register sets the provider of a kind. It must not be called concurrently with Lookup.
+// Register sets the Provider that performs one kind of lookup, such as "vpc-provider". It must not be called concurrently with Lookup.
 func (r *Registry) Register(kind string, p Provider) {
 	if r.providers == nil {
 		r.providers = map[string]Provider{}

@@ -55,7 +55,7 @@ func (em *emulated) put(ctx context.Context, key, body string) error {
 	return err
 }
 
-// expand runs an expansion to completion, as a run does.
+// expand runs a template's macros in the same way as a deploy: it starts them, polls until they finish, and deletes the temporary stack.
 func (em *emulated) expand(ctx context.Context, body string, h macro.Handle) (string, error) {
 	req := macro.Request{Stack: "Shop", Body: []byte(body), Key: "slipway/templates/x.json"}
 	if err := em.put(ctx, req.Key, body); err != nil {

@@ -17,7 +17,8 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/diag"
 )
 
-// Bounds of an expansion (https://docs.aws.amazon.com/AWSCloudFormation/latest/UserGuide/cloudformation-limits.html).
+// These are the limits for running a template's macros
+// (https://docs.aws.amazon.com/AWSCloudFormation/latest/UserGuide/cloudformation-limits.html).
 const (
 	// MaxInline is the maximum size in bytes of a template that is sent as TemplateBody.
 	MaxInline = 51_200
@@ -69,22 +70,22 @@ func NewHandle(id string, attempt int, started time.Time) Handle {
 	return Handle{Version: handleVersion, StackName: stackPrefix + hex.EncodeToString(sum[:8]), Started: started, Attempt: attempt}
 }
 
-// Status is the status of an expansion.
+// Status says how far CloudFormation has got with running a template's macros.
 type Status int
 
 const (
-	// Running means that the caller should poll again after Wait.
+	// Running means that the macros have not finished. The caller should poll again after the delay in Progress.Wait.
 	Running Status = iota
 	// Absent means that there is no change set. Either Start has not created it yet, or another process has finished the expansion and deleted
 	// the change set.
 	Absent
 	// Refused means that AWS::EarlyValidation rejected the change set. Another attempt may succeed.
 	Refused
-	// Done means that Body is the expanded template.
+	// Done means that the macros have finished. Progress.Body then holds the processed template.
 	Done
 )
 
-// Progress is the result of one step of an expansion.
+// Progress is the result of Start or Poll. It says whether the template's macros have finished.
 type Progress struct {
 	Status Status
 	Body   []byte
@@ -97,14 +98,16 @@ type Progress struct {
 // URL, the caller may retry the step.
 type Expander struct {
 	CloudFormation CloudFormation
-	// Templates may be nil. A template larger than MaxInline is then an error.
+	// Templates provides the URLs of templates that are too large to send inline (over MaxInline bytes). If it is nil, such a template is
+	// an error.
 	Templates Templates
 	Clock     clock.Clock
 	// Denied is the advice to give when access is denied. The default advice is to grant the required IAM actions.
 	Denied string
 }
 
-// Start creates the change set of an attempt. It is idempotent, and succeeds if the change set already exists.
+// Start creates the temporary change set that makes CloudFormation run a template's macros. It is idempotent, and succeeds if the change
+// set already exists.
 func (e *Expander) Start(ctx context.Context, req Request, h Handle) (Progress, error) {
 	if len(req.Body) > MaxTemplate {
 		return Progress{}, problem(req, "the template is too large for its macros",
@@ -154,7 +157,8 @@ func (e *Expander) Start(ctx context.Context, req Request, h Handle) (Progress, 
 	return Progress{}, problem(req, "CloudFormation does not run the macros", detail, e.nextFor(err))
 }
 
-// Discard deletes an attempt's temporary stack, even if ctx is cancelled. It succeeds if the stack does not exist.
+// Discard deletes the temporary stack that was created to run a template's macros, even if ctx is cancelled. It succeeds if the stack does
+// not exist.
 func (e *Expander) Discard(ctx context.Context, h Handle) error {
 	ctx, cancel := context.WithTimeout(context.WithoutCancel(ctx), cleanupTime)
 	defer cancel()

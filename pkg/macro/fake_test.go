@@ -15,7 +15,7 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/macro/macrotest"
 )
 
-// addresses is a fake macro.Templates.
+// addresses is a fake macro.Templates, the interface that provides URLs for large templates.
 type addresses struct{ err error }
 
 func (a *addresses) URL(_ context.Context, key string) (string, error) {
@@ -58,7 +58,8 @@ func (b *bench) around(_ context.Context, call string, do func() error) error {
 	return do()
 }
 
-// expand runs an expansion to completion, like a caller that stores its Handle.
+// expand runs a template's macros to completion. Like a real caller, it keeps the macro.Handle that identifies the attempt, and starts a
+// new attempt if CloudFormation rejects the change set.
 func (b *bench) expand(ctx context.Context, req macro.Request) ([]byte, error) {
 	h := macro.NewHandle("id", 1, b.clock.Now())
 	p := macro.Progress{Status: macro.Absent}

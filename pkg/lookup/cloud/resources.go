@@ -159,7 +159,7 @@ func matches(properties, want map[string]any) bool {
 	return true
 }
 
-// at is the value at a dotted path.
+// at returns the property at a dotted path, such as "Endpoint.Address", and whether it exists.
 func at(properties map[string]any, path string) (any, bool) {
 	return jsonvalue.Field(properties, strings.Split(path, ".")...)
 }

@@ -31,7 +31,7 @@ func Read(ctx context.Context, store objectstore.Store, keys ...string) context.
 	})
 }
 
-// Look is like Read, but prefetches only the metadata, for Head.
+// Look prefetches only the metadata of objects. The next Store.Head call for each key, with the returned context, uses the result.
 func Look(ctx context.Context, store objectstore.Store, keys ...string) context.Context {
 	return start(ctx, store, keys, metadataKey, func(s objectstore.Store, key string, into *prefetch) {
 		into.object.Info, into.err = s.Head(ctx, key)
@@ -46,7 +46,7 @@ func List(ctx context.Context, store objectstore.Store, prefix string) context.C
 	})
 }
 
-// Wait waits for the reads that were started by the latest prefetch call (Read, Look or List) that produced ctx.
+// Wait waits until the reads that one call to Read, Look or List has started are finished. ctx must be the context that the call returned.
 func Wait(ctx context.Context) {
 	q := prefetchesOf(ctx)
 	if q == nil {

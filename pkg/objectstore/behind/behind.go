@@ -39,7 +39,7 @@ type Kind int
 const (
 	// A Shared object is also written by other processes.
 	Shared = Kind(layout.Shared)
-	// A Note is written without the caller needing to know whether it already exists.
+	// A Note is an object whose writer does not need to know whether it already existed. It can therefore be written in the background.
 	Note = Kind(layout.Note)
 	// A Document is written only once.
 	Document = Kind(layout.Document)
@@ -47,17 +47,17 @@ const (
 	Own = Kind(layout.Own)
 	// A Head is a run's root object, through which readers find the run's other objects.
 	Head = Kind(layout.Head)
-	// Last is a run's final event.
+	// A Last object holds the final event of a run.
 	Last = Kind(layout.Last)
 	// A Private file is read only by the run that it belongs to.
 	Private = Kind(layout.Private)
-	// A Sign is a signal to a run. Other processes may write it.
+	// A Sign is an object whose purpose is to send a signal to a run. Other processes may write it.
 	Sign = Kind(layout.Sign)
-	// A Lock protects a group of Guarded files.
+	// A Lock is a lock file. A process must hold it in order to write the files (of kind Guarded) that it protects.
 	Lock = Kind(layout.Lock)
-	// A Guarded file is written only while its Lock is held.
+	// A Guarded file is protected by a lock file (kind Lock), and is written only while that lock is held.
 	Guarded = Kind(layout.Guarded)
-	// A Listed file is one that nothing else depends on.
+	// A Listed file is one that no other object refers to. Its writes don't wait for the pending writes of other keys.
 	Listed = Kind(layout.Listed)
 )
 
@@ -70,7 +70,8 @@ const (
 	maxConcurrentWrites = 128
 )
 
-// Store is an object store that writes the process's own objects in the background. Create one with New. It is safe for concurrent use.
+// Store wraps an object store, and performs some writes in the background: those of objects that only this process writes. Create one with
+// New. It is safe for concurrent use.
 type Store struct {
 	objectstore.Store
 	*writer
@@ -89,32 +90,36 @@ type writer struct {
 	mu sync.Mutex
 	// lastSeq is the sequence number of the latest write. A write gets its number once its content can no longer change.
 	lastSeq int
-	// "open" lists the numbered writes that are not stored yet. "heads" lists the pending writes of runs' root objects, which have no number
-	// yet because more changes can still be merged into them.
+	// "open" lists the writes that have a sequence number but are not stored yet. "heads" lists the pending writes of each run's root
+	// object. Those have no sequence number yet, because more changes can still be merged into them.
 	open, heads []*write
-	// latest has the last numbered write of each key.
+	// latest maps each key to its most recent write that has been given a sequence number.
 	latest map[string]*write
-	// objects counts the calls of newObject.
+	// objects counts the calls of newObject, which uses the count to generate unique ETags.
 	objects int
 	// owned has the objects that this process created and will write again.
 	owned map[string]*object
-	// written has the keys of the Document, Note and Sign objects that this process has already written.
+	// written has the keys that this process has already written, for the kinds Document, Note and Sign. With it, a second create of a key
+	// can be rejected without a request to the store.
 	written map[string]bool
 	// runCreatedAt has the creation time of each run that this process created.
 	runCreatedAt map[string]time.Time
-	// takenOver has the runs that another process has written to. "independent" has the runs whose writes don't block any other writes.
+	// takenOver is the set of runs that another process has written to. "independent" is the set of runs whose pending writes no other
+	// write has to wait for.
 	takenOver, independent map[string]bool
-	// held are the runs whose writes are kept in memory.
+	// held has an in-memory buffer for each run whose writes are being held back from the store.
 	held map[string]*hold
-	// batch buffers the writes of all runs that are not in the "held" map. It is nil unless the Batch method has started a batch.
+	// batch buffers the writes of every run that has no buffer of its own in the "held" map. It is nil unless the Batch method has started
+	// a batch.
 	batch *hold
-	// private is the set of runs that have files of kind Private.
+	// private is the set of runs that have written a file that only they read (kind Private).
 	private map[string]bool
 	// failed holds the error of a background write until that error is returned to a caller.
 	failed error
 	// failures has the error of each run's first failed write.
 	failures map[string]error
-	// lastCreateSeq is the sequence number of the latest write that created an object in the "owned" map, of kind Head or Own.
+	// lastCreateSeq is the sequence number of the latest write that created a run's root object (kind Head) or an object of kind Own. Both
+	// are objects that this process will write again.
 	lastCreateSeq int
 	// guards has the locks that this process holds, keyed by the group of files that each lock protects.
 	guards map[string]*guard
@@ -122,7 +127,7 @@ type writer struct {
 	signalReadAt map[string]time.Time
 	// unlockedReads caches the lock-protected (Guarded) files that were read without holding their lock.
 	unlockedReads map[string]cachedObject
-	// changed is the time at which this process last wrote a Guarded file.
+	// changed is the time at which this process last wrote a file that is protected by a lock.
 	changed time.Time
 	// snapshot caches the objects that were read with a context from fresh.Snapshot (see snapshot.go).
 	snapshot map[string]cachedObject
@@ -133,12 +138,14 @@ type writer struct {
 // object is an object that this process has created and will write again.
 type object struct {
 	etag string // the ETag in the store
-	next *write // for a Head object, the pending write into which new changes are merged
+	// next is the pending write into which new changes are merged. It is used only for a run's root object (kind Head).
+	next *write
 	// tag is the ETag that callers see. It represents this process's latest write, even if that write is not stored yet.
 	tag string
 }
 
-// newObject returns an object with a unique tag. Even a later object with the same key gets a different tag. The caller holds mu.
+// newObject returns an object with a made-up ETag that is unique in this process. Even a later object with the same key gets a different
+// one. The caller holds mu.
 func (s *writer) newObject() *object {
 	s.objects++
 	return &object{tag: fmt.Sprintf(`"behind-%d"`, s.objects)}
@@ -200,7 +207,7 @@ func (s *Store) Put(ctx context.Context, key string, body []byte, cond objectsto
 	return w.of.tag, nil
 }
 
-// waits reports whether the caller has to wait for a write.
+// waits reports whether a write must be synchronous. If it returns false, the write can happen in the background.
 func (s *writer) waits(kind Kind, run, key string, cond objectstore.Condition) bool {
 	s.mu.Lock()
 	defer s.mu.Unlock()
@@ -257,8 +264,8 @@ func (s *writer) awaitEarlierWrites(ctx context.Context, kind Kind, key string) 
 	}
 	if kind == Private {
 		_, run := s.kind(key)
-		// Only this run reads the file, so a failed write of another run does not matter. Leave such an error pending (await does, wait does
-		// not), so that it is still returned to a caller that may be affected.
+		// Only the run that owns this file reads it, so a failed background write of another run does not matter here. Call s.await instead
+		// of s.wait, because s.wait would consume that error. The error must stay available for a caller that it affects.
 		if err := s.await(ctx, earlier); err != nil || s.Failure(run) == nil {
 			return err
 		}
@@ -296,8 +303,8 @@ func (s *Store) Delete(ctx context.Context, key string, cond objectstore.Conditi
 	}
 	s.mu.Unlock()
 	if kind == Lock {
-		// Treat the lock as Shared, so that the run's pending writes are stored before the lock is released. The next holder relies on that run
-		// log.
+		// Treat the lock like an object that other processes write (kind Shared), so that the run's pending writes are stored before the
+		// lock is released. The next process that takes the lock relies on those records of the run.
 		kind = Shared
 	}
 	order := kind
