@@ -84,9 +84,9 @@ func (w *world) count() {
 	var known []counted
 	w.must(json.Unmarshal(b, &known))
 	for i, c := range got {
-		// Wait states take no time in this test, so the number of times that a deploy polls its stacks varies. Each poll adds state
-		// transitions and invocations of the planner function. So compare only the counts that don't vary. rest() is the number of
-		// transitions without those of the polls.
+		// Wait states take no time in this test, so the number of times that a deploy polls its stacks varies. Each poll adds three state
+		// transitions and two invocations of the Lambda function named planner. So compare only the counts that don't vary. The rest method
+		// returns a count of transitions that does not depend on the polls.
 		if c.rest() != known[i].rest() || c.Executions != known[i].Executions || c.Invocations["provisioner"] != known[i].Invocations["provisioner"] {
 			w.Errorf("%s takes %d transitions and %v invocations; infra/testdata/counts.json says %d and %v", c.What, c.Transitions, c.Invocations, known[i].Transitions, known[i].Invocations)
 		}
