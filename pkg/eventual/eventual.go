@@ -187,7 +187,8 @@ type Report struct {
 	Event            Event
 }
 
-// ReportsOf returns the changes that an API call makes to resources. The names identify the call, as in "iam CreateRole" (see ForCall).
+// ReportsOf returns the changes that an API call makes to resources, such as the creation of a role. The names identify the call, as in
+// "iam CreateRole" (see ForCall).
 func ReportsOf(names ...string) []Report {
 	var out []Report
 	for _, r := range reports {
@@ -204,7 +205,7 @@ func Matters(typeName string, event Event) bool {
 		slices.ContainsFunc(rules, func(r Rule) bool { return r.Of == typeName && slices.Contains(r.After, event) })
 }
 
-// SeenAfter returns how long reads and lists may omit a new resource of a type.
+// SeenAfter returns how long read and list calls may omit a new resource of the given CloudFormation type.
 func SeenAfter(typeName string) Lag {
 	for _, s := range readDelays {
 		if matches(s.types, typeName) {
@@ -214,8 +215,8 @@ func SeenAfter(typeName string) Lag {
 	return Lag{}
 }
 
-// ListedBy takes the names of a list call, such as "iam ListRoles" (see ForCall). If that call may omit new resources for a while, ListedBy
-// returns a predicate that matches the affected resource types. Otherwise it returns nil.
+// ListedBy says which new resources a list call may omit for a while. The names identify the call, as in "iam ListRoles" (see ForCall). The
+// result is a predicate that matches the affected CloudFormation resource types, or nil if the call omits nothing.
 func ListedBy(names ...string) func(typeName string) bool {
 	for _, s := range readDelays {
 		if matchesAny(s.lists, names) {

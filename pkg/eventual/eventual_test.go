@@ -19,7 +19,7 @@ func TestRulesMatchTheSchemas(t *testing.T) {
 		return s
 	}
 	has := func(s *schema.Type, path string) bool {
-		// A policy document is free-form JSON, so check the path only up to the document.
+		// The schema does not describe the inside of an IAM policy document, so check only the part of the path before "/Statement".
 		head, _, _ := strings.Cut(path, "/Statement")
 		return path == "*" || s.At(strings.Split(head, "/")) != nil
 	}

@@ -162,7 +162,7 @@ var rules = []Rule{
 	network("AWS::EC2::InternetGateway", "InvalidInternetGatewayID.NotFound", "The internetGateway ID '{}' does not exist"),
 	network("AWS::EC2::RouteTable", "InvalidRouteTableID.NotFound", "The routeTable ID '{}' does not exist"),
 
-	// Names of deleted resources that can't be reused yet.
+	// The following rules cover names that can't be reused yet, because the resource with that name was deleted only recently.
 	{
 		Types: []string{queue}, Calls: []string{"sqs CreateQueue"}, At: []string{"QueueName"}, Of: queue, After: onDelete,
 		Lag:  Lag{Share: 1, Least: time.Minute, Most: time.Minute},
@@ -188,7 +188,8 @@ var rules = []Rule{
 	},
 }
 
-// network returns the rule for EC2 requests that refer to a new EC2 resource.
+// network returns the rule for EC2 requests that fail because they refer to a resource, such as a VPC, that was only just created. The
+// first argument is that resource's CloudFormation type.
 func network(of, code, message string) Rule {
 	return Rule{
 		Types: []string{"AWS::EC2::*"}, Calls: []string{"ec2 Create*", "ec2 Attach*", "ec2 Associate*", "ec2 Modify*", "ec2 Authorize*", "ec2 Describe*"},

@@ -121,7 +121,8 @@ func (w *Watcher) Pending(ctx context.Context) ([]string, error) {
 	return collections.SortUnique(changed), err
 }
 
-// collect returns the changed paths in order, after a short quiet period. If nothing changes, it returns at the timeout.
+// collect gathers the paths of changed files, and returns them in order once no file has changed for a short time. If nothing changes at
+// all, it returns when the timeout channel fires.
 func (w *Watcher) collect(ctx context.Context, timeout <-chan time.Time) (changed []string, err error) {
 	for {
 		var path string
@@ -134,7 +135,8 @@ func (w *Watcher) collect(ctx context.Context, timeout <-chan time.Time) (change
 			if !errors.Is(err, fsnotify.ErrEventOverflow) {
 				return nil, fmt.Errorf("watching %s: %w", w.files.Root, err)
 			}
-			path = filepath.Base(w.files.Root) // too many files have changed to be reported one by one
+			// Too many files have changed for the operating system to report each one, so report the whole directory instead.
+			path = filepath.Base(w.files.Root)
 		case event := <-w.events.Events:
 			if path, err = w.changed(event); err != nil {
 				return nil, err

@@ -22,7 +22,8 @@ import (
 // Lack is an IAM action that a deploy needs and that the execution role's policies don't allow.
 type Lack struct {
 	Action string `json:"action"`
-	// For says why the action is needed. It is a resource type, or a task that Slipway performs for every stack.
+	// For says why the action is needed. It is either a CloudFormation resource type, such as "AWS::SQS::Queue", or something that Slipway
+	// does for every stack.
 	For string `json:"for"`
 	// Resource is the ARN on which the action is not allowed. It is empty if the action is not allowed on any resource.
 	Resource string `json:"resource,omitempty"`
@@ -36,12 +37,13 @@ type Findings struct {
 	Lacks []Lack
 	// Depends lists the actions that may or may not be allowed, depending on policy conditions that can't be evaluated in advance.
 	Depends []Lack
-	// Listed are actions that are not allowed, but that may not be needed. They come from the permissions that AWS publishes for each Cloud
-	// Control resource type. Some of those are needed only for certain properties, and AWS does not say which.
+	// Listed holds actions that the policies don't allow, but that the deploy may not need. AWS publishes a list of permissions for each
+	// Cloud Control resource type, and these actions come from those lists. Some are needed only for certain properties, and AWS does not
+	// say which.
 	Listed []Lack
 }
 
-// Session describes the sessions of an execution role.
+// Session describes the STS sessions in which Slipway uses an execution role. It determines the condition keys of the role's requests.
 type Session struct {
 	// Role is the role's ARN, or "" if the role does not exist yet.
 	Role string
@@ -49,7 +51,7 @@ type Session struct {
 	Account, Region string
 }
 
-// Resource is a resource that was deployed.
+// Resource is a deployed AWS resource for which the execution role's permissions are checked.
 type Resource struct {
 	Stack, Region string
 	Type          string
@@ -78,7 +80,7 @@ var throughCloudControl = []string{
 
 const cloudControl = "resources that Cloud Control provisions"
 
-// Of returns the permissions that deployed resources need and the policies do not allow.
+// Of returns the permissions that an execution role is missing for the given deployed resources. g holds the role's policies.
 func Of(g iampolicy.Grants, s Session, resources []Resource) (Findings, error) {
 	x := policyCheck{grants: g, session: s, seen: map[string]bool{}}
 	around := relatedResourcesOf(resources)
@@ -110,8 +112,9 @@ func Of(g iampolicy.Grants, s Session, resources []Resource) (Findings, error) {
 	return x.result()
 }
 
-// Foreseen returns the permissions that a role's policies lack, for use before any resources are deployed. It checks the actions that every
-// stack needs. For each resource type that the policies allow creating, it also checks the type's other actions, such as tagging.
+// Foreseen returns the permissions that a role's policies lack, before any resources have been deployed. It checks the actions that every
+// stack needs. If the policies allow creating some kind of resource, such as SQS queues, it also checks the other actions for that
+// resource, such as tagging.
 func Foreseen(g iampolicy.Grants, s Session) (Findings, error) {
 	x := policyCheck{grants: g, session: s, seen: map[string]bool{}}
 	for _, n := range always {
@@ -135,7 +138,7 @@ func Foreseen(g iampolicy.Grants, s Session) (Findings, error) {
 type policyCheck struct {
 	grants  iampolicy.Grants
 	session Session
-	seen    map[string]bool // the pairs of action and purpose that are already recorded
+	seen    map[string]bool // the findings so far, keyed by the action and the reason why it is needed
 	found   Findings
 	err     error
 }
@@ -157,7 +160,8 @@ func (x *policyCheck) checkAction(of Resource, action, purpose, arn string, lack
 	call.Resource = arn
 	reach, keys, err := x.grants.Reaches(call)
 	if reach == iampolicy.Denied && err == nil && arn != "" {
-		// Check again without the ARN. If the action is denied on every resource, leave the ARN out of the finding.
+		// Check whether the action is allowed on any resource at all. If it is not, the problem is not specific to this ARN, so report it
+		// without the ARN.
 		call.Resource = ""
 		if anywhere, _, _ := x.grants.Reaches(call); anywhere == iampolicy.Denied {
 			arn = ""
@@ -187,8 +191,8 @@ func (x *policyCheck) result() (Findings, error) {
 	return x.found, nil
 }
 
-// call returns an IAM action together with the condition keys that the role's request would have for a resource. The result's Resource
-// field is left empty.
+// call describes the request that the role would send to perform an IAM action on a deployed resource. The result has the action and the
+// request's condition keys. Its Resource field is left empty.
 func (s Session) call(of Resource, action, purpose string, byHandler bool) iampolicy.Call {
 	call := iampolicy.Call{Action: action, Context: s.context(action, purpose)}
 	if of.Stack != "" {
@@ -197,7 +201,8 @@ func (s Session) call(of Resource, action, purpose string, byHandler bool) iampo
 	if _, regional := call.Context["aws:RequestedRegion"]; regional && of.Region != "" {
 		call.Context["aws:RequestedRegion"] = []string{of.Region}
 	}
-	// If a Cloud Control handler makes the call on behalf of the role, the values of these two keys are not known.
+	// If Cloud Control's resource handler makes the call on behalf of the role, the values of aws:ViaAWSService and aws:CalledVia are
+	// unknown.
 	if byHandler {
 		delete(call.Context, "aws:ViaAWSService")
 		delete(call.Context, "aws:CalledVia")
@@ -221,7 +226,8 @@ func (s Session) context(action, purpose string) map[string][]string {
 		"aws:ResourceAccount":        {s.Account},
 	}
 	if strings.HasPrefix(action, "iam:") {
-		delete(out, "aws:RequestedRegion") // IAM requests go to the partition's global region
+		// IAM is a global service, so its requests don't go to the stack's region.
+		delete(out, "aws:RequestedRegion")
 	}
 	if s.Role != "" {
 		out["aws:PrincipalArn"] = []string{s.Role}

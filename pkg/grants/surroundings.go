@@ -5,7 +5,8 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/schema/permissions"
 )
 
-// relatedResources determines the permissions that a resource needs because of other resources.
+// relatedResources holds facts about other deployed resources that affect which permissions a resource needs. For example, a Lambda alias
+// needs more permissions if its stack uses CodeDeploy.
 type relatedResources struct {
 	// codeDeployStacks is the set of stacks that contain a CodeDeploy deployment group, keyed by region and stack name. The Lambda aliases in
 	// such a stack are assumed to shift their traffic through CodeDeploy. Only an alias's UpdatePolicy would confirm that, and the stack's

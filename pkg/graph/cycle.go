@@ -23,7 +23,8 @@ func (c Cycle) String() string {
 
 // CycleError reports cycles in a graph that must be acyclic.
 type CycleError struct {
-	// Cycles holds one shortest cycle of every strongly connected component, the shortest first.
+	// Cycles holds one shortest cycle from each strongly connected component (a group of nodes that can all reach each other). They are
+	// sorted by length, shortest first.
 	Cycles []Cycle
 }
 

@@ -38,8 +38,8 @@ func (g *Graph) order() ([]int, bool) {
 	return order, len(order) == len(g.nodes)
 }
 
-// Levels groups the nodes by the length of the longest path that leads to them: level 0 has no dependency, and a node's level is one
-// above the highest of its dependencies. Each level is in insertion order. It returns a *CycleError for a cyclic graph. O((V+E) log V).
+// Levels groups the nodes by how deep their dependencies go. Level 0 has the nodes without dependencies. Any other node is one level above
+// its highest dependency. Each level is in insertion order. Levels returns a *CycleError for a cyclic graph. O((V+E) log V).
 func (g *Graph) Levels() ([][]string, error) {
 	order, ok := g.order()
 	if !ok {
@@ -174,8 +174,9 @@ func (g *Graph) Contract(keep func(name string) bool) *Graph {
 	return c
 }
 
-// contractInOrder implements Contract for an acyclic graph. It adds an edge to c wherever one kept node depends on another through dropped
-// nodes. It handles the nearest dependencies first, so that it can skip the edges that others already imply.
+// contractInOrder implements Contract for an acyclic graph. c is the new graph, which has only the nodes marked in kept. If one kept node
+// depends on another through nodes that are left out, contractInOrder connects the two in c. It handles the nearest dependencies first, so
+// that it can skip any edge that earlier edges already imply.
 func (g *Graph) contractInOrder(c *Graph, kept []bool, order []int) {
 	position := make([]int, len(g.nodes))
 	for i, n := range order {
@@ -183,7 +184,8 @@ func (g *Graph) contractInOrder(c *Graph, kept []bool, order []int) {
 	}
 	// before[i] is the set of kept nodes that must precede node i. The set identifies each node by its position in "order".
 	before := make([]bitset, len(g.nodes))
-	queued := make([]int, len(g.nodes)) // the round in which a node was last queued
+	// queued[i] identifies the last iteration of the loop below that queued node i. It keeps one iteration from queuing a node twice.
+	queued := make([]int, len(g.nodes))
 	for round, n := range order {
 		all := newBitset(round)
 		for _, d := range g.in[n] {
@@ -197,7 +199,7 @@ func (g *Graph) contractInOrder(c *Graph, kept []bool, order []int) {
 			continue
 		}
 		covered := newBitset(round)
-		var queue intHeap // positions are negated, so that the nearest node is popped first
+		var queue intHeap // holds negated positions, so that the min-heap pops the nearest dependency first
 		push := func(nodes []int) {
 			for _, d := range nodes {
 				if queued[d] != round+1 {
@@ -270,7 +272,7 @@ func (b bitset) add(other bitset) {
 	}
 }
 
-// containsAll reports whether b is a superset of other, which must not be longer than b.
+// containsAll reports whether b contains every element of other. The slice other must not be longer than b.
 func (b bitset) containsAll(other bitset) bool {
 	for w, word := range other {
 		if word&^b[w] != 0 {

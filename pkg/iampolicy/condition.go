@@ -18,7 +18,7 @@ type comparison struct {
 	negated bool
 }
 
-// comparisons are the operators by name
+// comparisons maps the name of each IAM condition operator to its implementation
 // (https://docs.aws.amazon.com/IAM/latest/UserGuide/reference_policies_elements_condition_operators.html).
 var comparisons = map[string]comparison{
 	"StringEquals":              {same: equal},
@@ -32,7 +32,7 @@ var comparisons = map[string]comparison{
 	"ArnLike":                   {same: arnLike},
 	"ArnNotLike":                {same: arnLike, negated: true},
 	"Bool":                      {same: strings.EqualFold},
-	"BinaryEquals":              {same: equal}, // both are in base64
+	"BinaryEquals":              {same: equal}, // both values are in base64, so they can be compared as text
 	"IpAddress":                 {same: within},
 	"NotIpAddress":              {same: within, negated: true},
 	"NumericEquals":             ordered(numbers, func(c int) bool { return c == 0 }),
@@ -79,7 +79,8 @@ func within(network, address string) bool {
 	return err == nil && p.Contains(a)
 }
 
-// ordered returns a comparison that tests the order of the request's value relative to the policy's.
+// ordered builds a condition operator such as NumericLessThan. The compare callback orders the request's value against the policy's value,
+// and the holds callback says whether that order satisfies the operator.
 func ordered(compare func(a, b string) (int, bool), holds func(order int) bool) comparison {
 	return comparison{same: func(pattern, value string) bool {
 		c, ok := compare(value, pattern)

@@ -29,7 +29,7 @@ func TestNotActionAndNotResource(t *testing.T) {
 func TestConditionsEvaluateAsInIAM(t *testing.T) {
 	for _, c := range []struct {
 		operator, pattern string
-		value             string // "" where the request does not have the key
+		value             string // "" means that the request does not have the condition key
 		holds             bool
 	}{
 		{"StringEquals", "a", "a", true},
@@ -55,7 +55,7 @@ func TestConditionsEvaluateAsInIAM(t *testing.T) {
 		{"NumericGreaterThanEquals", "10", "x", false},
 		{"NumericNotEquals", "10", "10", false},
 		{"DateLessThan", "2030-01-01T00:00:00Z", "2029-12-31T23:59:59Z", true},
-		{"DateGreaterThan", "2030-01-01", "1893456001", true}, // one second after that date
+		{"DateGreaterThan", "2030-01-01", "1893456001", true}, // the Unix time is one second after the date
 		{"DateGreaterThanEquals", "2030-01-01T01:00:00+01:00", "2030-01-01T00:00:00Z", true},
 		{"DateNotEquals", "2030-01-01", "2030-01-01T00:00:00Z", false},
 		{"IpAddress", "203.0.113.0/24", "203.0.113.9", true},

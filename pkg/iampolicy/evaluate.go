@@ -8,9 +8,9 @@ import (
 	"github.com/slipway-cdk/slipway/internal/util/lazy"
 )
 
-// Call is one action on one resource.
+// Call is one IAM action on one resource, such as s3:GetObject on an object's ARN. It is the unit that policies allow or deny.
 type Call struct {
-	Action   string `json:"action"`   // "s3:GetObject"
+	Action   string `json:"action"`   // for example, "s3:GetObject"
 	Resource string `json:"resource"` // an ARN, or "*" for an action that has no resource
 	// Context maps the request's condition keys to their values. If a key is missing from the map, the request does not have it.
 	Context map[string][]string `json:"context,omitempty"`

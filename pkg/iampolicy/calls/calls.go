@@ -19,7 +19,7 @@ import (
 
 // Place has the partition and account that are needed to build the ARNs of a request's resources.
 type Place struct {
-	Partition string // "aws" when empty
+	Partition string // an empty string means "aws"
 	Account   string
 }
 
@@ -37,7 +37,7 @@ func SignatureOf(r *http.Request) (s Signed, ok bool) {
 	if _, rest, signed := strings.Cut(r.Header.Get("Authorization"), "Credential="); signed {
 		credential, _, _ = strings.Cut(rest, ",")
 	}
-	// key/date/region/service/aws4_request
+	// The credential has the form ACCESS_KEY/DATE/REGION/SERVICE/aws4_request.
 	parts := strings.Split(credential, "/")
 	if len(parts) != 5 {
 		return Signed{}, false
@@ -82,7 +82,8 @@ func call(action, resource string) []iampolicy.Call {
 	return []iampolicy.Call{{Action: action, Resource: resource}}
 }
 
-// target returns the IAM calls for services whose requests carry the operation name in a header.
+// target returns the IAM actions and resources that a request needs permission for. It handles services whose requests name the operation
+// in the X-Amz-Target header.
 func (q request) target() ([]iampolicy.Call, error) {
 	target := q.Header.Get("X-Amz-Target")
 	service, operation, _ := strings.Cut(target, ".")
@@ -153,7 +154,8 @@ func (q request) target() ([]iampolicy.Call, error) {
 	return nil, fmt.Errorf("the request %s is not known", target)
 }
 
-// form returns the IAM calls for services whose requests carry the operation name in a form field.
+// form returns the IAM actions and resources that a request needs permission for. It handles services, such as STS, whose requests name the
+// operation in the form field "Action".
 func (q request) form(service string) ([]iampolicy.Call, error) {
 	form, err := url.ParseQuery(string(q.body))
 	if err != nil {

@@ -77,7 +77,8 @@ func (q request) dynamo(operation string, in map[string]any) ([]iampolicy.Call, 
 	return nil, fmt.Errorf("the request %s to DynamoDB is not known", operation)
 }
 
-// keyed returns the IAM call for an operation on one item. The item's key comes from the request's Key or Item field.
+// keyed returns the IAM action, resource and condition keys for an operation on one DynamoDB item. The item's partition key comes from the
+// request's Key or Item field.
 func keyed(action, table string, in map[string]any) iampolicy.Call {
 	key, ok := in["Key"].(map[string]any)
 	if !ok {
@@ -86,7 +87,7 @@ func keyed(action, table string, in map[string]any) iampolicy.Call {
 	return iampolicy.Call{Action: action, Resource: table, Context: map[string][]string{leadingKeys: {stringOf(key["pk"])}}}
 }
 
-// stringOf is the text of an attribute value.
+// stringOf returns the string in a DynamoDB attribute value such as {"S": "text"}.
 func stringOf(v any) string {
 	m, _ := v.(map[string]any)
 	s, _ := m["S"].(string)

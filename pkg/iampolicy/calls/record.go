@@ -26,7 +26,7 @@ type Recorded struct {
 
 // Recorder records the calls of an HTTP client. It is safe for concurrent use.
 type Recorder struct {
-	Next http.RoundTripper // http.DefaultTransport when nil
+	Next http.RoundTripper // sends the requests; nil means http.DefaultTransport
 	// Principals maps access keys to principal names. Calls with any other key are not recorded. In particular, calls under an assumed role
 	// are not recorded, because they are authorized by that role's policies and not by the caller's.
 	Principals map[string]string

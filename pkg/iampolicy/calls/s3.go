@@ -10,7 +10,7 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/iampolicy"
 )
 
-// s3 returns the IAM calls for an S3 request. The bucket may be in the host name or in the path.
+// s3 returns the IAM actions and resources that an S3 request needs permission for. The bucket may be in the host name or in the path.
 func (q request) s3() ([]iampolicy.Call, error) {
 	bucket, key := q.bucketAndKey()
 	if bucket == "" {
@@ -70,7 +70,7 @@ func (q request) s3() ([]iampolicy.Call, error) {
 	return nil, fmt.Errorf("the request %s %s?%s to S3 is not known", q.Method, q.URL.Path, q.URL.RawQuery)
 }
 
-// owner returns the condition key for the account that owns the bucket.
+// owner returns the IAM condition key aws:ResourceAccount, set to the account that owns the bucket.
 func (q request) owner() map[string][]string {
 	owner := cmp.Or(q.Header.Get("X-Amz-Expected-Bucket-Owner"), q.place.Account)
 	return map[string][]string{"aws:ResourceAccount": {owner}}
@@ -86,7 +86,7 @@ func (q request) bucketAndKey() (bucket, key string) {
 	return bucket, key
 }
 
-// deletions returns the IAM calls for a request that deletes several objects.
+// deletions returns the IAM action and resource for each object in an S3 DeleteObjects request.
 func (q request) deletions(bucket string) ([]iampolicy.Call, error) {
 	var in struct {
 		Object []struct{ Key, VersionId string }

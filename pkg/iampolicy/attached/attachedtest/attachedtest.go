@@ -18,9 +18,9 @@ import (
 
 // Role has the policies of a fake role.
 type Role struct {
-	Inline   map[string]string // statements, by the policy's name
+	Inline   map[string]string // the statements of each inline policy, by policy name
 	Attached []string          // ARNs of managed policies
-	Boundary string            // the ARN of a managed policy
+	Boundary string            // the ARN of the managed policy that is the permissions boundary
 }
 
 // IAM is a fake of the IAM service. Roles is keyed by role name. Policies maps the ARN of each managed policy to its statements. A request
