@@ -14,9 +14,9 @@ const (
 	TrustNamed
 )
 
-// Trusts evaluates this trust policy for a principal and an action, such as sts:AssumeRole or sts:TagSession. account is the ARN of the
-// account's root user (https://docs.aws.amazon.com/STS/latest/APIReference/API_AssumeRole.html). context has the condition keys of the
-// request.
+// Trusts evaluates this trust policy for a principal and an action, such as sts:AssumeRole or sts:TagSession. The account argument is the
+// ARN of the root user of the principal's account (https://docs.aws.amazon.com/STS/latest/APIReference/API_AssumeRole.html). The context
+// argument holds the request's condition keys.
 func (d Document) Trusts(action, principal, account string, context map[string][]string) (Trust, error) {
 	trust := TrustNone
 	for i := range d.Statement {

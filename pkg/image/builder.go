@@ -201,7 +201,7 @@ func (b *Builder) run(ctx context.Context, silence time.Duration, args ...string
 	return b.builder(ctx, silence, process{line: args})
 }
 
-// builder prepends the builder's executable to the command line of p, and runs it.
+// builder runs the build tool, such as docker, with the arguments in p.line.
 func (b *Builder) builder(ctx context.Context, silence time.Duration, p process) error {
 	p.line = append([]string{b.command()}, p.line...)
 	err := b.start(ctx, silence, p)

@@ -35,7 +35,7 @@ type Open func(ctx context.Context, l Layer) (io.ReadCloser, error)
 
 // Image is a container image whose layers are read on demand. Close it when it is no longer needed.
 type Image struct {
-	// Manifest and Config are the exact bytes of the image's documents, because their digests identify the image.
+	// Manifest and Config hold the image's manifest and configuration byte for byte, because their digests identify the image.
 	Manifest, Config []byte
 	// Layers are the distinct layers, in the order of the manifest.
 	Layers []Layer
@@ -99,7 +99,7 @@ func (i *Image) Open(ctx context.Context, l Layer) (io.ReadCloser, error) {
 // WrongDigest is the error for content that does not match its digest.
 type WrongDigest struct {
 	Digest string
-	What   string // "layer", "configuration" or "document"
+	What   string // the kind of content: "layer", "configuration" or "document"
 }
 
 // Error implements error.

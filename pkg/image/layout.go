@@ -115,7 +115,8 @@ func FromLayout(assembly fs.FS, id string, open Open) (*Image, error) {
 	return FromDigest(index.Manifests[at].Digest.String(), func(digest string) ([]byte, error) {
 		body, err := fs.ReadFile(assembly, LayoutBlob(digest))
 		if errors.Is(err, fs.ErrNotExist) {
-			// Don't wrap fs.ErrNotExist, which would mean that there is no such image. The image exists, but is incomplete.
+			// Don't wrap fs.ErrNotExist, because callers would take that to mean that the image does not exist. It exists, but is
+			// incomplete.
 			return nil, fmt.Errorf("%s lacks %s, which it names", LayoutDir, digest)
 		}
 		return body, err

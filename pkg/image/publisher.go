@@ -13,7 +13,7 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/diag"
 )
 
-// Source has the images of assets. Implementations must be safe for concurrent use.
+// Source provides the container image of an image asset, for example by building it. Implementations must be safe for concurrent use.
 type Source interface {
 	// Image returns the image of an asset, which the caller closes.
 	Image(ctx context.Context, a assembly.Asset) (*Image, error)
@@ -39,7 +39,7 @@ func (p *Publisher) PublishImage(ctx context.Context, a assembly.Asset, env asse
 	out := asset.Outcome{Status: asset.Present}
 	type missing struct {
 		Place
-		ctx context.Context // This context selects the destination's account for AWS calls.
+		ctx context.Context // makes AWS calls go to the destination's account
 	}
 	var todo []missing
 	for _, d := range a.Destinations {

@@ -64,7 +64,7 @@ func (r Remote) open(ctx context.Context, at Place) (name.Tag, []remote.Option, 
 func (r Remote) logIn(ctx context.Context, at Place, b *Builder) {
 	repository, auth, err := r.Find(ctx, at)
 	if err != nil {
-		return // the push will report the error
+		return // the push of the image will report the same error later
 	}
 	if given, err := authn.Authorization(ctx, auth); err == nil && given.Password != "" {
 		b.logIn(ctx, repository.RegistryStr(), given.Username, given.Password)
@@ -106,7 +106,8 @@ func (r Remote) Push(ctx context.Context, at Place, i *Image) error {
 		return nil
 	}
 	if ctx.Err() == nil {
-		// In a repository with immutable tags, the push fails if another process has pushed the image in the meantime.
+		// The push may have failed only because another process has just pushed the same tag to a repository with immutable tags. If the
+		// tag exists now, treat the push as successful.
 		if there, hasErr := r.Has(ctx, at); hasErr == nil && there {
 			return nil
 		}

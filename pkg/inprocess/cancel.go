@@ -51,8 +51,8 @@ func (p *Plane) waitOrRecover(ctx context.Context, runID string) error {
 			return nil
 		}
 		if n%10 == 9 {
-			// Recover all runs whose process has died, not just this one. A stack's run is started by a parent run that covers the whole
-			// deployment. If the parent's process died before starting this run, the parent is the run to recover.
+			// Recover all runs whose process has died, not just this one. Each stack's run is started by a parent run that covers the whole
+			// deploy. If the process died before it started this stack's run, it is the parent that needs recovery.
 			if running, err := p.Running(ctx, h.Execution); err == nil && !running {
 				if err := p.recoverDeadRuns(ctx); err != nil {
 					return err
@@ -62,14 +62,14 @@ func (p *Plane) waitOrRecover(ctx context.Context, runID string) error {
 				}
 			}
 		}
-		// The other process runs in real time, even if this process has a simulated clock.
+		// Sleep on the real clock, even if this process has a simulated one. The process that executes the run works in real time.
 		if err := (clock.Real{}).Sleep(ctx, 2*p.poll()); err != nil {
 			return err
 		}
 	}
 }
 
-// ownsExecution reports whether this process runs an execution.
+// ownsExecution reports whether the named state machine execution belongs to this process.
 func (p *Plane) ownsExecution(ctx context.Context, name string) bool {
 	if p.executor.Carries(runExecutions + name) {
 		return true

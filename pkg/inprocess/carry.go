@@ -13,8 +13,8 @@ import (
 // Carrier starts a background process that executes a run by calling Carry. It returns a channel that is closed when that process exits.
 type Carrier func(ctx context.Context, runID string) (ended <-chan struct{}, err error)
 
-// Carry executes a detached run (one that continues in a background process), and returns when it has ended. The run's state machine
-// execution has a fixed name, so only one process can start it.
+// Carry executes a detached run (one that continues in a background process), and returns when the run has ended. Only one process can
+// start the run, because the name of its state machine execution is fixed in advance.
 func (p *Plane) Carry(ctx context.Context, runID string) error {
 	h, err := p.Engine.Log.Header(ctx, runID)
 	if err != nil {
@@ -48,7 +48,8 @@ func (p *Plane) startDetached(ctx context.Context, h runlog.Header) error {
 		return fmt.Errorf("starting a process for run %s: %w", h.RunID, err)
 	}
 	for {
-		now, err := p.uncachedHeader(ctx, h.RunID) // bypass the cache, because another process writes the header
+		// Read the run's status without the cache, because it is the background process that updates it.
+		now, err := p.uncachedHeader(ctx, h.RunID)
 		if err != nil {
 			return fmt.Errorf("reading the header of run %s: %w", h.RunID, err)
 		}
@@ -72,7 +73,8 @@ func (p *Plane) startDetached(ctx context.Context, h runlog.Header) error {
 	}
 }
 
-// uncachedHeader reads a run's header from the store and not from this process's cache. The engine reads uncached headers in the same way.
+// uncachedHeader reads a run's header (its status record) from the store, bypassing this process's cache. It uses the same method as the
+// deploy engine does.
 func (p *Plane) uncachedHeader(ctx context.Context, runID string) (runlog.Header, error) {
 	if p.Engine.UncachedHeader != nil {
 		return p.Engine.UncachedHeader(ctx, runID)

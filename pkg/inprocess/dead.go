@@ -64,7 +64,8 @@ func (p *Plane) recoverDeadRuns(ctx context.Context) error {
 	if errors.Is(searchErr, errStaleSearch) {
 		dead, searchErr = p.Engine.Dead(ctx)
 	}
-	// The runs that are left in "dead" have no state machine execution. Their process died after submitting them and before starting them.
+	// The remaining dead runs have no state machine execution, because their process died after it submitted them but before it started
+	// them.
 	for _, h := range dead {
 		if p.postponed(ctx, h.RunID) {
 			continue
@@ -116,13 +117,15 @@ func (p *Plane) recoverable(ctx context.Context, runID string) error {
 	return nil
 }
 
-// lastSearchTime returns the time of the latest search for runs whose process had died. Every run was then either alive or recovered.
+// lastSearchTime returns when this process last searched for runs whose process had died. After that search, every run either had a live
+// process or had been recovered.
 func (p *Plane) lastSearchTime() time.Time { return time.Unix(0, p.lastSearch.Load()) }
 
-// errStaleSearch means that some runs were recovered after the search for dead runs, so the search must be repeated.
+// errStaleSearch means that a list of runs whose process has died is out of date, because some runs have been recovered since. The search
+// must be repeated.
 var errStaleSearch = errors.New("runs were recovered meanwhile")
 
-// recoverRun runs the recovery state machine for a run, and waits for its end.
+// recoverRun recovers a run whose process has died. It starts the recovery state machine for the run, and waits until that has finished.
 func (p *Plane) recoverRun(ctx context.Context, runID string) error {
 	if notice := p.notice.Load(); notice != nil {
 		(*notice)("Recovering run " + runID + ", whose process has ended. This waits for the operations that it has started.")

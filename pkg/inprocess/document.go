@@ -5,10 +5,11 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/format"
 )
 
-// documents is the format of stored executions.
+// documents describes the versioned JSON format in which state machine executions are stored.
 var documents = format.Document{Member: "v", Newest: 1}
 
-// document is a stored execution. Its input and output are base64, because embedded JSON would not be preserved byte for byte.
+// document is the stored form of a state machine execution. The input and output are stored in base64, because embedded JSON would not be
+// preserved byte for byte.
 type document struct {
 	asl.Execution
 	RawInput  []byte `json:"rawInput"`

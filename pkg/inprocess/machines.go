@@ -13,7 +13,8 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/run"
 )
 
-// Names of the functions and machines. The ARNs only have to look like ARNs.
+// These are the names of the Lambda functions and the ARNs of the state machines that this package runs locally. The ARNs don't exist in
+// AWS, and only need to be well-formed.
 const (
 	plannerFunction     = "slipway-planner"
 	provisionerFunction = "slipway-provisioner"
@@ -34,8 +35,8 @@ var machines = sync.OnceValues(func() (map[string]*asl.Machine, error) {
 	})
 })
 
-// ended is called when a state machine execution ends. If the execution was the run of one stack, ended wakes the parent run, which covers
-// the whole deployment and waits for its stacks.
+// ended is called when a state machine execution ends. If the execution was deploying one stack, ended wakes the parent run, which covers
+// the whole deploy and waits for its stacks.
 func (p *Plane) ended(x asl.Execution) {
 	var of struct {
 		RunID string `json:"runId"`
@@ -43,7 +44,8 @@ func (p *Plane) ended(x asl.Execution) {
 	if x.Machine != runMachine || json.Unmarshal(x.Input, &of) != nil {
 		return
 	}
-	// Errors can be ignored here. If the parent run is not woken, it notices at its next poll that the stack's run has ended.
+	// Wake the parent run, which waits for its stacks. Errors can be ignored, because the parent also polls for the end of each stack's
+	// run.
 	h, err := p.Engine.Log.Header(context.Background(), of.RunID)
 	if err != nil || h.Parent == "" {
 		return
@@ -53,14 +55,14 @@ func (p *Plane) ended(x asl.Execution) {
 	}
 }
 
-// functions invokes the engine's handlers as Lambda would, with JSON payloads and named error types.
+// functions calls the deploy engine's Lambda handlers inside this process. As in Lambda, payloads are JSON, and each error has a type name.
 type functions struct{ plane *Plane }
 
 // Invoke implements asl.Functions.
 func (f functions) Invoke(ctx context.Context, name string, payload []byte) ([]byte, error) {
 	if f.plane.Fresh != nil && !f.plane.Fresh() {
-		// This process was suspended for so long that another process may have taken over its runs. It must send no more requests, so a retry
-		// could never succeed. Abandon the runs instead.
+		// This process was suspended for so long that another process may have taken over its runs. This process must therefore send no
+		// more requests. Retrying the invocation could never succeed, so stop executing the runs.
 		f.plane.abandonRuns(suspension(name))
 		return nil, errSuspended
 	}
@@ -90,8 +92,8 @@ func (f functions) Invoke(ctx context.Context, name string, payload []byte) ([]b
 	if failed, ok := errors.AsType[*run.HandlerError](err); ok {
 		name := failed.Name
 		if name == run.ErrorUnavailable && !awscall.Temporary(err) {
-			// Report the error as permanent. Unlike an AWS outage, a problem with the user's disk, network or credentials won't go away by
-			// itself.
+			// Report the error as permanent, so that it is not retried. Unlike an AWS outage, a problem with the user's disk, network or
+			// credentials won't go away by itself.
 			name = run.ErrorRejected
 		}
 		return nil, &asl.FunctionError{Type: name, Message: failed.Error()}
@@ -99,7 +101,8 @@ func (f functions) Invoke(ctx context.Context, name string, payload []byte) ([]b
 	return out, err
 }
 
-// suspension returns the error for the user when a function was not invoked because the process had been suspended.
+// suspension returns the error to show if this process was suspended for so long that it had to stop executing its runs. The argument names
+// the Lambda handler that was about to be invoked.
 func suspension(function string) error {
 	if function == rolloutFunction {
 		return pausedBy(errSuspended)
@@ -110,8 +113,8 @@ func suspension(function string) error {
 	}}
 }
 
-// Alias returns a placeholder execution with the given name. It executes nothing, but counts as running for as long as this process lives.
-// See run.Engine.Alias.
+// Alias returns a placeholder for a state machine execution, with the given name. The placeholder executes nothing, but counts as running
+// for as long as this process lives. See run.Engine.Alias.
 func (p *Plane) Alias(name, runID string) asl.Execution {
 	return asl.Execution{
 		ARN: runExecutions + name, Machine: runMachine, Name: name, Status: asl.StatusRunning, Input: []byte(`{"runId":"` + runID + `"}`),

@@ -30,16 +30,16 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/state"
 )
 
-// Holder gives this process a name, and reports whether other processes are alive. The name marks this process as the owner of its state
-// machine executions and of its leases on operations.
+// Holder gives this process a name, and reports whether other Slipway processes are alive. The name is stored with the state machine
+// executions and the resource operations that this process is working on, to show who owns them.
 type Holder interface {
 	Name() string
 	// Alive reports whether the process of that name may still be running.
 	Alive(ctx context.Context, name string) bool
 }
 
-// searchInterval is how long the result of a search for dead runs stays valid. A deploy that starts within this time after its plan does not
-// search again.
+// searchInterval is how long a search for runs whose process has died stays valid. Planning a deploy includes such a search. If the deploy
+// starts within this time, it does not search again.
 const searchInterval = 10 * time.Second
 
 // snapshotStacks is the maximum number of stacks for which state files are cached between planning and the deploy that follows. The cache
@@ -49,7 +49,7 @@ const snapshotStacks = 8
 // Plane executes runs in this process. Set its exported fields before Start, and don't change them afterwards. It is safe for concurrent
 // use.
 type Plane struct {
-	// Engine executes the steps. The Start method sets Engine.Executions to this Plane.
+	// Engine is the deploy engine, which does the work of each state machine task. The Start method sets Engine.Executions to this Plane.
 	Engine *run.Engine
 	// Account and Region are where environment-agnostic stacks go.
 	Account, Region string
@@ -59,28 +59,28 @@ type Plane struct {
 	Fresh func() bool
 	// Role is the role for the AWS calls of all stacks. Nil means the process's own credentials.
 	Role *run.Role
-	// Roles overrides Role for individual accounts. See submit.Accounts.
+	// Roles maps account IDs to the IAM roles to use there, in place of the Role field. See submit.Accounts.
 	Roles map[string]string
-	// OwnStorage is true if assets should be published to Slipway's own asset storage. It takes effect only if the state bucket has a
-	// configuration for such storage.
+	// OwnStorage is true if assets should go to Slipway's own bucket and image repository, instead of those of `cdk bootstrap`. It takes
+	// effect only if the state bucket holds the configuration for them.
 	OwnStorage bool
 	// Announce, if set, is called before a run is submitted, to tell other processes that this process is alive. Otherwise they could see the
 	// new run, find no live process for it, and conclude that it will never start.
 	Announce func(ctx context.Context) error
-	// Glances is true if the engine's store briefly caches a stack's files. In that case Submit prefetches the files while it searches for
-	// runs whose process has died.
+	// Glances is true if the engine's object store caches a stack's state files for a short time. Submit then prefetches those files, in
+	// parallel with its search for runs whose process has died.
 	Glances bool
 	// Transient, if set, is called with the ID of a transient run before that run is created. A transient run only computes a plan, and only
 	// the process that submitted it uses the result (see run.Submission).
 	Transient func(runID string)
-	// Executions keeps the executions of the state machines.
+	// Executions stores the executions of the Step Functions state machines, which this package runs locally.
 	Executions asl.Store
 	// Clock must be the engine's clock.
 	Clock  clock.Clock
 	Logger *slog.Logger
 	// Carrier starts the background process of a detached run. If it is nil, runs can't be detached.
 	Carrier Carrier
-	// Invoking, when set, returns the context for an invocation of a function, such as "slipway-planner".
+	// Invoking is an optional callback that returns the context in which a Lambda handler, such as "slipway-planner", is called.
 	Invoking func(ctx context.Context, function string) context.Context
 	// RolloutDir stores the cloud assemblies of unfinished rollouts. If it is empty, rollouts are not available.
 	RolloutDir string
@@ -97,21 +97,22 @@ type Plane struct {
 	Unwritable func(error) bool
 
 	executor   *asl.Executor
-	notice     atomic.Pointer[func(string)] // tells the user about a delay
-	abandonErr atomic.Pointer[error]        // why this process has abandoned its runs
-	failures   atomic.Int32                 // consecutive failures of the rollout function
+	notice     atomic.Pointer[func(string)] // a callback that tells the user why a command is delayed
+	abandonErr atomic.Pointer[error]        // the error that made this process stop executing its runs
+	failures   atomic.Int32                 // how many invocations of the rollout handler have failed in a row
 	lastSearch atomic.Int64                 // the result of lastSearchTime, in Unix nanoseconds
 }
 
 var _ plane.Plane = (*Plane)(nil)
 
-// Start makes the plane ready.
+// Start prepares the Plane to execute runs. Set the exported fields before calling it.
 func (p *Plane) Start() error {
 	machines, err := machines()
 	if err != nil {
 		return err
 	}
-	// Programs written for release 0.2.0 provide Fresh as a method of their Holder.
+	// Go programs that were written for release 0.2.0 of this package don't set the Fresh field. They define a Fresh method on their Holder
+	// instead.
 	if holder, ok := p.Holder.(interface{ Fresh() bool }); ok && p.Fresh == nil {
 		p.Fresh = holder.Fresh
 	}
@@ -136,7 +137,7 @@ func (p *Plane) Identity(context.Context) (account, region string, err error) {
 	return p.Account, p.Region, nil
 }
 
-// Log is the run log.
+// Log returns the store of each run's status, operations and events.
 func (p *Plane) Log() runlog.Store { return p.Engine.Log }
 
 // States returns the store of the stacks' state and locks.
@@ -168,7 +169,8 @@ func (p *Plane) History(ctx context.Context, runID string) ([]asl.Event, error) 
 	return p.executor.History(ctx, runExecutions+h.Execution, 0)
 }
 
-// Submit stores the templates and the request of a deployment run and starts its execution.
+// Submit starts a run of a command, such as a deploy, on the given stacks. It stores the templates and the request, starts the run's state
+// machine execution, and returns the run's ID.
 func (p *Plane) Submit(ctx context.Context, asm *assembly.Assembly, stacks []*assembly.Stack, sub run.Submission) (string, error) {
 	submitter := submission.Desk{
 		Engine: p.Engine, Account: p.Account, Region: p.Region, Holder: p.Holder.Name(), OwnStorage: p.OwnStorage,
@@ -197,11 +199,12 @@ func (p *Plane) Submit(ctx context.Context, asm *assembly.Assembly, stacks []*as
 	}
 	before.Go(func() error {
 		if sub.PlanRun != "" && p.Clock.Now().Sub(p.lastSearchTime()) < searchInterval {
-			return nil // The run that computed this deploy's plan has just searched for runs whose process has died.
+			// Skip the search for runs whose process has died. That search was made moments ago, when this deploy's plan was computed.
+			return nil
 		}
 		if err := p.recoverDeadRuns(ctx); err != nil {
-			// This error is not fatal. If a dead run holds a stack's lock, recovery of the dead run is retried when the new run needs that
-			// lock.
+			// This error is not fatal. If one of the unrecovered runs holds a lock that the new run needs, the recovery is tried again at
+			// that point.
 			p.logger().WarnContext(ctx, "the runs of an ended process could not be recovered", "error", err)
 		}
 		return nil
@@ -227,7 +230,7 @@ func (p *Plane) Submit(ctx context.Context, asm *assembly.Assembly, stacks []*as
 	return h.RunID, p.start(ctx, h)
 }
 
-// Wait returns the header of a run once it is CLOSED, whichever process executes it.
+// Wait waits until a run has ended, and returns its header (its status record). The run may be executing in this process or in another one.
 func (p *Plane) Wait(ctx context.Context, runID string) (runlog.Header, error) {
 	h, err := p.Engine.Log.Header(ctx, runID)
 	if err != nil {
@@ -257,7 +260,7 @@ func (p *Plane) Wait(ctx context.Context, runID string) (runlog.Header, error) {
 	}
 }
 
-// abandonRuns abandons this process's runs because of an error.
+// abandonRuns makes this process stop executing all its runs, as if it had exited. err is the reason.
 func (p *Plane) abandonRuns(err error) {
 	if p.abandonErr.CompareAndSwap(nil, &err) {
 		go p.executor.Close() //nolint:errcheck // use a goroutine to avoid a deadlock, because Close waits for the caller of this method
@@ -272,12 +275,13 @@ func (p *Plane) abandonCause(err error) error {
 	return err
 }
 
-// PlanViews returns the plans that a plan run has computed.
+// PlanViews returns each stack's plan from the given run, which must be a run that computes plans.
 func (p *Plane) PlanViews(ctx context.Context, runID string) ([]plan.StackView, error) {
 	return p.Engine.PlanViews(ctx, runID)
 }
 
-// Running implements run.Executions: an execution whose process is dead is not running.
+// Running implements run.Executions. It reports whether the named state machine execution is running. An execution whose process has died
+// does not count as running.
 func (p *Plane) Running(ctx context.Context, name string) (bool, error) {
 	if p.executor.Carries(runExecutions + name) {
 		return true, nil
