@@ -55,16 +55,17 @@ type Segment struct {
 	RoleARN       string               `json:"roleArn,omitempty"`
 	CdkdVersion   string               `json:"cdkdVersion,omitempty"`
 	Operations    []CompletedOperation `json:"operations"`
-	// FailedOperations is nil if the file lacks the field, for example after an interrupted run.
+	// FailedOperations lists the changes that were attempted and failed. It is nil if the file has no such field, for example after an
+	// interrupted deploy.
 	FailedOperations []FailedOperation `json:"failedOperations,omitzero"`
-	// PreviousOutputs holds a nested stack's outputs from before the attempt.
+	// PreviousOutputs holds a nested stack's outputs from before the failed deploy.
 	PreviousOutputs *PreviousOutputs `json:"previousOutputs,omitempty"`
-	// PreviousReads lists the values of other stacks that the nested stack had read before the attempt.
+	// PreviousReads lists the exports and outputs of other stacks that a nested stack was using before the failed deploy.
 	PreviousReads *PreviousReads             `json:"previousCrossStackReads,omitempty"`
 	Extra         map[string]json.RawMessage `json:"-"`
 }
 
-// PreviousOutputs are the outputs of an earlier state.
+// PreviousOutputs holds the outputs and export names that a nested stack had before a failed deploy.
 type PreviousOutputs struct {
 	Outputs     map[string]any `json:"outputs"`
 	ExportNames []string       `json:"exportNames,omitzero"`
@@ -230,9 +231,9 @@ func (s *Store) ReplaceJournal(ctx context.Context, j *Journal, etag string) (st
 	return newETag, nil
 }
 
-// AppendSegment adds a segment, which describes one failed deploy, to the rollback journal. It replaces any earlier segment of the same
-// run, so recovering a run twice leaves only one. A caller can also append a segment again in order to change its reason in one write, such
-// as from cdkd's "auto-rollback-started" to "auto-rollback-clean".
+// AppendSegment adds the description of one failed deploy (a segment) to the stack's rollback journal, the file that lists changes to
+// revert. It replaces any earlier segment of the same deploy, so recovering a deploy twice leaves only one. A caller can also append a
+// segment again to change its Reason in one write, for example from "auto-rollback-started" to "auto-rollback-clean".
 func (s *Store) AppendSegment(ctx context.Context, stack, region string, seg Segment) error {
 	if seg.Timestamp == 0 {
 		seg.Timestamp = s.now().UnixMilli()

@@ -23,7 +23,7 @@ func TestSegmentsAreAppendedNewestLast(t *testing.T) {
 			t.Fatal(err)
 		}
 	}
-	// A second segment of the same run replaces the first.
+	// Appending a second entry (a segment) for the same deploy must replace the first one in the journal.
 	if err := s.AppendSegment(t.Context(), "App", "eu-west-1", segment("1", ReasonRollbackClean)); err != nil {
 		t.Fatal(err)
 	}

@@ -107,7 +107,7 @@ func without(all map[string]json.RawMessage, known map[string]bool) map[string]j
 // namesByType caches the results of fieldNames, which is called for every resource.
 var namesByType sync.Map
 
-// fieldNames lists the JSON names of a struct's fields. The list must not be changed.
+// fieldNames returns the set of JSON names of a struct's fields. The caller must not modify the result, because it is cached.
 func fieldNames(v any) map[string]bool {
 	t := reflect.TypeOf(v)
 	for t.Kind() == reflect.Pointer {

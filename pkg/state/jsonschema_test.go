@@ -9,8 +9,8 @@ import (
 
 func TestJSONSchemas(t *testing.T) {
 	resource := shapes.Of(t, resourceJSON{}, shapes.Options{})
-	// The state is printed exactly as it is stored, and cdkd omits more fields than Slipway does. The schema therefore requires only these
-	// two fields.
+	// Slipway prints a state file exactly as it is stored. The file may come from the cdkd tool, which omits more fields than Slipway does.
+	// The JSON schema therefore requires only these two fields.
 	resource.Required = []string{"physicalId", "resourceType"}
 	resource.Properties[constructPath] = &shapes.Schema{Type: "string"} // this field is in Resource.Extra, not in the struct
 	resource.Properties[baselineField] = shapes.Of(t, baselineJSON{}, shapes.Options{})

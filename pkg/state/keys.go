@@ -31,8 +31,8 @@ func OutermostStack(name string) string {
 // within reports whether the first stack is the same as the second stack, or is nested in it.
 func within(name, other string) bool { return name == other || strings.HasPrefix(name, other+"~") }
 
-// AccountsFolder is the folder below a store's prefix that has a subfolder for the stacks of each other account. Its name is not a valid
-// stack name, so it can't collide with a stack's folder.
+// AccountsFolder is the S3 folder for the stacks of accounts that don't own the state bucket. It is directly below the store's key prefix,
+// and has one subfolder per account. Its name is not a valid stack name, so it can't collide with a stack's folder.
 const AccountsFolder = layout.AccountsFolder
 
 // OfAccount returns the store for the stacks of an account other than the bucket's own.
@@ -75,9 +75,9 @@ func (s *Store) ExportsKey(region string) string {
 	return layout.Exports.Key(s.prefix(), Region(region))
 }
 
-// SidecarKey returns the key of a stack's sidecar, the file with Slipway's own data about the stack. The key does not start with Prefix,
-// which is for files that Slipway shares with cdkd. If Prefix is not the default, it appears later in the key, because the same stack name
-// can exist under several prefixes.
+// SidecarKey returns the S3 key of a stack's sidecar, the file with Slipway's own data about the stack. The key does not start with the
+// Store's Prefix, because that is reserved for the files that Slipway shares with the cdkd tool. A Prefix other than the default still
+// appears later in the key, because two prefixes can each have a stack of the same name.
 func (s *Store) SidecarKey(stack, region string) string {
 	if p := s.prefix(); p != DefaultPrefix {
 		return layout.PrefixedSidecar.Key(p, stack, Region(region))

@@ -65,12 +65,13 @@ func (l *Lock) ETag() string {
 	return l.etag
 }
 
-// Acquire acquires the lock of a stack, or returns a *LockedError that identifies the holder. It does not take over an expired lock,
-// because the holder may still be alive. The tool cdkd uses the same locks, and up to release 0.284 it never renews them. The lock file
-// does not say which release wrote it.
+// Acquire acquires the lock of a stack, or returns a *LockedError that identifies the holder.
 //
-// If the holder is a Slipway run (see RunOfOwner), the caller can recover that run. If the holder is the caller's own run, the caller can
-// use Attach.
+// It does not take over an expired lock, because the holder may still be alive. cdkd, another deploy tool, uses the same lock files, and
+// its releases up to 0.284 never renew them. The file does not say which release of cdkd wrote it.
+//
+// If the holder is a Slipway run, such as a deploy (see RunOfOwner), the caller can recover that run. If the holder is the caller's own
+// run, the caller can use Attach.
 func (s *Store) Acquire(ctx context.Context, stack, region, owner, operation string) (*Lock, error) {
 	now := s.now()
 	info := LockInfo{Owner: owner, Timestamp: now.UnixMilli(), ExpiresAt: now.Add(LockTTL).UnixMilli(), Operation: operation}
@@ -102,8 +103,8 @@ func (s *Store) Acquire(ctx context.Context, stack, region, owner, operation str
 	return nil, fmt.Errorf("locking stack %s in %s: the lock keeps appearing and vanishing: try again", stack, Region(region))
 }
 
-// Attach returns the lock that the given owner already holds. It is needed because a run is executed by many short-lived processes. It
-// returns ErrLockLost if the lock has another owner or does not exist.
+// Attach returns a Lock for a lock file that the given owner already holds. One deploy is carried out by many short-lived processes, and
+// the later ones use Attach instead of Acquire. It returns ErrLockLost if the lock has another owner or does not exist.
 func (s *Store) Attach(ctx context.Context, stack, region, owner string) (*Lock, error) {
 	held, err := s.ReadLock(ctx, stack, region)
 	if errors.Is(err, ErrNotFound) {
@@ -189,9 +190,9 @@ func (l *Lock) Release(ctx context.Context) error {
 	return err
 }
 
-// writeIfOwned makes a conditional write to the lock. The condition can fail although the run still holds the lock: an earlier attempt may
-// have succeeded without a response, or another process of the same run may have renewed the lock. After a failed condition, writeIfOwned
-// therefore reads the lock again, and retries with the new ETag if the owner is unchanged.
+// writeIfOwned writes the stack's lock file, on the condition that its ETag is unchanged. The ETag can change even though the same deploy
+// still holds the lock. An earlier attempt may have succeeded without a response, or another process of that deploy may have renewed the
+// lock. If the condition fails, writeIfOwned therefore reads the lock again. It retries with the new ETag if the owner is still the same.
 func (l *Lock) writeIfOwned(ctx context.Context, doing string, write func(etag string) error, goneIsFine bool) error {
 	lost := func(why string) error {
 		l.ended = true

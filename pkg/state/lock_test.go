@@ -39,7 +39,7 @@ func readLock(t *testing.T, s *Store) StandingLock {
 	return l
 }
 
-// foreign writes a lock in cdkd's format.
+// foreign writes a lock file as cdkd would. cdkd is another deploy tool that uses the same locks.
 func foreign(t *testing.T, s *Store, since time.Time) {
 	t.Helper()
 	data, err := json.Marshal(LockInfo{Owner: cdkdOwner, Timestamp: since.UnixMilli(), ExpiresAt: since.Add(LockTTL).UnixMilli(), Operation: "deploy"})
@@ -329,7 +329,7 @@ func TestTakeOverReplacesExactlyTheLockThatWasRead(t *testing.T) {
 	acquire(t, s, theirs)
 	seen := readLock(t, s)
 	clk.Advance(LockTTL + time.Minute)
-	// The holder turns out to be alive.
+	// The lock has expired, but its holder is still running and now renews it.
 	alive, err := s.Attach(t.Context(), "App", "eu-west-1", theirs)
 	if err != nil {
 		t.Fatal(err)
@@ -382,7 +382,8 @@ func TestLockWritesSurviveLostResponses(t *testing.T) {
 	if err := l.Release(t.Context()); err != nil {
 		t.Fatalf("Release = %v", err)
 	}
-	// Each of the four calls writes twice, because its response is lost. The renewal then retries, which makes a ninth write.
+	// Acquire, Renew, TakeOver and Release each write twice, because the first response is lost. Renew then retries once more, which makes
+	// nine writes.
 	if f.writes != 9 {
 		t.Fatalf("%d writes: the faults did not all happen", f.writes)
 	}
@@ -445,7 +446,7 @@ func TestLockedRegionsFindsTheLockOfAStackWithoutState(t *testing.T) {
 	}
 }
 
-// withHeldLock runs a test with a lock in a synctest bubble.
+// withHeldLock acquires a stack's lock and passes it to the test function. It runs under testing/synctest, so time is simulated.
 func withHeldLock(t *testing.T, play func(t *testing.T, s *Store, f *faulty, l *Lock)) {
 	synctest.Test(t, func(t *testing.T) {
 		s, f, _ := newStore(t)

@@ -51,7 +51,8 @@ func (e *LockedError) Error() string {
 	}
 	advice := "wait for it, or, if its owner is dead, run " + unlock
 	if _, ours := RunOfOwner(e.Holder.Owner); ours {
-		// Don't advise a force-unlock here. It would skip the recovery of the run that holds the lock, or let two runs change the stack.
+		// A Slipway command holds the lock, so don't advise a force-unlock. If that command has died, a force-unlock would skip its
+		// recovery. If it is still running, two commands could change the stack at once.
 		advice = "wait for it, or cancel it in the mode or control plane that started it; if it has died, the next deploy there recovers it"
 	}
 	return fmt.Sprintf("%s, until %s (%s left): %s", what, stamp(e.Holder.ExpiresAt), round(until.Sub(e.Now)), advice)

@@ -34,7 +34,8 @@ func (d *decoder) fields(m map[string]any, rec *Record) {
 	rec.ExportNames = d.exportNames(m)
 	rec.StackInstanceID = d.text(m, "stackInstanceId", false, "", "stackInstanceId")
 	if _, there := m["stackInstanceId"]; there && !ValidInstanceID(rec.StackInstanceID) {
-		// The message omits the value, which may be the real ID with a typo.
+		// Don't show the invalid value. It may be the stack's real instance ID with a typo, and that ID would let others predict resource
+		// names.
 		d.report("", "stackInstanceId", "it must be a UUID of version 4 in lower case")
 	}
 	rec.StackIDFromInstance = d.isTrue(m, "stackIdFromInstance", "", "stackIdFromInstance")
@@ -79,7 +80,8 @@ func (d *decoder) resourceFields(m map[string]any, res *Resource, logicalID stri
 	}
 }
 
-// exportNames reads the list of exports. A lenient read treats a damaged list as empty, so that no plain output counts as an export.
+// exportNames reads the list that says which outputs are exports. When damaged files are tolerated, a damaged list is read as empty and not
+// as absent. An absent list would make every output count as an export.
 func (d *decoder) exportNames(m map[string]any) []string {
 	if _, there := m["exportNames"]; !there {
 		return nil

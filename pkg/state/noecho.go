@@ -8,8 +8,9 @@ import (
 // masked is the placeholder that the state stores instead of a secret value.
 const masked = "***"
 
-// MarkNoEcho records which of the resource's values are "***" because they are secret. If properties is true, it records the position of
-// each "***" in Properties. If attributes is true, it records all attributes as secret, because the provider has declared them so.
+// MarkNoEcho records which of the resource's values are secrets that the state hides as "***". If properties is true, it records the
+// position of each "***" in Properties. If attributes is true, it records every attribute as secret. Pass true for that if the code that
+// manages the resource has declared its attributes secret.
 func (r *Resource) MarkNoEcho(properties, attributes bool) {
 	r.NoEchoLeaves = nil
 	r.NoEchoAttributeNames = nil

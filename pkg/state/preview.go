@@ -2,9 +2,9 @@ package state
 
 const previewField = "slipwayPreview"
 
-// Preview returns the name of the preview (a group of stacks that expires) that the stack belongs to, or "". A stack that reads this
-// stack's outputs uses the name to detect that they will expire. The name does not decide which resources a destroy may delete. Only the
-// stack's Sidecar decides that.
+// Preview returns the name of the preview (a group of stacks that expires) that the stack belongs to, or "". Slipway uses the name to
+// notice that another stack reads outputs that will expire. It does not use the name to decide which resources a destroy may delete. That
+// depends only on the stack's separate metadata file, the Sidecar.
 func (r *Record) Preview() string {
 	var name string
 	if r == nil || r.Extra[previewField] == nil || unmarshal(r.Extra[previewField], &name) != nil {

@@ -22,7 +22,7 @@ type Record struct {
 	Outputs     map[string]any
 	Imports     []Import
 	OutputReads []OutputRead
-	// The three parent fields are set together, and only for nested stacks.
+	// ParentStack, ParentLogicalID and ParentRegion identify the parent of a nested stack. All three are empty for any other stack.
 	ParentStack     string
 	ParentLogicalID string
 	ParentRegion    string
@@ -41,8 +41,8 @@ type Record struct {
 	Superseded []Superseded
 	// TerminationProtection is true if the stack was deployed with termination protection.
 	TerminationProtection bool
-	// SignalReceiver is the CloudFormation stack that receives signals from this stack's instances, or "" if there is none. AWS::StackId
-	// resolves to the ARN of that CloudFormation stack.
+	// SignalReceiver identifies a helper stack in CloudFormation that receives the cfn-signal calls of this stack's EC2 instances. It is ""
+	// if there is none. If it is set, AWS::StackId resolves to the ARN of the helper stack.
 	SignalReceiver string
 	// LastModified is Unix milliseconds.
 	LastModified int64
@@ -70,7 +70,8 @@ type Resource struct {
 	ProvisionedBy string
 	// NameGeneration is the counter from which the suffix of the resource's generated name is derived.
 	NameGeneration int
-	// NameGenerationHigh is the highest NameGeneration used so far. It is set if a rollback has returned to a lower one.
+	// NameGenerationHigh is the highest value of NameGeneration (the counter behind generated names) that this logical ID has used. It is
+	// set after a rollback has returned to a resource with a lower counter, so that the higher one is not used again.
 	NameGenerationHigh int
 	// UnsettledProperties lists the properties that a failed update may have changed in AWS. Their values in Properties may be wrong.
 	UnsettledProperties []string

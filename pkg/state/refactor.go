@@ -28,14 +28,16 @@ func (r *Record) Moves() []Move {
 	}
 	var moves []Move
 	if unmarshal(raw, &moves) != nil {
-		// Decode has checked that this is a list of objects. An object with a field of the wrong type still counts as a move.
+		// Decode has checked that this is a list of objects, so one of them must have a field of the wrong JSON type. Return one empty
+		// Move, so that the stack still counts as having an unfinished move.
 		return []Move{{}}
 	}
 	return moves
 }
 
-// PendingMoves returns the stacks with an unfinished `cdkd refactor`, which cdkd lists in one file for all stacks. If access is denied or
-// the file is invalid, the result is empty. That is safe, because each stack's state also records its moves.
+// PendingMoves returns the stacks between which `cdkd refactor` has started to move resources and has not finished. cdkd is another deploy
+// tool that shares the state bucket, and it lists these stacks in one file. If that file is invalid or access to it is denied, the result
+// is empty. That is safe, because each stack's own state also lists its unfinished moves.
 func (s *Store) PendingMoves(ctx context.Context) (map[Ref]bool, error) {
 	obj, err := s.Objects.Get(ctx, s.pendingMovesKey())
 	if errors.Is(err, objectstore.ErrNotFound) || denied(err) {

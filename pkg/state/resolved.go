@@ -11,12 +11,12 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/format"
 )
 
-// Resolved pairs a property or output string such as "{{resolve:ssm:/app/port}}" with the value that it resolved to when it was written. It
-// covers only dynamic references to SSM parameters that are not secret.
+// Resolved pairs a string such as "{{resolve:ssm:/app/port}}", in a property or an output, with the value that it had when it was deployed.
+// It covers only dynamic references to SSM parameters that are not secret.
 //
-// To detect changes, Slipway compares the reference, as CloudFormation does. cdkd, which shares the state file, compares the value. The
-// file therefore has the value in the properties, and the reference in a separate field. When the file is read, the reference is put back
-// into Resource.Properties, unless the value in the file has been changed since.
+// Two tools share the state file, and they detect changes differently. Slipway compares the reference, as CloudFormation does. cdkd
+// compares the value. The file therefore has the value in the properties, and the reference in a separate field. When Slipway reads the
+// file, it puts the reference back into Resource.Properties, unless the value in the file has been changed since.
 type Resolved struct {
 	Path  []string `json:"path"`
 	Text  string   `json:"text"`
@@ -54,8 +54,8 @@ func (r *Resource) ResolvedProperties() map[string]any {
 	return resolvedAs(r.Properties, r.Extra, true)
 }
 
-// ResolvedExports is like Exports, but resolves the references to non-secret SSM parameters, as the state file does. cdkd expects this form
-// in the exports index.
+// ResolvedExports is like Exports, but replaces each {{resolve:ssm:…}} reference with the value that it resolved to. The state file stores
+// exports in this form too. cdkd, another tool that shares the state bucket, expects this form in the index of exports.
 func (r *Record) ResolvedExports() map[string]any { return resolvedAs(r.Exports(), r.Extra, true) }
 
 // withField returns a copy of fields in which name is set to v. If present is false, name is removed instead. The original map is not

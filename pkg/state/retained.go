@@ -18,15 +18,15 @@ type Retained struct {
 	PhysicalID   string `json:"physicalId"`
 	// KeptAt is Unix milliseconds.
 	KeptAt int64 `json:"keptAt"`
-	// AssetsRecorded is true if the destroy has saved the resource's assets, if any, with SaveRetainedAssets.
+	// AssetsRecorded is true if the destroy has listed the assets that this resource uses, if any, by calling SaveRetainedAssets.
 	AssetsRecorded bool `json:"slipwayAssetsRecorded,omitempty"`
 }
 
 const retainedVersion = 1
 
-// KeepRetained adds the resources that a destroy retained to retained.json. The file remains after the state is deleted. When a later
-// deploy needs the name of such a resource, cdkd uses the file to learn that the resource belonged to the stack. The file is written even
-// if nothing was retained.
+// KeepRetained adds the resources that a destroy left in AWS to the stack's retained.json, which remains after the state is deleted. The
+// file is written even if nothing was retained. It is for cdkd, another tool that shares the state bucket. If a later deploy finds that a
+// name is taken, cdkd learns from the file that the resource belonged to this stack.
 func (s *Store) KeepRetained(ctx context.Context, stack, region string, kept []Retained) error {
 	key := s.stackKey(stack, region, layout.Retained)
 	file := struct {
@@ -63,7 +63,8 @@ func (s *Store) KeepRetained(ctx context.Context, stack, region string, kept []R
 	return nil
 }
 
-// DeleteTokens removes create-tokens.json, which has cdkd's idempotency tokens. Call it before deleting the state.
+// DeleteTokens removes a stack's create-tokens.json. cdkd, another tool that shares the state bucket, keeps its idempotency tokens in that
+// file. Call DeleteTokens before deleting the stack's state.
 func (s *Store) DeleteTokens(ctx context.Context, stack, region string) error {
 	return s.deleteFile(ctx, stack, region, layout.CreateTokens)
 }

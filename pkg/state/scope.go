@@ -6,8 +6,8 @@ import "context"
 type Scope struct {
 	// Read is called before a stack's state is read. If it returns false, the stack is skipped.
 	Read func(context.Context, Ref) (bool, error)
-	// Match is a second filter, which is called just before a stack is added to the result. Use it for a check that is expensive and rarely
-	// excludes a stack.
+	// Match is a filter that is called just before a stack is added to the result of a search, after the Read filter has accepted the
+	// stack. Use it for a check that is expensive and rarely excludes a stack.
 	Match func(context.Context, Ref) (bool, error)
 }
 

@@ -42,7 +42,8 @@ type Sidecar struct {
 	StackName string     `json:"stackName"`
 	Region    string     `json:"region"`
 	Next      Generation `json:"next"`
-	// Previous describes the state before the last save. It is nil if there was no state, or if the sidecar did not describe that state.
+	// Previous has the parameters and template digest that belong to the stack's state as it was before the last save. It is nil if there
+	// was no state then, or if this file had no data for that state.
 	Previous *Generation `json:"previous,omitempty"`
 	// Cleanup lists the replaced and removed resources that still exist in AWS.
 	Cleanup []OldHalf `json:"cleanup,omitempty"`
@@ -78,7 +79,8 @@ type Generation struct {
 	Parameters map[string]string `json:"parameters,omitempty"`
 	// NoEcho holds keyed digests (HMAC) of NoEcho values, by parameter name. A digest reveals only whether the value has changed.
 	NoEcho map[string]string `json:"noEcho,omitempty"`
-	// Masked holds keyed digests of the other secrets that the state stores as "***". The map keys have the form "logicalId.path".
+	// Masked holds keyed digests (HMAC) of the secrets that the state stores as "***", other than the NoEcho parameters themselves. The map
+	// keys have the form "logicalId.path".
 	Masked map[string]string `json:"masked,omitempty"`
 	// TemplateDigest is the SHA-256, in hex, of the template that was deployed.
 	TemplateDigest string `json:"templateDigest,omitempty"`
@@ -99,11 +101,12 @@ type OldHalf struct {
 	LogicalID string `json:"logicalId"`
 	// Resource is the old resource's last entry in the state.
 	Resource *Resource `json:"resource"`
-	// Remnant is true if a failed create left the resource behind. It was never used, and may block the next attempt.
+	// Remnant is true if the resource was left behind by a failed create. The stack never used it, and it may block the next attempt to
+	// create the resource.
 	Remnant bool `json:"remnant,omitempty"`
 	// RunID is the run that superseded the resource.
 	RunID string `json:"runId,omitempty"`
-	// Since is Unix milliseconds.
+	// Since is the time from which the resource has been waiting to be deleted, in Unix milliseconds.
 	Since int64                      `json:"since,omitempty"`
 	Extra map[string]json.RawMessage `json:"-"`
 }
@@ -115,8 +118,8 @@ func (v *OldHalf) UnmarshalJSON(data []byte) error {
 	return intoWithExtra(data, (*plainOldHalf)(v), &v.Extra)
 }
 
-// For returns the Generation (parameters, template and so on) that belongs to the state with this digest. It returns nil if the sidecar has
-// none, which means that another tool wrote the state.
+// For returns the parameters, template digest and related data that belong to one version of the stack's state. That version is identified
+// by its digest. For returns nil if the sidecar has no data for it, which means that another tool wrote the state.
 func (c *Sidecar) For(digest string) *Generation {
 	switch {
 	case c == nil || digest == "":
@@ -134,8 +137,8 @@ func (c *Sidecar) For(digest string) *Generation {
 // Deprecated: Compare the result of [Sidecar.For] with nil.
 func (c *Sidecar) Bound(digest string) bool { return c.For(digest) != nil }
 
-// Pending returns the old resources that are waiting to be deleted. These are the entries of Cleanup that the state rec no longer contains.
-// rec may be nil.
+// Pending returns the old resources that are waiting to be deleted, such as those that were replaced. It takes them from the Cleanup field,
+// but omits any that the stack's state, rec, still uses. rec may be nil.
 func (c *Sidecar) Pending(rec *Record) []OldHalf {
 	if c == nil {
 		return nil
@@ -223,11 +226,12 @@ type Save struct {
 	StateETag string
 	// Was is the Digest of the current state, or "" if there is none.
 	Was string
-	// Sidecar is the sidecar that the caller loaded, with Cleanup already updated. It may be nil.
+	// Sidecar is the stack's metadata file as the caller loaded it, or nil. The caller must already have updated its Cleanup field, the
+	// list of old resources to delete.
 	Sidecar *Sidecar
 	// SidecarETag is the ETag with which the sidecar was loaded.
 	SidecarETag string
-	// Next is the generation that describes the new state. SaveWithSidecar sets its StateDigest.
+	// Next has the parameters, template digest and related data that belong to the new state. SaveWithSidecar sets its StateDigest.
 	Next Generation
 }
 
@@ -238,8 +242,8 @@ type Saved struct {
 	Sidecar     *Sidecar
 	// Digest is the digest of the stored state. Use it for the field Save.Was in the next save.
 	Digest string
-	// Stood is true if the state did not have to be written, because the same content was already stored. An earlier attempt whose response
-	// was lost may have stored it, or another process.
+	// Stood is true if the state did not have to be written, because the same content was already stored. It may have been stored by
+	// another process, or by an earlier attempt whose response was lost.
 	Stood bool
 }
 

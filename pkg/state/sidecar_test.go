@@ -35,8 +35,8 @@ func load(t *testing.T, s *Store) pair {
 	return p
 }
 
-// saving returns the argument for SaveWithSidecar with which the run n overwrites p. It marks the state and the parameters with n, so that
-// a test can tell which run wrote them. It also lists the previous resource as replaced by that run.
+// saving returns the input of SaveWithSidecar for a simulated deploy named n, which overwrites the state and sidecar in p. The new state
+// and parameters contain n, so that a test can tell which deploy wrote them. The previous resource is listed as replaced by this deploy.
 func (p pair) saving(n string) Save {
 	sc := &Sidecar{}
 	if p.sidecar != nil {
