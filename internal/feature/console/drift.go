@@ -110,7 +110,8 @@ func (a *activity) driftOf(ref runlog.StackRef, s *history) *drift {
 			d.Status, d.Problem = "incomplete", cmp.Or(d.Problem, problemFor(h, h.Stack))
 		}
 		if !f.complete && h.Result == runlog.ResultSucceeded {
-			return nil // the check's events have expired
+			// The events of the drift check have expired, so its result is not known.
+			return nil
 		}
 	}
 	if d.Count > 0 {
@@ -119,7 +120,7 @@ func (a *activity) driftOf(ref runlog.StackRef, s *history) *drift {
 	return d
 }
 
-// problemFor returns the reason why a run did not succeed for a stack, or "" if the run's header gives no reason.
+// problemFor returns why the run h did not succeed for the given stack, or "" if the run's summary gives no reason.
 func problemFor(h runlog.Header, ref runlog.StackRef) string {
 	if h.Result == runlog.ResultSucceeded || h.Cancelled() {
 		return ""

@@ -10,8 +10,9 @@ import (
 	"sync"
 )
 
-// keys holds the console's two secrets. A browser sends the token from a sign-in link (unused), and receives the session key (session) in
-// exchange. The session key is not kept in a cookie, because a browser would also send a cookie to servers on other ports of this machine.
+// keys holds the console's two secrets. The field unused is the token of the current sign-in link. A browser exchanges that token for the
+// session key, which is in the field session. The session key is not kept in a cookie, because a browser would also send a cookie to
+// servers on other ports of this machine.
 type keys struct {
 	session string
 

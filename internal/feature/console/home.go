@@ -20,16 +20,16 @@ import (
 const (
 	// initialHeaders is how many of the newest run headers (run summaries) are read for the first response.
 	initialHeaders = 100
-	// newestPerPoll is how many of the newest run headers are read for each later response.
+	// newestPerPoll is how many of the newest run summaries are read each time the page polls, after its first request.
 	newestPerPoll = 20
-	// The console can find past drift checks only by listing runs. It lists headersPerStack runs for each stack, but at least minSearched
-	// runs in total.
+	// The console can find past drift checks only by searching the list of runs. The more stacks there are, the more runs it searches:
+	// headersPerStack for each stack, but at least minSearched in total.
 	headersPerStack = 4
 	minSearched     = 1000
 	// stacksPerStep limits the work for one HTTP response. A response loads the last deploy or the drift result of at most this many
 	// stacks.
 	stacksPerStep = 500
-	// maxCachedHeaders is the maximum number of cached headers. A cache that grows larger is discarded to free memory.
+	// maxCachedHeaders is the maximum number of run summaries in the cache. A cache that grows larger is discarded to free memory.
 	maxCachedHeaders = 50_000
 	// recentFailure is how long a stack without saved state stays in the list after its run has failed.
 	recentFailure = 24 * time.Hour
@@ -138,8 +138,8 @@ func (h *home) poll(ctx context.Context) error {
 		if stillOpen[run.RunID] {
 			continue
 		}
-		// A command such as a drift check starts one child run for each stack. The children inherit their parent's creation time, so a
-		// listing of the newest runs may miss them. They are therefore listed by parent once the parent has ended.
+		// A command such as a drift check starts one child run for each stack. A child run has its parent's creation time, so a listing of
+		// the newest runs may miss it. Remember each parent that has ended, so that its children can be listed by the parent's ID.
 		ended = append(ended, run.RunID)
 		if run.Kind == runlog.KindDeployment && run.Command != runlog.CommandPlan && purposeOf(run) != query {
 			family, err := h.list(ctx, runlog.Filter{Root: run.RunID})
@@ -160,15 +160,15 @@ func (h *home) poll(ctx context.Context) error {
 	return h.read(ctx, ended)
 }
 
-// list refreshes the listing of the bucket if a refresh is due.
+// list refreshes the cached list of the stacks in the state bucket, if a refresh is due.
 func (s *Server) list(ctx context.Context, h *home, forced bool) {
 	listed := collections.Set(collections.Map(h.listing.Stacks, func(e stackview.Entry) runlog.StackRef { return e.StackRef }))
 	unknown := false
 	for ref, asked := range h.named {
 		unknown = unknown || !asked && !listed[ref]
 	}
-	// A recent run may name a new stack that the last listing lacks. Refresh early in that case, so that the page can show, for example,
-	// that the stack's first deploy is waiting for approval.
+	// A recent run may name a new stack that is missing from the cached list of stacks. Refresh the list early in that case. The page can
+	// then show, for example, that the stack's first deploy is waiting for approval.
 	forced = forced || unknown && s.time().Sub(h.query.at) > queryInterval/3
 	if !s.due(h.query, h.changes, forced) {
 		return
@@ -191,8 +191,8 @@ func (s *Server) step(ctx context.Context, h *home) (more bool, err error) {
 		if err != nil {
 			return false, err
 		}
-		// Adding runs increases h.changes, which would cause the bucket to be listed again. These runs ended before the last listing, so
-		// the counter is restored.
+		// Adding runs increases the counter h.changes, and a higher count makes the console list the state bucket again. These runs ended
+		// before the last listing, so save the counter and restore it afterwards.
 		changes := h.changes
 		h.add(older...)
 		h.changes = changes
@@ -223,8 +223,8 @@ func (s *Server) step(ctx context.Context, h *home) (more bool, err error) {
 	return false, s.checkStates(ctx, h, histories)
 }
 
-// checkStates looks for damaged state files. It skips a file whose ETag matches the one that a run recorded when it saved the file, because
-// that file is known to be intact. Of the other files, it checks only the stackview.MaxReads newest.
+// checkStates looks for damaged state files. It skips a file that still has the ETag that a run recorded when it saved the file, because
+// that file is known to be intact. Of the remaining files, it checks only the newest ones, up to stackview.MaxReads.
 func (s *Server) checkStates(ctx context.Context, h *home, histories map[runlog.StackRef]*history) error {
 	if h.checked {
 		return nil
@@ -290,7 +290,8 @@ func (s *Server) summarize(h *home) (rows []row, attention []heading) {
 		r, listed := shown[ref]
 		admitted := listed || visible[ref] || s.can.Queries == nil
 		if !listed && admitted {
-			// A stack without state is shown during its first deploy. If that deploy fails, the stack stays in the list for a while.
+			// Show a stack during its first deploy, although it has no saved state yet. If that deploy fails, the stack stays in the list
+			// for a while.
 			r = h.rowOf(stackview.Entry{StackRef: ref}, runs, h.query.at, now)
 			if r.Last != nil && r.Status != "destroyed" && r.Status != "not deployed" && (r.Last.End == 0 || r.Last.End > millis(now.Add(-recentFailure))) {
 				shown[ref] = r

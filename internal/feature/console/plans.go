@@ -17,14 +17,15 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/rollout"
 )
 
-// approvalPlans is a review.Request as the page shows it.
+// approvalPlans holds the planned changes that a rollout asks the user to approve. It is a review.Request in the form that the page shows.
 type approvalPlans struct {
 	Reply    string     `json:"reply"`
 	Plans    []stepPlan `json:"plans"`
 	Reverted []string   `json:"reverted,omitempty"`
 }
 
-// stepPlan is a review.Plan whose changes are grouped by their risk instead of by stack.
+// stepPlan holds planned changes for the page to show, such as those of one step of a rollout. Unlike review.Plan, it groups the changes by
+// risk instead of by stack.
 type stepPlan struct {
 	Step      rollout.Data      `json:"step"`
 	Version   string            `json:"version,omitempty"`
@@ -105,8 +106,8 @@ func byRisk(p review.Plan) stepPlan {
 		}
 		resourcesChange := slices.ContainsFunc(v.Changes, func(c diff.Change) bool { return c.Action != diff.ActionNone || c.RecordOnly })
 		for _, o := range v.Outputs {
-			// Hide a modified output whose new value is unknown if no resource changes, because the output will then keep its current
-			// value.
+			// The plan marks an output as modified if its new value is unknown. Hide such an output if no resource changes, because it will
+			// then keep its current value.
 			if o.Kind != "modify" || !o.Unknown || resourcesChange {
 				out.Others = append(out.Others, outputChange(stack, o))
 			}

@@ -9,8 +9,9 @@ import (
 type lruCache[T any] struct {
 	capacity int
 
-	mu   sync.Mutex
-	list []*lruEntry[T] // most recently used first
+	mu sync.Mutex
+	// list holds the cache entries, most recently used first.
+	list []*lruEntry[T]
 }
 
 type lruEntry[T any] struct {

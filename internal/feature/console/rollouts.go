@@ -70,8 +70,8 @@ func (s *Server) rollout(ctx context.Context, r *http.Request) (any, error) {
 
 var errNoQueries = clientError{http.StatusNotFound, "This control plane has no plans or versions of rollouts. `slipway bootstrap` upgrades it."}
 
-// versions returns the version that is deployed in each environment. On a control plane, each call starts a Step Functions execution, so
-// the page doesn't poll this endpoint.
+// versions returns which version of the app the rollouts have deployed to each environment. On a control plane, each call starts a Step
+// Functions execution, so the page doesn't poll this endpoint.
 func (s *Server) versions(ctx context.Context, _ *http.Request) (any, error) {
 	if s.can.RolloutQueries == nil {
 		return nil, errNoQueries
@@ -83,7 +83,8 @@ func (s *Server) versions(ctx context.Context, _ *http.Request) (any, error) {
 	return append([]versions.Deployed{}, list...), nil
 }
 
-// decide approves or rejects the approval request that the page displayed. The decision is never applied to a later request.
+// decide approves or rejects the step of a rollout that the page displayed for approval. If the rollout has since asked for another
+// approval, the decision does not apply to that one.
 func (s *Server) decide(ctx context.Context, r *http.Request) (any, error) {
 	var d spec.Decision
 	if err := decode(r, &d); err != nil {

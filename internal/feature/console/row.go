@@ -18,7 +18,7 @@ type row struct {
 	Group  string `json:"group,omitempty"`
 	// Problem says why the stack's files can't be used.
 	Problem string `json:"problem,omitempty"`
-	// Last is the stack's last deploy, destroy or rollback. It is nil if that run is not in the run log.
+	// Last is the stack's last deploy, destroy or rollback. It is nil if Slipway has no stored summary of that run.
 	Last *heading `json:"last,omitempty"`
 	// Modified is the time of the last run, or the time at which the state was last written. The page shows it if Last is nil.
 	Modified int64  `json:"modified,omitempty"`
@@ -34,7 +34,8 @@ type lock struct {
 	Expired bool   `json:"expired,omitempty"`
 }
 
-// These maps give the status to display for a stack: doing while a command runs, and done after the command has succeeded.
+// These maps give the status to display for a stack, by command. The map "doing" applies while the command runs, and the map "done" applies
+// after it has succeeded.
 var (
 	doing = map[runlog.Command]string{runlog.CommandDeploy: "deploying", runlog.CommandDestroy: "destroying", runlog.CommandRollback: "rolling back"}
 	done  = map[runlog.Command]string{runlog.CommandDestroy: "destroyed", runlog.CommandRollback: "rolled back"}
@@ -51,13 +52,14 @@ func (a *activity) lastDeploy(s *history) *runlog.Header {
 	)
 }
 
-// rowOf combines a stack's entry in the bucket listing with the stack's runs. The argument "listed" is the time of that listing. The runs
-// may be newer than the listing.
+// rowOf builds a stack's row in the list of stacks. It combines e, which comes from a listing of the state bucket, with the stack's runs.
+// The argument "listed" is the time of that listing. The runs may be newer than the listing.
 func (a *activity) rowOf(e stackview.Entry, s *history, listed, now time.Time) row {
 	r := row{StackRef: e.StackRef, Group: e.Group, Status: "deployed", Drift: a.driftOf(e.StackRef, s), Lock: a.lockOf(e, s, listed, now)}
 	last := a.lastDeploy(s)
 	if _, known := a.headers[e.LastRun]; last != nil && !known && last.Status == runlog.StatusClosed && timeOfRun(e.LastRun).After(last.FinishedAt) {
-		last = nil // The cdkd tool deployed the stack after Slipway's last deploy.
+		// Another tool that uses the same state format (cdkd) has deployed the stack since, so Slipway's last deploy is not the latest one.
+		last = nil
 	}
 	if last != nil {
 		r.Last, r.Status = new(a.headingOf(*last)), a.statusAfter(*last)
@@ -119,7 +121,8 @@ func timeOfRun(id string) time.Time {
 	return t
 }
 
-// headingOf returns the summary of a run for the page. The commit and the purpose come from the deployment that the run belongs to.
+// headingOf returns the summary of a run for the web page. It takes the git commit and the label (such as "dry run") from the deployment
+// that the run belongs to.
 func (a *activity) headingOf(h runlog.Header) heading {
 	return headingOf(&timeline.Run{Header: h, Abandoned: a.abandoned[h.RunID]}, a.root(h))
 }

@@ -27,22 +27,24 @@ const examineEvery = 10_000
 
 type watchedRun struct {
 	*timeline.Timeline
-	// reading is a random ID for this in-memory copy of the run's timeline. Each copy numbers its revisions separately, so the ID shows
-	// whether the page's revision number refers to this copy.
+	// reading is a random ID for this in-memory copy of the run's progress. The page polls with the last revision number that it has seen,
+	// but each copy numbers its revisions separately. The ID shows whether the page's number refers to this copy.
 	reading string
 	// sources caches source code locations after they have been resolved against the user's git checkout.
 	sources map[string]string
 	// examined is the time of the last check for unfinished runs whose process has died.
 	examined int64
-	// root is the header of the parent deployment. It is set only if the watched run covers a single stack of that deployment.
+	// root is the summary of the deployment that the watched run belongs to. It is set only if the watched run covers a single stack of
+	// that deployment.
 	root runlog.Header
 	// changes caches the property changes that were fetched from a control plane, by run ID. An entry is nil if the control plane returned
 	// none.
 	changes map[string][]diff.Change
 }
 
-// update is the response when the page polls a run. It normally holds only what has changed since the revision that the page already has.
-// It holds the whole run if the server has since reloaded the run, because revision numbers then start over (see watchedRun.reading).
+// update is the response when the page polls a run's progress. It normally holds only what has changed since the revision number that the
+// page has sent. If the server has reloaded the run since then, its revision numbers have started over, so the response holds the whole
+// run.
 type update struct {
 	Reading  string `json:"reading"`
 	Revision int    `json:"revision"`
@@ -92,7 +94,9 @@ func (s *Server) watch(ctx context.Context, id string) (w *watchedRun, release f
 	if top := w.Runs[0]; top.Root == top.RunID {
 		w.root = top.Header
 	} else if err == nil && w.root.RunID == "" {
-		w.root, _ = s.plane.Log().Header(ctx, top.Root) // The error is ignored: this header supplies only the commit and the label, and the next poll tries again.
+		// The error is ignored, because the parent deployment's summary supplies only the commit and the label, and the next poll tries
+		// again.
+		w.root, _ = s.plane.Log().Header(ctx, top.Root)
 	}
 	if now := s.now(); err == nil && now-w.examined > examineEvery {
 		w.examined, err = now, w.FindAbandoned(ctx, s.can.Dead)

@@ -15,13 +15,14 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/runlog"
 )
 
-// These are the initial and the maximum number of run headers that are read to build the list of runs.
+// To build the list of runs, the console reads minListed run summaries at first. If it needs more, it reads up to maxListed.
 const (
 	minListed = 100
 	maxListed = 6400
 )
 
-// heading is the summary of a run that is sent to the web page. It is derived from the run's header. Times are in Unix milliseconds.
+// heading is the summary of a run in the form that is sent to the web page. It is derived from the stored runlog.Header. Times are in Unix
+// milliseconds.
 type heading struct {
 	ID       string          `json:"id"`
 	Parent   string          `json:"parent,omitempty"`
@@ -40,7 +41,8 @@ type heading struct {
 	Stacks   []string `json:"stacks,omitempty"`
 	Accounts []string `json:"accounts,omitempty"`
 	Purpose  purpose  `json:"purpose,omitempty"`
-	// Commit is the git commit that was deployed. Like Rollout and Reviews, it comes from the audit record of the run's deployment.
+	// Commit is the git commit that was deployed. It comes from the audit record of the deployment that the run belongs to, as do the
+	// fields Rollout and Reviews.
 	Commit string `json:"commit,omitempty"`
 	// Subject is the first line of the commit's message.
 	Subject string          `json:"subject,omitempty"`
@@ -54,11 +56,12 @@ type heading struct {
 	WaitReason string `json:"waitReason,omitempty"`
 	// WaitsFor identifies the lock's holder or the earlier run.
 	WaitsFor string `json:"waitsFor,omitempty"`
-	// Absent is true if the run is not in the run log, either because it was a cdkd run or because it has expired.
+	// Absent is true if Slipway has no stored summary of the run. Either the run has expired, or it was performed by cdkd (another tool
+	// that uses the same state format).
 	Absent bool `json:"absent,omitempty"`
 }
 
-// The page shows these statuses (heading.Standing) for a run that has not begun. Such a run can also have the status WAITING.
+// The page shows one of these statuses for a run that has not begun. It can also show WAITING, which is not defined here.
 const (
 	needsApproval = "NEEDS APPROVAL"
 	queued        = "QUEUED"
@@ -72,13 +75,13 @@ const (
 	planning purpose = "plan"
 	dryRun   purpose = "dry run"
 	reading  purpose = "read-only"
-	// query marks a control plane request that does not itself work on any stack, such as a cancellation or an approval. The page never lists
-	// such requests.
+	// query is the purpose of a request to a control plane that does not itself work on any stack, such as a cancellation or an approval.
+	// The page never lists such requests.
 	query purpose = "query"
 )
 
-// purposeOf says whether a run changes stacks, or is a plan, a dry run, a read or a query. To recognize a dry run, h must be the header of
-// the whole deployment and not of one stack's run. It must also have been written by release 0.3.0 or later.
+// purposeOf says whether a run changes stacks, or is a plan, a dry run, a read-only command or a query. It recognizes a dry run only if h
+// summarizes a whole deployment, rather than one of its stacks, and was written by release 0.3.0 or later.
 func purposeOf(h runlog.Header) purpose {
 	switch h.Command {
 	case runlog.CommandPlan:
@@ -94,7 +97,7 @@ func purposeOf(h runlog.Header) purpose {
 	return changing
 }
 
-// headingOf returns the summary of a run for the page. The root argument is the header of the deployment that the run belongs to.
+// headingOf returns the summary of the run h for the web page. root describes the deployment that h belongs to.
 func headingOf(h *timeline.Run, root runlog.Header) heading {
 	out := heading{
 		ID: h.RunID, Parent: h.Parent, Command: h.Command, Standing: h.DisplayStatus(), Stack: h.Stack, Owner: h.Owner, Purpose: purposeOf(root),
@@ -105,7 +108,7 @@ func headingOf(h *timeline.Run, root runlog.Header) heading {
 		out.Rollout = a.Rollout
 		out.Reviews = a.Reviews
 		if a.Name != "" && a.Principal != "" && strings.HasPrefix(h.Owner, a.Principal+":") {
-			// This is the format in which the runs of the deployment's individual stacks show their owner.
+			// Show the owner in the same format as the per-stack runs of this deployment do.
 			out.Owner = a.Name + " as " + h.Owner
 		}
 	}
@@ -114,7 +117,7 @@ func headingOf(h *timeline.Run, root runlog.Header) heading {
 }
 
 // describeWait fills in the fields of h that say why the run is waiting. It does nothing if the run is not waiting. The argument is the
-// run's own header or, for a deployment of several stacks, the header of one stack's run.
+// run's stored summary. For a deployment of several stacks, it is the summary of one stack's run.
 func (h *heading) describeWait(of runlog.Header) {
 	w := of.Waiting
 	if w == nil || of.Result != "" || of.Status == runlog.StatusSettling {
@@ -169,7 +172,8 @@ func (s *Server) runsAmong(ctx context.Context, limit int, all bool) (any, error
 		list = append(list, &entry)
 	}
 	more := len(headers) == limit && limit < maxListed
-	// Nothing read so far can be shown, because the list leaves out hidden commands and the runs of individual stacks. Read more runs.
+	// The list is empty, because all runs that were read have been filtered out. The list omits some commands, and the per-stack runs
+	// within a deployment. Try again with more runs.
 	if more && len(list) == 0 {
 		return s.runsAmong(ctx, 4*limit, all)
 	}

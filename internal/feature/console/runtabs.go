@@ -43,7 +43,7 @@ type difference struct {
 	Replaces bool   `json:"replaces"`
 	// MayReplace is true if the resource may be replaced, depending on the new value.
 	MayReplace bool `json:"mayReplace,omitempty"`
-	// Cause identifies the resource whose change is propagated to this property.
+	// Cause identifies another resource that this property refers to. The property changes because that resource changes.
 	Cause string `json:"cause,omitempty"`
 }
 
@@ -78,8 +78,8 @@ func (s *Server) diff(ctx context.Context, r *http.Request) (any, error) {
 	read := map[string][]plan.StackView{}
 	byRun := map[string][]diff.Change{}
 	for _, run := range runs {
-		// PlanRun is the ID of the run that computed a stack's plan. A nested stack has none of its own, so it uses that of an earlier
-		// stack in the list.
+		// PlanRun is the ID of the run that computed a stack's plan. It is empty for a nested stack, so keep the ID from an earlier stack
+		// in the list.
 		planRun = cmp.Or(run.PlanRun, planRun)
 		if byRun[run.RunID], err = s.changesOf(ctx, run, planRun, read); err != nil {
 			return nil, err
@@ -127,7 +127,8 @@ func (s *Server) fetchChanges(ctx context.Context, id string, byRun map[string][
 	return nil
 }
 
-// changesOf returns the changes of one stack. The map argument caches the plans that have already been read.
+// changesOf returns the planned changes of the one stack that the given run deploys. The argument read caches the plans that have already
+// been read.
 func (s *Server) changesOf(ctx context.Context, run timeline.Run, planRun string, read map[string][]plan.StackView) ([]diff.Change, error) {
 	from := run.RunID
 	if s.can.Reports != nil {

@@ -33,7 +33,7 @@ type watchedStack struct {
 	*activity
 	query   cachedQuery
 	details *stackview.Stack
-	// depth is how many runs of the stack's history have been requested.
+	// depth is how many of the stack's newest runs the page has asked to see.
 	depth int
 	// older is true if the stack's history has more than depth runs.
 	older bool
@@ -44,7 +44,7 @@ type watchedStack struct {
 
 // stackPage is the response for the page of a stack.
 type stackPage struct {
-	// Digest identifies the content, like overview.Digest.
+	// Digest is a hash of the response's content. It lets the page recognize content that it already has.
 	Digest  string           `json:"digest"`
 	Row     *row             `json:"row,omitempty"`
 	Details *stackview.Stack `json:"details,omitempty"`
@@ -148,8 +148,8 @@ func (s *Server) readEarlierDeploys(ctx context.Context, w *watchedStack, ref ru
 		ids = append(ids, past.RunID)
 	}
 	err := w.fetch(ctx, ids)
-	// Fetching runs increases w.changes, which would cause the stack's details to be read again. The details already reflect these runs, so
-	// the counter is restored.
+	// Fetching runs increases the counter w.changes, and a higher count makes the console read the stack's details again. The details
+	// already reflect these runs, so restore the counter.
 	w.changes = changes
 	checks := w.historyOf(ref).lastCheck()
 	if err != nil || len(checks) == 0 || checks[0].RunID == w.driftRun {
@@ -171,8 +171,8 @@ func (w *watchedStack) historyOf(ref runlog.StackRef) *history {
 	return cmp.Or(w.byStack(&ref)[ref], &history{})
 }
 
-// driftedResources describes the findings of a drift check. The property values are in the check's report, which a control plane gives
-// only to the caller who ran the check.
+// driftedResources lists the resources in which a drift check found drift. The property values come from the check's full result, which a
+// control plane gives only to the caller who ran the check.
 func (s *Server) driftedResources(ctx context.Context, a *activity, checks []runlog.Header) (list []driftedResource) {
 	var report tasks.DriftReport
 	if s.can.TaskReport != nil {
@@ -249,7 +249,8 @@ func (s *Server) linksOf(stack stackview.Stack) map[string]string {
 	return links
 }
 
-// stackQueryHandler returns a handler for a query about a stack. The page sends the query only when the user opens the corresponding tab.
+// stackQueryHandler returns an HTTP handler that serves one kind of information about a stack. The subject argument selects the kind. The
+// page requests that information only when the user opens the tab that shows it.
 func (s *Server) stackQueryHandler(subject stackview.Subject) jsonHandler {
 	return func(ctx context.Context, r *http.Request) (any, error) {
 		return s.view(ctx, stackview.Query{Subject: subject, Stacks: []runlog.StackRef{stackOf(r)}})

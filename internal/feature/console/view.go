@@ -24,7 +24,8 @@ var errOldPlane = clientError{http.StatusNotFound, "This control plane is of rel
 // listsStacks reports whether the backend can list stacks. A control plane that runs release 0.2.0 can't.
 func (s *Server) listsStacks() bool { return s.can.Queries != nil || s.can.Reports == nil }
 
-// view responds to a query about stacks. A control plane decides what the caller may see. In the other modes the console reads the bucket.
+// view returns the information about stacks that q asks for. If there is a control plane, view forwards the query to it, and the control
+// plane decides what the user may see. With --local or --direct, the console reads the state bucket itself.
 func (s *Server) view(ctx context.Context, q stackview.Query) (stackview.Response, error) {
 	switch {
 	case s.can.Queries != nil:
@@ -36,16 +37,17 @@ func (s *Server) view(ctx context.Context, q stackview.Query) (stackview.Respons
 	return stackview.Reader{States: states, Log: s.plane.Log(), Objects: states.Objects, Plans: s.plane.PlanViews, Accounts: &s.accounts}.Read(ctx, q)
 }
 
-// cachedQuery describes the last time that a query was sent: when, how many runs had changed a stack by then (activity.changes), and the
-// query's error, if any.
+// cachedQuery describes the console's latest query for data about stacks. It holds the time of the query, the number of runs that had
+// changed a stack by then, and the query's error, if any.
 type cachedQuery struct {
 	at      time.Time
 	changes int
 	err     error
 }
 
-// due reports whether a query has to be sent again. changes is how many runs have changed a stack so far (activity.changes). Unless forced
-// is true, a query to a control plane is repeated only if that number has changed since the last query.
+// due reports whether the console should fetch data about stacks again. last describes the previous query, and changes counts the runs that
+// have changed a stack so far. Unless forced is true, a control plane is queried again only if that count differs from the count at the
+// previous query.
 func (s *Server) due(last cachedQuery, changes int, forced bool) bool {
 	age := s.time().Sub(last.at)
 	switch {

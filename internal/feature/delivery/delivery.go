@@ -95,8 +95,8 @@ func unknown(check string, err error) finding.Check {
 	return finding.Check{Name: check, Verdict: finding.Unknown, Detail: "it could not be checked: " + err.Error()}
 }
 
-// CheckSweep checks that the periodic cleanup (the sweep) has succeeded within its last three intervals, according to the log of the
-// janitor Lambda function.
+// CheckSweep checks that the control plane's periodic search for interrupted runs has succeeded within its last three scheduled intervals.
+// It finds out from the log of the Lambda function that performs the search (the janitor).
 func (p Plane) CheckSweep(ctx context.Context, now time.Time) finding.Check {
 	const check = "sweep"
 	_, function, _ := strings.Cut(p.Descriptor.Janitor, ":function:")

@@ -37,8 +37,8 @@ const (
 // record (https://docs.aws.amazon.com/lambda/latest/dg/invocation-async-retain-records.html).
 type message struct {
 	receipt *string
-	// target is the ARN of the function or state machine that should have received the event. The rule field is "" if the message came from
-	// Lambda instead of EventBridge.
+	// target is the ARN of the Lambda function or state machine that should have received the event. rule identifies the EventBridge rule
+	// that sent it, and is "" if the message came from Lambda instead.
 	target, rule string
 	payload      []byte
 	cause        string
@@ -188,13 +188,13 @@ func (p Plane) Retry(ctx context.Context, confirm func([]string) error) ([]findi
 	return append(checks, finding.Check{Name: undeliveredCheck, Verdict: finding.OK, Detail: detail}), nil
 }
 
-// deliver invokes the target function of a message. The function must belong to the control plane. The sent map records earlier
-// invocations so that duplicates are skipped. For example, a whole day of undelivered sweep events starts only one sweep.
+// deliver invokes the target function of a message. The function must belong to the control plane. The sent map records earlier invocations
+// so that duplicates are skipped. For example, a day's worth of undelivered events for the periodic cleanup starts that cleanup only once.
 func (p Plane) deliver(ctx context.Context, m message, sent map[string]bool) error {
 	switch {
 	case m.target == strings.TrimSuffix(p.Descriptor.StateMachine, "run")+"died":
-		// The event reports an interrupted Step Functions execution. Instead of redelivering the event, start the janitor's cleanup (a sweep),
-		// which recovers every interrupted run.
+		// The event reports an interrupted Step Functions execution. Don't redeliver it. Instead, tell the janitor Lambda function to find
+		// and recover all interrupted runs.
 		m = message{target: p.Descriptor.Janitor, payload: []byte(`{"action":"sweep"}`)}
 	case !slices.Contains([]string{p.function(layout.Trigger), p.function(layout.Janitor), p.function(layout.Rollout)}, m.target):
 		return errors.New("it is not for this control plane")

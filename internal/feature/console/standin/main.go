@@ -34,13 +34,14 @@ type instruction struct {
 	Events []runlog.Event
 	// Objects maps keys to the contents to write to the bucket.
 	Objects map[string]string
-	// Headers are written to the run log. If a header's StateETag is a key in Objects, it is replaced with that object's real ETag.
+	// Headers are the run summaries to store. A summary's StateETag may name a key in the Objects field. It is then replaced with that
+	// object's real ETag.
 	Headers []runlog.Header
 	// Denied, if set, is a key prefix. All later reads of objects under that prefix fail.
 	Denied *string
 	// Count makes the command print a number instead of the sign-in link: how many state files were read since the previous Count.
 	Count bool
-	// Away simulates an outage. If it is true, every call to the run log fails until the next instruction.
+	// Away simulates an outage. If it is true, every call to the store of runs and events fails until the test sends its next instruction.
 	Away bool
 	// Rollout is the ID of the rollout that RolloutEvents are added to.
 	Rollout       string
@@ -60,8 +61,8 @@ type standin struct {
 	versions    atomic.Pointer[[]versions.Deployed]
 }
 
-// Capabilities returns only RolloutQueries. With the other capabilities of the --local backend, the console would report the test's fake
-// runs as abandoned, because no process is running them.
+// Capabilities enables only the queries about rollouts. If it enabled the other features of the --local backend, the console would report
+// the test's fake runs as abandoned, because no process is running them.
 func (s *standin) Capabilities() plane.Capabilities { return plane.Capabilities{RolloutQueries: s} }
 
 func (s *standin) Plans(context.Context, string) (review.Request, error) {
@@ -95,7 +96,7 @@ func (s *standin) States() *state.Store {
 	return &states
 }
 
-// store writes the objects and the headers of an instruction. Each header replaces any stored header with the same run ID.
+// store writes the bucket objects and the run summaries that a test has sent. Each summary replaces any stored one with the same run ID.
 func (s *standin) store(ctx context.Context, o instruction) (err error) {
 	etags := map[string]string{}
 	for key, body := range o.Objects {
