@@ -57,7 +57,7 @@ const (
 	Lock = Kind(layout.Lock)
 	// A Guarded file is protected by a lock file (kind Lock), and is written only while that lock is held.
 	Guarded = Kind(layout.Guarded)
-	// A Listed file is one that no other object refers to. Its writes don't wait for the pending writes of other keys.
+	// A Listed file is one that no other object depends on. Its writes don't wait for the pending writes of other keys.
 	Listed = Kind(layout.Listed)
 )
 
