@@ -134,8 +134,8 @@ func (w *world) Function(context.Context, *spec.Order, spec.Function) (invoke.Fu
 	}, nil
 }
 
-// driver registers a handler for steps of the type com.x.own. The given lines form the handler's body, which starts at line 2 of the
-// driver.
+// driver gives the rollout a Starlark module that implements the custom step type com.x.own. The given lines form the body of the step's
+// function, and start at line 2 of the module.
 func (w *world) driver(lines ...string) {
 	w.order.Drivers = []rollout.Driver{{Name: "own.star", Source: "def _own(step, environment, services, version_set, report):\n  " +
 		strings.Join(lines, "\n  ") + "\ndef deploy():\n  register('com.x.own', run = _own)\n"}}
@@ -189,7 +189,7 @@ func (w *world) ends(how, message string) eventlog.Summary {
 	return s
 }
 
-// reported checks the events that the receiver has accepted.
+// reported checks that the rollout's callback URL has accepted exactly the event types in want, which are separated by spaces.
 func (w *world) reported(want string) {
 	w.t.Helper()
 	if got := strings.Join(w.receiver.Taken(), " "); got != want {

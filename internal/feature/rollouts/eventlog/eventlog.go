@@ -11,20 +11,35 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/rollout"
 )
 
-// These are the event types that Slipway emits in addition to the Starlark engine's types. The comment on each type lists the Event fields
-// that it sets. These events are not sent to the rollout's callback URL.
+// These are the types of the events that Slipway's Go code emits. The Starlark program that executes a rollout's steps emits further types.
+// The events listed here are not sent to the rollout's callback URL.
 const (
-	Started         = "com.slipway.rollout_started"  // Sets By, Version and Message (the name of the flow).
-	RunStarted      = "com.slipway.run_started"      // Sets Run.
-	Planned         = "com.slipway.planned"          // Sets Data (the step), Run and Message (the number of changes).
-	PolicyDecided   = "com.slipway.policy_decided"   // Sets Data.Resource, Data.DecisionID, Trigger, Result and By (the policy).
-	ApprovalDecided = "com.slipway.approval_decided" // Sets Data (from the approval request), Result, By and Message (the comment).
-	RevertStarted   = "com.slipway.revert_started"   // Sets Data.Environment and Version.
-	RevertSucceeded = "com.slipway.revert_succeeded" // Sets Data.Environment and Version.
-	RevertFailed    = "com.slipway.revert_failed"    // Sets Data.Environment, Data.Reason, Data.Error and Version.
-	Printed         = "com.slipway.printed"          // Sets Message (the text that a driver printed).
-	Warned          = "com.slipway.warning"          // Sets Message.
-	Ended           = "com.slipway.rollout_ended"    // Sets Result. This is a rollout's last event.
+	// Started is a rollout's first event. It sets the Event fields By, Version and Message (the name of the file that lists the steps).
+	Started = "com.slipway.rollout_started"
+	// RunStarted means that the rollout has started a run, such as a deploy. Event.Run is the run's ID.
+	RunStarted = "com.slipway.run_started"
+	// Planned means that a step's changes were planned for an approver. It sets the Event fields Data (the step), Run, Version and Message
+	// (the number of changes).
+	Planned = "com.slipway.planned"
+	// PolicyDecided reports a policy's verdict on a stage or step. It sets the Event fields Data.Resource, Data.DecisionID, Trigger, Result
+	// and By (the policy).
+	PolicyDecided = "com.slipway.policy_decided"
+	// ApprovalDecided means that an approval request was decided or has expired. It sets the Event fields Data (from the request), Result,
+	// By and Message (the approver's comment).
+	ApprovalDecided = "com.slipway.approval_decided"
+	// RevertStarted means that the environment Event.Data.Environment is being reverted to the version Event.Version.
+	RevertStarted = "com.slipway.revert_started"
+	// RevertSucceeded means that the environment Event.Data.Environment has been reverted to the version Event.Version.
+	RevertSucceeded = "com.slipway.revert_succeeded"
+	// RevertFailed means that the environment Event.Data.Environment could not be reverted to the version Event.Version. Data.Reason and
+	// Data.Error say why.
+	RevertFailed = "com.slipway.revert_failed"
+	// Printed carries a line that the rollout's Starlark code has printed, in Event.Message.
+	Printed = "com.slipway.printed"
+	// Warned carries a warning in Event.Message.
+	Warned = "com.slipway.warning"
+	// Ended is a rollout's last event. Event.Result has the rollout's result.
+	Ended = "com.slipway.rollout_ended"
 )
 
 // Event is one entry in a rollout's log.
@@ -43,7 +58,7 @@ type Event struct {
 	Version string `json:"versionId,omitempty"`
 	// Until is when an approval request expires.
 	Until time.Time `json:"until,omitzero"`
-	// Steps lists the steps of the flow. Only the first event has it.
+	// Steps lists the steps that the rollout will run. It is set only in a rollout's first event.
 	Steps []rollout.Data `json:"steps,omitempty"`
 	// Sequence is the sort key for listing rollouts. It is set only in a rollout's first event.
 	Sequence string `json:"sequence,omitempty"`
@@ -64,8 +79,10 @@ func (e Event) Reported() bool {
 // These are the statuses of a rollout that has not ended. The status of an ended rollout is a runlog.Result.
 const (
 	Running = "RUNNING"
-	Waiting = "WAITING" // waiting for an approval
-	Expired = "EXPIRED" // the approval request has timed out while no process was running the rollout
+	// Waiting means that the rollout is waiting for an approval.
+	Waiting = "WAITING"
+	// Expired means that the approval request timed out while no process was running the rollout.
+	Expired = "EXPIRED"
 )
 
 // Summary is the current status of a rollout.
@@ -95,8 +112,8 @@ type Summary struct {
 	Subject string `json:"subject,omitempty"`
 	// Paused is true if the status is RUNNING and the process that ran the rollout has ended. Only --local and --direct set it.
 	Paused bool `json:"paused,omitempty"`
-	// services lists all services in progress. It is a pointer so that Summary values remain comparable with ==, as they were in release
-	// 0.2.0.
+	// services lists the stacks that the rollout is currently working on. It is a pointer so that Summary values remain comparable with ==,
+	// as they were in release 0.2.0.
 	services *[]rollout.Data
 	// Complete is true if all steps have succeeded.
 	Complete bool `json:"-"`
@@ -108,7 +125,7 @@ type Revert struct {
 	Version     string `json:"version"`
 	// Error says why the revert of the environment failed. It is empty if the revert succeeded.
 	Error string `json:"error,omitempty"`
-	// Note lists the stacks that the revert leaves unchanged.
+	// Note is a message that names the stacks that the revert left in place because the earlier version did not have them.
 	Note string `json:"note,omitempty"`
 }
 
@@ -187,7 +204,7 @@ func (s *Summary) setApproval(request *rollout.Data, until time.Time) {
 	}
 }
 
-// inProgress returns a copy of the services in progress.
+// inProgress returns a copy of the list of stacks that the rollout is currently working on.
 func (s *Summary) inProgress() []rollout.Data {
 	if s.services == nil {
 		return nil

@@ -38,7 +38,8 @@ func (l Log) Append(ctx context.Context, id string, events ...Event) error {
 			entry.RunID = index
 			entry.ID = cmp.Or(e.Sequence, e.Time.UTC().Format(spec.RankTime)+"-"+id)
 			entry.ChildRun = id
-			e.Steps = nil // keep the entry small: the list is read as a whole
+			// Leave the steps out of the entry in the list of rollouts. That list is read as a whole, so its entries must be small.
+			e.Steps = nil
 			listed, err := entryOf(index, entry.ID, e)
 			if err != nil {
 				return err
@@ -91,7 +92,8 @@ type Receipt struct {
 	Refusal diag.Diagnostics `json:"refusal,omitempty"`
 }
 
-// PutReceipt stores the receipt for the message with the given object key. The first receipt wins.
+// PutReceipt stores the control plane's response to the request that a caller uploaded under the given S3 key. If a response is already
+// stored, that one is kept.
 func (l Log) PutReceipt(ctx context.Context, upload string, r Receipt) error {
 	entry, err := entryOf(receiptOf(upload), "receipt", r)
 	if err != nil {

@@ -19,7 +19,8 @@ const (
 	environmentInvalid = "com.slipway.reason.environment_invalid"
 )
 
-// finding is a problem, together with the details that Merge and LeftToRollout need.
+// finding is one mistake in a rollout's definition. Its extra fields help to drop duplicates (Merge) and to decide whether the rollout
+// starts anyway (LeftToRollout).
 type finding struct {
 	rollout.Data
 	// sameAs reports whether a problem that the Starlark engine reported is a duplicate of this finding. sameAs is nil if the engine can't
@@ -28,8 +29,8 @@ type finding struct {
 	// secret is true if the finding is about an invalid key that probably holds parameter values, such as a misspelled "parameters".
 	// Starting the rollout would store those values in clear text.
 	secret bool
-	// failsRollout marks a problem for which the rollout is started and then fails, as in release 0.2.0, instead of being rejected. It is
-	// set only for problems that the Starlark engine does not detect. See LeftToRollout.
+	// failsRollout is true if this problem must not keep the rollout from starting. The rollout starts and then fails, as it did in release
+	// 0.2.0 (see LeftToRollout). It is set only for problems that the rollout's Starlark program does not detect itself.
 	failsRollout bool
 }
 
@@ -39,7 +40,7 @@ func newFinding(at rollout.Data, reason, message string) finding {
 	at.Reason = reason
 	at.Error = message
 	if at.Position == nil {
-		at.Position = []int{} // event receivers require a position, even an empty one
+		at.Position = []int{} // The callback URL requires a position in each event, even an empty one.
 	}
 	return finding{Data: at}
 }

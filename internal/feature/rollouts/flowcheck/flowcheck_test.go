@@ -16,7 +16,7 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/rollout"
 )
 
-// types expands the abbreviated step types of the tests.
+// types expands the abbreviations that these tests use for step types. For example, DEPLOY becomes "type: com.slipway.steps.deploy".
 var types = strings.NewReplacer("STAGE", "type: com.gitlab.cd.steps.stage", "WAIT", "type: com.gitlab.cd.steps.wait", "APPROVAL", "type: com.gitlab.cd.steps.approval",
 	"DEPLOY", "type: com.slipway.steps.deploy", "VERIFY", "type: com.slipway.steps.verify", "DESTROY", "type: com.slipway.steps.destroy", "ROLL", "type: com.example.roll")
 
@@ -66,7 +66,8 @@ func expect(t *testing.T, problems []rollout.Data, want ...string) {
 	}
 }
 
-// engineProblems returns all problems that the Starlark engine and the built-in driver find.
+// engineProblems returns all problems that the rollout's Starlark program finds when it validates the steps, without the checks of this
+// package.
 func engineProblems(t *testing.T, o *spec.Order) []rollout.Data {
 	t.Helper()
 	program, err := rollout.NewProgram(o.Program())

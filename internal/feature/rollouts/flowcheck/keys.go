@@ -44,7 +44,8 @@ func (u use) checkService(service string, settings map[string]any) []finding {
 	for _, key := range u.unknownKeys(settings, serviceKeys) {
 		f := newFinding(at, flowInvalid, unknownKey(subject, key, serviceKeys))
 		if key == "parameters" {
-			f.sameAs = mentions(subject + " has parameters") // spec.Order.Target reports the same problem
+			// spec.Order.Target reports this problem too. Match its message, so that the user sees the problem only once.
+			f.sameAs = mentions(subject + " has parameters")
 		} else {
 			f.secret = nearMiss(key, "parameters") != ""
 		}

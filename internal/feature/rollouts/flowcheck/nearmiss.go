@@ -9,7 +9,8 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/template"
 )
 
-// synonyms has the names that other tools use for Slipway's keys, in lower case and without separators.
+// synonyms maps each key of a rollout's environment settings to the names that other tools use for it, such as "rolearn" for "role". The
+// names are in lower case and have no separators.
 var synonyms = map[string][]string{
 	"account":    {"accountid", "accountnumber", "awsaccount", "awsaccountid"},
 	"region":     {"awsregion", "regionname"},

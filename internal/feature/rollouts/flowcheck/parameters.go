@@ -80,7 +80,8 @@ func checkStack(target spec.Target, stack *assembly.Stack, given map[string]stri
 
 // checkValue validates a value for a template parameter. t must declare no other parameter. region is "" if it is not known.
 func checkValue(t *template.Template, name, value, region string) []string {
-	bound, diags := t.BindParameters(map[string]string{name: value}, map[string]any{template.SSMFact(value): ""}) // an SSM parameter is assumed to exist
+	// The value may be the name of an SSM parameter. Pretend that this SSM parameter exists, because it can't be read here.
+	bound, diags := t.BindParameters(map[string]string{name: value}, map[string]any{template.SSMFact(value): ""})
 	var problems []string
 	for _, d := range append(diags, t.ZonesElsewhere(region, bound)...) {
 		problems = append(problems, texts.JoinNonEmpty(": ", d.Summary, d.Detail))

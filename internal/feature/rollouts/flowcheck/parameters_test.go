@@ -9,7 +9,7 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/assembly"
 )
 
-// app returns an assembly whose stack web has the parameter P.
+// app returns a cloud assembly with one stack, "web". The stack's template has one parameter, "P", with the given JSON declaration.
 func app(declaration string) *assembly.Assembly {
 	body := `{"Parameters": {"P": {` + declaration + `}}, "Resources": {"Topic": {"Type": "AWS::SNS::Topic", "Properties": {"TopicName": {"Ref": "P"}}}}}`
 	return &assembly.Assembly{Stacks: []*assembly.Stack{{ID: "web", Template: []byte(body)}}}

@@ -13,7 +13,8 @@ import (
 // checks only the environments that built-in steps use. The default account or region may be unknown. An environment that uses it is then
 // assumed to differ from one that names an account or region explicitly.
 func checkTargets(o *spec.Order, steps []step) []finding {
-	var used []rollout.Data // the first built-in step of each environment
+	// used has one entry for each environment: the first step of a built-in type that uses the environment.
+	var used []rollout.Data
 	for _, s := range steps {
 		for _, environment := range s.environments() {
 			if s.builtin() && !slices.ContainsFunc(used, func(d rollout.Data) bool { return d.Environment == environment }) {

@@ -93,7 +93,7 @@ type explainer struct {
 	findings    []finding
 }
 
-// finding returns a finding about the stage or step that contains a location.
+// finding returns a finding with the given message. It is attributed to the stage or step of the flow file that contains the location "at".
 func (e *explainer) finding(at location, message string) finding {
 	var data rollout.Data
 	if i := slices.IndexFunc(e.steps, func(s step) bool { return slices.Equal(s.Position, at.position) }); i >= 0 {
@@ -102,7 +102,8 @@ func (e *explainer) finding(at location, message string) finding {
 	return newFinding(data, flowInvalid, message)
 }
 
-// malformed records that the value at a location is missing or malformed.
+// malformed adds a finding for a value that is missing from the rollout's flow file or is malformed. The parameter "at" says where in the
+// file the value belongs.
 func (e *explainer) malformed(at location, message string) {
 	f := e.finding(at, message)
 	f.sameAs = at.engineErrorMatcher()
@@ -194,7 +195,8 @@ func expected(s *jsonschema.Schema, given any) string {
 	}
 	what := typeNames[s.Type]
 	if len(s.Types) > 0 {
-		what = typeNames[s.Types[0]] // mention only the first type: it is the preferred type, although the schema accepts the others
+		// The schema accepts several JSON types here. Mention only the first, which is the preferred one.
+		what = typeNames[s.Types[0]]
 	}
 	switch {
 	case s.Minimum != nil:

@@ -31,7 +31,8 @@ func list(v any) []any {
 	return items
 }
 
-// name converts a value from the flow to an environment name. Like the Starlark engine, it also accepts a number.
+// name converts a value from a rollout's flow file to an environment name. It accepts a number too, because the Starlark program that
+// executes the file does.
 func name(v any) (string, bool) {
 	switch v.(type) {
 	case nil, bool, []any, map[string]any:
@@ -67,11 +68,12 @@ func (s step) eventData(environment string) rollout.Data {
 	return s.Data
 }
 
-// use describes the steps that work in an environment.
+// use describes which steps of a rollout refer to one environment.
 type use struct {
 	// first identifies the first step that uses the environment. Its Position is empty if no step uses the environment.
 	first rollout.Data
-	// builtin is true if a built-in step uses the environment. driver is true if a custom driver's step uses it.
+	// builtin is true if a step of one of Slipway's own types uses the environment. driver is true if a step of a type that the user's
+	// Starlark code defines uses it.
 	builtin, driver bool
 }
 
@@ -92,8 +94,8 @@ func useOf(steps []step, environment string) use {
 
 func (u use) onlyBuiltin() bool { return u.builtin && !u.driver }
 
-// checkNames finds unknown names in a step's list of environments. It skips steps with a single environment, because the Starlark engine
-// checks those itself.
+// checkNames reports each name in a step's list of environments that is not a defined environment. It skips a step that names a single
+// environment, because the Starlark program that executes the steps checks that name itself.
 func checkNames(o *spec.Order, steps []step) []finding {
 	var out []finding
 	inFlow := spec.Members(o.Flow, "environments")

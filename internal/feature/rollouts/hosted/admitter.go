@@ -28,7 +28,8 @@ import (
 // appearing as the latest, and could receive approvals that users meant for a newer rollout.
 const maxSkew = 15 * time.Minute
 
-// Admitter adds the "admit" action to a rollout engine: it checks and executes the messages that callers upload.
+// Admitter is the rollout engine of a control plane. In addition to running rollouts, it checks and executes the requests that callers
+// upload to S3 (the Lambda function's "admit" action).
 type Admitter struct {
 	Engine    *durable.Engine
 	Admission *admission.Desk
@@ -86,8 +87,8 @@ func (d Admitter) admit(ctx context.Context, key string) error {
 	return d.Engine.Reconcile(ctx, m.Rollout)
 }
 
-// respond executes a query and stores the response as a run report, which the caller can read. Plans contain property values, so a stack's
-// plan is included only if the caller may plan or approve that stack.
+// respond executes a caller's query about versions or plans, and stores the response where the caller can read it. Plans contain property
+// values, so a stack's plan is included only if the caller may plan or approve that stack.
 func (d Admitter) respond(ctx context.Context, grant *admission.Grant, key string, m spec.Message) (err error) {
 	var response any
 	switch m.Query {

@@ -20,7 +20,8 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/runlog"
 )
 
-// Site gives a rollout the same permissions that the current admission policy gives the rollout's caller.
+// Site implements durable.Site for a control plane. It lets a rollout do only what the current admission policy allows the user who started
+// the rollout to do.
 type Site struct {
 	Admission *admission.Desk
 	Accounts  invoke.Accounts
@@ -142,5 +143,5 @@ func (s Site) Function(ctx context.Context, o *spec.Order, f spec.Function) (inv
 	return s.Accounts.Lambda(function, role, o.ID), nil
 }
 
-// Release implements durable.Site. It does nothing, because uploads expire.
+// Release implements durable.Site. There is nothing to free after a rollout, because the uploaded cloud assembly expires by itself.
 func (Site) Release(string) error { return nil }

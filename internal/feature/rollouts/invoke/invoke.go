@@ -69,7 +69,8 @@ func ParseARN(text string) (arn.ARN, error) {
 	return a, nil
 }
 
-// Accounts returns the AWS configuration for an account and region. The credentials depend on the acting.Acting in a request's context.
+// Accounts returns the AWS configuration for an account and region. Each request made with it uses the IAM role that acting.With has put in
+// the request's context.
 type Accounts func(account, region string) aws.Config
 
 // Lambda returns a Function that assumes the given role and invokes a Lambda function. The call belongs to no stack, so the role session's

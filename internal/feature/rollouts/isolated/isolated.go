@@ -30,18 +30,20 @@ const (
 	computeTimeout = time.Minute
 )
 
-// Job is a program with its arguments and the calls that have been recorded so far.
+// Job is what is needed to run a rollout's Starlark program: the code, its arguments, and the recorded results of the calls that it has
+// made so far.
 type Job struct {
-	// Release is the name of the rollout.Release whose engine runs the job. It is "" for the current engine.
+	// Release names the Slipway release whose copy of the rollout's Starlark code runs the job (see rollout.Release). It is "" for the
+	// current release.
 	Release   string
 	Drivers   []rollout.Driver
 	Arguments map[string]any
 	Recorded  rollout.Replay
 }
 
-// JobFor returns a Job for the Starlark program with the given hash, or false if this executable has no such program. A program consists of
-// a release's Starlark engine and the drivers, the modules that implement step types. userDrivers are the drivers other than the built-in
-// one. The caller must set the Job's Arguments and Recorded fields.
+// JobFor returns a Job that runs the rollout program with the given hash, or false if this executable does not have that program. A program
+// consists of one release's Starlark code and of drivers (Starlark modules that implement step types). userDrivers are the drivers that the
+// user supplied. The caller must set the Job's Arguments and Recorded fields.
 func JobFor(hash string, userDrivers []rollout.Driver) (Job, bool) {
 	release, ok := rollout.Select(hash, userDrivers)
 	if !ok {
@@ -50,7 +52,7 @@ func JobFor(hash string, userDrivers []rollout.Driver) (Job, bool) {
 	return Job{Release: release.Name, Drivers: release.Drivers(userDrivers)}, true
 }
 
-// Failure is the error of a program that failed or exceeded a limit. A retry would fail in the same way.
+// Failure is the error returned when a rollout's Starlark program fails or exceeds a limit. A retry would fail in the same way.
 type Failure struct {
 	// Code is one of program_failed, program_too_long, program_too_large, program_changed and nondeterminism.
 	Code    string
@@ -129,7 +131,8 @@ func Run(ctx context.Context, job Job, host rollout.Host, print func(string)) er
 	cmd.Args[0] = os.Args[0]
 	cmd.Env = []string{"GOMAXPROCS=2", "MALLOC_ARENA_MAX=1"}
 	cmd.Stderr = &stderr
-	child.Group(cmd) // Ctrl-C must not reach the child
+	// Start the child in its own process group, so that Ctrl-C does not reach it.
+	child.Group(cmd)
 	in, inErr := cmd.StdinPipe()
 	out, outErr := cmd.StdoutPipe()
 	if err := errors.Join(inErr, outErr, cmd.Start()); err != nil {

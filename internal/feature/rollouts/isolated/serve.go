@@ -19,8 +19,8 @@ const Argument = "--rollout-drivers"
 // maxLine is the size limit of one message from the child, in bytes. It keeps a driver from using up the parent's memory.
 const maxLine = 4 << 20
 
-// Serve returns immediately, unless Run started this process. In that case it runs the job and exits. A program that calls Run must call
-// Serve before anything else.
+// Serve runs a rollout's Starlark program and exits, if this process is a child that Run started. Otherwise it returns immediately. An
+// executable that uses Run must call Serve first thing at startup.
 func Serve() {
 	if len(os.Args) != 2 || os.Args[1] != Argument {
 		return

@@ -26,13 +26,14 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/secret"
 )
 
-// Prefix is the key prefix of all kept versions.
+// Prefix is the S3 key prefix under which the cloud assemblies and parameters of all rollouts are stored.
 var Prefix = layout.KeptFolder.Prefix()
 
-// ErrAbsent means that a version is not stored. Either its rollout was started by release 0.2.0, or the version was deleted.
+// ErrAbsent means that the cloud assembly that a rollout deployed is not stored. Either release 0.2.0 started the rollout and never stored
+// the assembly, or it has since been deleted.
 var ErrAbsent = errors.New("its assembly is not in the state bucket")
 
-// Store stores versions. All its writes are idempotent.
+// Store stores the cloud assembly and the parameter values that each rollout deploys (a version). All its writes are idempotent.
 type Store struct {
 	Objects objectstore.Store
 	Sealer  secret.Sealer
@@ -41,13 +42,15 @@ type Store struct {
 // Of returns a Store that uses the engine's object store and encryption key.
 func Of(e *run.Engine) Store { return Store{Objects: e.Objects, Sealer: e.Vault.Sealer} }
 
-// Manifest records how many parts each of a version's archives has.
+// Manifest describes the stored archives of one rollout's cloud assembly. Each archive is split into parts, and the manifest records how
+// many.
 type Manifest struct {
 	Documents int `json:"documents"`
-	// Whole is the number of parts in the archive that includes the asset sources, or 0 if the sources are not stored. A control plane does
-	// not store them. It needs old versions only for reverts, and their assets are already published.
+	// Whole is the number of parts of the archive that has the whole cloud assembly, including asset sources. It is 0 if there is no such
+	// archive. A control plane never stores one: it needs old assemblies only for reverts, whose assets are already published.
 	Whole int `json:"whole,omitempty"`
-	// Plain is true if the parts are not encrypted. See mayStorePlain.
+	// Plain is true if the archive is stored unencrypted. That happens only if access to the encryption key was denied and no template
+	// mentions NoEcho (see mayStorePlain).
 	Plain bool `json:"plain,omitempty"`
 }
 
@@ -184,7 +187,8 @@ func (s Store) StoredBefore(ctx context.Context, before time.Time) (ids []string
 	return slices.Compact(ids), err
 }
 
-// Delete deletes a version. The manifest is deleted first, so that nobody deploys a version whose parameters are gone.
+// Delete deletes the stored cloud assembly and parameters of one rollout. It deletes the manifest first, because that marks the version as
+// not stored. Nobody can then deploy the assembly after its parameters are gone.
 func (s Store) Delete(ctx context.Context, id string) error {
 	if err := s.Objects.Delete(ctx, manifestKey(id), objectstore.Condition{}); err != nil {
 		return err
