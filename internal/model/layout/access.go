@@ -113,7 +113,7 @@ func (e *Entry) resource(role Role) string {
 	}
 	key := "/" + e.Key(values...)
 	if e.IsFolder() {
-		return strings.TrimSuffix(key, "*/") + "*" // IAM's wildcard also matches slashes
+		return strings.TrimSuffix(key, "*/") + "*" // One "*" covers the whole folder, because IAM's wildcard also matches slashes.
 	}
 	return key
 }

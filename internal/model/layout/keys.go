@@ -11,12 +11,12 @@ type pattern struct {
 	// head is the pattern's text before its first variable. tail is the text with which every matching key ends.
 	head, tail string
 	variables  []variable
-	// literal is the number of bytes outside the variables.
+	// literal is the length in bytes of the pattern's fixed text, which is everything except its {variables}.
 	literal int
 	folder  bool
 }
 
-// variable is a variable of a pattern, with the text that follows it.
+// variable is a placeholder in a key pattern, such as {run}, together with the literal text that follows it.
 type variable struct {
 	name, after string
 	slashes     bool
@@ -48,8 +48,8 @@ func (e *Entry) Key(values ...string) string {
 	return e.Prefix(values...)
 }
 
-// Prefix is like Key, but takes values for only the first variables. The result ends before the first variable that has
-// no value.
+// Prefix returns the beginning of an object key. It fills in the pattern's first variables with values, and stops at the first variable
+// that has no value. For "slipway/runs/{run}/waves/{n}.json", Prefix("R") returns "slipway/runs/R/waves/".
 func (e *Entry) Prefix(values ...string) string {
 	if len(values) == 0 {
 		return e.pattern.head

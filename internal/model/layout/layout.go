@@ -22,7 +22,7 @@ type Entry struct {
 	// Pattern is the object key with variables in braces, such as "{prefix...}/{stack}/{region}/state.json". A variable's value can contain
 	// slashes only if its name ends in "...". A folder's pattern ends with a slash, or is empty for the whole bucket.
 	Pattern string
-	// Contents describes a file for the manual, in Markdown.
+	// Contents is the file's description in the user manual, in Markdown.
 	Contents string
 
 	Order Order
@@ -52,7 +52,7 @@ func (e *Entry) IsFolder() bool { return e.Pattern == "" || strings.HasSuffix(e.
 // Bucket is one of Slipway's buckets.
 type Bucket int
 
-// Every mode has a state bucket. Only a control plane has an uploads bucket.
+// Slipway always uses a state bucket. An uploads bucket exists only with a control plane (the service that deploys for a team).
 const (
 	StateBucket Bucket = iota
 	UploadsBucket
@@ -63,31 +63,34 @@ const (
 type Order int
 
 const (
-	// Shared is for files that other processes write too. The writer first waits for its background writes of files whose Order is Head or
-	// Document. It then writes the file synchronously. This order is safe for any file.
+	// Shared is the write order for files that other processes write too. The process first waits for its own background writes of files
+	// whose Order is Head or Document. It then writes the shared file synchronously. This order is safe for any file.
 	Shared Order = iota
-	// Note is for files that are written in the background. It doesn't matter to the writer whether such a file already exists.
+	// Note is the write order for files that are written in the background, whether or not they already exist.
 	Note
 	// Document is for files that are written once, in the background, and only by the process that executes their run.
 	Document
-	// Own is for files that one process writes twice. The first write creates the file in the background. The second write happens after all
-	// earlier writes.
+	// Own is the write order for files that one process writes twice. The first write creates the file in the background. The second write
+	// waits until all earlier writes have finished.
 	Own
-	// Head is for the file through which readers find a run's other files. It is written only after all earlier writes have finished.
+	// Head is the write order for a run's header, the file through which readers find the run's other files. It is written only after all
+	// earlier writes have finished.
 	Head
-	// Last is a run's final event. It is written after all earlier writes.
+	// Last is the write order for the file that holds a run's final event. The file is written after all earlier writes have finished.
 	Last
 	// Private is for files that only their own run reads. The writer waits until the run itself has been stored, and then writes the file
 	// synchronously.
 	Private
-	// Sign is for files that any process can write to send a signal to a run. If a read finds no such file, that result is cached briefly.
+	// Sign is the write order for files that any process can write to send a signal to a run. If a read finds no such file, that result is
+	// cached briefly.
 	Sign
-	// Lock is a stack's lock. It is acquired after the run is stored, and released after all earlier writes.
+	// Lock is the write order for a stack's lock file. The lock is acquired only after the run has been stored. It is released only after
+	// all earlier writes have finished.
 	Lock
 	// Guarded is for files that a stack's lock protects. They are written immediately. They stay cached while the process holds the lock.
 	// Without the lock, they are cached only briefly.
 	Guarded
-	// Listed is for files that are written immediately and that nothing else depends on.
+	// Listed is the write order for files that are written immediately, and that nothing else depends on.
 	Listed
 )
 
@@ -103,24 +106,26 @@ const (
 	WithRun
 	// WithLog files are part of the run log, which deletes them together with their run.
 	WithLog
-	// AfterLog is for files that the run log reads for as long as it has their run. gc therefore removes the run from the run log first,
-	// and deletes these files afterwards.
+	// AfterLog is for files that the run log (the store of each run's status and events) needs while it still lists their run. `slipway gc`
+	// therefore removes the run from the run log first, and deletes these files afterwards.
 	AfterLog
 	// WhileReferenced is for files that are named after their digest. gc deletes such a file once it is old and nothing refers to it. Only
 	// references from files with the flag KeepsTemplates or KeepsRuns count.
 	WhileReferenced
 )
 
-// Keeps is a set of flags for a kind of file. If such a file refers to a run, a template or an asset, the flags say whether that stops
-// `slipway gc` from deleting it.
+// Keeps is a set of flags for one kind of file. The flags say which of the things that such a file refers to (runs, templates or assets)
+// `slipway gc` must not delete.
 type Keeps uint8
 
 const (
-	// KeepsRuns protects the runs and templates that a file refers to.
+	// KeepsRuns stops `slipway gc` from deleting the runs and templates that a file refers to.
 	KeepsRuns Keeps = 1 << iota
-	// KeepsTemplates protects the templates that a file mentions, unless the file itself is being deleted with its run.
+	// KeepsTemplates stops `slipway gc` from deleting the templates that a file mentions. It has no effect if gc is deleting the file
+	// itself, together with its run.
 	KeepsTemplates
-	// KeepsAssets protects the assets that a file refers to. If the file refers to a run, that run's assets are protected too.
+	// KeepsAssets stops `slipway gc` from deleting the assets that a file refers to. If the file refers to a run, that run's assets are
+	// kept too.
 	KeepsAssets
 	// KeepsAssetsWhileOpen acts like KeepsAssets, but only until the file's rollout ends. The file's key contains the rollout ID.
 	KeepsAssetsWhileOpen

@@ -55,9 +55,9 @@ var candidates = sync.OnceValue(func() map[string][]*Entry {
 	return index
 })
 
-// rank returns a sort key for the order in which entries are matched. Files with a fixed prefix come first, then files whose prefix the
-// user chooses, and then folders. The order matters for a stack named "lock", for example. That stack has a file in the stack registry of
-// cdkd (another deploy tool), which must not be mistaken for a lock file.
+// rank returns a sort key for the order in which Lookup tries the entries. Files with a fixed prefix come first, then files whose prefix
+// the user chooses, and then folders. For example, a stack named "lock" has the file "_cdkd-registry/REGION/lock.json". That key must match
+// its own entry before it can be mistaken for a lock file.
 func (e *Entry) rank() int {
 	switch {
 	case e.IsFolder():
@@ -84,7 +84,7 @@ func (e *Entry) Group(key string) string {
 func (e *Entry) stack(key string) string {
 	account := ""
 	if before, rest, ok := strings.Cut(key, "/"+AccountsFolder+"/"); ok {
-		// Strip the account's folders, so that keys with and without a region can be distinguished.
+		// Remove "_accounts/ID/" from the key. With those extra folders, a key without a region would look like a key with one.
 		id, after, _ := strings.Cut(rest, "/")
 		account = id + ":"
 		key = before + "/" + after

@@ -17,8 +17,8 @@ import (
 
 const root = "../../.."
 
-// notProduct lists the source folders that may hard-code object keys. Apart from this package, they hold tools and test code. A test that
-// took its keys from this package's table could not find a mistake in the table.
+// notProduct lists the source folders that may hard-code S3 object keys. They are this package, the tools and the test helpers. Tests need
+// their own copies of the keys, because a test that took them from this package could not detect a wrong key.
 var notProduct = []string{
 	"internal/model/layout", "internal/testsupport", "internal/tools", "internal/feature/console/standin",
 	"pkg/sim", "pkg/emulators", "pkg/objectstore/objectstoretest",
@@ -26,15 +26,16 @@ var notProduct = []string{
 
 // lookalikes lists, for each source file, the strings that resemble part of an object key but have another purpose.
 var lookalikes = map[string][]string{
-	"cli/command/flags.go":                      {"slipway/json", "slipway/group"}, // annotations of flags
-	"cli/internal/planebuild/build.go":          {"manifest.json"},                 // a cloud assembly
+	// These strings are keys of annotations on command-line flags.
+	"cli/command/flags.go":                      {"slipway/json", "slipway/group"},
+	"cli/internal/planebuild/build.go":          {"manifest.json"}, // This file belongs to a cloud assembly.
 	"cli/internal/selftest/app.go":              {"manifest.json"},
 	"pkg/assembly/manifest.go":                  {"manifest.json"},
 	"pkg/bootstrap/assembly.go":                 {"manifest.json"},
-	"internal/model/resourcetype/types_logs.go": {"/cdkd/"}, // names of log groups
+	"internal/model/resourcetype/types_logs.go": {"/cdkd/"}, // This string is part of log group names.
 	"internal/model/resourcetype/sources.go":    {"go-to-k/cdkd/blob/8ee42359/src/provisioning/providers/"},
-	"pkg/direct/keys.go":                        {"/slipway/direct/"}, // an SSM parameter
-	"pkg/image/layout.go":                       {"/index.json"},      // an OCI image layout
+	"pkg/direct/keys.go":                        {"/slipway/direct/"}, // This string is part of an SSM parameter's name.
+	"pkg/image/layout.go":                       {"/index.json"},      // This file belongs to an OCI image layout.
 }
 
 func TestTheProductTakesItsKeysFromTheTable(t *testing.T) {

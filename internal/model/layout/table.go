@@ -2,7 +2,7 @@ package layout
 
 // These parts of keys are constants, because other packages export them or use them as names.
 const (
-	// DefaultPrefix is the value of {prefix...} without --state-prefix.
+	// DefaultPrefix is the key prefix of the state files if --state-prefix is not given. Key patterns write this prefix as {prefix...}.
 	DefaultPrefix = "cdkd"
 	// AccountsFolder is the folder for the stacks of other accounts. In a key, it comes between the state prefix and the account ID.
 	AccountsFolder = "_accounts"
@@ -12,8 +12,8 @@ const (
 	HistoryDelimiter = "/deployments/2"
 	// RemovedPlanePrefix is the state prefix for the resources that were retained when a control plane was removed. See RemovedPlaneState.
 	RemovedPlanePrefix = "slipway/kept"
-	// OwnersStack and OwnersRegion are not a real stack and region. They form the key of the lock file (StackLock) that a run acquires to
-	// import or move resources.
+	// OwnersStack and OwnersRegion are a dummy stack name and region. A run locks this dummy stack (see StackLock) in order to import or
+	// move resources.
 	OwnersStack  = "_owners"
 	OwnersRegion = "global"
 
@@ -106,8 +106,8 @@ var (
 		Pattern: "_cdkd-registry/{region}/{stack}.json", Order: Guarded, Retention: WhileNeeded,
 		Contents: "the prefix that cdkd has stored a stack under",
 	})
-	// StorageMarker has the Order Guarded, which is meant for files that a stack's lock protects, although no lock protects it. Guarded
-	// files are cached briefly, so a deploy can reuse the copy that its plan has just read.
+	// No stack lock protects StorageMarker. It has the Order Guarded only because such files are cached briefly. A deploy can then reuse
+	// the copy that its plan has just read.
 	StorageMarker = add(Entry{
 		Pattern: MarkerPrefix + "{region}.json", Order: Guarded,
 		Access:   Access{Planner: Read, Rollout: Read},
@@ -125,8 +125,8 @@ var (
 
 // Slipway's own files about stacks.
 var (
-	// This is the sidecar, a metadata file that accompanies a stack's state. A rollout reads it to find the stack's account and the run
-	// that wrote the state.
+	// These two folders hold the sidecars, the metadata files that accompany stacks' state files. A rollout reads a sidecar to find the
+	// stack's account and the run that wrote the state.
 	_ = add(Entry{
 		Pattern: "slipway/stacks/",
 		Access:  Access{Rollout: Read},
@@ -196,8 +196,8 @@ var (
 		Pattern: "slipway/runs/{run}/view.json", Order: Document, Immutable: true, Retention: WithRun, Keeps: KeepsTemplates,
 		Contents: "the plans as they are shown to the user",
 	})
-	// This subfolder needs its own entry, because it would otherwise inherit the Order Private from the run's folder. The store that writes
-	// in the background may report a Private folder as empty without sending a list request.
+	// Without an entry of its own, this subfolder would inherit the Order Private from the run's folder. That would be wrong, because
+	// package objectstore/behind may report a Private folder as empty without listing it in S3.
 	_ = add(Entry{Pattern: "slipway/runs/{run}/waves/", Order: Document, Retention: WithRun})
 	_ = add(Entry{Pattern: "slipway/runs/{run}/decisions/", Order: Document, Retention: WithRun})
 
@@ -288,7 +288,7 @@ var (
 	})
 )
 
-// The run log and the executions of --direct.
+// These files record the runs of --direct: their status, their events and their state machine executions.
 var (
 	_         = add(Entry{Pattern: LogPrefix, Expires: true})
 	LogFolder = add(Entry{Pattern: LogPrefix + "runs/{run}/", Order: Note, Retention: WithLog})
@@ -369,7 +369,7 @@ var (
 		Pattern: "slipway/rollouts/order/last.json", Retention: WhileNeeded,
 		Contents: "the counter that orders rollouts",
 	})
-	// KeptFolder has encrypted assemblies, which can be large, so gc does not read it.
+	// `slipway gc` does not read the files in KeptFolder, because they are encrypted cloud assemblies and can be large.
 	KeptFolder   = add(Entry{Pattern: "slipway/rollouts/kept/{version}/", Retention: WhileNeeded})
 	KeptManifest = add(Entry{
 		Pattern: "slipway/rollouts/kept/{version}/manifest.json", Retention: WhileNeeded,

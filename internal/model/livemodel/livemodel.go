@@ -51,15 +51,15 @@ func Without(v any, path []string, drop func(path []string) bool) any {
 	return v
 }
 
-// CreateOnly reports whether Cloud Control rejects a change to the property at path. It uses only the create-only properties of the
-// registry schema. schema.Type.Replacement also uses other sources, which don't count here.
+// CreateOnly reports whether Cloud Control rejects a change to the property at path. Only the list of create-only properties in the
+// CloudFormation registry schema counts. This differs from schema.Type.Replacement, which uses further sources of information.
 func CreateOnly(t *schema.Type, path []string) bool {
 	registry := schema.Type{CreateOnly: t.CreateOnly}
 	return registry.Replacement(path) == schema.ReplaceAlways
 }
 
-// Sendable returns a value without the parts that are both write-only and create-only, which Cloud Control would treat
-// as a change.
+// Sendable returns v without the properties that are both write-only and create-only. If an update included such a property, Cloud Control
+// would treat it as changed.
 func Sendable(t *schema.Type, v any, path []string) any {
 	return Without(v, path, func(at []string) bool { return t.IsWriteOnly(at) && CreateOnly(t, at) })
 }
@@ -117,7 +117,7 @@ func removed(t *schema.Type, path []string, was, is any) [][]string {
 	case Sendable(t, is, path) == nil && len(path) > 0 && Without(was, path, t.IsWriteOnly) == nil && Sendable(t, was, path) != nil:
 		return [][]string{path}
 	case t.IsWriteOnly(path):
-		return nil // A write-only value is sent in full, so no part of the old value remains.
+		return nil // The update sends the new value of a write-only property in full, so no part of the old value remains.
 	}
 	var paths [][]string
 	switch was := was.(type) {

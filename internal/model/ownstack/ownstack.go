@@ -29,7 +29,7 @@ const (
 	markKey = "slipwayOwnStack"
 )
 
-// Actions returns the IAM actions that the last-resort provider needs on the single-resource stacks.
+// Actions returns the IAM actions that Slipway needs to deploy a resource in a CloudFormation stack of its own.
 func Actions() []string {
 	return []string{
 		"cloudformation:CreateChangeSet", "cloudformation:DescribeChangeSet", "cloudformation:ExecuteChangeSet", "cloudformation:DescribeStacks",
@@ -39,7 +39,7 @@ func Actions() []string {
 
 // Mark is the part of a resource's state entry that identifies the resource's own CloudFormation stack.
 type Mark struct {
-	// StackID is empty in the sandbox, which has no stacks.
+	// StackID is the ID of the CloudFormation stack. It is empty in the sandbox (the simulated AWS), which has no CloudFormation stacks.
 	StackID string `json:"stackId"`
 	// Ref is the value that Ref returns for the resource in its own CloudFormation stack.
 	Ref string `json:"ref"`
@@ -54,7 +54,9 @@ func Of(r *state.Resource) *Mark {
 	}
 	var mark Mark
 	if json.Unmarshal(r.Extra[markKey], &mark) != nil {
-		return &Mark{} // The field is damaged. An empty Mark keeps the resource with the same provider, which treats the stack as missing.
+		// The field is damaged. An empty Mark, unlike nil, keeps the resource assigned to the provider that deploys it through
+		// CloudFormation. That provider then treats the CloudFormation stack as missing.
+		return &Mark{}
 	}
 	return &mark
 }
@@ -118,7 +120,8 @@ func Outputs(t *schema.Type, attributes []string) []string {
 	})
 }
 
-// LacksAttributes reports whether a resource's stack needs an update, because it has no output yet for one of the wanted attributes.
+// LacksAttributes reports whether the CloudFormation stack that holds only this resource has no output yet for one of the wanted
+// attributes. That stack then needs an update.
 func LacksAttributes(t *schema.Type, r *state.Resource, wanted []string) bool {
 	return Of(r) != nil && slices.ContainsFunc(Outputs(t, wanted), func(name string) bool { return jsonvalue.Attribute(r.Attributes, name) == nil })
 }

@@ -69,9 +69,9 @@ func CloudControlID(req provider.Request) string {
 	return strings.Join(ordered, "|")
 }
 
-// Keys returns keys that identify a resource within its account, whichever tool or provider created it. Two state entries that share a key
-// are the same resource. A custom resource has no keys, because its handler may return the same ID for all resources. A setting of the
-// region has no keys either, because several stacks may declare it.
+// Keys returns strings that identify a resource within its account, whichever tool or provider created it. If two state entries have one of
+// these strings in common, they are the same resource. The result is nil for a custom resource, because its handler may return the same ID
+// for all resources. It is also nil for a region-wide setting, because several stacks may declare the same setting.
 func Keys(region string, r *state.Resource) []string {
 	if provider.IsCustom(r.ResourceType) {
 		return nil

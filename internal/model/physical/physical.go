@@ -113,9 +113,11 @@ func isARN(id string) bool { return strings.HasPrefix(id, "arn:") && strings.Cou
 // Last returns the name at the end of an ARN or a URL.
 func Last(id string) string { return id[strings.LastIndexAny(id, ":/")+1:] }
 
-// Means reports whether listed, an identifier from a list response, refers to the resource whose name or ARN is called. It is used for IDs
-// that Guesses can't work out. A URL or ARN matches if it ends with the name. A composite identifier, such as "a|b", matches if one part is
-// the name and no part contradicts the resource's properties.
+// Means reports whether an identifier from a list call refers to the resource that the user named. listed is the identifier, and called is
+// the name or ARN that the user gave. Means is used for IDs that Guesses can't work out.
+//
+// A URL or ARN matches if it ends with the name. A composite identifier, such as "a|b", matches if one part is the name and no part
+// contradicts the resource's properties.
 func (d Described) Means(listed, called string) bool {
 	if parts := strings.Split(listed, "|"); len(parts) > 1 && len(parts) == len(d.Type.PrimaryIdentifier) {
 		for i, path := range d.Type.PrimaryIdentifier {
@@ -138,8 +140,9 @@ func (d Described) Means(listed, called string) bool {
 	return (d.identity().IsQueueURL || isARN(listed) && d.arn(called) == "") && Last(listed) == called
 }
 
-// Fits reports whether a resource that was looked up is the one whose full ARN the user gave, judging by its attributes. The lookup used
-// only part of that ARN. The user could therefore have meant a resource with the same name in another account or region.
+// Fits reports whether a resource that was looked up has the ARN that the user gave (called). It compares that ARN with the attribute Arn.
+// The check is needed because the lookup used only part of the ARN. The user may have meant a resource of the same name in another account
+// or region.
 func Fits(called string, attributes map[string]any) bool {
 	own := Text(attributes["Arn"])
 	return !isARN(called) || !isARN(own) || strings.TrimSuffix(own, ":*") == strings.TrimSuffix(called, ":*")

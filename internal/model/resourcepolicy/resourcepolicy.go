@@ -56,9 +56,10 @@ func Split(typeName string, policy map[string]any) (follow map[string]any, ignor
 				follow = map[string]any{}
 			}
 			follow[name] = policy[name]
-		case name == "AutoScalingReplacingUpdate": // the planner handles this; see Replaces
-		case name == VersionUpgrade && VersionProperty(typeName) != "": // the planner handles this; see Upgrades
-		case name == "AutoScalingScheduledAction": // nothing to do, because an update never sends unchanged group sizes
+		case name == "AutoScalingReplacingUpdate": // The planner applies this field, by calling Replaces.
+		case name == VersionUpgrade && VersionProperty(typeName) != "": // The planner applies this field, by calling Upgrades.
+		// This policy only prevents an update from resetting unchanged group sizes. Slipway never sends unchanged sizes.
+		case name == "AutoScalingScheduledAction":
 		case fmt.Sprint(policy[name]) != "false":
 			ignored = append(ignored, name)
 		}
@@ -66,7 +67,8 @@ func Split(typeName string, policy map[string]any) (follow map[string]any, ignor
 	return follow, ignored
 }
 
-// Replaces reports whether an UpdatePolicy replaces the group when one of its Launching properties changes.
+// Replaces reports whether an UpdatePolicy asks for the whole Auto Scaling group to be replaced when a launch setting, such as
+// LaunchTemplate, changes. Launching lists those settings.
 func Replaces(updatePolicy any) bool {
 	policy, _ := updatePolicy.(map[string]any)
 	replacing, _ := policy["AutoScalingReplacingUpdate"].(map[string]any)
@@ -97,7 +99,8 @@ type Signals struct {
 	Timeout, HealthTimeout time.Duration
 }
 
-// healthCheckDelay is added to a policy's timeout, because the first status checks finish minutes after an instance could have signalled.
+// healthCheckDelay is added to a CreationPolicy's timeout when Slipway waits for health checks instead of signals. An instance's first
+// status checks finish minutes after it could have called cfn-signal.
 const healthCheckDelay = 5 * time.Minute
 
 // SignalsOf reads a CreationPolicy.
@@ -117,7 +120,7 @@ func SignalsOf(policy map[string]any) (Signals, error) {
 // Share returns the given percentage of a total, rounded up.
 func Share(all, percent int) int { return (all*percent + 99) / 100 }
 
-// Rolling is an AutoScalingRollingUpdate.
+// Rolling holds the settings of an AutoScalingRollingUpdate policy, which replaces an Auto Scaling group's instances in batches.
 type Rolling struct {
 	MaxBatchSize, MinInstancesInService                      int
 	MinActiveInstancesPercent, MinSuccessfulInstancesPercent int
@@ -154,7 +157,7 @@ func (r Rolling) BatchTimeout() time.Duration {
 	return time.Hour
 }
 
-// Shift is a CodeDeployLambdaAliasUpdate.
+// Shift holds the settings of a CodeDeployLambdaAliasUpdate policy, which has CodeDeploy shift a Lambda alias's traffic to a new version.
 type Shift struct{ ApplicationName, DeploymentGroupName, BeforeAllowTrafficHook, AfterAllowTrafficHook string }
 
 // ShiftOf reads the CodeDeployLambdaAliasUpdate of an UpdatePolicy.

@@ -1,7 +1,7 @@
 package resourcetype
 
-// Access says how a resource grants or limits access. Policy documents need no entry here, because package diff detects them in every
-// type.
+// Access says how the resources of one resource type grant or limit access. It need not describe IAM policy documents, because package diff
+// detects those in any resource.
 type Access struct {
 	// Form says how the properties grant access outside a policy document.
 	Form GrantForm
@@ -28,12 +28,12 @@ type GrantForm int
 
 // The forms of grants.
 const (
-	FunctionPermission GrantForm = iota + 1 // The properties are a statement of a function's policy.
-	BusPermission                           // Action, Principal and Condition may be a statement of an event bus's policy.
+	FunctionPermission GrantForm = iota + 1 // The resource adds one statement to a Lambda function's policy.
+	BusPermission                           // The properties Action, Principal and Condition may form a statement of an event bus's policy.
 	JoinsGroups                             // The resource joins the IAM groups in its Groups property.
-	AddsToGroup                             // The users in the Access.Targets properties join the group GroupName.
+	AddsToGroup                             // The resource adds the IAM users in its Users property to the group in its GroupName property.
 	PermissionSet                           // The resource is a set of policies in IAM Identity Center.
 	IngressRule                             // The properties are an ingress rule of a security group.
 	EgressRule                              // The properties are an egress rule of a security group.
-	DefaultEgress                           // The resource allows all outbound traffic unless it has egress rules.
+	DefaultEgress                           // The resource is a security group, which allows all outbound traffic unless it has egress rules.
 )
