@@ -48,7 +48,8 @@ func (f *Facts) DeriveAttribute(r Deployed, name string) any {
 	return nil
 }
 
-// arn builds a regional ARN. It returns an ID that is already an ARN unchanged, and nil for a composite ID.
+// arn builds a regional ARN from service and resource. If the physical ID (id) is already an ARN, it is returned unchanged. If id has
+// several parts, as in "a|b", the result is nil.
 func (r Deployed) arn(service, resource, id string) any {
 	if strings.HasPrefix(id, "arn:") {
 		return id
@@ -64,7 +65,8 @@ func firstPart(id string) string {
 	return s
 }
 
-// iamAttribute builds arn:aws:iam::account:role/path/name. Unlike cdkd, it includes the path.
+// iamAttribute builds the ARN of an IAM entity, such as arn:aws:iam::account:role/path/name. Unlike cdkd (another deploy tool), it includes
+// the path.
 func iamAttribute(r Deployed, prefix string) any {
 	if r.Account == "" || strings.Contains(r.PhysicalID, "|") {
 		return nil

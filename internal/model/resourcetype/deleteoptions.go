@@ -19,7 +19,7 @@ type DeleteOption struct {
 	LosesData bool
 	// Snapshot is true if the property requests a final snapshot, which the user may choose to skip.
 	Snapshot bool
-	// Backups is true if the property keeps automated backups.
+	// Backups is true if the property can make AWS keep the resource's automated backups after the resource is deleted.
 	Backups bool
 
 	// only, if set, is the one value of the property that this entry applies to, such as "FORCE_DELETE".

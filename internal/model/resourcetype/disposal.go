@@ -52,7 +52,8 @@ func Unprotected(value any) (_ any, wasOn bool) {
 			object["Value"] = "false"
 			return object, true
 		}
-		// DeletionProtectionEnabled is a field of a table replica. Mode is a field of a policy store's deletion protection.
+		// These nested fields can turn on deletion protection: DeletionProtectionEnabled in a replica of a DynamoDB global table, and Mode
+		// in a Verified Permissions policy store.
 		for _, name := range []string{"DeletionProtectionEnabled", "Mode"} {
 			if off, on := Unprotected(v[name]); on {
 				object[name] = off

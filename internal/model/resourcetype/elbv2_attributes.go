@@ -6,7 +6,8 @@ import (
 	"strings"
 )
 
-// IsAttributeList reports whether a property is a list of load balancing attributes. Each of its entries is a setting.
+// IsAttributeList reports whether a property is a list of Elastic Load Balancing attributes, such as LoadBalancerAttributes. Each item of
+// such a list is a separate setting.
 func IsAttributeList(typeName, property string) bool {
 	return typeName+"Attributes" == "AWS::ElasticLoadBalancingV2::"+property
 }

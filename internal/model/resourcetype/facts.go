@@ -8,7 +8,8 @@ type Facts struct {
 
 	// Names and physical IDs (docs/state-format.md#names, docs/state-format.md#physical-ids).
 
-	// Name says how Slipway generates a name when the template gives none. Without a rule, the service chooses the name.
+	// Name is the rule by which Slipway generates a physical name when the template gives none. If Name is not set, the AWS service chooses
+	// the name.
 	Name NameRule
 	// UniqueBy lists the properties whose combined values must be unique, starting with the name. It is set only if the schema doesn't provide
 	// this information.
@@ -26,7 +27,8 @@ type Facts struct {
 	SharesID bool
 	// Identity has the exceptions to the general rules that translate between names, ARNs and physical IDs.
 	Identity Identity
-	// HashedLogicalID is true if the logical ID changes on purpose, because the CDK derives it from a hash of the published content.
+	// HashedLogicalID is true if the CDK derives the logical ID from a hash of the resource's content, as it does for a Lambda version. The
+	// logical ID then changes on purpose whenever the content changes.
 	HashedLogicalID bool
 
 	// Ref and Fn::GetAtt. The formats of ARNs are from https://docs.aws.amazon.com/service-authorization/latest/reference/.
@@ -44,13 +46,13 @@ type Facts struct {
 	PropertyAttributes []string
 	// JoinedAttributes are the list-valued attributes that older state files store as comma-separated strings.
 	JoinedAttributes []string
-	// HasOutputs is true if every name of the form "Outputs.Name" is an attribute.
+	// HasOutputs is true if Fn::GetAtt accepts any attribute name that begins with "Outputs.", as it does for a nested stack.
 	HasOutputs bool
 	// IDAttributes are the attributes whose value is the physical ID, or the first part of that ID.
 	IDAttributes []string
-	// ARN is the attribute that can be built from the physical ID, the account and the region.
+	// ARN says which attribute holds the resource's ARN, and how to build that ARN from the physical ID, the account and the region.
 	ARN ARN
-	// IAMResource is the resource type in the ARN of an IAM entity, such as "role".
+	// IAMResource is the word that precedes the name in the ARN of an IAM entity, such as "role" in arn:aws:iam::ACCOUNT:role/NAME.
 	IAMResource string
 	// ARNIsOfPart is true if the type's IAM actions are authorized against the parent resource and not against the resource's own ARN. A
 	// version of a Lambda function is an example.
@@ -58,7 +60,7 @@ type Facts struct {
 	// ARNInOtherAccount is true if the account in the ARN may differ from the stack's account. For example, a subscription's ARN contains the
 	// topic's account.
 	ARNInOtherAccount bool
-	// SecretAttribute is the attribute that is a credential.
+	// SecretAttribute names the attribute that holds a credential, such as the SecretAccessKey of an IAM access key.
 	SecretAttribute string
 	// SecretOnlyAtCreate is true if only the response to the create contains SecretAttribute.
 	SecretOnlyAtCreate bool
@@ -79,12 +81,13 @@ type Facts struct {
 	SnapshotByDefault bool
 	// ClusterProperty is the property that makes a database instance part of a cluster. The data then belongs to the cluster.
 	ClusterProperty string
-	// ValueInTemplate is true if the Value property holds the resource's entire content, and the Value attribute returns that content.
+	// ValueInTemplate is true if the template's Value property is the resource's entire content, as it is for an SSM parameter. The Value
+	// attribute then returns that content.
 	ValueInTemplate bool
-	// ReadByName is true if a template can read the resource's content by giving the value of its Name property, for example in a dynamic
-	// reference.
+	// ReadByName is true if a template can read the resource's content by the resource's Name. For example, a dynamic reference reads an
+	// SSM parameter or a secret that way.
 	ReadByName bool
-	// StoresFiles and StoresImages are true if a resource can be the destination of file assets or of image assets.
+	// StoresFiles is true if the CDK's file assets can be uploaded to the resource. StoresImages is true if its image assets can be.
 	StoresFiles, StoresImages bool
 	// HasIndexesAndTTL is true for DynamoDB's tables, which have global secondary indexes, warm throughput and a TTL attribute.
 	HasIndexesAndTTL bool
@@ -107,9 +110,10 @@ type Facts struct {
 	// ReplacedByValue lists the properties that require a replacement only for certain old and new values. A schema can't express such a
 	// condition.
 	ReplacedByValue []ValueRule
-	// ParametersNeedReboot is true if static parameters take effect only when the databases that use the resource are rebooted.
+	// ParametersNeedReboot is true for RDS parameter groups. A change to a static parameter takes effect only when the databases that use
+	// the group are rebooted.
 	ParametersNeedReboot bool
-	// TLSSettings are the properties that a resource loses when its Protocol is no longer HTTPS or TLS.
+	// TLSSettings are the properties that a load balancer listener loses when its Protocol is no longer HTTPS or TLS.
 	TLSSettings []string
 	// Policies says which fields of an UpdatePolicy or a CreationPolicy apply to the type.
 	Policies Policies
@@ -117,12 +121,13 @@ type Facts struct {
 	// without list indexes. A resource that sets such a field is provisioned through Cloud Control instead. The providers' conformance
 	// tests try every field of the schemas, and report any field that should be in this list.
 	Unsent []string
-	// Removals say what happens to settings that are removed from the template.
+	// Removals say, for settings that are removed from the template, whether they keep their values in AWS or are reset.
 	Removals []Removal
-	// NotReadBack lists the settings that the SDK provider does not read back after an update to verify that they have changed.
+	// NotReadBack lists the settings whose updates are not verified. After an update, the SDK provider (Slipway's own code for the resource
+	// type) does not read these settings to check that they have changed.
 	NotReadBack []Unverified
-	// ComparedWith lists the evidence, such as the code of CloudFormation's handler, that the SDK provider's behavior was checked against.
-	// Evidence about settings that are removed from the template is in Removals instead.
+	// ComparedWith lists the sources, such as the code of CloudFormation's handler, against which Slipway's own code for the resource type
+	// was checked. The sources for what happens when a setting is removed from the template are in the field Removals instead.
 	ComparedWith []Source
 
 	// These fields correct errors in the sources that the schemas are built from. Regenerate the embedded schemas after editing them.
@@ -137,13 +142,15 @@ type Facts struct {
 
 	// Access says how a resource grants or limits access.
 	Access Access
-	// Network describes the resource's function in a VPC.
+	// Network describes the part that the resource plays in a VPC, such as being a subnet or providing a route.
 	Network Network
-	// IsFunction is true for Lambda functions, which run under their Role, may join a VPC, and can handle custom resources.
+	// IsFunction is true for Lambda functions. They run under the IAM role in their Role property, may join a VPC, and can handle custom
+	// resources.
 	IsFunction bool
 	// UpdateSwitchesCode is true if updating the resource changes the code that a live workload runs.
 	UpdateSwitchesCode bool
-	// IsAlarm is true if the physical ID is the name of a CloudWatch alarm. A rollout's bake step watches such resources by default.
+	// IsAlarm is true if the physical ID is the name of a CloudWatch alarm. A rollout's bake step, which watches alarms for a time, watches
+	// these resources by default.
 	IsAlarm bool
 	// CombinesAlarms is true if the AlarmRule property refers to other alarms. Those alarms can't be deleted before this resource.
 	CombinesAlarms bool
@@ -158,7 +165,7 @@ type Facts struct {
 	// It is set only for the types that Slipway's control plane uses.
 	IdleCost string
 
-	// Waiting and order.
+	// The following fields say what a deploy waits for, and in which order it creates and deletes resources.
 
 	// UnusableEarly is true if the resource can't be used until it has stabilized: its dependents can't be created before then, or its
 	// attributes are not known. If anything depends on such a resource, a deploy waits for it even with --no-wait.
@@ -168,20 +175,22 @@ type Facts struct {
 	// GrantsFirst is true if a new policy that refers to this resource must be created before this resource is updated. For example, a
 	// CloudFront distribution needs the policy of a new origin as soon as it switches to that origin.
 	GrantsFirst bool
-	// FreeToKeep is true if it costs nothing to keep an old resource until the next deploy. A deploy then has no reason to wait just to delete
-	// the resource.
+	// FreeToKeep is true if an obsolete resource of this type, such as an ECS task definition, costs nothing. A deploy then need not wait
+	// just to delete the resource, and can leave that to the next deploy.
 	FreeToKeep bool
-	// FailsLate reports whether a write can still fail after AWS has accepted it. The result of such a write is known only once the resource
-	// has stabilized. The function may be nil.
+	// FailsLate reports whether a create or update can still fail after AWS has accepted the request. Its result is then known only once
+	// the resource has stabilized. FailsLate may be nil.
 	FailsLate func(Write) bool
 	// RunsTasks is true if the resource runs ECS tasks. If the resource fails, its stopped tasks show the reason.
 	RunsTasks bool
 	// DeletedAfter lists resource types. Related resources of these types must be deleted before this resource, even if the state records no
 	// dependency.
 	DeletedAfter []string
-	// HoldsInterfaces is true if leftover network interfaces can block a delete, which is then retried for longer.
+	// HoldsInterfaces is true if leftover network interfaces can prevent the deletion of the resource, as they do for a subnet or a
+	// security group. The delete is then retried for longer.
 	HoldsInterfaces bool
-	// HoldsAddresses is true if public addresses that are still mapped can block a delete, which is then retried for longer.
+	// HoldsAddresses is true if the resource, such as an internet gateway, can't be deleted while public IP addresses are still mapped in
+	// its VPC. The delete is then retried for longer.
 	HoldsAddresses bool
 
 	// Limits.
@@ -189,14 +198,16 @@ type Facts struct {
 	// Quota is the default service quota. It is set for the types whose quota apps tend to reach
 	// (https://docs.aws.amazon.com/general/latest/gr/aws-service-information.html).
 	Quota int
-	// Slots is set if this resource is really a setting of another resource (its target), as a queue policy is a setting of a queue. It
-	// describes the settings that the resource fills. A target can have only one such resource, or only one with a given name.
+	// Slots is set if this resource is really a setting of another resource, as a queue policy is a setting of a queue. Each Slot describes
+	// one such setting. Only one resource at a time can supply a setting. For example, a queue has one policy, and a role has one inline
+	// policy with a given name.
 	Slots []Slot
 	// InlineSlots lists the properties whose items could also be declared as separate resources. For example, an item in the Policies of a
 	// role fills the same setting as a separate AWS::IAM::RolePolicy with that name.
 	InlineSlots []InlineSlot
-	// ShownSlotParts is how many of the values that identify a slot (see Slots) may appear in messages, or 0 for all. The remaining values
-	// may be secret. For example, a subscription is identified partly by its endpoint, which may be a URL that contains a password.
+	// ShownSlotParts limits what messages reveal about a resource that is a setting of another resource (see Slots). It is how many of the
+	// setting's identifying values may be shown, or 0 for all. The remaining values may be secret. For example, a subscription is
+	// identified partly by its endpoint, which may be a URL that contains a password.
 	ShownSlotParts int
 	// RecreatedOnExport is true for a policy that CloudFormation can't import when `slipway export` hands the stack over. CloudFormation
 	// creates the policy again instead, with a put call.
@@ -213,31 +224,33 @@ type Facts struct {
 	// AccessLists are the list properties that grant access and are empty by default. Adding the first item to such a list also counts as
 	// drift.
 	AccessLists []string
-	// AttachesTo is set if this resource adds itself to a list property of other resources, as a subscription does with its topic. It names
-	// this resource's properties that refer to those other resources, such as "TopicArn".
+	// AttachesTo is set if this resource makes AWS add an item to a list property of another resource. For example, an SNS subscription
+	// appears in its topic's list of subscriptions. AttachesTo names the properties that refer to the other resource, such as "TopicArn".
 	AttachesTo []string
-	// ListedAs says how this resource appears in the list properties of the resources that it attaches to (see AttachesTo). It names the
-	// property whose value appears there. It is empty if the physical ID appears there.
+	// ListedAs is for a resource that appears in another resource's list property (see AttachesTo). It names the property of this resource
+	// whose value identifies it in that list. If ListedAs is empty, the list has the physical ID.
 	ListedAs string
 	// Sets is used if this resource sets properties of another resource. For example, a lifecycle hook sets the
 	// LifecycleHookSpecificationList of its Auto Scaling group.
 	Sets Setter
-	// SetIndirectly lists the properties that get a value when another resource, or AWS, starts to use the resource.
+	// SetIndirectly lists the properties that get a value when another resource, or AWS, starts to use the resource. An example is the
+	// InstanceId of an Elastic IP address.
 	SetIndirectly []string
 	// SetByObjectLock lists the properties that AWS sets when S3 Object Lock is enabled.
 	SetByObjectLock []string
-	// Scales is true if a resource changes the capacity of the resources that it depends on.
+	// Scales is true if the resource changes the capacity of the resources that it depends on, as an Auto Scaling policy does.
 	Scales bool
 	// NoSideEffects lists the properties, apart from tags, whose update never makes AWS change another property.
 	NoSideEffects []string
 	// ReadsAllProperties is true if a read returns every property that is set, whether or not the template has it.
 	ReadsAllProperties bool
-	// HasReplicas is true if the Replicas property holds per-region settings. A deploy reads only the settings that are in the template.
+	// HasReplicas is true if the Replicas property holds per-region settings, as in a DynamoDB global table. A deploy reads only the
+	// settings that are in the template.
 	HasReplicas bool
 	// AllSettersListed is true if Slipway knows every other resource type that can modify a resource of this type. Each of those types
 	// declares its effect in its own AttachesTo or Sets.
 	AllSettersListed bool
-	// ContentOnly is true for the CDK's custom resources that change only the contents of another resource, and never that resource's
-	// settings.
+	// ContentOnly is true for the CDK's custom resources that change the contents of another resource but never its settings. For example,
+	// Custom::CDKBucketDeployment only changes a bucket's objects.
 	ContentOnly bool
 }

@@ -48,7 +48,8 @@ func ARNHasIDAfterName(typeName string) bool {
 	return strings.HasPrefix(typeName, "AWS::ElasticLoadBalancingV2::")
 }
 
-// TargetsIgnoreCase reports whether a type refers to roles, users and groups by case-insensitive names.
+// TargetsIgnoreCase reports whether resources of the given type ignore letter case in the names of the IAM roles, users and groups that
+// they refer to.
 func TargetsIgnoreCase(typeName string) bool { return strings.HasPrefix(typeName, "AWS::IAM::") }
 
 // UpgradesMinorVersions reports whether AWS changes the EngineVersion of a resource that has AutoMinorVersionUpgrade.
@@ -72,8 +73,8 @@ func IsPolicy(typeName string) bool {
 	return strings.HasPrefix(typeName, "AWS::") && strings.HasSuffix(typeName, "Policy")
 }
 
-// IsAttachedGrant reports whether a type is a policy, a permission or a security group rule. Such a resource applies to the resources that
-// it depends on.
+// IsAttachedGrant reports whether a resource type is a policy, a permission or a security group rule. A resource of such a type controls
+// access for the resources that it depends on.
 func IsAttachedGrant(typeName string) bool {
 	return !strings.HasSuffix(typeName, "ScalingPolicy") &&
 		slices.ContainsFunc([]string{"Policy", "Permission", "Ingress", "Egress"}, func(end string) bool { return strings.HasSuffix(typeName, end) })

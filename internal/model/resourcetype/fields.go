@@ -14,9 +14,9 @@ type NameRule struct {
 	Prefix string
 	// FifoProperty is a boolean property. If it is true, the name must end in ".fifo".
 	FifoProperty string
-	// Reserved lists the prefixes ("^aws") and suffixes ("-s3alias$") that the service does not allow in a name, in lower case. If a
-	// generated name has such a prefix or suffix, an "x" is added at that end. A template can't avoid such names itself, because they
-	// include the stack's name, which the template does not control.
+	// Reserved lists the prefixes ("^aws") and suffixes ("-s3alias$") that the service does not allow in a name, in lower case. Slipway
+	// adds an "x" before such a prefix, or after such a suffix, in a name that it generates. A template's author can't avoid these names,
+	// because a generated name includes the stack's name.
 	Reserved []string
 	// Unless is the name of a property. If that property is set, no name is generated.
 	Unless string
@@ -41,9 +41,9 @@ type Safeguard struct {
 	Path string
 	// Unset is the value that the setting has if the template leaves it out.
 	Unset string
-	// On lists the values that enable the protection.
+	// On lists the property values that turn the protection on.
 	On []string
-	// Part is set if the setting's values identify parts of the resource that hold data. It describes the kind of part.
+	// Part is set if the setting lists parts of the resource that store data. It says in words what kind of part they are.
 	Part string
 }
 
@@ -62,18 +62,20 @@ func part(path, what string) Safeguard { return Safeguard{Path: path, Part: what
 // policy of a role. Most services write such a setting with a put call. A second resource therefore overwrites the first, and deleting
 // either resource empties the slot.
 type Slot struct {
-	// Kind is the name of the slot. Resource types that write the same setting have the same Kind. It defaults to the resource type's name.
+	// Kind names the setting, such as "queue policy". Resource types that write the same setting have the same Kind. It defaults to the
+	// resource type's name.
 	Kind string
-	// On lists the properties that identify the slot, separated by spaces, as in "StatementId EventBusName?". A "?" marks an optional
-	// property. The first property identifies the resource that has the setting. Only that property may be a list, and the resource then
-	// occupies one slot for each item.
+	// On lists the properties that identify the setting, separated by spaces, as in "StatementId EventBusName?". A "?" marks an optional
+	// property. The first property identifies the target: the resource to which the setting belongs. Only the first property may be a list.
+	// Each item of that list is then a separate target.
 	//
 	// The properties are those of the primary identifier in the registry schema. If the service generates that identifier, they are the
 	// create-only properties instead.
 	On string
-	// Global is true if the target's name refers to the same resource in all regions.
+	// Global is true if the setting belongs to a global resource, such as an IAM group, whose name means the same resource in all regions.
 	Global bool
-	// Shared is true if several resources may occupy the slot, because resources with the same identifying values are interchangeable.
+	// Shared is true if several resources may declare the same setting, because they are interchangeable. Identical security group rules
+	// are an example.
 	Shared bool
 }
 
@@ -89,8 +91,8 @@ const (
 // InlineSlot describes a list property in which each item has the same effect as a separate resource of another type.
 type InlineSlot struct {
 	Property string
-	// Like is the resource type that each item is equivalent to. Target is the property with which that type refers to the owner of the
-	// list. For example, an item in a role's Policies is like an AWS::IAM::RolePolicy, which refers to the role with RoleName.
+	// Like is the resource type that each item of the list is equivalent to. Target is the property in which a resource of that type names
+	// the list's owner. For a role's Policies, Like is "AWS::IAM::RolePolicy" and Target is "RoleName".
 	Like, Target string
 }
 
@@ -101,7 +103,7 @@ type Setter struct {
 	Properties []string
 }
 
-// Network describes a resource's function in a VPC.
+// Network describes the part that a resource plays in a VPC, such as being a subnet or providing a route.
 type Network struct {
 	// IsVPC is true if the resource is a VPC. Its CidrBlock property is the VPC's primary CIDR block.
 	IsVPC bool
@@ -113,12 +115,13 @@ type Network struct {
 	IPv6From, IPv6Target string
 	// AttachesGateway is true if the resource makes the gateway that it refers to part of a VPC.
 	AttachesGateway bool
-	// ServesWholeVPC is true if this resource is deleted after every resource in its VPC whose type is listed in Facts.DeletedAfter. The
-	// two resources don't have to refer to each other.
+	// ServesWholeVPC is true for a resource that a whole VPC relies on, such as an internet gateway. It is deleted only after the VPC's
+	// resources of the types in Facts.DeletedAfter, even if they don't refer to it.
 	ServesWholeVPC bool
 	// Routes is true if the resource gives a subnet a route.
 	Routes bool
-	// CreatedWithoutRoutes is true if creating the resource needs no network access, although the CDK makes the resource depend on the routes.
+	// CreatedWithoutRoutes is true if the resource can be created before its VPC's routes exist, although the CDK makes it depend on them.
+	// An IAM role is an example.
 	CreatedWithoutRoutes bool
 }
 
@@ -126,13 +129,15 @@ type Network struct {
 type Policies struct {
 	// LaunchesInstances is true if the policies for Auto Scaling groups apply, such as AutoScalingRollingUpdate.
 	LaunchesInstances bool
-	// ReceivesSignals is true if ResourceSignal applies, and instances can specify the resource in calls to cfn-init and cfn-signal.
+	// ReceivesSignals is true if the resource type supports ResourceSignal in a CreationPolicy. EC2 instances can then name the resource in
+	// calls to cfn-init and cfn-signal.
 	ReceivesSignals bool
-	// ShiftsTraffic is true if CodeDeployLambdaAliasUpdate applies.
+	// ShiftsTraffic is true if the resource type supports the UpdatePolicy CodeDeployLambdaAliasUpdate, as a Lambda alias does.
 	ShiftsTraffic bool
-	// RunsTrafficShifts is true for the deployment groups that a CodeDeployLambdaAliasUpdate policy refers to.
+	// RunsTrafficShifts is true for CodeDeploy deployment groups. The UpdatePolicy CodeDeployLambdaAliasUpdate refers to such a group.
 	RunsTrafficShifts bool
-	// VersionProperty is the property that EnableVersionUpgrade applies to.
+	// VersionProperty is the property, such as "EngineVersion", that can be upgraded in place if the UpdatePolicy sets
+	// EnableVersionUpgrade.
 	VersionProperty string
 }
 
@@ -143,10 +148,10 @@ type StackUse int
 // The ways in which a resource can rely on a stack.
 const (
 	DeploysInBuildSpec StackUse = iota + 1 // The resource's buildspec may run `cdk deploy`.
-	DeploysInActions                       // The Stages property may contain CloudFormation actions.
-	AssociatesStack                        // The Resource property may refer to a stack.
-	GroupsByStack                          // The ResourceQuery property may select the resources of a stack.
-	FiltersByStack                         // The ResourceCollectionFilter property may list stacks.
+	DeploysInActions                       // The Stages property of a CodePipeline pipeline may contain CloudFormation actions.
+	AssociatesStack                        // The Resource property of an AppRegistry association may refer to a CloudFormation stack.
+	GroupsByStack                          // The ResourceQuery property of a resource group may select the resources of a CloudFormation stack.
+	FiltersByStack                         // The ResourceCollectionFilter property of a DevOps Guru collection may list CloudFormation stacks.
 )
 
 // ConsolePage is a page of the AWS Management Console. AWS does not document these addresses, and may change them.

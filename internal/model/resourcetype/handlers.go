@@ -7,8 +7,9 @@ import (
 	"github.com/slipway-cdk/slipway/internal/util/jsonvalue"
 )
 
-// HandlerRules describes how to adjust Cloud Control requests so that a type's resource handlers accept them. The sandbox (the simulated
-// AWS) has its own table of the requests that those handlers reject. A test therefore fails if a rule is removed here.
+// HandlerRules describes how to adjust Cloud Control requests so that AWS's handlers for a resource type accept them. The sandbox (the
+// simulated AWS) keeps a separate table of the requests that AWS's handlers reject. If a rule is removed here, the sandbox rejects the
+// request and a test fails.
 type HandlerRules struct {
 	// Source is the URL of the measurement, code or documentation that shows why the rules are needed.
 	Source string
@@ -23,14 +24,14 @@ type HandlerRules struct {
 	// are both write-only and conditionally create-only, because Cloud Control can't read their current values. If the function returns true,
 	// unchanged values of these properties are not resent. The function may be nil.
 	ComparesWriteOnly func(desired map[string]any) bool
-	// TextValues is a free-form JSON property whose numbers and booleans must be sent as strings.
+	// TextValues names a free-form JSON property whose numbers and booleans must be sent as strings.
 	TextValues string
 }
 
 // RefusedValue is a value that a type's read handler returns but its update handler rejects. An update patch replaces it with the
 // template's value, or removes it if the template has none.
 type RefusedValue struct {
-	// Path is slash-separated, and does not point inside a list.
+	// Path locates the value among the resource's properties, as property names separated by slashes. It can't point inside a list.
 	Path string
 	// If is a predicate that reports whether the update handler rejects the live value, given the desired properties of the resource.
 	If func(live any, desired map[string]any) bool
@@ -41,7 +42,8 @@ func HandlersOf(typeName string) HandlerRules { return handlerRules[typeName] }
 
 func anyValue(any, map[string]any) bool { return true }
 
-// turnedOff matches a value whose contents are all empty or false. Removing such a value can't reset a setting.
+// turnedOff reports whether a value that was read from AWS contains only empty values and false. Leaving such a value out of an update
+// can't turn off a setting, because nothing in it is turned on.
 func turnedOff(live any, _ map[string]any) bool {
 	return !jsonvalue.Any(live, func(leaf any) bool { return leaf != nil && leaf != "" && leaf != false && leaf != "false" })
 }
