@@ -11,7 +11,7 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/schema"
 )
 
-// resourceRow is one resource as stored: the whole model, with write-only properties.
+// resourceRow is one simulated resource as the database stores it. It includes the write-only properties, which reads don't return.
 type resourceRow struct {
 	id         int64
 	account    string
@@ -21,7 +21,7 @@ type resourceRow struct {
 	route      route
 	// direct is the resource's ID in the service's own API, which may differ from its identifier in Cloud Control.
 	direct string
-	// attributes holds the attributes that only the service's own API returns.
+	// attributes holds the values that the resource's own AWS service returns, but Cloud Control does not.
 	attributes map[string]any
 	model      map[string]any
 	// prior holds the properties from before the latest update. Reads return them until the update finishes, at the time in changed.
@@ -64,7 +64,8 @@ func scanResource(scan func(...any) error) (resourceRow, error) {
 	return r, nil
 }
 
-// visible returns the model that a reader sees now, or false if the resource does not exist at that time.
+// visible returns the properties that a read of the resource shows at the time now. During an update, those are still the old properties.
+// It returns false if the resource does not exist at that time.
 func (r resourceRow) visible(now time.Time) (map[string]any, bool) {
 	n := millis(now)
 	if r.createdAt > n || r.deletedAt.Valid && r.deletedAt.Int64 <= n {
@@ -97,8 +98,8 @@ func find(tx *tx, caller Caller, typeName, identifier string) (resourceRow, bool
 	return findVia(tx, routeCloudControl, nil, caller, typeName, identifier, nil)
 }
 
-// findVia reads a resource by its identifier in the given API. If several resources share the identifier, the known properties select one
-// of them.
+// findVia reads a resource by its ID. via says whether that is the ID in Cloud Control or the ID in the service's own API. If several
+// resources have the ID, it chooses among them by the property values in known.
 func findVia(tx *tx, via route, s *shape, caller Caller, typeName, identifier string, known []map[string]any) (resourceRow, bool, error) {
 	statement, args := query(via, caller, typeName, identifier)
 	var all []resourceRow
@@ -109,8 +110,9 @@ func findVia(tx *tx, via route, s *shape, caller Caller, typeName, identifier st
 	return r, found, nil
 }
 
-// insert stores a new resource with its unique names, its generated IDs and ARNs, and its references. If a unique name is already taken,
-// insert stores nothing and returns the path of the conflicting property.
+// insert stores a new simulated resource in the database. It also stores the names that the resource reserves, its generated IDs and ARNs,
+// and its references to other resources. If another resource has reserved one of the names, insert stores nothing and returns the path of
+// the property that holds that name.
 func (r *resourceRow) insert(tx *tx, t *schema.Type, s *shape, rel relations) (claimed string, err error) {
 	spaces := claimsOf(r, s)
 	for _, c := range spaces {
@@ -139,7 +141,8 @@ func (r *resourceRow) insert(tx *tx, t *schema.Type, s *shape, rel relations) (c
 	return "", r.index(tx, t, rel)
 }
 
-// index stores the generated values that identify the resource, such as its ARN, and its references to other resources.
+// index adds the resource to two lookup tables. One holds the generated values that identify it, such as its ARN. The other holds its
+// references to other resources.
 func (r *resourceRow) index(tx *tx, t *schema.Type, rel relations) error {
 	for _, v := range identities(r) {
 		if err := tx.exec(`INSERT INTO identities (value, type, resource) VALUES (?, ?, ?)
@@ -311,9 +314,9 @@ func namesOf(t *schema.Type, r *resourceRow) []string {
 	return out
 }
 
-// dangling returns the first reference in model to a sandbox resource that was deleted or is still being created. A resource that the
-// sandbox never created is assumed to exist elsewhere. previous holds the properties from before an update, and is nil for a create.
-// References that are already in previous are not checked again.
+// dangling looks in a resource's properties (model) for a reference to a resource that was deleted or is still being created. It returns
+// the first such reference. A resource that the sandbox never created is assumed to exist elsewhere. previous holds the properties from
+// before an update, and is nil for a create. References that are already in previous are not checked again.
 func (o *operation) dangling(model, previous map[string]any) (reference, bool, error) {
 	before := o.s.relations.references(o.t, previous)
 	for _, ref := range o.s.relations.references(o.t, model) {

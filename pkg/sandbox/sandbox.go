@@ -34,7 +34,8 @@ type Options struct {
 	// Eventual simulates eventual consistency: a write takes some seconds to become visible to every service. The delay depends on
 	// Seed and is shortened by WaitSpeed.
 	Eventual bool
-	// Types looks up resource types. The default uses the embedded index and the schemas in the folder "types".
+	// Types returns the schema of a resource type. If it is nil, the sandbox uses the schemas that are built into Slipway, and those in its
+	// folder "types".
 	Types func(name string) (*schema.Type, bool)
 }
 
@@ -143,8 +144,8 @@ func (s *Sandbox) Close() error {
 
 func (s *Sandbox) now() time.Time { return s.clock.Now() }
 
-// withGenerator calls use with a new generator of IDs and names. The generator has no resource yet, only a random source that is seeded
-// from the sandbox's own.
+// withGenerator calls use with a new generator of random IDs and names. The generator is not tied to any resource. It is seeded from the
+// sandbox's random number generator.
 func (s *Sandbox) withGenerator(use func(*generator)) {
 	s.mu.Lock()
 	rng := rand.New(rand.NewPCG(s.rng.Uint64(), s.rng.Uint64()))

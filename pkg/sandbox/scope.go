@@ -24,7 +24,8 @@ func isGlobal(typeName string) bool {
 	return false
 }
 
-// scopeOf returns the region in which the sandbox stores the caller's resources of the given type.
+// scopeOf returns the region under which the sandbox stores a resource of the given resource type. That is the caller's region, or
+// GlobalRegion for a global service such as IAM.
 func (c Caller) scopeOf(typeName string) string {
 	if isGlobal(typeName) {
 		return GlobalRegion

@@ -23,9 +23,10 @@ type rule struct {
 	template string
 	// condition is the path of the property that decides whether the rule applies. If it is empty, the rule always applies.
 	condition string
-	// value is the value that this property must have. If value is empty, the property only has to be set and not false.
+	// value is what the property named by condition must equal for the rule to apply. If value is empty, that property only has to be set,
+	// and to be neither false nor an empty list.
 	value string
-	// unless inverts the condition.
+	// unless is true if the rule applies when its condition does not hold, instead of when it holds.
 	unless bool
 }
 
@@ -40,7 +41,8 @@ type claim struct {
 type shape struct {
 	rules  []rule
 	claims []claim
-	// directAPI describes the IDs and attributes in the service's own API. It is nil if they are the same as in Cloud Control.
+	// directAPI describes the resource's IDs and attributes as its own AWS service (such as EC2) returns them. It is nil if Cloud Control
+	// returns the same ones.
 	directAPI *directAPI
 }
 
@@ -57,7 +59,8 @@ func (s *shape) find(path string) (rule, bool) {
 	return rule{}, false
 }
 
-// parseShapes parses shapes.txt, whose header describes the grammar.
+// parseShapes parses shapes.txt, which gives the formats of the IDs and attributes of each resource type. The comment at the top of that
+// file describes its syntax.
 func parseShapes(table string) (map[string]*shape, error) {
 	out := map[string]*shape{}
 	var current *shape
@@ -107,7 +110,8 @@ func parseShapes(table string) (map[string]*shape, error) {
 	return out, nil
 }
 
-// applies reports whether a rule's condition holds for a model.
+// applies reports whether a resource with the given properties meets the condition of this line of shapes.txt. A line without a condition
+// always applies.
 func (r rule) applies(model map[string]any) bool {
 	if r.condition == "" {
 		return true
@@ -135,14 +139,14 @@ type generator struct {
 	rng    *rand.Rand
 	// label is the name that the client passed to Client.Create, or "". It becomes part of the ID for types whose ID the client chooses.
 	label string
-	// sequence returns the next number for a key, starting at 1. It is used for revisions and versions.
+	// sequence returns 1, 2, 3 and so on for successive calls with the same key. It numbers things such as revisions and versions.
 	sequence func(key string) (int, error)
-	// complete is true once the model is final. No more values may be generated after that.
+	// complete is true once all of the resource's properties and attributes have their final values. Nothing is generated after that.
 	complete bool
-	// physical is the resource's ID. It is set once complete is true.
+	// physical is the resource's physical ID. It is set only after all other values have been generated.
 	physical string
 
-	filled []string // the paths of generated values
+	filled []string // filled lists the property paths at which the generator has written a value.
 	busy   map[string]bool
 	err    error
 }
@@ -174,8 +178,8 @@ func (m *generator) fill() ([]string, error) {
 	return m.filled, m.err
 }
 
-// withheld reports whether an attribute must be left unset. That is the case if the attribute or one of its parents has a rule whose
-// condition is false.
+// withheld reports whether the attribute at path must not be generated. That is so if shapes.txt gives the attribute, or an object that
+// contains it, a condition that this resource does not meet.
 func (m *generator) withheld(path string) bool {
 	for {
 		if r, ok := m.shape.find(path); ok && !r.applies(m.model) {
@@ -189,8 +193,8 @@ func (m *generator) withheld(path string) bool {
 	}
 }
 
-// hasConditionalParts reports whether the attribute at path is an object in which some field exists only under a condition ("if …" in
-// shapes.txt). Such an object is never generated as a whole. It gets only the fields that have rules.
+// hasConditionalParts reports whether the attribute at path is an object with a field that exists only under a condition ("if …" in
+// shapes.txt). The sandbox does not make up values for all fields of such an object. It generates only those that shapes.txt lists.
 func (m *generator) hasConditionalParts(path string) bool {
 	if m.shape == nil {
 		return false
@@ -207,7 +211,8 @@ func (m *generator) write(path string, value any) {
 	}
 }
 
-// resolve generates the value at a path from its rule, unless the model already has one.
+// resolve generates the ID or attribute at path in the format that shapes.txt gives for it. It does nothing if the resource already has a
+// value there.
 func (m *generator) resolve(path string) {
 	if _, ok := get(m.model, path); ok || m.busy[path] {
 		return
@@ -220,7 +225,7 @@ func (m *generator) resolve(path string) {
 	m.write(path, m.typed(path, m.expand(r.template)))
 }
 
-// typed converts the text that a rule generated to the data type that the schema requires at path.
+// typed converts a generated value from text to the JSON type, such as a number or a list, that the resource schema requires at path.
 func (m *generator) typed(path, text string) any {
 	kind := schema.KindString
 	if p := m.t.At(strings.Split(path, "/")); p != nil {
@@ -261,7 +266,7 @@ func (m *generator) expand(template string) string {
 		b.WriteString(template[:open])
 		name := template[open+1 : open+end]
 		template = template[open+end+1:]
-		if name == "" { // "{}" is an empty JSON object
+		if name == "" { // "{}" is not a placeholder, but a literal empty JSON object
 			b.WriteString("{}")
 			continue
 		}
@@ -287,8 +292,8 @@ func (m *generator) placeholder(name string) string {
 	return ""
 }
 
-// value returns the model's value at path. If the value is missing, it first applies the rule that generates it. If the value is still
-// missing and must is true, it generates a generic one.
+// value returns the resource's property or attribute at path. If it is missing, value generates it in the format that shapes.txt gives. If
+// shapes.txt gives none and must is true, value makes up a generic one.
 func (m *generator) value(path string, must bool) string {
 	if !m.complete {
 		m.resolve(path)
@@ -323,12 +328,12 @@ func (m *generator) function(fn, argument string) string {
 			v = m.value(argument, true)
 		}
 		return strings.ReplaceAll(v, ".", "-")
-	case "record": // the ID of a Route 53 record set; argument names the property that distinguishes sets with the same name
+	case "record": // {record:X} is the ID of a Route 53 record set. Property X distinguishes record sets that have the same name.
 		if m.value(argument, false) != "" && !slices.Contains(m.filled, argument) {
 			return m.expand("{Name}|{HostedZoneId}|{Type}|{" + argument + "}")
 		}
 		return m.expand("{HostedZoneId}|{Name}|{Type}")
-	case "part0", "part1", "part2": // one part of an ID whose parts are joined by "|"
+	case "part0", "part1", "part2": // {part0:X} is the first of the parts of property X that are separated by "|", and so on
 		return append(strings.Split(m.value(argument, false), "|"), "", "")[fn[len("part")]-'0']
 	case "nohttps":
 		return strings.TrimPrefix(m.value(argument, true), "https://")
@@ -342,7 +347,7 @@ func (m *generator) function(fn, argument string) string {
 			return v
 		}
 		return "/"
-	case "fn": // the bare function name, taken from a name, an ARN or a partial ARN
+	case "fn": // {fn:X} is the name of the Lambda function that property X refers to by name, ARN or partial ARN
 		return functionName(m.value(argument, true))
 	case "qualifier":
 		if v := m.value(argument, false); v != "" {
@@ -360,7 +365,7 @@ func (m *generator) function(fn, argument string) string {
 			return v
 		}
 		return "default"
-	case "statemachine": // the state machine whose versions an alias routes to
+	case "statemachine": // {statemachine:X} is the ARN of the state machine whose versions are listed in property X of an alias
 		var arn string
 		visit(m.model, []string{argument, "*", "StateMachineVersionArn"}, func(v any) {
 			if s, ok := v.(string); ok && arn == "" {
@@ -371,14 +376,14 @@ func (m *generator) function(fn, argument string) string {
 			return arn[:i]
 		}
 		return m.expand("arn:{partition}:states:{region}:{account}:stateMachine:{mixed12}")
-	case "slash": // the name with one leading slash
+	case "slash": // {slash:X} is the value of property X with a "/" in front, unless it already has one
 		return "/" + strings.TrimPrefix(m.value(argument, true), "/")
 	case "first":
 		first, _, _ := strings.Cut(m.joined(argument, "\n"), "\n")
 		return first
 	case "joined":
 		return m.joined(argument, ",")
-	case "port": // -1 means all ports
+	case "port": // {port:X} is the port in property X, or -1 (all ports) if X is not set
 		if v := m.value(argument, false); v != "" {
 			return v
 		}
@@ -394,7 +399,8 @@ func (m *generator) function(fn, argument string) string {
 	return ""
 }
 
-// builtin expands placeholders that need no model.
+// builtin returns the value of a placeholder in shapes.txt that does not depend on the resource's properties, such as {region} or
+// {account}. It returns false for any other placeholder.
 func (m *generator) builtin(name string) (string, bool) {
 	part := partition.Of(m.caller.Region)
 	switch name {

@@ -171,7 +171,7 @@ func TestIdentifiersAndAttributesHaveTheShapesOfAWS(t *testing.T) {
 	}
 }
 
-// fill completes a model as a create would.
+// fill adds to a resource's properties the IDs and attributes that the sandbox generates when it creates the resource.
 func fill(t *testing.T, caller Caller, typeName string, model map[string]any) map[string]any {
 	t.Helper()
 	shapes, err := parseShapes(shapesTable)

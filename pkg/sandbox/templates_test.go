@@ -17,11 +17,11 @@ type stack struct {
 	b        *harness
 	name     string
 	template map[string]any
-	exports  map[string]any // shared by the stacks of an app
+	exports  map[string]any // exports holds the exported outputs by name. All stacks of an app share one map.
 
 	refs       map[string]string
 	attributes map[string]map[string]any
-	order      []string // logical IDs, in order of creation
+	order      []string // order lists the logical IDs of the resources in the order in which they were created.
 	types      map[string]string
 	ids        map[string]string
 }

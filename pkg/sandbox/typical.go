@@ -8,7 +8,7 @@ import (
 )
 
 var embeddedLatencies = sync.OnceValue(func() latencies {
-	l, _ := parseLatencies(latencyTable) // if the table is invalid, Open reports the error
+	l, _ := parseLatencies(latencyTable) // the error is ignored here, because Open parses the same table and reports it
 	return l
 })
 

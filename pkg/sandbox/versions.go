@@ -29,8 +29,9 @@ type version struct {
 	model  map[string]any
 }
 
-// keepVersion stores the new version that an update creates, if it changes a versioned property. Readers see the version from the time due.
-// A create stores no version, so the first such update also stores the original properties as version 1.
+// keepVersion stores a new version of a resource, such as an SSM parameter, if the update to next changes a property that AWS keeps
+// versions of. The version becomes visible at the time due. Version 1 is not stored when the resource is created, so the first such update
+// stores it too.
 func (r *resourceRow) keepVersion(tx *tx, next map[string]any, due int64) error {
 	if !slices.ContainsFunc(versionedBy(r.typeName), func(name string) bool { return !reflect.DeepEqual(r.model[name], next[name]) }) {
 		return nil
@@ -90,8 +91,8 @@ func (s *Sandbox) ParameterValue(ctx context.Context, caller Caller, name, numbe
 	return "", apiError(codeNotFound, "Parameter %s not found.", name)
 }
 
-// versioned finds the resource for which the match function returns true, and lists its versions. It returns nil if no resource matches. A
-// non-empty identifier narrows the search.
+// versioned returns the versions of the resource, such as an SSM parameter or a secret, for which match returns true. It returns nil if no
+// resource matches. If identifier is not empty, only resources with that identifier are considered.
 func (s *Sandbox) versioned(ctx context.Context, caller Caller, typeName, identifier string, match func(r resourceRow, model map[string]any) bool) ([]version, error) {
 	rows, err := s.db.read.QueryContext(ctx, `SELECT `+resourceColumns+` FROM resources WHERE type = ? AND account = ? AND region = ? AND (? = '' OR identifier = ?)`,
 		typeName, caller.Account, caller.scopeOf(typeName), identifier, identifier)

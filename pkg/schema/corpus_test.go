@@ -38,7 +38,7 @@ func corpusTemplates(t *testing.T) map[string]corpusTemplate {
 		}
 		var template corpusTemplate
 		if err := format.Unmarshal(raw, &template); err != nil || template.Resources == nil {
-			return nil // a manifest, or a template that is broken on purpose
+			return nil // skip a JSON file that is not a template, such as a manifest, and a template that is broken on purpose
 		}
 		template.raw = decodeAny(t, raw)
 		name, err := filepath.Rel(corpusDir, path)
@@ -122,7 +122,8 @@ func TestNothingInRealTemplatesIsRefusedWithoutReason(t *testing.T) {
 		for id, resource := range template.Resources {
 			kind, isText := resource.Type.(string)
 			if !isText {
-				continue // skip a module, whose Type is a JSON object that a packaging tool expands
+				// Skip a resource whose Type is a JSON object instead of a string. A packaging tool expands it before a deploy.
+				continue
 			}
 			resources++
 			resourceType, found := Lookup(kind)

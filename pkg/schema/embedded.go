@@ -25,13 +25,14 @@ type SourceVersions struct {
 type Index struct {
 	file    *archive.Reader
 	sources SourceVersions
-	types   sync.Map // name → *Type
+	types   sync.Map // types caches the decoded schemas. It maps a resource type's name to its *Type.
 	// patterns caches the compiled regular expressions of all types. Many types share a pattern, and a template often has many resources of
 	// the same type.
 	patterns patternCache
 }
 
-// Open reads the header of a generated index. It keeps data, which must not be modified afterwards.
+// Open returns an Index for data, which is a file of resource type schemas that schemagen has written. The Index keeps using data, so the
+// caller must not modify it afterwards.
 func Open(data []byte) (*Index, error) {
 	file, err := archive.Open(data)
 	if err != nil {
@@ -44,7 +45,8 @@ func Open(data []byte) (*Index, error) {
 	return index, nil
 }
 
-// embedded opens the embedded file once. It can only fail if the build was tampered with, hence the panic.
+// embedded opens the resource type schemas that are compiled into the binary. It does so once, on first use. It panics on an error, which
+// can occur only if the binary was tampered with.
 var embedded = sync.OnceValue(func() *Index {
 	index, err := Open(typesFile)
 	if err != nil {

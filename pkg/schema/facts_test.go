@@ -72,7 +72,7 @@ func TestReplacementFollowsPathsDownwardsOnly(t *testing.T) {
 		"Whole":        ReplaceAlways,
 		"Whole/Inner":  ReplaceAlways, // ReplaceAlways overrides ReplaceMaybe
 		"Wholesale":    ReplaceNever,
-		"Part":         ReplaceNever, // a create-only child does not make its parent create-only
+		"Part":         ReplaceNever, // changing Part/Fixed replaces the resource, but that says nothing about Part itself
 		"Part/Fixed/x": ReplaceAlways,
 		"Part/Free":    ReplaceNever,
 		"Rules":        ReplaceNever,

@@ -60,9 +60,9 @@ func covers(pattern string, path []string) bool {
 	return false
 }
 
-// At returns the property at path, which has the same form as for Replacement. It returns nil if the path is empty, unknown or inside
-// free-form JSON. In a union it uses the first alternative that has the path. It also finds read-only attributes, because Cloud
-// Control's model includes them.
+// At returns the schema of the property at path, such as ["Tags", "*", "Key"]. It returns nil if the path is empty, unknown or inside
+// free-form JSON. If a property allows several schemas, At uses the first that has the path. It also finds read-only attributes, because
+// Cloud Control returns them together with the properties.
 func (t *Type) At(path []string) *Property {
 	if len(path) == 0 {
 		return nil
@@ -109,8 +109,8 @@ func (t *Type) below(p *Property, path []string) *Property {
 	return nil
 }
 
-// Of returns p if it has the given kind, and otherwise its first alternative of that kind, or nil. For example, t.At(path).Of(KindList)
-// returns the schema for a value that is a list. p may be nil.
+// Of returns the schema that p gives for one kind of JSON value, such as KindList. That is p itself if p has that kind. If p allows several
+// kinds of value, it is the first of p.Alternatives that has the kind. Otherwise, or if p is nil, Of returns nil.
 func (p *Property) Of(kind PropertyKind) *Property {
 	if p == nil || p.Kind == kind {
 		return p

@@ -14,7 +14,7 @@ type Replacement string
 const (
 	ReplaceNever  Replacement = ""       // updated in place
 	ReplaceAlways Replacement = "always" // create-only: the resource is replaced
-	ReplaceMaybe  Replacement = "maybe"  // conditional: the service decides
+	ReplaceMaybe  Replacement = "maybe"  // the AWS service decides whether the change needs a replacement
 )
 
 // PropertyKind is the JSON shape of a property.

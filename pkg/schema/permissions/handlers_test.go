@@ -107,7 +107,7 @@ func TestEveryWriteOfAProviderIsAHandlersOrExplained(t *testing.T) {
 	for _, name := range coverage.Load().Types() {
 		allowed := Handlers(name)
 		if len(allowed) == 0 {
-			continue // The type has no public handlers.
+			continue // The CloudFormation registry lists no permissions for this resource type, so there is nothing to compare.
 		}
 		for _, actions := range direct()[name] {
 			for action := range strings.FieldsSeq(strings.ReplaceAll(actions, "~", "")) {

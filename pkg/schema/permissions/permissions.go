@@ -17,8 +17,9 @@ import (
 
 // Need is an IAM action that the deploying role needs for a resource.
 type Need struct {
-	Action string // "sqs:CreateQueue"
-	// Elsewhere is true if the action applies to something other than the resource itself.
+	Action string // an IAM action, such as "sqs:CreateQueue"
+	// Elsewhere is true if IAM checks the action against an ARN other than that of the resource being deployed. An example is iam:PassRole,
+	// which is checked against the role.
 	Elsewhere bool
 }
 
@@ -29,9 +30,11 @@ type Need struct {
 //go:embed direct.txt
 var directFile string
 
-// direct parses direct.txt. The result maps a resource type and a key to the IAM actions that the type's SDK provider calls, separated by
-// spaces. The key says when they are needed: "" means always, a property path means if that property is set, and the constants below name
-// special situations. An action with the prefix "~", such as "~iam:PassRole", does not apply to the resource's own ARN.
+// direct parses direct.txt, which lists the IAM actions that Slipway calls for each resource type that it deploys without Cloud Control.
+// The outer map key is the resource type, and each value is a list of actions separated by spaces. The inner key says when the actions are
+// needed. "" means always, a property path means if that property is set, and a label such as "+drift" names a special situation.
+//
+// An action with the prefix "~", such as "~iam:PassRole", applies to something other than the resource's own ARN.
 var direct = sync.OnceValue(func() map[string]map[string]string {
 	all := map[string]map[string]string{}
 	var current map[string]string
@@ -50,8 +53,8 @@ var direct = sync.OnceValue(func() map[string]map[string]string {
 	return all
 })
 
-// rarelyKey is the key for rarely needed actions: those that handle a lost response, a leftover resource, an UpdatePolicy or a final
-// snapshot.
+// rarelyKey is the label in direct.txt for the IAM actions that a deploy seldom needs. They are used to handle a lost response, a leftover
+// resource, an UpdatePolicy or a final snapshot.
 const rarelyKey = "+rarely"
 
 // driftOnly is the key of the actions that only drift detection needs. A deploy does not require them.
@@ -67,8 +70,8 @@ const (
 	Interfaces = "+interfaces"
 )
 
-// On returns the extra permissions that a type's SDK provider needs in a situation such as Shifted or Interfaces. They are needed in
-// addition to the result of Direct.
+// On returns the extra IAM actions that Slipway needs for a resource type in a special situation. occasion is a constant such as Shifted or
+// Interfaces. The actions are needed in addition to those that Direct returns.
 func On(occasion, typeName string) []Need {
 	return added(nil, typeName, direct()[typeName][occasion])
 }
@@ -124,13 +127,14 @@ func has(properties map[string]any, path string) bool {
 	return has(inner, rest)
 }
 
-// DirectTypes are the types that Direct knows, sorted.
+// DirectTypes returns the sorted names of the resource types that Slipway deploys through their service's own API instead of Cloud Control.
 func DirectTypes() []string { return slices.Sorted(maps.Keys(direct())) }
 
 //go:embed handlers.bin
 var handlersFile []byte
 
-// handlers opens the embedded file once. It can only fail if the build was tampered with, hence the panic.
+// handlers opens the embedded list of the IAM actions that CloudFormation's resource handlers need. It does so once, on first use. It
+// panics on an error, which can occur only if the binary was tampered with.
 var handlers = sync.OnceValue(func() *archive.Reader {
 	file, err := archive.Open(handlersFile)
 	if err != nil {

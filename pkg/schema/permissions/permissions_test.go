@@ -46,7 +46,8 @@ var renamed = map[string]string{
 	"s3:GetPublicAccessBlock": "s3:GetBucketPublicAccessBlock", "s3:PutPublicAccessBlock": "s3:PutBucketPublicAccessBlock",
 	"s3:ListBucketInventoryConfigurations": "s3:GetInventoryConfiguration", "s3:PutBucketInventoryConfiguration": "s3:PutInventoryConfiguration", "s3:DeleteBucketInventoryConfiguration": "s3:PutInventoryConfiguration",
 	"s3:DeleteBucketOwnershipControls": "s3:PutBucketOwnershipControls",
-	"states:GetObject":                 "s3:GetObject", // reads the state machine's definition from S3
+	// The Step Functions provider calls GetObject on S3, not on its own service, to read a state machine's definition.
+	"states:GetObject": "s3:GetObject",
 }
 
 // dependentActions lists IAM actions that no provider calls itself. A service requires them when the provider calls another operation.
