@@ -17,7 +17,7 @@ type Forgetter interface {
 // EndID is the id of the last event of every run.
 func EndID() string { return EventID(FinalWave, "run", RunFinished, 0) }
 
-// ForgetterOf returns s, or the store that it wraps, as a Forgetter.
+// ForgetterOf returns s as a Forgetter, a store that can delete finished runs. If s only wraps another store, it returns the wrapped store.
 func ForgetterOf(s Store) (Forgetter, error) {
 	switch s := s.(type) {
 	case Forgetter:

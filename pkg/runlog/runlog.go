@@ -68,12 +68,14 @@ const (
 	CommandDestroy Command = "destroy"
 	// CommandRollback reverts the changes of failed deploys that the stack's rollback journal lists.
 	CommandRollback Command = "rollback"
-	CommandPlan     Command = "plan" // computes and stores the plan view without changing anything
+	// CommandPlan computes a plan and stores it for display, without changing any resource.
+	CommandPlan Command = "plan"
 	// CommandCancel cancels another run on behalf of a caller that can't do so itself. It involves no stacks.
 	CommandCancel Command = "cancel"
 )
 
-// Kind distinguishes the run of one stack from the run of a deployment, which covers assets and stacks.
+// Kind says whether a run works on one stack, or is the overall run of a deployment. A deployment's run covers all of the deployment's
+// assets and stacks.
 type Kind string
 
 // The kinds of run.
@@ -107,15 +109,19 @@ type Failure struct {
 	LogicalID string `json:"logicalId,omitempty"`
 }
 
-// Header is the state of one run. The store manages Version, and rejects a write with a stale version with ErrConflict.
+// Header is the status record of one run (one execution of a command such as deploy). The store manages the field Version, and rejects a
+// write that has a stale Version with ErrConflict.
 type Header struct {
-	RunID   string   `json:"runId"`
-	Kind    Kind     `json:"kind"`
-	Command Command  `json:"command"`
-	Stack   StackRef `json:"stack"` // zero for a deployment's run
-	Root    string   `json:"root"`  // the deployment run this one belongs to, or RunID itself
-	Parent  string   `json:"parent,omitempty"`
-	Owner   string   `json:"owner"` // the owner name that this run writes into its lock
+	RunID   string  `json:"runId"`
+	Kind    Kind    `json:"kind"`
+	Command Command `json:"command"`
+	// Stack is the stack that the run works on. It is zero for the overall run of a deployment, which covers several stacks.
+	Stack StackRef `json:"stack"`
+	// Root is the ID of the overall run of the deployment that this run belongs to. For that overall run itself, Root equals RunID.
+	Root   string `json:"root"`
+	Parent string `json:"parent,omitempty"`
+	// Owner is the name under which this run holds its lock.
+	Owner string `json:"owner"`
 	// AccountPrefix is true if the state of the run's stack is stored under a key prefix with its account ID (StateAddress.AccountPrefix).
 	AccountPrefix bool `json:"accountPrefix,omitempty"`
 	// Moving is set if the S3 keys that this run needs for its state are occupied by the state of stacks in other accounts. It lists those
@@ -127,9 +133,10 @@ type Header struct {
 	// Epoch is incremented each time that a process takes the run over to recover it. The store rejects an operation record that is written
 	// with an older epoch, which locks out ("fences") the processes that were executing the run.
 	Epoch int `json:"epoch"`
-	// Decision is the sequence number of the engine's last decision about what to do next (its Next step).
+	// Decision counts the steps in which the deploy engine decides what the run does next (see Next). It is the number of the latest such
+	// step.
 	Decision int `json:"decision"`
-	// Waves counts the decisions that started a wave, which is a group of operations that start together.
+	// Waves counts how many times the run has started a wave, which is a group of operations that start together.
 	Waves int `json:"waves"`
 	// Execution is the name of the state machine execution that currently executes the run. If SecretNames is true, Execution is empty until
 	// the execution has started.
@@ -148,7 +155,8 @@ type Header struct {
 	Waiting *Waiting `json:"waiting,omitempty"`
 	// StateETag is the ETag of the stack's state file, as this run last saved it.
 	StateETag string `json:"stateEtag,omitempty"`
-	// SidecarETag is the same for the sidecar, a second file with further data about the stack, such as its account and parameters.
+	// SidecarETag is the ETag of the stack's sidecar file, as this run last saved it. The sidecar accompanies the state file, and has
+	// further data about the stack, such as its account and parameters.
 	SidecarETag string `json:"sidecarEtag,omitempty"`
 	// Phase is the engine's current phase: forward, cleanup or rollback.
 	Phase string `json:"phase,omitempty"`

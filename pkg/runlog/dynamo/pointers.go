@@ -59,7 +59,9 @@ func (s *Store) createWithPointer(ctx context.Context, h runlog.Header) error {
 		return err
 	})
 	if len(failedConditions(err)) == 0 {
-		return err // the write may have succeeded, so keep the S3 object of an oversized header
+		// No condition has failed, so the write succeeded or may have. If the header was too large for an item and is kept in S3, that S3
+		// object must therefore stay.
+		return err
 	}
 	// This same request may have written the existing header, if its first response was lost.
 	existing, err := s.get(ctx, runKey(h.RunID), headerSort)
@@ -116,7 +118,7 @@ func pointerQuery(f runlog.Filter, from string) *dynamodb.QueryInput {
 	return in
 }
 
-// deletePointer deletes the pointer of a run. It succeeds if there is none.
+// deletePointer deletes the item that lists a run under its stack. It succeeds if there is no such item.
 func (s *Store) deletePointer(ctx context.Context, h runlog.Header) error {
 	if h.Stack.Name == "" {
 		return nil

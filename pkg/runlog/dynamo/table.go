@@ -19,7 +19,8 @@ const (
 	// ExpiryAttribute is the TTL attribute, in Unix seconds.
 	ExpiryAttribute = "expires"
 
-	listingRun = "run" // the one partition of RunsIndex
+	// listingRun is the partition key that all runs have in the index RunsIndex, so that one query can list them all.
+	listingRun = "run"
 
 	headerSort = "header"
 	headSort   = "head"
@@ -38,7 +39,7 @@ const (
 const (
 	RunPartitions   = "run#"
 	StackPartitions = "stack#"
-	// RunsPartition is the one partition of RunsIndex.
+	// RunsPartition is the partition key that all runs have in the index RunsIndex.
 	RunsPartition = listingRun
 )
 

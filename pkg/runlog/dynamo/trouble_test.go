@@ -76,7 +76,8 @@ func (d *faultyAPI) TransactWriteItems(ctx context.Context, in *dynamodb.Transac
 	}
 	if lost(n) {
 		if out, err := d.API.TransactWriteItems(ctx, in, o...); err == nil {
-			return out, nil // because of the client token, a retry gets the first response
+			// On AWS, the client would retry with the same client token and get the response of the first attempt. Return that response.
+			return out, nil
 		}
 	}
 	return d.API.TransactWriteItems(ctx, in, o...)

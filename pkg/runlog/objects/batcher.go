@@ -21,24 +21,26 @@ const (
 	attempts  = 20
 	firstWait = 20 * time.Millisecond
 	waitSteps = 6
-	// gatherStep is the interval at which gather checks for expected changes.
+	// gatherStep is how often a delayed write checks whether the changes that it waits for have been submitted.
 	gatherStep = 2 * time.Millisecond
 )
 
-// change is a function that applies one caller's modification to a run's object, doc. If the modification is rejected, the function
-// returns a runlog error and leaves doc unchanged. It returns true if doc already has the modification, which happens after a lost
+// change is a function that applies one caller's modification to doc, the content of a run's run.json. If the modification is rejected, the
+// function returns a runlog error and leaves doc unchanged. It returns true if doc already has the modification, which happens after a lost
 // response. The function may be called again with a different doc.
 type change func(doc *runDocument) (done bool, err error)
 
-// batcher batches this process's changes to one run. One of the waiting callers writes the batch for all of them.
+// batcher combines this process's concurrent changes to one run into a single write of run.json. One of the waiting callers performs the
+// write for all of them.
 type batcher struct {
 	store *Store
 	runID string
 	// writeLock acts as a lock. The channel contains a token while a caller is writing.
 	writeLock chan struct{}
-	// doc is the run's S3 object, as this process last wrote or read it. Only the caller that holds writeLock may use doc and etag.
+	// doc is the content of the run's run.json, as this process last wrote or read it. Only the caller that holds writeLock may use doc and
+	// etag.
 	doc runDocument
-	// etag is the ETag of doc, or "" if the object is not cached.
+	// etag is the S3 ETag of doc, the cached copy of run.json. It is "" if nothing is cached.
 	etag string
 
 	mu    sync.Mutex
@@ -70,7 +72,8 @@ func (s *Store) batcher(runID string) *batcher {
 	return d
 }
 
-// begin caches the object of a run that this process has just created. If etag is empty, the stored object is treated as unknown.
+// begin caches the run.json that this process has just written for a new run. If etag is empty, the batcher doesn't rely on doc, and reads
+// the file from S3 before its first write.
 func (d *batcher) begin(doc runDocument, etag string) {
 	d.writeLock <- struct{}{}
 	defer func() { <-d.writeLock }()
@@ -80,11 +83,11 @@ func (d *batcher) begin(doc runDocument, etag string) {
 	}
 }
 
-// dropBatcher drops the batcher of a closed run. A caller can keep using the dropped batcher. Its writes then compete with those of a new
-// batcher, as if they came from another process.
+// dropBatcher forgets the object that batches this process's writes to a run, once the run has ended. A caller that still has that object
+// can keep using it. Its writes then compete with those of a new batcher, as if they came from another process.
 func (s *Store) dropBatcher(runID string) {
 	if _, ok := s.Objects.(writeBehind); ok {
-		// Keep the batcher, because the store writes in the background and has not written the run's last change yet.
+		// Keep the object that batches the run's writes. The store writes in the background, and has not written the run's last change yet.
 		return
 	}
 	s.mu.Lock()
@@ -140,8 +143,9 @@ type writeBehind interface {
 	Failure(run string) error
 }
 
-// applyInBackground applies a change in memory, and lets the object store write it in the background. That is possible only if the store
-// supports background writes, this process created the run, and no other process has written to it. Otherwise `ours` is false.
+// applyInBackground applies a change to the in-memory copy of run.json, and lets the object store write it in the background. That needs
+// three things: the store supports background writes, this process created the run, and no other process has written to the run. If one is
+// missing, the result `ours` is false.
 func (d *batcher) applyInBackground(ctx context.Context, c change) (ours bool, err error) {
 	a, ok := d.store.Objects.(writeBehind)
 	if !ok {
@@ -171,7 +175,8 @@ func (d *batcher) submitAndFlush(ctx context.Context, arrived func(), c change) 
 		err = a.Failure(d.runID)
 	}
 	if err != nil {
-		// The write may have failed because another process has written to the run. Submit the change again, against the stored object.
+		// The write may have failed because another process has written to the run. Apply the change again, this time to the run.json that
+		// is in S3.
 		err = errors.Join(d.submit(ctx, arrived, c), err)
 	}
 	return err
@@ -190,8 +195,9 @@ func (d *batcher) count(n int) {
 	d.expected += n
 }
 
-// gather delays a write until the changes that were announced with expect have joined the batch. It waits for at most a quarter of the last
-// write's duration. The wait is worthwhile because a change that misses the batch must wait for both this write and the next.
+// gather delays a write of run.json, so that changes that are about to be submitted (see expect) can join it. It waits for at most a
+// quarter of the last write's duration. The wait is worthwhile, because a change that misses this write must wait for it to end, and then
+// for the next write too.
 func (d *batcher) gather(ctx context.Context) {
 	for waited := time.Duration(0); ; waited += gatherStep {
 		d.mu.Lock()
@@ -240,8 +246,8 @@ func (d *batcher) write(ctx context.Context, batch []*queuedChange) {
 			}
 		}
 		if len(refused) > 0 && !fresh {
-			// Some changes were rejected, but they were checked against the cached object. Their callers may have read a newer one, so drop
-			// the cache and try again.
+			// Some changes were rejected, but only against this process's cached copy of run.json. Their callers may have read a newer
+			// version from S3, so drop the cached copy and try again.
 			d.etag = ""
 			continue
 		}

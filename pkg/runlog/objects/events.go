@@ -23,7 +23,7 @@ var endID = runlog.EndID()
 // enough for a run with a few operations.
 const inlineBytes = 16 << 10
 
-// errNoRoom means that an event needs an object of its own.
+// errNoRoom means that an event does not fit into the run's run.json file, and must be stored as a separate S3 object.
 var errNoRoom = errors.New("the run's object has no room for the event")
 
 func eventsPrefix(runID string) string { return layout.LogEvent.Prefix(escape(runID)) }
@@ -64,7 +64,8 @@ func (s *Store) Append(ctx context.Context, events ...runlog.Event) error {
 	return group.Wait()
 }
 
-// add adds an event to a run's object. It returns objectstore.ErrPrecondition if the object has that event, and errNoRoom if it is full.
+// add stores an event inside run.json. It returns objectstore.ErrPrecondition if the file already has that event, and errNoRoom if the file
+// is full.
 func (doc *runDocument) add(id string, body []byte) error {
 	size := len(body)
 	for _, other := range doc.Events {

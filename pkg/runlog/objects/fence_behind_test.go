@@ -16,8 +16,8 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/runlog/objects"
 )
 
-// Each operation writes a record (its intent) before it starts. Operations that start together share one write of the run's object. If
-// another process has taken the run over (fenced it), all of their intents must be rejected.
+// Before an operation starts, it writes a record that says so. Operations that start together share one write of run.json. If another
+// process has taken the run over, the records of all of them must be rejected.
 func TestAFenceRejectsEveryIntentOfAWave(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		bucket := &memory.Objects{}

@@ -5,8 +5,8 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/objectstore/behind"
 )
 
-// Kind classifies a key of the run log for the store that performs writes in the background (objectstore/behind). It also returns the ID of
-// the run that the key belongs to.
+// Kind classifies an object key of the run log for package objectstore/behind, which performs writes in the background. The kind determines
+// the order in which that package writes the object. Kind also returns the ID of the run that the key belongs to.
 func Kind(key string) (k behind.Kind, run string) {
 	entry := layout.Lookup(key)
 	switch {

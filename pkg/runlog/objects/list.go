@@ -19,7 +19,8 @@ import (
 // from the run's creation until lastSecond, so the newest run sorts first.
 const lastSecond = 9_999_999_999
 
-// entryOf returns the name of a run's list entry. The name includes every field that a filter can match, so filtering needs no reads.
+// entryOf returns the name of the empty S3 object that represents a run in the list of runs. The name includes every field that a filter
+// can match, so filtering needs no reads.
 func entryOf(h runlog.Header) string {
 	parts := []string{countdown(h.CreatedAt), h.RunID, h.Root, h.Stack.Account, h.Stack.Region, h.Stack.Name}
 	for i, p := range parts {
@@ -32,7 +33,7 @@ func countdown(t time.Time) string {
 	return fmt.Sprintf("%019d", max(time.Unix(lastSecond, 0).Sub(t), 0))
 }
 
-// listed is a parsed list entry.
+// listed holds the fields that are encoded in the key of a run's entry in the list of runs.
 type listed struct {
 	countdown   string
 	runID, root string
@@ -65,7 +66,8 @@ func (l listed) matches(f runlog.Filter) bool {
 	return is(f.Root, l.root) && is(f.Stack.Account, l.stack.Account) && is(f.Stack.Region, l.stack.Region) && is(f.Stack.Name, l.stack.Name)
 }
 
-// putListEntries writes the list entries of a run that is about to be created.
+// putListEntries adds a run that is about to be created to the list of all runs. Unless the run is already closed, it also adds it to the
+// list of open runs. Each entry is an empty S3 object.
 func (s *Store) putListEntries(ctx context.Context, h runlog.Header) error {
 	entry := entryOf(h)
 	group, ctx := errgroup.WithContext(ctx)
@@ -151,7 +153,7 @@ func (s *Store) headers(ctx context.Context, entries []listed, f runlog.Filter) 
 			case err != nil:
 				return fmt.Errorf("reading run %s: %w", l.runID, err)
 			case f.Open && doc.Header.Status == runlog.StatusClosed:
-				// The process that closed the run did not delete this entry.
+				// The run has ended, but the process that closed it did not remove it from the list of open runs. Remove it now.
 				return s.Objects.Delete(ctx, l.key, objectstore.Condition{})
 			case !f.Open && doc.Header.Status == runlog.StatusNew:
 				// The process that created the run may have died before adding it to the list of open runs. Add it now, because recovery finds runs

@@ -71,11 +71,12 @@ type Store struct {
 
 var _ runlog.Store = (*Store)(nil)
 
-// runDocument is the authoritative object of a run.
+// runDocument is the content of run.json, the main S3 object of a run. It holds the run's status, and says which record of each operation
+// is current.
 type runDocument struct {
 	Version int           `json:"v"` // the version of this format
 	Header  runlog.Header `json:"header"`
-	// HeaderVersion is the Version of Header.
+	// HeaderVersion holds the value of Header.Version, which the store uses to detect conflicting updates.
 	HeaderVersion int64 `json:"headerVersion"`
 	// HeaderMark is the unique ID of the call that wrote the header.
 	HeaderMark string `json:"headerMark"`
@@ -95,7 +96,7 @@ const documentVersion = 1
 // documents is the format of runDocument and headDocument.
 var documents = format.Document{Member: "v", Newest: documentVersion}
 
-// opEntry refers to the current record of an operation.
+// opEntry is an operation's entry in run.json. It identifies the separate S3 object that has the operation's current record.
 type opEntry struct {
 	Version int64 `json:"v"`
 	// Mark identifies the call that wrote the record, and is part of the record's key.
@@ -144,7 +145,7 @@ func (s *Store) CreateRun(ctx context.Context, h runlog.Header) (runlog.Header, 
 	return h, nil
 }
 
-// read returns the current object of a run and its ETag, or runlog.ErrNotFound.
+// read returns a run's run.json file and its ETag, or runlog.ErrNotFound.
 func (s *Store) read(ctx context.Context, runID string) (runDocument, string, error) {
 	obj, err := s.Objects.Get(ctx, runKey(runID))
 	if errors.Is(err, objectstore.ErrNotFound) {
@@ -183,9 +184,9 @@ func (s *Store) UpdateHeader(ctx context.Context, h runlog.Header) (runlog.Heade
 	h.Version = read + 1
 	d := s.batcher(h.RunID)
 	submit := d.submit
-	// Two kinds of header must be stored before this call returns, instead of in the background. The status SETTLING must lock out the
-	// processes that were executing the run. A header with Moving lists the stacks whose state the run is moving, and recovery must find
-	// those moves after a crash.
+	// In two cases, the run's header must be stored before this call returns, instead of in the background. First, the status SETTLING
+	// means that the run is being recovered, and must lock out the processes that were executing it. Second, h.Moving lists the stacks
+	// whose state files the run is moving, and recovery must find those moves after a crash.
 	if h.Status == runlog.StatusSettling || len(h.Moving) > 0 {
 		submit = d.submitAndFlush
 	}
@@ -206,7 +207,7 @@ func (s *Store) UpdateHeader(ctx context.Context, h runlog.Header) (runlog.Heade
 	})
 	if err == nil && h.Status == runlog.StatusClosed {
 		if body := *end.Load(); body != nil {
-			// If this write fails, readers find the event in the run's object.
+			// This write stores a separate copy of the run's final event. If it fails, readers still find the event in run.json.
 			_, _ = s.Objects.Put(ctx, eventKey(h.RunID, endID), body, objectstore.Condition{IfNoneMatch: true})
 		}
 		s.dropBatcher(h.RunID)
@@ -255,7 +256,7 @@ func (s *Store) clock() clock.Clock {
 	return cmp.Or[clock.Clock](s.Clock, clock.Real{})
 }
 
-// newWriteID returns a unique ID for one call's write.
+// newWriteID returns a unique ID to store with a write. If the response is lost, the caller can recognize its own write by that ID.
 func (s *Store) newWriteID(of string) string {
 	if s.Mark != nil {
 		return s.Mark(of)

@@ -47,8 +47,8 @@ func (s *Store) putOp(ctx context.Context, runID string, in runlog.Status, op ru
 		return err
 	}
 	submit := d.submit
-	// An operation with a lease holder is about to start. Its record must be stored now and not in the background, so that recovery finds
-	// it after a crash. Assets are exempt: publishing is idempotent, so recovery need not know that it began.
+	// An operation has a lease holder once a process is about to start it. Store its record now and not in the background, so that recovery
+	// finds it after a crash. Assets are exempt: publishing is idempotent, so recovery need not know that it began.
 	if op.Lease.Holder != "" && op.Kind != string(plan.KindAsset) {
 		submit = d.submitAndFlush
 	}
@@ -117,7 +117,7 @@ func (s *Store) Ops(ctx context.Context, runID string) ([]runlog.Op, error) {
 	return out, nil
 }
 
-// op reads the immutable record that an entry refers to.
+// op reads an operation's current record from the S3 object that its entry in run.json identifies. That object never changes.
 func (s *Store) op(ctx context.Context, runID, opID string, entry opEntry) (runlog.Op, error) {
 	var op runlog.Op
 	if err := s.readImmutable(ctx, opKey(runID, opID, entry.Mark), &op); err != nil {
