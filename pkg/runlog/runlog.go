@@ -189,8 +189,8 @@ const (
 // Ended reports whether the operation has its result.
 func (s OpStatus) Ended() bool { return s == OpSucceeded || s == OpFailed || s == OpSkipped }
 
-// Lease limits how long its holder may work on an operation. Once the lease has expired, or the holder is known to be dead, no process is
-// working on the operation.
+// Lease gives one process, its holder, a limited time to work on an operation. Once the lease has expired, or the holder is known to be
+// dead, no process is working on the operation.
 type Lease struct {
 	Holder string    `json:"holder"`
 	Until  time.Time `json:"until"`
@@ -202,11 +202,11 @@ type OpError struct {
 	Code      string        `json:"code,omitempty"`
 	Message   string        `json:"message"`
 	RequestID string        `json:"requestId,omitempty"`
-	// Source is the ARN of the function or service whose logs may show the cause.
+	// Source is the ARN of the Lambda function or the service whose logs may show why the operation failed.
 	Source string `json:"source,omitempty"`
 }
 
-// Op is the run log's record of one operation.
+// Op is the run log's record of one operation, such as creating a resource, publishing an asset or deploying a stack.
 type Op struct {
 	OpID      string   `json:"opId"`
 	Kind      string   `json:"kind"`   // a plan.OperationKind value
@@ -223,29 +223,29 @@ type Op struct {
 	Before json.RawMessage `json:"before,omitempty"`
 	// After is the resource's state entry after the operation. It is absent if the resource was deleted.
 	After json.RawMessage `json:"after,omitempty"`
-	// Masked maps the path of each secret that is redacted in Op.After to a keyed digest of that secret. The digests are later saved in the
-	// sidecar, a file that accompanies the stack's state. If an update failed, Masked has the digests of the secrets that the update tried
-	// to change.
+	// Masked holds a keyed digest of each secret that is redacted in Op.After, by property path. If an update failed, it has the digests of
+	// the secrets that the update tried to change. The digests are later saved in the sidecar, a file that accompanies the stack's state.
 	Masked map[string]string `json:"masked,omitempty"`
 	// Attributes is the location of the resource's secret attributes in the run's encrypted store (secret.Vault), or "" if no attribute is
 	// secret. In Op.After, those attributes are replaced with "***".
 	Attributes string `json:"attributes,omitempty"`
 	// PhysicalID identifies the operation's resource. It is set as soon as it is known.
 	PhysicalID string `json:"physicalId,omitempty"`
-	// Doubts counts the consecutive calls whose outcome was unknown.
+	// Doubts counts the consecutive provider calls that may or may not have taken effect, for example because the response was lost.
 	Doubts int `json:"doubts,omitempty"`
-	// Doubt is the error kind of the last call with an unknown outcome.
+	// Doubt is the kind of error that the most recent call with an unknown outcome returned. Such a call may or may not have taken effect.
 	Doubt provider.Kind `json:"doubt,omitempty"`
 	// Drifted lists the properties whose live values differed from the expected ones before an update. It is nil if the resource was not
 	// read.
 	Drifted []string `json:"drifted,omitzero"`
-	// Former is set for an update that adds properties. It holds the live values of those properties before the update
-	// (provider.Request.Former).
+	// Former is set for an update that adds properties to a resource. It holds the values that those properties had in AWS before the
+	// update (see provider.Request.Former).
 	Former json.RawMessage `json:"former,omitempty"`
-	// Stage records the progress of an operation that takes several calls. It is "" until the first call has ended.
+	// Stage records how far an operation that takes several calls has got. For example, a replacement may already have deleted the old
+	// resource. Stage is "" until the first call has ended.
 	Stage  string           `json:"stage,omitempty"`
 	Handle *provider.Handle `json:"handle,omitempty"`
-	// NotBefore is the earliest useful moment for the next poll or attempt.
+	// NotBefore is the earliest time at which it is worth polling or retrying the operation.
 	NotBefore time.Time `json:"notBefore,omitzero"`
 	Error     *OpError  `json:"error,omitempty"`
 	// NoEffect is true if the operation has failed and is known to have changed nothing (provider.Error.NoEffect).
@@ -253,10 +253,10 @@ type Op struct {
 	// Young is true if the failure may be due to eventual consistency, because a resource that the operation refers to was written just
 	// before.
 	Young bool `json:"young,omitempty"`
-	// Failures counts the failed attempts before this one, by kind.
+	// Failures counts the operation's earlier failed attempts, by kind of error.
 	Failures map[provider.Kind]int `json:"failures,omitempty"`
 	Reason   string                `json:"reason,omitempty"` // why it was skipped
-	// ChildRun is the run that a stack operation has started.
+	// ChildRun is set for an operation that deploys or destroys a whole stack. It is the ID of the run that was started for that stack.
 	ChildRun   string    `json:"childRun,omitempty"`
 	StartedAt  time.Time `json:"startedAt,omitzero"`
 	FinishedAt time.Time `json:"finishedAt,omitzero"`
@@ -291,7 +291,7 @@ type Store interface {
 	// ListRuns returns headers, newest first.
 	ListRuns(ctx context.Context, f Filter) ([]Header, error)
 
-	// SetHead records which run is a stack's current run. Head returns the ID of that run, or "" if there is none.
+	// SetHead records which run is a stack's current run. The method Head returns the ID that was recorded, or "" if there is none.
 	SetHead(ctx context.Context, stack StackRef, runID string) error
 	Head(ctx context.Context, stack StackRef) (string, error)
 

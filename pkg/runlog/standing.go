@@ -2,7 +2,7 @@ package runlog
 
 import "context"
 
-// Standing reads the header of a run from the store itself, bypassing any cache.
+// Standing reads a run's current header (its status record) from the store itself, bypassing any cache.
 func Standing(ctx context.Context, s Store, runID string) (Header, error) {
 	if log, remembers := s.(interface {
 		Standing(ctx context.Context, runID string) (Header, error)

@@ -114,7 +114,7 @@ func (c *customCall) row(physical string) *resourceRow {
 		route: routeCustom, model: model, createdAt: millis(c.s.now())}
 }
 
-// handlerGone reports whether the service token refers to a function that was deleted in this sandbox.
+// handlerGone reports whether the custom resource's ServiceToken refers to a Lambda function that has been deleted in this sandbox.
 func (c *customCall) handlerGone() (bool, error) {
 	var resource sql.NullInt64
 	known, err := c.tx.row(`SELECT resource FROM identities WHERE value = ?`, []any{c.event.ServiceToken}, &resource)
@@ -162,7 +162,7 @@ func (c *customCall) link(row *resourceRow) error {
 
 func (c *customCall) update() (CustomResourceResponse, error) {
 	physical := c.event.PhysicalResourceID
-	// Look the resource up without its type name, because an update may change that name.
+	// Look the resource up without its resource type, because an update of a custom resource may change the type's name.
 	var id int64
 	found, err := c.tx.row(`SELECT id FROM resources WHERE account = ? AND region = ? AND route = ? AND identifier = ?`,
 		[]any{c.caller.Account, c.caller.Region, routeCustom, physical}, &id)
@@ -184,7 +184,7 @@ func (c *customCall) update() (CustomResourceResponse, error) {
 	return c.success(physical), c.link(row)
 }
 
-// delete succeeds if the resource does not exist, as a real handler must.
+// delete handles a Delete request for a custom resource. It succeeds if the resource does not exist, as a real handler must.
 func (c *customCall) delete() (CustomResourceResponse, error) {
 	physical := c.event.PhysicalResourceID
 	old, found, err := find(c.tx, c.caller, c.event.ResourceType, physical)
@@ -198,7 +198,8 @@ func (c *customCall) delete() (CustomResourceResponse, error) {
 	return CustomResourceResponse{Status: statusSuccess, PhysicalResourceID: physical}, drop(c.tx, old.id)
 }
 
-// success returns a response with a value for every requested attribute. The values stay the same for the life of the resource.
+// success returns a SUCCESS response for a custom resource, with a made-up value for each attribute that the template reads. The values
+// stay the same for the life of the resource.
 func (c *customCall) success(physical string) CustomResourceResponse {
 	data := map[string]any{}
 	for _, name := range c.event.WantAttributes {

@@ -208,7 +208,7 @@ func (d *database) transact(units []*unit) {
 	}
 }
 
-// tx is the transaction of the writer. Statements are prepared once.
+// tx is a transaction on the database's one writing connection. Each SQL statement is prepared once, and then reused.
 type tx struct {
 	ctx context.Context
 	d   *database

@@ -60,8 +60,8 @@ func protectedBy(model map[string]any) string {
 	return ""
 }
 
-// remove deletes the resource `id` at the time `due`, or immediately if that time has passed. `owner` is the resource whose deletion was
-// requested. If id is a different resource, remove records it as a cascading delete.
+// remove deletes the resource `id` at the time `due`, or immediately if that time has passed. `owner` is the resource that the caller asked
+// to delete. If `id` is a different resource, remove records that it is being deleted as a side effect of deleting `owner`.
 func (o *operation) remove(owner, id, due int64) error {
 	if due <= millis(o.now) {
 		return drop(o.tx, id)
@@ -72,7 +72,7 @@ func (o *operation) remove(owner, id, due int64) error {
 	return o.tx.exec(`INSERT OR REPLACE INTO cascades (resource, owner) VALUES (?, ?)`, id, owner)
 }
 
-// restore reverts an unfinished deletion, including its cascading deletes.
+// restore reverts a deletion that has not finished. It also restores the resources that were being deleted along with the resource.
 func restore(tx *tx, id int64) error {
 	if err := tx.exec(`UPDATE resources SET gone = NULL WHERE id = ? OR id IN (SELECT resource FROM cascades WHERE owner = ?)`, id, id); err != nil {
 		return err
@@ -80,15 +80,18 @@ func restore(tx *tx, id int64) error {
 	return tx.exec(`DELETE FROM cascades WHERE owner = ?`, id)
 }
 
-// deletion collects the resources that are deleted together, and the references that block their deletion.
+// deletion collects the resources that one delete request removes: the requested resource, and those that AWS would delete along with it.
+// It also collects the references that block their deletion.
 type deletion struct {
 	o        *operation
 	deleting map[int64]resourceRow
-	order    []int64 // the keys of the `deleting` map: the target first, and owners before their children
+	// order lists the keys of the `deleting` map. The requested resource comes first, and each resource comes before those that it owns.
+	order    []int64
 	blocking []dependent
 }
 
-// cascade follows references to find all resources that are deleted with the target.
+// cascade finds all resources that AWS would delete along with the requested resource. It finds them by following the references between
+// resources.
 func (d *deletion) cascade() error {
 	rel := d.o.s.relations
 	for i := 0; i < len(d.order); i++ {

@@ -12,7 +12,8 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/schema"
 )
 
-// createAny creates a resource through the API that serves its type and returns its identifier.
+// createAny creates a resource and returns its identifier. It uses Cloud Control if that supports the resource type, and otherwise the
+// sandbox's stand-in for the service's own API.
 func (b *harness) createAny(typeName, model string) string {
 	b.t.Helper()
 	if t, _ := schema.Lookup(typeName); t.Provisionable {

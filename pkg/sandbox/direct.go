@@ -23,7 +23,7 @@ type directInput struct {
 	Event *CustomResourceEvent `json:"event,omitempty"`
 	// Settled is true if the caller waits for the resource to stabilize, as CloudFormation does.
 	Settled bool `json:"settled,omitempty"`
-	// Unattended is true if the caller does not wait for the response of a custom resource's handler.
+	// Unattended is true if the request should return at once, without waiting for the custom resource's handler to respond.
 	Unattended bool `json:"unattended,omitempty"`
 }
 

@@ -93,17 +93,20 @@ func fail(code, format string, args ...any) failure {
 
 // mutation is a request to create, update or delete.
 type mutation struct {
-	caller      Caller
-	route       route
-	op          string
-	typeName    string
-	identifier  string         // set for an update or a delete
-	desired     map[string]any // all properties, for a create or for an update through the direct API
-	patch       string         // set for an update through Cloud Control
+	caller     Caller
+	route      route
+	op         string
+	typeName   string
+	identifier string // set for an update or a delete
+	// desired has all of the resource's properties. It is set for a create, and for an update that does not go through Cloud Control.
+	desired     map[string]any
+	patch       string // set for an update through Cloud Control
 	clientToken string
-	// known has properties that distinguish resources with the same ID under different parents. The digest method ignores it.
+	// known has properties that distinguish resources with the same ID under different parents, such as the "prod" stages of two APIs. It
+	// is ignored when requests are compared for idempotency (see digest).
 	known map[string]any
-	// label becomes part of the physical ID, for types whose ID is chosen by the caller. The digest method ignores it.
+	// label becomes part of the physical ID, for resource types whose ID is chosen by the caller. It is ignored when requests are compared
+	// for idempotency (see digest).
 	label string
 	// stabilize is true if the caller waits for the resource to stabilize, as CloudFormation does.
 	stabilize bool
@@ -197,7 +200,8 @@ func (s *Sandbox) submit(ctx context.Context, m mutation) (ProgressEvent, error)
 // checkModel validates properties against the type's schema, as Cloud Control does before it calls a handler.
 func checkModel(t *schema.Type, properties map[string]any) error {
 	if len(t.Properties) == 0 && len(t.Attributes) == 0 && len(t.ReadOnly) == 0 {
-		return nil // nothing is known about the type
+		// The schema is empty, so there is nothing to validate the properties against.
+		return nil
 	}
 	problems := schema.Validate(t, properties, schema.Options{Opaque: madeup.Is})
 	if len(problems) == 0 {
@@ -254,7 +258,7 @@ func (o *operation) due(op string, part float64) time.Time {
 	return o.now.Add(time.Duration(float64(d) * part / o.s.speed))
 }
 
-// record stores the operation.
+// record stores the request and its outcome in the database. Clients see the outcome from the time due.
 func (o *operation) record(identifier, status string, f failure, model map[string]any, resource int64, due time.Time) error {
 	text := ""
 	if model != nil {

@@ -30,7 +30,8 @@ func (o *operation) recordWrite(row *resourceRow, event eventual.Event, at time.
 	return nil
 }
 
-// recordDeletion records the time of a deletion, after which the name stays unavailable for a while.
+// recordDeletion records when a resource was deleted, to simulate eventual consistency. For some resource types, the name can't be reused
+// for a while after that time.
 func (o *operation) recordDeletion(row resourceRow, at time.Time) error {
 	if !o.s.eventual {
 		return nil

@@ -18,7 +18,7 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/schema"
 )
 
-// minimal builds the smallest model that a type's schema accepts.
+// minimal generates the smallest set of properties that a resource type's schema accepts.
 type minimal struct {
 	t   *schema.Type
 	rng *rand.Rand
@@ -143,17 +143,20 @@ func TestEveryProvisionableTypeCompletesItsLifecycle(t *testing.T) {
 	}
 }
 
-// incompleteLifecycles lists the only types that are allowed to fail the lifecycle test with their generated minimal model.
+// incompleteLifecycles lists the only resource types that may fail the test that creates, reads and deletes a resource of every type. That
+// test generates the smallest set of properties that the schema accepts.
 var incompleteLifecycles = []string{
 	"AWS::EC2::Subnet", "AWS::EC2::VPC", // the generator can't produce a valid CIDR block
-	"AWS::S3::Bucket", // some attributes exist only with a metadata table
-	"AWS::CloudFront::CloudFrontOriginAccessIdentity", "AWS::RDS::DBProxyTargetGroup", // Cloud Control can't delete them, as on AWS
+	// Some attributes of a bucket exist only if it has an S3 Metadata table.
+	"AWS::S3::Bucket",
+	// Cloud Control can't delete these two resource types, in the sandbox or on AWS.
+	"AWS::CloudFront::CloudFrontOriginAccessIdentity", "AWS::RDS::DBProxyTargetGroup",
 }
 
 // referenceProblem is the prefix of messages about a wrong Ref or Fn::GetAtt.
 const referenceProblem = "read by another"
 
-// lifecycle runs a resource through its lifecycle, and returns the first problem or "".
+// lifecycle creates a resource with the given properties, reads it and deletes it. It returns a description of the first problem, or "".
 func (b *harness) lifecycle(ctx context.Context, typ *schema.Type, model map[string]any) string {
 	name := typ.Name
 	text := encode(model)
@@ -199,8 +202,8 @@ func (b *harness) lifecycle(ctx context.Context, typ *schema.Type, model map[str
 		}
 	}
 	if typ.Updatable && handlers[name].adds == nil {
-		// An empty patch must succeed, because all generated values match the schema. Types for which AWS adds values are skipped, because the
-		// added values may violate the schema.
+		// An empty patch must succeed, because all values that the sandbox generates match the schema. Skip the resource types to which AWS
+		// adds default values, because those may violate the schema.
 		if e, err := b.update(name, id, "[]"); err != nil && !writeOnlyRequired(typ) {
 			return "update: " + err.Error()
 		} else if err == nil && e.OperationStatus != cctypes.OperationStatusSuccess {
@@ -216,7 +219,8 @@ func (b *harness) lifecycle(ctx context.Context, typ *schema.Type, model map[str
 	return ""
 }
 
-// The types that Cloud Control can't provision are tested through the direct API.
+// This test covers the resource types that Cloud Control can't provision. It uses the sandbox's direct API, which stands in for the
+// services' own APIs.
 func TestEveryOtherTypeCompletesItsLifecycleThroughTheDirectAPI(t *testing.T) {
 	b := newHarness(t, Options{})
 	c := b.direct()

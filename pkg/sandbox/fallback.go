@@ -13,7 +13,8 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/schema"
 )
 
-// fallback generates a value for a path that has no rule in shapes.txt. The value is based on the property's name, kind and constraints.
+// fallback makes up a value for a property that has no rule in shapes.txt, the table of AWS's ID and attribute formats. The value is based
+// on the property's name, data type and constraints.
 func (m *generator) fallback(path string) any {
 	p := m.t.At(strings.Split(path, "/"))
 	if p == nil {
@@ -53,7 +54,8 @@ func (m *generator) fromInput(path string) string {
 	return ""
 }
 
-// numbered reports whether the property at path is the version number of a resource whose type name ends in "Version".
+// numbered reports whether the property at path should get a sequential version number. That is the case for the read-only version property
+// of a resource type such as AWS::Lambda::Version.
 func (m *generator) numbered(path string) bool {
 	kind := word(m.t.Name)
 	return strings.HasSuffix(kind, "Version") && m.t.IsReadOnly([]string{path}) && (path == "Version" || path == "VersionNumber" || path == kind)
@@ -136,7 +138,8 @@ func (m *generator) generateValue(path string, p *schema.Property, depth int) an
 	return m.text(path, p)
 }
 
-// text invents a string. Candidates are tried in order; the first that fits the schema's constraints is taken.
+// text makes up a string value for a property. It tries several formats in order, and returns the first value that fits the schema's
+// constraints.
 func (m *generator) text(path string, p *schema.Property) string {
 	if len(p.Enum) > 0 {
 		for _, stable := range []string{"ACTIVE", "Active", "AVAILABLE", "Available", "ENABLED", "READY", "COMPLETED", "CREATED"} {

@@ -15,7 +15,7 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/schema"
 )
 
-// full generates models that have every property set, and changes them.
+// full generates resource properties in which every property is set. It can also change their values, to test updates.
 type full struct{ minimal }
 
 // fullDepth is the maximum nesting depth at which optional fields are set. A limit is needed because definitions can be recursive. Deeper

@@ -25,7 +25,7 @@ func Run(t *testing.T, open func(t *testing.T) runlog.Store) {
 	}
 }
 
-// headerTests has the conformance tests for headers.
+// headerTests has the conformance tests for storing a run's header (its status record).
 var headerTests = contract.Promises[runlog.Store]{
 	"a missing run or operation is not found":                 absent,
 	"a header comes back with every field":                    headerRoundTrip,
