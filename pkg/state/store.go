@@ -26,8 +26,9 @@ type Store struct {
 	Prefix string
 	// Clock is real time when nil.
 	Clock clock.Clock
-	// Account is the account that owns the bucket. The stacks of other accounts are stored under a prefix with their account ID. If Account
-	// is empty, no stack gets such a prefix. The engine then rejects a stack whose key is already used by a stack of another account.
+	// Account is the account that owns the bucket. The stacks of other accounts are stored under a key prefix that contains their account
+	// ID. If Account is empty, no such prefixes are used, so stacks of the same name in two accounts would share a key. A deploy then
+	// rejects the second stack.
 	Account string
 }
 
@@ -101,13 +102,15 @@ func (s *Store) Look(ctx context.Context, stack, region string) (*Record, error)
 	return rec, nil
 }
 
-// setStackAndRegion overwrites the stack name and region in rec with those from the object key that rec was read from. Save builds the key
-// from these fields, so it then writes to the same key. cdkd corrects them in the same way at every save.
+// setStackAndRegion overwrites the stack name and region in a state (rec) with those in the S3 key that it was read from. Save builds the
+// key from these two fields, so this ensures that it writes to the same object. cdkd, another tool that writes these files, corrects the
+// fields in the same way.
 func setStackAndRegion(rec *Record, stack, region string) {
 	rec.StackName, rec.Region = stack, Region(region)
 }
 
-// inStack attaches a stack name to an error. It uses the name from the object key, even if the file contains a different name.
+// inStack adds a stack name to an error about a damaged or unsupported state file. It replaces any name that came from the file's content,
+// because the caller passes the name from the S3 key.
 func inStack(err error, stack string) error {
 	if d, ok := errors.AsType[*DamagedError](err); ok {
 		return &DamagedError{Diagnostics: named(d.Diagnostics, stack)}
@@ -171,7 +174,7 @@ func (s *Store) Save(ctx context.Context, rec *Record, etag string) (string, err
 	return newETag, err
 }
 
-// save implements Save. The result stood is true if the stored state already had the same content.
+// save implements Save. The second result is true if the stored state already had the same content.
 func (s *Store) save(ctx context.Context, rec *Record, etag string) (newETag string, stood bool, err error) {
 	rec.Version, rec.LastModified, rec.Region = rec.versionToWrite(), s.now().UnixMilli(), Region(rec.Region)
 	if rec.StackName == "" || rec.Region == "" {
@@ -202,7 +205,7 @@ func (s *Store) put(ctx context.Context, key string, body []byte, etag string, s
 	return newETag, err
 }
 
-// putOrFind implements put. found is true if the same content was already stored.
+// putOrFind does the conditional write for put. found is true if the condition failed, but the object already had the same content.
 func (s *Store) putOrFind(ctx context.Context, key string, body []byte, etag string, same func([]byte) bool) (newETag string, found bool, err error) {
 	newETag, err = s.Objects.Put(ctx, key, body, onlyIf(etag))
 	if err == nil {
@@ -323,7 +326,7 @@ func (s *Store) List(ctx context.Context) ([]Ref, error) {
 	return refs, nil
 }
 
-// listFiles lists the files of the store's stacks, without their histories and without the stacks of other accounts.
+// listFiles lists the S3 objects of this store's stacks. It leaves out the event files of past deploys, and the stacks of other accounts.
 func (s *Store) listFiles(ctx context.Context) ([]objectstore.Info, error) {
 	base := s.prefix() + "/"
 	return listing.List(ctx, s.Objects, base, listing.Bounds{Folders: []string{base + AccountsFolder + "/"}, Delimiter: layout.HistoryDelimiter})

@@ -211,7 +211,7 @@ func TestADeleteDoesNotExposeVersion1State(t *testing.T) {
 	if _, _, err := s.Load(t.Context(), "Old", "eu-west-1"); !IsNotFound(err) {
 		t.Fatalf("Load = %v", err)
 	}
-	// The version 1 state of another region stays.
+	// A state file in format version 1 has no region in its S3 key. Delete must keep such a file if its content names another region.
 	put(t, s, "cdkd/Old/state.json", `{"stackName":"Old","region":"us-east-1","resources":{},"outputs":{}}`)
 	if err := s.Delete(t.Context(), "Old", "eu-west-1", ""); err != nil {
 		t.Fatal(err)
@@ -230,7 +230,9 @@ func TestListNamesEveryStack(t *testing.T) {
 	} {
 		put(t, s, key, stateWith())
 	}
-	put(t, s, "cdkd/B/state.json", stateWith("region", `"EU-WEST-1"`)) // this version 1 state is ignored, because state also exists under the new key
+	// This is a state file in format version 1, whose S3 key has no region. It must be ignored, because stack B also has state under the
+	// current kind of key.
+	put(t, s, "cdkd/B/state.json", stateWith("region", `"EU-WEST-1"`))
 	put(t, s, "cdkd/F/state.json", stateWith("region", ``))
 	got, err := s.List(t.Context())
 	if err != nil {

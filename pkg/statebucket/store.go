@@ -7,8 +7,8 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/objectstore"
 )
 
-// Store is an object store whose calls wait until the search for its bucket has finished. After a failed search, the next call searches
-// again.
+// Store gives access to the state bucket, and can be used before Slipway has found out which bucket that is. The search for the bucket runs
+// in the background, and every call waits for it to finish. If the search fails, the next call searches again.
 type Store struct {
 	find func(context.Context) (objectstore.Store, Found, error)
 
@@ -25,14 +25,15 @@ type search struct {
 	err   error
 }
 
-// NewStore starts the search immediately. The search uses the values of ctx, but ignores its cancellation.
+// NewStore returns a Store, and starts searching for the state bucket in the background by calling find. The search uses the values of ctx,
+// but continues if ctx is cancelled.
 func NewStore(ctx context.Context, find func(context.Context) (objectstore.Store, Found, error)) *Store {
 	s := &Store{find: find}
 	s.begin(ctx)
 	return s
 }
 
-// begin starts a search. The caller must hold mu, unless s is not shared yet.
+// begin starts searching for the state bucket in the background. The caller must hold mu, unless no other goroutine can use s yet.
 func (s *Store) begin(ctx context.Context) *search {
 	looking := &search{done: make(chan struct{})}
 	s.current = looking
@@ -43,7 +44,7 @@ func (s *Store) begin(ctx context.Context) *search {
 	return looking
 }
 
-// Found returns the bucket once it is found.
+// Found waits until the search for the state bucket has finished, and returns its result.
 func (s *Store) Found(ctx context.Context) (Found, error) {
 	_, found, err := s.wait(ctx)
 	return found, err

@@ -13,11 +13,11 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/input"
 )
 
-// AccountCredentials says how --direct gets credentials for one account. Exactly one field is set.
+// AccountCredentials says how a deploy from this machine (--direct) gets credentials for one target account. Exactly one field is set.
 type AccountCredentials struct {
 	// RoleARN is the role to assume in the account, using the caller's credentials.
 	RoleARN string `json:"roleArn,omitempty"`
-	// Profile is a profile of the caller's AWS configuration that has credentials of the account.
+	// Profile names a profile in the user's AWS configuration. That profile must have credentials for the target account.
 	Profile string `json:"profile,omitempty"`
 }
 
@@ -29,9 +29,10 @@ type section struct {
 	StateBucket string `json:"stateBucket,omitempty"`
 	// Accounts has the credentials that --direct uses, by account ID.
 	Accounts map[string]AccountCredentials `json:"accounts,omitempty"`
-	// CloudControl selects the resource types that go through Cloud Control.
+	// CloudControl selects the resource types that Slipway deploys through the Cloud Control API.
 	CloudControl []string `json:"cloudControl,omitempty"`
-	// CloudFormation selects the resource types whose resources are each deployed in a CloudFormation stack of their own.
+	// CloudFormation selects the resource types that Slipway leaves to CloudFormation. Each such resource gets a CloudFormation stack of
+	// its own.
 	CloudFormation []string `json:"cloudFormation,omitempty"`
 	// StackNameTag is the key of a tag that every resource gets, with the name of its stack as the value.
 	StackNameTag string `json:"stackNameTag,omitempty"`

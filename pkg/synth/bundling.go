@@ -2,9 +2,9 @@ package synth
 
 import "github.com/slipway-cdk/slipway/pkg/assembly"
 
-// limitBundling guesses which stacks need their assets bundled, so that the app can skip the others. The app must be told the construct
-// paths of those stacks before it runs. However, the paths and the stacks' dependencies are known only after it has run. The guess is
-// therefore based on the assembly from the previous synthesis, and hasNeeded verifies it afterwards.
+// limitBundling guesses which stacks need their assets bundled, so that the CDK app can skip bundling for the others. The app must be given
+// the construct paths of those stacks before it runs. But the paths, and the dependencies between stacks, are known only after it has run.
+// The guess is therefore based on the previous synthesis's cloud assembly. hasNeeded checks the guess afterwards.
 func (s *session) limitBundling() {
 	if s.opts.Needed == nil {
 		return

@@ -43,8 +43,10 @@ type command struct {
 	Build words `json:"build"`
 	// Output is the directory that the app writes to.
 	Output string `json:"output"`
-	// If PathMetadata or VersionReporting is false, the app omits the corresponding metadata from its templates. The CDK's similar setting
-	// "assetMetadata" has no field here. It can't be turned off, because Slipway needs that metadata to find nested templates.
+	// If PathMetadata or VersionReporting is false, the app omits the corresponding metadata from its templates.
+	//
+	// The CDK has a third such setting, "assetMetadata". Slipway deliberately ignores it, because it needs that metadata to find the
+	// templates of nested stacks.
 	PathMetadata     any `json:"pathMetadata"`
 	VersionReporting any `json:"versionReporting"`
 }

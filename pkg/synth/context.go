@@ -16,7 +16,7 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/lookup"
 )
 
-// dontSave marks a context value that must not be written to cdk.context.json.
+// dontSave is a key that can appear inside the result of a context lookup. It says that the result must not be written to cdk.context.json.
 const dontSave = "$dontSaveContext"
 
 // contextFile stores the results of lookups. It belongs in version control.

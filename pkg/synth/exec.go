@@ -141,7 +141,8 @@ func (s *session) appEnv() ([]string, func(), error) {
 	return env, cleanup, nil
 }
 
-// withNode prepends node to a command that is a script, because cdk.json may say just "app.js". The path may be quoted.
+// withNode puts "node" in front of a command that starts with a .js file, because "app" in cdk.json may be just "app.js". The file's path
+// may be quoted.
 func withNode(command string) (string, error) {
 	first := firstToken(command)
 	if !strings.HasSuffix(strings.Trim(first, `"'`), ".js") {

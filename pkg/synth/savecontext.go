@@ -98,8 +98,8 @@ func writeInto(file *hujson.Value, members map[string]any) ([]byte, error) {
 	return file.Pack(), nil
 }
 
-// onItsOwnLine puts the object's last key and its closing brace on lines of their own. A comment at the end of the previous line stays
-// there.
+// onItsOwnLine reformats a JSON object so that its last key starts a new line, and so does its closing brace. A comment at the end of the
+// line before that key stays on that line.
 func onItsOwnLine(object *hujson.Object) {
 	last := &object.Members[len(object.Members)-1]
 	above := bytes.TrimRight(last.Name.BeforeExtra, " \t\r\n")

@@ -12,7 +12,7 @@ import (
 	"strings"
 )
 
-// Setting is a setting of the cdk command that corresponds to one of its flags.
+// Setting is a value in cdk.json or ~/.cdk.json that can also be given as a flag of the cdk command, such as "profile" for --profile.
 type Setting struct {
 	// Values holds the flag's value. A repeatable flag can have several values.
 	Values []string

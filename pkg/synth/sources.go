@@ -45,7 +45,8 @@ func Sources(opts Options) (filewatch.Files, error) {
 	return files.Without(s.outDir), nil
 }
 
-// relativePattern writes a pattern as filewatch expects it: relative to the app's directory, without "./" or a final slash.
+// relativePattern converts a glob to the form that package filewatch expects: relative to the app's directory, without a leading "./" or a
+// final slash. For example, "./lib/" becomes "lib".
 func (s *session) relativePattern(pattern string) string {
 	if rel, err := filepath.Rel(s.workDir, pattern); err == nil && filepath.IsAbs(pattern) {
 		pattern = filepath.ToSlash(rel)

@@ -54,7 +54,8 @@ type Options struct {
 	// Stderr receives the app's standard output and standard error. Nil discards them. If the app fails, the error quotes its output unless
 	// Shown is set.
 	Stderr io.Writer
-	// Shown is true if the user sees Stderr, so an error need not repeat the app's output.
+	// Shown is true if the user can see what is written to the Stderr field. If the app fails, the error then does not repeat the app's
+	// output.
 	Shown bool
 	// Notice receives messages for the user, one sentence each. Nil discards them.
 	Notice func(string)
@@ -63,8 +64,8 @@ type Options struct {
 	Grace time.Duration
 	// Lookup performs the app's context lookups, several at a time. If it is nil, no lookups are available.
 	Lookup Lookup
-	// Needed selects the stacks whose assets the caller needs. The app may then skip bundling for other stacks. The resulting directory is
-	// incomplete, so a later assembly.Read rejects it. If Needed is nil, the assets of all stacks are bundled.
+	// Needed selects the stacks whose assets the caller needs. The CDK app may then skip bundling for the other stacks. That leaves an
+	// incomplete cloud assembly on disk, which a later call of assembly.Read would reject. If Needed is nil, all assets are bundled.
 	Needed func(*assembly.Assembly) ([]*assembly.Stack, error)
 }
 
@@ -180,8 +181,8 @@ func (s *session) existingAssembly() (string, bool) {
 	return dir, err == nil && info.IsDir()
 }
 
-// readExistingAssembly reads an existing assembly. It rejects an assembly with missing context, because the templates then contain placeholder values
-// and there is no app to run again.
+// readExistingAssembly reads a cloud assembly that was synthesized earlier. It rejects one that still needs context lookups. The templates
+// of such an assembly contain dummy values, and there is no app that could be run again to replace them.
 func readExistingAssembly(ctx context.Context, dir string) (*assembly.Assembly, error) {
 	asm, err := readAssembly(ctx, dir, assembly.Read)
 	if err != nil {
@@ -216,8 +217,8 @@ func (s *session) runOnce(ctx context.Context) (*assembly.Assembly, error) {
 			Next:     "Check that the app calls synth() at its end and that it does not set its own outdir.",
 		}}
 	}
-	// If the CDK's built-in validator is disabled, the app may write no validation report. Remove the report of an earlier synthesis, so that
-	// it is not mistaken for a new one.
+	// If the CDK's built-in validator is disabled, the app may not write validation-report.json. If the file is left over from an earlier
+	// synthesis, remove it, so that its findings are not taken for current ones.
 	if s.env.get("CDK_VALIDATION") == "false" && oldReport != nil && !rewritten(report, oldReport) {
 		if err := os.Remove(report); err != nil && !isMissing(err) {
 			return nil, fmt.Errorf("removing the validation report of an earlier synthesis: %w", err)
@@ -241,7 +242,8 @@ func readAssembly(ctx context.Context, dir string, read func(string) (*assembly.
 // validationReport is the file of an assembly that has the findings of validators.
 const validationReport = "validation-report.json"
 
-// rewritten reports whether a file exists, and was written since its fingerprint was taken.
+// rewritten reports whether a file exists and has been written since "before" was read. "before" is the file's earlier metadata, or nil if
+// it did not exist then.
 func rewritten(path string, before fs.FileInfo) bool {
 	after := fingerprint(path)
 	return after != nil && (before == nil || !os.SameFile(before, after) || !before.ModTime().Equal(after.ModTime()))
@@ -274,9 +276,10 @@ func (f failure) reason() string {
 	return f.err.Error()
 }
 
-// lookUp performs the missing context lookups, and adds their results to the context. For a failed lookup, it adds a special value that the
-// CDK recognizes as an error, and does not save that value in cdk.context.json. lookUp returns the failures in order, so that they can be
-// reported if the app can't do without those values.
+// lookUp performs the context lookups that the CDK app has requested, and adds the results to the app's context.
+//
+// For a failed lookup, it adds a "$providerError" value, which the CDK recognizes as an error. That value is not saved in cdk.context.json.
+// lookUp also returns the failures in order, so that the caller can report them if the app can't do without those values.
 func (s *session) lookUp(ctx context.Context, missing []assembly.MissingContext) ([]failure, error) {
 	missing = distinct(missing)
 	values := make([]any, len(missing))
@@ -329,8 +332,8 @@ func (s *session) lookup(ctx context.Context, m assembly.MissingContext) (any, e
 	return s.opts.Lookup.Lookup(ctx, q)
 }
 
-// noProgress returns the error for an app that keeps requesting the same lookups. Each distinct cause of a failed lookup becomes one
-// diagnostic, with that lookup's advice.
+// noProgress returns the error for a CDK app that keeps requesting the same context lookups. There is one diagnostic for each distinct
+// reason why lookups failed, with advice on how to fix it.
 func noProgress(missing map[string]bool, failures []failure) error {
 	const summary = "the app needs context that could not be found"
 	if len(failures) == 0 {

@@ -362,7 +362,7 @@ func TestLookupsAreConcurrentUpToALimit(t *testing.T) {
 	dir, opts := project(t, `
 case "$CDK_CONTEXT_JSON" in *k0*) ;; *) MISSING='[`+strings.Join(missing, ", ")+`]' ;; esac
 `+assemblyScript, nil)
-	// The first lookups wait for each other, so the number of concurrent lookups must reach the limit. It must never exceed the limit.
+	// Each lookup blocks until the maximum number are running at once. The test checks that this maximum is reached, and never exceeded.
 	var now, most atomic.Int32
 	full := make(chan struct{})
 	var r lookup.Registry

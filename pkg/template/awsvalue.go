@@ -17,14 +17,14 @@ type awsValue struct {
 	description string
 }
 
-// resourceID returns the format of an EC2 resource ID, which has 8 or, since 2016, 17 digits
-// (https://docs.aws.amazon.com/AWSEC2/latest/UserGuide/resource-ids.html).
+// resourceID returns the format of an EC2 resource ID with the given prefix, such as "vpc". The prefix is followed by 8 hexadecimal digits,
+// or by 17 in IDs issued since 2016 (https://docs.aws.amazon.com/AWSEC2/latest/UserGuide/resource-ids.html).
 func resourceID(prefix, what string) awsValue {
 	return awsValue{lazy.Regexp(`^` + prefix + `-([0-9a-f]{8}|[0-9a-f]{17})$`), "the id of " + what + ": " + prefix + "- and 8 or 17 hexadecimal digits"}
 }
 
-// awsValues are the types of
-// https://docs.aws.amazon.com/AWSCloudFormation/latest/UserGuide/cloudformation-supplied-parameter-types.html.
+// awsValues has the format of the values of each AWS-specific parameter type
+// (https://docs.aws.amazon.com/AWSCloudFormation/latest/UserGuide/cloudformation-supplied-parameter-types.html).
 var awsValues = map[string]awsValue{
 	"AWS::EC2::Image::Id":         resourceID("ami", "an image"),
 	"AWS::EC2::Instance::Id":      resourceID("i", "an instance"),
@@ -65,8 +65,8 @@ func (p *Parameter) impossibleValue(why string) diag.Diagnostic {
 	return d
 }
 
-// ZonesElsewhere reports the parameters whose value is an Availability Zone outside the stack's region. The values must come from
-// BindParameters.
+// ZonesElsewhere returns a diagnostic for each template parameter whose value is an Availability Zone outside the stack's region. Pass the
+// result of BindParameters as values.
 func (t *Template) ZonesElsewhere(region string, values map[string]any) diag.Diagnostics {
 	var ds diag.Diagnostics
 	for _, name := range slices.Sorted(maps.Keys(t.Parameters)) {

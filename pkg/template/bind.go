@@ -16,7 +16,8 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/diag"
 )
 
-// SSMFact returns the key under which the value of an SSM parameter must appear in the facts argument of BindParameters.
+// SSMFact returns the map key for an SSM parameter. BindParameters expects the parameter's value under this key in its "facts" map, which
+// holds values that were fetched from AWS.
 func SSMFact(name string) string { return "ssm:" + name }
 
 // BindParameters assigns a value to every parameter. It uses the supplied text, or else the parameter's Default. If there is neither, it

@@ -8,7 +8,7 @@ import (
 	"github.com/slipway-cdk/slipway/internal/util/jsonvalue"
 )
 
-// checker walks one value and reports its malformed functions and undefined references.
+// checker walks one value in a template. It reports malformed intrinsic functions, and references to names that are not defined.
 type checker struct {
 	v           *validator
 	id          string

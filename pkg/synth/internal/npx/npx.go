@@ -29,8 +29,9 @@ import (
 //go:embed npx.sh
 var script []byte
 
-// Forward returns the environment for an app in workDir, with the npx script first on PATH. Call the returned cleanup function after the
-// app has exited. If the script would not help or can't be written, the environment is unchanged.
+// Forward returns the environment variables for a CDK app in workDir. It writes a faster stand-in for npx, a shell script, and puts it
+// first on PATH. Call the returned cleanup function after the app has exited. If the script would not help or can't be written, the
+// environment is unchanged.
 func Forward(workDir string, env []string) (_ []string, remove func()) {
 	vars := map[string]string{}
 	for _, entry := range env {
@@ -58,8 +59,8 @@ func Forward(workDir string, env []string) (_ []string, remove func()) {
 	return append(slices.Clip(env), "PATH="+dir+":"+vars["PATH"]), remove
 }
 
-// packageCases returns the branches of a shell case statement. There is one branch for each package, in dir or a parent directory, whose
-// programs can run without npm.
+// packageCases generates the body of a `case` statement for the shell script that stands in for npx. It looks for npm packages in dir and
+// in its parent directories. Each package whose programs can run without npm gets one branch, which matches the package's directory.
 func packageCases(dir string) (cases string) {
 	dir, err := filepath.EvalSymlinks(dir)
 	if err != nil {
@@ -76,8 +77,9 @@ func packageCases(dir string) (cases string) {
 		case err != nil:
 			return ""
 		case manifest["workspaces"] != nil:
-			// This directory is the root of an npm workspace. Drop the packages found below it, and leave them to the real npx, because npm
-			// merges their settings with the root's. Little is lost, because the CDK bundles in the root, where the lock file is.
+			// This directory is the root of an npm workspace. Discard the packages that were found below it, so that the real npx handles
+			// them, because npm merges their settings with the root's. This rarely costs time. The CDK runs its bundler in the root, where
+			// the lock file is, and the root still gets the shortcut.
 			cases = packageCase(dir, manifest)
 		default:
 			cases += packageCase(dir, manifest)
@@ -91,7 +93,9 @@ func packageCases(dir string) (cases string) {
 
 var variableName = lazy.Regexp(`^\w+$`)
 
-// packageCase returns the shell case branch that exports a package's variables. It returns "" if the package's programs need npm.
+// packageCase generates one branch of a `case` statement for the shell script that stands in for npx. The branch matches an npm package's
+// directory, and sets the environment variables that npm would set there, such as npm_package_name. The result is "" if the package's
+// programs need the real npm.
 func packageCase(dir string, manifest map[string]any) string {
 	if !onlyForInstalls(filepath.Join(dir, ".npmrc")) {
 		return ""
