@@ -70,7 +70,7 @@ func (g full) valid(p *schema.Property, v any) bool {
 	return len(schema.Validate(&alone, map[string]any{"Value": v}, schema.Options{})) == 0
 }
 
-// changed returns v with every updatable leaf set to a different valid value.
+// changed returns v with each scalar value that can be updated in place set to a different valid value.
 func (g full) changed(v any, path []string) any {
 	if g.t.Replacement(path) == schema.ReplaceAlways || g.t.IsReadOnly(path) {
 		return v

@@ -9,16 +9,16 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/schema"
 )
 
-// handler describes known behavior of a type's Cloud Control handlers that its schema does not express. handlers_table.go has the
-// entries.
+// handler describes how a resource type's Cloud Control handlers behave on AWS, where the type's schema doesn't say so. An example is a
+// default value that AWS adds. handlers_table.go has the entries.
 type handler struct {
 	// source is the URL of the measurement or source code that shows this behavior.
 	source string
-	// adds lists the default values that AWS fills in if the model omits them.
+	// adds lists the default values that AWS fills in if a resource's properties omit them.
 	adds []addition
 	// derives is an optional function that adds the values that AWS computes from other properties.
 	derives func(model map[string]any)
-	// rejections lists the conditions under which the update handler rejects a patched model.
+	// rejections lists the conditions under which the update handler rejects the properties that result from a patch.
 	rejections []rejection
 	// replaces reports whether a change requires a replacement, in which case the update handler returns NotUpdatable. The function may be
 	// nil.
@@ -35,11 +35,11 @@ type addition struct {
 	path string
 	// value is the value to add, as JSON text.
 	value string
-	// when selects the models that get the value. Nil selects every model.
+	// when is true for the resources that get this default value, judging by their properties. If it is nil, every resource gets the value.
 	when predicate
 }
 
-// rejection is an error that a service returns for models that match a condition.
+// rejection is an error that a service returns if a resource's properties match a condition.
 type rejection struct {
 	when    predicate
 	message string
@@ -47,14 +47,14 @@ type rejection struct {
 
 type predicate func(model map[string]any) bool
 
-// hasAll matches a model with a value at each of the paths.
+// hasAll returns a predicate that is true if a resource's properties have a value at each of the paths.
 func hasAll(paths ...string) predicate {
 	return func(model map[string]any) bool {
 		return !slices.ContainsFunc(paths, func(path string) bool { return !present(model, path) })
 	}
 }
 
-// hasValue matches a model that has a value, given as compact JSON, at a path.
+// hasValue returns a predicate that is true if a resource's properties have the given value at path. The value is written as compact JSON.
 func hasValue(path, value string) predicate {
 	return hasMatch(path, func(v any) bool { return encode(v) == value })
 }
@@ -84,7 +84,7 @@ func (o *operation) handler() handler {
 	return handlers[o.typeName]
 }
 
-// complete adds the default and derived values that AWS would add to a model.
+// complete adds to a resource's properties the values that AWS would add: defaults, and values computed from other properties.
 func (h handler) complete(model map[string]any) error {
 	if h.derives != nil {
 		h.derives(model)
@@ -131,7 +131,7 @@ func (h handler) updateFailure(t *schema.Type, before, after map[string]any) (f 
 	return failure{}, false
 }
 
-// systemTags returns the tags of a model that only AWS can set.
+// systemTags returns those of a resource's tags that only AWS can set, which have the prefix "aws:".
 func systemTags(model map[string]any) map[string]any {
 	found := map[string]any{}
 	for name, tags := range model {

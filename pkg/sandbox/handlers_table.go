@@ -174,7 +174,8 @@ func isOptimizedInstance(v any) bool {
 	return strings.HasPrefix(instanceType, "o")
 }
 
-// repeatConditionValues copies the values of host and path conditions to the legacy Values field.
+// repeatConditionValues copies the values of a listener rule's host-header and path-pattern conditions to each condition's legacy Values
+// field.
 func repeatConditionValues(model map[string]any) {
 	for _, condition := range jsonvalue.Objects(model["Conditions"]) {
 		for _, path := range []string{"HostHeaderConfig/Values", "PathPatternConfig/Values"} {

@@ -47,7 +47,8 @@ var knownRejections = []struct{ typeName, declared, change string }{
 	{"AWS::WAFv2::WebACL", `{}`, `{"TokenDomains":["example.com"]}`},
 }
 
-// createMinimal creates a resource from its type's minimal model with some adjustments, and returns its properties.
+// createMinimal creates a resource with the smallest set of properties that its schema accepts, and returns those properties. The argument
+// is a JSON object that overrides some of the values.
 func (r *subject) createMinimal(adjustments string) map[string]any {
 	r.t.Helper()
 	declared := minimal{r.typ, rand.New(rand.NewPCG(1, 1))}.model()

@@ -19,7 +19,8 @@ const (
 	directPrefix = "Sandbox."
 )
 
-// maxBody bounds a request: a model is at most 256 KiB, an event at most 1 MiB.
+// maxBody is the maximum size of a request body, in bytes. It leaves room for a resource's properties (at most 256 KiB) or a custom
+// resource event (at most 1 MiB).
 const maxBody = 4 << 20
 
 // DefaultRegion is the region to use if the caller's credential scope specifies no region.

@@ -138,8 +138,8 @@ func (c invariantCheck) takenName() {
 		c.t.Fatalf("a create over a taken name returned %v, want AlreadyExists", err)
 	}
 	failures := []error{err}
-	// Also test a throttled create. Its error must not claim that this request created the existing resource. That mistake is possible only
-	// if the identifier is derived from the properties.
+	// Also test a create that is throttled while the resource already exists. Its error must not claim that this request created the
+	// existing resource. That mistake is possible only if the identifier is derived from the properties.
 	if strings.Contains(err.Error(), c.id) {
 		c.failWith = cctypes.HandlerErrorCodeThrottling
 		_, err = c.run(provider.Request{Properties: c.declared})
@@ -154,8 +154,9 @@ func (c invariantCheck) takenName() {
 	c.counts["second creates: the name is taken, and its resource is not touched"]++
 }
 
-// update compares the properties as the planner would, and runs the update if the plan is an in-place update. It reports whether the update
-// ran and succeeded. Other acceptable outcomes are counted in c.counts.
+// update works out what a plan would do for the change from previous to desired. If that is an in-place update, it runs the update. It
+// reports whether the update ran and succeeded. An outcome that is acceptable without a successful update, such as a planned replacement,
+// is counted in c.counts.
 func (c invariantCheck) update(kind, path string, previous, desired map[string]any) bool {
 	action, changes := diff.Reassess(c.typ, c.typ.Name, previous, desired)
 	if action != diff.ActionUpdate {
@@ -182,7 +183,7 @@ func (c invariantCheck) update(kind, path string, previous, desired map[string]a
 	return false
 }
 
-// expect checks that the handler got every desired value.
+// expect checks that the resource in the sandbox has every desired property value.
 func (c invariantCheck) expect(when string, previous, desired map[string]any) {
 	lost := slices.DeleteFunc(lacking(c.stored(), desired), func(path string) bool {
 		at := strings.Split(path, "/")
@@ -227,7 +228,8 @@ func (c invariantCheck) change(name string) {
 	c.expect("the rollback of a failed change of "+name, desired, c.declared)
 	c.counts["rollbacks of a failed change: right"]++
 
-	// Repeat the change with a template that omits the property's create-only fields, as if AWS had chosen their values. It must work too.
+	// Repeat the update with a template that omits the create-only fields nested in this property, as if AWS had chosen their values. That
+	// update must work too.
 	chosen := func(path []string) bool {
 		_, inObjects := jsonvalue.Field(c.declared, path...)
 		return len(path) > 1 && path[0] == name && inObjects && livemodel.CreateOnly(c.typ, path) && !c.typ.IsWriteOnly(path)

@@ -10,7 +10,8 @@ import (
 	"github.com/slipway-cdk/slipway/internal/model/resourcetype"
 )
 
-// route is the API that a request uses. It determines the latency.
+// route says which API a request uses: Cloud Control, a service's own API, or a custom resource's handler. The simulated latency depends on
+// it.
 type route string
 
 const (
@@ -32,7 +33,7 @@ const (
 
 var latencyTable = resourcetype.LatencyTable
 
-// span is the median and the 90th percentile of a latency.
+// span holds the median and the 90th percentile of the time that an operation takes.
 type span struct{ p50, p90 time.Duration }
 
 // latencies maps a type, an operation and an API to the latency percentiles. The type "*" holds the defaults.

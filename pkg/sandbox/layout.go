@@ -12,7 +12,7 @@ import (
 // layout has the application ID and the schema version that are stored in the database file to identify it. Files from the first releases
 // have the tables, but neither of these values. Version 2 added the `news` table, and version 3 added the `versions` table.
 var layout = localdb.Mark{
-	Application: 0x536c5362, // "SlSb"
+	Application: 0x536c5362, // These bytes are the ASCII text "SlSb".
 	Newest:      3,
 	Tables:      []string{"resources", "claims", "identities", "cascades", "requests"},
 }

@@ -24,7 +24,8 @@ func (o *operation) create() error {
 		}
 		other, occupied, err := find(o.tx, o.caller, o.typeName, row.identifier)
 		if s := o.s.shapes[o.typeName]; err == nil && !occupied && s != nil && s.directAPI != nil && s.directAPI.id != "" {
-			// The ID in the service's own API must be unique too.
+			// A resource can have a different ID in its service's own API than in Cloud Control. Check that this second ID is not taken
+			// either.
 			other, occupied, err = findVia(o.tx, routeDirect, s, o.caller, o.typeName, row.direct, []map[string]any{row.model})
 		}
 		if err != nil {
@@ -36,7 +37,8 @@ func (o *operation) create() error {
 		if occupied && other.busy(o.now) {
 			return apiError(codeConcurrent, "Another operation is in progress on the %s", o.typeName)
 		}
-		// Cloud Control's event for a failed create repeats the identifier that was requested, even if it belongs to another resource.
+		// If a create fails, Cloud Control's progress event has the identifier that the request asked for. That is so even if the
+		// identifier belongs to another, existing resource.
 		requested := ""
 		if o.route == routeCloudControl && (occupied || !o.generated(row)) {
 			requested = row.identifier
@@ -94,7 +96,7 @@ func notFound(t *schema.Type, ref reference) failure {
 	return fail(code, "what %s of %s refers to does not exist", ref.path, t.Name)
 }
 
-// generated reports whether the sandbox generated any part of the identifier.
+// generated reports whether the sandbox, and not the caller, chose any part of the resource's primary identifier.
 func (o *operation) generated(row *resourceRow) bool {
 	filled := func(p string) bool { return slices.Contains(row.filled, p) }
 	return len(o.t.PrimaryIdentifier) == 0 || slices.ContainsFunc(o.t.PrimaryIdentifier, filled)
@@ -144,7 +146,7 @@ func (o *operation) completeModel(desired, previous map[string]any, filled []str
 	return row, nil
 }
 
-// sequence increments and returns a counter in the database.
+// sequence increments the counter with the given key in the database, and returns its new value. The first value is 1.
 func (o *operation) sequence(key string) (int, error) {
 	if err := o.tx.exec(`INSERT INTO sequences (name, last) VALUES (?, 1) ON CONFLICT (name) DO UPDATE SET last = last + 1`, key); err != nil {
 		return 0, err
@@ -268,8 +270,8 @@ func (o *operation) update() error {
 	return o.record(o.identifier, statusSuccess, failure{}, next.model, row.id, due)
 }
 
-// keepUnchanged keeps the live value of every property that the caller has not changed. An update through the direct API therefore leaves
-// drift in those properties in place, as the SDK providers do.
+// keepUnchanged keeps the current value of every property that the caller has not changed since the last deploy, even if that value has
+// drifted. This mimics Slipway's own providers, which send only the changed properties to a service's API.
 func (o *operation) keepUnchanged(desired, model map[string]any) {
 	if o.known == nil {
 		return
@@ -342,7 +344,8 @@ func settable(t *schema.Type, path []string) bool {
 	def := &t.Definition
 	for i, name := range path {
 		if def == nil {
-			return true // free-form JSON
+			// The path leads into a free-form JSON value, in which a template may set anything.
+			return true
 		}
 		p := def.Properties[name]
 		if p == nil {

@@ -79,7 +79,7 @@ func TestRecordedLiveModelsCanBeUpdated(t *testing.T) {
 	counts.log(t)
 }
 
-// install puts the live model into the sandbox.
+// install stores the resource in the sandbox, with the properties that were recorded on AWS.
 func (record liveRecord) install(r *subject) error {
 	r.id = identifierOf(r.typ, record.Live)
 	row := resourceRow{

@@ -11,9 +11,10 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/schema"
 )
 
-// directAPI describes a type's ID and attributes in its service's own API, where they differ from Cloud Control's.
+// directAPI describes the ID and the attributes that a resource type has in its service's own API, where they differ from those in Cloud
+// Control.
 type directAPI struct {
-	// id is the template of the physical ID, which never changes after creation.
+	// id is a pattern for the physical ID, such as "{ResourceId}". The ID never changes after the resource is created.
 	id string
 	// of is the list of properties that identify the resource's parent. They distinguish resources with the same ID: for example, many APIs
 	// can have a stage named "prod". If the list is empty, the ID is unique in the account and region.
@@ -61,7 +62,7 @@ func (m *generator) fillDirect(row *resourceRow) {
 	}
 }
 
-// joined joins the strings of the list at a path.
+// joined returns the strings in the list property at path, joined with separator.
 func (m *generator) joined(path, separator string) string {
 	var texts []string
 	visit(m.model, []string{path, "*"}, func(v any) {
@@ -80,7 +81,8 @@ func (r *resourceRow) identifierIn(via route) string {
 	return r.identifier
 }
 
-// query returns the SQL that selects resources by their identifier on the given route, oldest first.
+// query returns the SQL that selects resources by identifier, oldest first. The argument via says whose identifier it is: Cloud Control's,
+// or that of the service's own API.
 func query(via route, caller Caller, typeName, identifier string) (statement string, args []any) {
 	column := "identifier"
 	if via == routeDirect {
@@ -90,7 +92,7 @@ func query(via route, caller Caller, typeName, identifier string) (statement str
 		[]any{typeName, caller.Account, caller.scopeOf(typeName), identifier}
 }
 
-// scanAll reads rows of resourceColumns.
+// scanAll returns a callback that decodes one database row into a resource and appends it to *into. The query must select resourceColumns.
 func scanAll(into *[]resourceRow) func(*sql.Rows) error {
 	return func(rows *sql.Rows) error {
 		r, err := scanResource(rows.Scan)
@@ -99,8 +101,8 @@ func scanAll(into *[]resourceRow) func(*sql.Rows) error {
 	}
 }
 
-// read looks up a resource by its identifier on the given route, and returns the resource and its currently visible model. If there is no
-// such resource, it returns a *Refusal with the code ResourceNotFoundException.
+// read looks up a resource by the identifier that it has in the API via (Cloud Control or the service's own API). It returns the resource
+// and the properties that a read shows now. If there is no such resource, it returns a *Refusal with the code ResourceNotFoundException.
 func (s *Sandbox) read(ctx context.Context, via route, caller Caller, typeName, identifier string, known map[string]any) (resourceRow, map[string]any, error) {
 	statement, args := query(via, caller, typeName, identifier)
 	reader, err := s.db.reader(ctx, statement)
@@ -149,7 +151,8 @@ func (o *directAPI) belongs(model map[string]any, known []map[string]any) bool {
 	return len(want) == 0 || len(owners) == 0 || slices.ContainsFunc(owners, func(v string) bool { return slices.Contains(want, v) })
 }
 
-// owners returns the values of the parent properties, each prefixed with its property name.
+// owners returns the values of the properties that identify a resource's parent, such as the RestApiId of a stage. Each value is prefixed
+// with its property's name.
 func (o *directAPI) owners(model map[string]any) []string {
 	var out []string
 	for _, path := range o.of {
@@ -166,7 +169,7 @@ func (o *directAPI) owners(model map[string]any) []string {
 	return out
 }
 
-// settableOf is the part of a model that a template may set.
+// settableOf returns only those of a resource's properties that a template may set.
 func settableOf(t *schema.Type, model map[string]any) map[string]any {
 	m := withoutReadOnly(t, model)
 	maps.DeleteFunc(m, func(name string, _ any) bool { return len(t.Properties) > 0 && !settable(t, []string{name}) })

@@ -194,7 +194,8 @@ func TestResourcesInAnOlderDatabaseKeepTheirIdentifiers(t *testing.T) {
 			('123456789012', 'us-east-1', 'AWS::ApiGatewayV2::Stage', 'api|prod', 'cc-api', '{"ApiId":"api","StageName":"prod"}', '[]', 0)`,
 	}
 	for s := range strings.SplitSeq(tables, ";") {
-		if !strings.Contains(s, " resources (") { // the other tables are the same in both layouts
+		// Only the resources table differs in the old database schema. Create the other tables as they are now.
+		if !strings.Contains(s, " resources (") {
 			statements = append(statements, s)
 		}
 	}

@@ -15,14 +15,15 @@ import (
 //go:embed relations.txt
 var relationsTable string
 
-// relations describes which references between resources the services enforce. References in required properties are enforced as well.
+// relations says which references between resources AWS enforces, for example by refusing to delete a resource that is in use. A reference
+// in a required property is enforced even if it is not listed here.
 type relations struct {
 	undeletableInUse map[string]bool // target types that can't be deleted while anything refers to them
 	exists           map[string]bool // reference properties whose target must exist, keyed by "<type> <path>"
 	// unrelated is the set of properties that the schema wrongly describes as references. Its keys have the form "type path".
 	unrelated map[string]bool
-	// These sets say what happens when a resource that another one refers to is deleted (see relations.txt). With `owns`, the referring
-	// resource is deleted too. With `outlives`, it stays. With `blocks`, the deletion fails.
+	// These sets say what happens if resource A refers to resource B, and B is deleted (see relations.txt). If the reference is in `owns`,
+	// A is deleted too. If it is in `outlives`, A stays. If it is in `blocks`, the deletion of B fails.
 	owns, outlives, blocks map[referenceKind]bool
 	// related lists the references that the schema does not describe. It maps "<type> <property path>" to the type that the property refers
 	// to.
@@ -80,7 +81,7 @@ var uncheckedProperties = regexp.MustCompile(`^(Tags?|TagList|.*Description|.*Po
 
 var arnPattern = regexp.MustCompile(`arn:aws[a-z-]*:[a-z0-9-]+:[a-z0-9-]*:[0-9]*:[A-Za-z0-9_./:+=,@$!|-]+`)
 
-// references returns all references in a model.
+// references returns the strings in a resource's properties that may refer to other resources.
 func (r relations) references(t *schema.Type, model map[string]any) []reference {
 	w := &referenceWalk{t: t, unrelated: r.unrelated, related: r.related, seen: map[string]bool{}}
 	w.object(&t.Definition, model, "", true)
@@ -218,7 +219,8 @@ func (r relations) mustExist(typeName string, ref reference) bool {
 	return unpredictable(ref.value) && (ref.relation != "" || ref.required || idShape.MatchString(ref.value))
 }
 
-// blocksDeletion reports whether a reference prevents the deletion of its target.
+// blocksDeletion reports whether a resource can't be deleted while another resource refers to it in the given way. The argument required
+// says whether the referring property is a required one.
 func (r relations) blocksDeletion(t referenceKind, required bool) bool {
 	return required || r.undeletableInUse[t.target] || r.blocks[t]
 }

@@ -16,11 +16,11 @@ import (
 const (
 	// typesFolder holds the schemas of the types that are registered in every simulated account, one JSON file each.
 	typesFolder = "types"
-	// maxSchema is the longest schema that DescribeType returns.
+	// maxSchema is the maximum size, in bytes, of a resource type schema that DescribeType returns.
 	maxSchema = 16 << 20
 )
 
-// register adds the type schemas in dir to the embedded ones. The directory is optional.
+// register loads the resource type schemas in dir, in addition to those that are embedded in Slipway. The directory need not exist.
 func (s *Sandbox) register(dir string) error {
 	files, err := os.ReadDir(dir)
 	if err != nil && !errors.Is(err, fs.ErrNotExist) {

@@ -11,9 +11,9 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/schema"
 )
 
-// renew refreshes the generated attributes that, according to the schema, change with this update. It increments version numbers. It
-// removes other values from desired, so that they are generated again. It never changes a value that the caller supplied, and does nothing
-// if no property changes.
+// renew refreshes the generated attributes that the schema says change with this update. A version number is incremented. Any other such
+// attribute is removed from desired, so that the sandbox generates it again. renew never changes a value that the caller supplied, and does
+// nothing if no property changes.
 //
 // filled lists the paths of the values that the sandbox generated. renew returns that list without the paths that it removed.
 func renew(t *schema.Type, before, desired map[string]any, filled []string) []string {

@@ -80,7 +80,7 @@ func TestSuccessorKeepsTheFormat(t *testing.T) {
 	}
 }
 
-// A resource that represents a version of another resource gets that resource's next version number.
+// A resource that is a version of another, such as an AWS::Lambda::Version, gets the next version number of that other resource.
 func TestVersionsThatAreResourcesAreCounted(t *testing.T) {
 	b := newHarness(t, Options{})
 	hosted := func(profile, content string) string {

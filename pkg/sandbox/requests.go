@@ -94,7 +94,8 @@ func (r requestRow) event(now time.Time, first bool, speed float64) ProgressEven
 			left = time.Duration(float64(left) * speed)
 		}
 		left = min(left, longestPollHint)
-		if r.route != routeDirect { // only Cloud Control has a minimum poll delay; most service APIs return as soon as they are done
+		// Only Cloud Control has a minimum delay between polls. Most of the services' own APIs return as soon as they are done.
+		if r.route != routeDirect {
 			left = max(left, shortestPollHint)
 		}
 		if r.finished(now) {
@@ -107,7 +108,8 @@ func (r requestRow) event(now time.Time, first bool, speed float64) ProgressEven
 
 func seconds(millis int64) float64 { return float64(millis) / 1000 }
 
-// replay finds the earlier request with the same client token. A token is forgotten after 36 hours.
+// replay finds an earlier request with the same client token, so that a retry gets that request's result. A token is forgotten after 36
+// hours.
 func replay(tx *tx, m mutation, digest string, now time.Time) (requestRow, bool, error) {
 	if m.clientToken == "" {
 		return requestRow{}, false, nil
@@ -132,7 +134,7 @@ func replay(tx *tx, m mutation, digest string, now time.Time) (requestRow, bool,
 	return found[0], true, nil
 }
 
-// status reads an operation by its request token.
+// status returns the progress of the create, update or delete that has the given request token.
 func (s *Sandbox) status(caller Caller, r route, token string) (ProgressEvent, error) {
 	reader, err := s.db.reader(context.Background(), `SELECT `+requestColumns+` FROM requests WHERE token = ? AND account = ? AND region = ? AND route = ?`)
 	if err != nil {

@@ -5,7 +5,7 @@ import (
 	"strings"
 )
 
-// The versions of the simulated images.
+// These are the date of the simulated AMIs and the versions of the software on them.
 const (
 	imageDate      = "20260105"
 	agentVersion   = "1.101.1"

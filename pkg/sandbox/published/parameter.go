@@ -90,7 +90,7 @@ func imageID(region, of string) string { return "ami-0" + hex.EncodeToString(dig
 
 func image(p parameter) (string, bool) { return imageID(p.region, p.name), true }
 
-// owner returns the simulated account ID of a publisher.
+// owner returns a made-up account ID for the publisher of a public image or Lambda layer. The same argument always gives the same ID.
 func owner(of string) string {
 	return fmt.Sprintf("%012d", binary.BigEndian.Uint64(digest(of))%1e12)
 }
