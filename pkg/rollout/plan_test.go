@@ -50,8 +50,8 @@ func TestT41ARejectedStepEmitsNoStageEvent(t *testing.T) {
 	})
 }
 
-// validating returns the source of a driver (a Starlark module that adds step types) with three step types. Two of them share the validator
-// first, and the third uses the validator second.
+// validating returns the source of a driver (a Starlark module that adds step types) with three step types. The arguments are the bodies of
+// two validator functions. Two step types share the first function, and the third uses the second.
 func validating(first, second string) string {
 	return `
 def _run(step, environment, services, version_set, report):

@@ -19,8 +19,8 @@ type StandIn struct {
 	Stacks []*Stack
 	// ImportedBy has the names of the stacks that import each export.
 	ImportedBy map[string][]string
-	// Refuses, if set, makes the next change set execution or stack deletion fail, with this text as the reason. A change that affects only
-	// resource attributes such as DeletionPolicy still succeeds.
+	// Refuses, if set, makes the next change set execution or stack deletion fail, with this text as the reason. A change that only sets
+	// DeletionPolicy still succeeds.
 	Refuses string
 	// Replaces, if set, makes every property change replace the resource. If it is "True", the change set shows the replacement. If it is
 	// "Conditional", the replacement becomes apparent only when the change set is executed.
