@@ -29,8 +29,9 @@ type Condition struct {
 
 // Info describes an object without its body.
 type Info struct {
-	Key          string
-	ETag         string // with its quotes, as S3 returns it
+	Key string
+	// ETag is the object's entity tag. It includes the quotes, as S3 returns it.
+	ETag         string
 	Size         int64
 	LastModified time.Time
 }

@@ -41,8 +41,8 @@ func TestSharedObjectsKeepTheContract(t *testing.T) {
 type slowStore struct {
 	*memory.Objects
 	latency func() time.Duration
-	// fails, if set, decides whether a call fails ("broken"). If "effect" is true too, the store applies the call and only the response is
-	// lost.
+	// fails, if set, injects failures. If it returns true for broken, the call fails. If it also returns true for effect, the store applies
+	// the call, and only the response is lost.
 	fails func(c intercept.Call) (broken, effect bool)
 	// onStored is called after each successful write.
 	onStored func(key string)
@@ -101,8 +101,8 @@ func put(t *testing.T, s *behind.Store, key string) {
 	}
 }
 
-// Several callers write documents and list them in the run's root object, its head. Any call may be slow, fail or lose its response.
-// Whenever the head is stored, the documents that it lists must already exist, because the process may die at that moment.
+// Several callers write objects, and add their keys to a list in the run's root object (its head). Any call may be slow, fail or lose its
+// response. Whenever the root object is stored, the objects that it lists must already exist, because the process may die at that moment.
 func TestAHeadRefersOnlyToStoredDocuments(t *testing.T) {
 	for seed := range uint64(40) {
 		synctest.Test(t, func(t *testing.T) {
@@ -177,7 +177,8 @@ func TestManyChangesCostTwoRoundTrips(t *testing.T) {
 		if took := time.Since(began); took != 0 {
 			t.Errorf("the caller has waited for %s", took)
 		}
-		put(t, s, "shared") // Writing a shared object makes the caller wait for all the writes above.
+		// Other processes also write this object, so the call waits until all the writes above have been stored.
+		put(t, s, "shared")
 		if took := time.Since(began); took != 3*time.Second {
 			t.Errorf("it took %s", took)
 		}

@@ -15,8 +15,9 @@ const (
 	// lockTrustPeriod is how long this process assumes that it still holds a lock after last reading or writing the lock object. Writes during that
 	// time are still conditional on the ETags that the process read.
 	lockTrustPeriod = 10 * time.Second
-	// briefCacheTTL is how long the cache reuses a read result that no lock protects. This applies to a file that was read without its lock,
-	// and to a read that found that no signal (a Sign object) has been sent to a run.
+	// briefCacheTTL is how long the cache reuses the result of a read if no lock keeps other processes from changing the object. It applies
+	// to a file that was read without holding the file's lock. It also applies to a read that found no signal for a run. (Other processes
+	// signal a run by writing an object of kind Sign.)
 	briefCacheTTL = 2 * time.Second
 )
 
@@ -77,8 +78,8 @@ func (s *writer) forget(key string) {
 	}
 }
 
-// readCached serves a read from the cache, if possible. If the file has a lock that this process does not hold, the cached copy is used
-// only if it is younger than "age".
+// readCached returns the cached result for a key, if there is a usable one. Some files are protected by a lock. If this process does not
+// hold the file's lock, the cached copy is usable only if it is younger than the argument age.
 func (s *writer) readCached(key string, age time.Duration) (k cachedObject, ok bool) {
 	kind, of := s.kind(key)
 	s.mu.Lock()
@@ -125,7 +126,9 @@ func (s *writer) cacheRead(key string, asked time.Time, o *objectstore.Object, e
 	case Lock:
 		g := s.guards[of]
 		if g == nil || asked.Before(g.since) || s.latest[key] != nil {
-			return // Either this process does not hold the lock, or the read may predate its last write of the lock.
+			// Ignore the result. Either this process does not hold the lock, or the read may have begun before this process last wrote the
+			// lock file.
+			return
 		}
 		if err != nil || o.ETag != s.owned[key].etag {
 			delete(s.guards, of) // The lock is gone, or another process has taken it.
@@ -148,7 +151,7 @@ func (s *writer) cacheRead(key string, asked time.Time, o *objectstore.Object, e
 	}
 }
 
-// unguard records that this process is releasing a lock. The files that the lock protected stay cached briefly.
+// unguard records that this process is releasing the lock file with the given key. The files that the lock protected stay cached briefly.
 func (s *writer) unguard(group, key string) {
 	if g := s.guards[group]; g != nil && s.wall().Sub(g.seen) < lockTrustPeriod {
 		for file, k := range g.files {
@@ -167,7 +170,8 @@ func later(a, b time.Time) time.Time {
 	return a
 }
 
-// renewed updates the cached content of a lock that is being renewed. It reports whether an earlier write of the lock is still pending.
+// renewed updates the cached copy of a lock file when this process extends the lock. It reports whether an earlier write of the lock file
+// is still pending.
 func (s *writer) renewed(group, key string, body []byte) bool {
 	if g := s.guards[group]; g != nil {
 		g.lock.object.Body, g.lock.object.Size = body, int64(len(body))
@@ -191,7 +195,8 @@ func (s *Store) putGuarded(ctx context.Context, kind Kind, of, key string, body 
 		s.guards[of] = &guard{since: s.wall(), seen: asked, lock: written, files: map[string]cachedObject{}}
 		s.owned[key] = lock
 		return lock.tag, nil
-	case kind == Lock: // Taking the lock failed. Keep s.guards, because another run in this process may hold the lock.
+	// This attempt to take the lock failed. Keep the lock's entry in s.guards, because another run in this process may hold the lock.
+	case kind == Lock:
 	case g != nil && err == nil:
 		g.files[key] = written
 	case g != nil:

@@ -59,7 +59,8 @@ func TestWhatWasReadUnderALockIsNotReadAgain(t *testing.T) {
 		}
 		tag := acquireLock(t, s, "mine")
 		reads = 0
-		file := read(t, s, "App/file", "theirs") // a copy that was read before the lock was taken is not reused
+		// Taking the lock has discarded the cached copy of the file, so this read goes to the store.
+		file := read(t, s, "App/file", "theirs")
 		for range 3 {
 			read(t, s, "App/file", "theirs")
 			read(t, s, "App/lock", "mine")
@@ -184,7 +185,7 @@ func TestTheAbsenceOfASignalIsCachedBriefly(t *testing.T) {
 		}
 		time.Sleep(3 * time.Second)
 		read(t, s, "r/sign", "stop")
-		// If the process itself writes a signal to a run (a Sign object), its next read returns the signal.
+		// A read has just found no signal for the run. If this process then writes the signal itself, the next read must return it.
 		read(t, s, "r/sign-b", "")
 		put(t, s, "r/sign-b")
 		read(t, s, "r/sign-b", "r/sign-b")
@@ -217,7 +218,7 @@ func TestALockIsReleasedAfterALostResponse(t *testing.T) {
 	})
 }
 
-// A stack has one lock per region. If the stack's state is stored under a key without a region, each of those locks guards the state.
+// A stack has one lock for each region. If the stack's state file has no region in its key, any of those locks protects that one file.
 func TestAFileUnderSeveralLocksIsReadAsItWasLastWritten(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		s := behind.New(&memory.Objects{}, clock.Real{}, func(key string) (behind.Kind, string) {

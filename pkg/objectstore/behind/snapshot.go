@@ -13,10 +13,12 @@ import (
 // made the reads itself and then stalled for two seconds. The first synchronous write discards the snapshot. That write is normally the
 // attempt to take a lock.
 
-// listingKey returns the key under which the cache of recent reads (s.snapshot) records that a prefix has no objects.
+// listingKey returns the cache key for the fact that a listing of the prefix found no objects. It is a key of s.snapshot, the cache of
+// recent reads.
 func listingKey(prefix string) string { return "\x00" + prefix }
 
-// addToSnapshot caches the result of a read that began at the time "asked". For a lock, it caches only the result "not found".
+// addToSnapshot adds the result of a read to the short-lived cache of recent reads. The read began at the time "asked". For a lock file,
+// only the result "not found" is cached.
 func (s *writer) addToSnapshot(key string, asked time.Time, o objectstore.Object, err error) {
 	absent := errors.Is(err, objectstore.ErrNotFound)
 	kind, _ := s.kind(key)

@@ -37,12 +37,12 @@ type write struct {
 	// due receives a value when it is time to write a run's root object (its head). The value lists the writes that must finish first.
 	due   chan []*write
 	isDue bool
-	// graceCtx is cancelled when a caller starts waiting for this write. That ends the short delay (the constant "grace") before a run's root
-	// object is written.
+	// graceCtx is cancelled when a caller starts waiting for this write. The write then skips the short delay in which it would collect
+	// more changes to a run's root object (see the constant grace).
 	graceCtx    context.Context
 	cancelGrace context.CancelFunc
-	// seq is the write's sequence number. It is 0 while changes can still be merged into the write. The field "after" is the highest sequence
-	// number that this write waits for.
+	// seq is the write's sequence number. It is 0 while changes can still be merged into the write. The write may have to wait for earlier
+	// writes, but only for those with a sequence number up to the value of after.
 	seq, after int
 	// follows is true if the write also waits for earlier writes to other keys. Otherwise it waits only for writes to its own key.
 	follows bool
@@ -51,10 +51,11 @@ type write struct {
 	hasResult bool
 	// began is when the latest attempt of the write was sent.
 	began time.Time
-	// independent is true if the write belongs to a run whose writes don't delay those of ordinary runs.
+	// independent is true if the write belongs to a run that is marked as independent, such as one that only computes a plan. The writes of
+	// unmarked runs don't wait for it.
 	independent bool
-	// hold keeps the write in memory until it is released or dropped. It is nil unless the run's writes were being held back (see writer.held
-	// and writer.batch) when this write was made.
+	// hold keeps this write in memory until the write may go to the store or is discarded. It is nil unless the writes of the run were
+	// being held back when this write was made (see writer.held and writer.batch).
 	hold *hold
 
 	done chan struct{}
@@ -64,8 +65,8 @@ type write struct {
 	err       error
 }
 
-// trails reports whether later writes can proceed without waiting for w. There is one exception: a write of a run's root object (its head)
-// still waits for an earlier write of the same run's final event.
+// trails reports whether w may be stored late, which means that later writes need not wait for it. There is one exception. If w stores a
+// run's final event, a later write of that run's root object still waits for w.
 func (w *write) trails() bool {
 	return w.kind == Last || w.kind == Listed || w.kind == Own && w.cond.IfMatch != "" || w.removes && w.kind != Lock
 }
@@ -82,14 +83,16 @@ func (w *write) needs(o *write) bool {
 	case w.hasResult && o.run == w.run && layout.Lookup(o.key).UnneededOnceEnded:
 		return false
 	case w.kind == Head && o.run != w.run:
-		// w writes the root object (head) of one run, and o belongs to another run. The root object may say that the other run exists or has
-		// ended, so w must wait for o. The exception is an update of the other run's root object that neither creates nor ends that run.
+		// Each run has a root object, through which readers find the run's other objects. Here w writes one run's root object, and o writes
+		// an object of a second run. What w writes may say that the second run exists or has ended, so w must wait for o. It need not wait
+		// if o only updates the second run's root object, without creating or ending that run.
 		return o.kind != Head || o.hasResult || o.cond.IfNoneMatch
 	}
 	return true
 }
 
-// expedite starts writing a run's head object without the usual delay, because a caller is waiting for the write. The caller holds mu.
+// expedite ends the delay in which a write of a run's root object collects more changes, because a caller is waiting for the write. The
+// caller of expedite must have locked mu.
 func (s *writer) expedite(w *write) {
 	if w.due != nil {
 		w.cancelGrace()
@@ -131,7 +134,8 @@ func (s *writer) follow(w *write) {
 	w.follows = true
 }
 
-// finalize freezes the content of a write and assigns its sequence number.
+// finalize fixes the content of a pending write, so that no further changes are merged into it. It also gives the write its sequence
+// number.
 func (s *writer) finalize(w *write) {
 	if w.render != nil {
 		w.body, w.err = w.render()
@@ -157,14 +161,15 @@ func (s *writer) begin(ctx context.Context, w *write) {
 	}()
 }
 
-// performHead writes a run's root object (its head). It first waits for the time "linger", so that one write can include several changes.
-// It stops waiting as soon as a caller needs the write.
+// performHead writes a run's root object, through which readers find the run's other objects. It first waits for the duration in the
+// constant linger, so that one write can include several changes. It stops waiting as soon as a caller needs the write.
 func (s *writer) performHead(ctx context.Context, w *write) {
 	defer close(w.done)
 	defer w.cancelGrace()
 	waiting, stopWaiting := context.WithCancel(ctx)
 	go func() {
-		defer func() { // this also runs if a simulated crash ends the goroutine during the sleep
+		// The code is deferred so that it also runs if a test simulates a crash, which ends this goroutine during the sleep.
+		defer func() {
 			s.mu.Lock()
 			defer s.mu.Unlock()
 			s.makeDue(w)
@@ -177,8 +182,8 @@ func (s *writer) performHead(ctx context.Context, w *write) {
 	if dropped := w.hold.wait(); !dropped {
 		waitForAll(predecessors)
 	}
-	// The code that executes the run may have waited for the same writes, and may now change the run's root object again. Wait briefly, so
-	// that this write includes that change.
+	// The goroutine that executes the run may have been waiting for the same earlier writes. It may now change the run's root object again.
+	// Wait briefly, so that one write can include that change too.
 	_ = s.clock.Sleep(w.graceCtx, grace)
 	s.mu.Lock()
 	if w.seq == 0 {
@@ -205,7 +210,7 @@ func waitForAll(writes []*write) {
 	}
 }
 
-// perform performs a write after its predecessors, with retries.
+// perform waits for the earlier writes that must be stored before w. It then sends w to the store, with retries.
 func (s *writer) perform(ctx context.Context, w *write) {
 	if w.hold.wait() {
 		s.recordResult(w, "", nil)
@@ -241,7 +246,7 @@ func (s *writer) perform(ctx context.Context, w *write) {
 	s.recordResult(w, etag, err)
 }
 
-// errTakenOver means that another process has written to the run.
+// errTakenOver means that another process has changed the stored objects of a run that this process was executing.
 var errTakenOver = errors.New("another process has taken the run over")
 
 // try makes one attempt of a write.
@@ -254,7 +259,8 @@ func (s *writer) try(ctx context.Context, w *write) (etag string, err error) {
 	}
 	if w.removes {
 		if err = s.to.Delete(ctx, w.key, cond); errors.Is(err, objectstore.ErrNotFound) || errors.Is(err, objectstore.ErrPrecondition) {
-			return "", nil // the object is gone, or another process has replaced it
+			// The object is already gone, or another process has replaced it. In both cases there is nothing left to delete.
+			return "", nil
 		}
 		return "", err
 	}
@@ -264,7 +270,8 @@ func (s *writer) try(ctx context.Context, w *write) (etag string, err error) {
 		return etag, err
 	}
 	if w.kind == Note || w.kind == Last {
-		return "", nil // the object is already stored
+		// The write is treated as successful, because an object of this kind needs no overwriting if it already exists.
+		return "", nil
 	}
 	// The conflict may be with an earlier attempt of this write whose response was lost.
 	stored, err := s.to.Get(ctx, w.key)
@@ -306,7 +313,7 @@ func (s *writer) recordResult(w *write, etag string, err error) {
 			delete(s.owned, w.key)
 		}
 	case err != nil && (w.kind == Own || w.kind == Note):
-		// Ignore the failed write. Objects of the kinds Own and Note are optional for readers, so the run can continue without them.
+		// Ignore the failed write. Readers can do without objects of these two kinds, so the run can continue.
 	case err != nil:
 		first = !s.takenOver[w.run]
 		s.takenOver[w.run] = true

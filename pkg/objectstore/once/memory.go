@@ -6,18 +6,20 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/objectstore"
 )
 
-// defaultHalf is the default of Memory.Half.
+// defaultHalf is the default size of each half of the cache (Memory.Half), in bytes.
 const defaultHalf = 32 << 20
 
 // Memory caches immutable objects that this process has written or read. When the cache is full, it evicts the half of its contents that
 // was used less recently. The zero value is ready and safe for concurrent use. Callers must not modify the objects that it returns.
 type Memory struct {
-	// Half is the size in bytes of each half of the cache. It defaults to 32 MiB.
+	// Half is the size limit in bytes of each half of the cache. One half holds the recently used objects, and the other half is evicted
+	// when the first is full. The default is 32 MiB.
 	Half int
 
 	mu          sync.Mutex
 	recent, old map[string]objectstore.Object
-	size        int // size is the number of bytes in the map "recent".
+	// size is the total size in bytes of the more recently used half of the cache (the field recent).
+	size int
 }
 
 // Get returns the cached object for a key.

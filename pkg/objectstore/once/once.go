@@ -18,8 +18,8 @@ type Store struct {
 	cache   Memory
 }
 
-// New puts a cache of the given size in front of a store. Only immutable objects are cached, and the function "once" reports whether a key
-// names one. An immutable object is never overwritten, but it may be deleted.
+// New puts a cache in front of a store. The argument bytes is the size of the cache. Only immutable objects are cached, and the argument
+// once reports whether a key names such an object. An immutable object is never overwritten, but it may be deleted.
 func New(store objectstore.Store, bytes int, once func(key string) bool) *Store {
 	return &Store{Store: store, once: once, maxSize: bytes / 4, cache: Memory{Half: bytes / 2}}
 }

@@ -64,7 +64,7 @@ func TestImmutableObjectsAreReadOnce(t *testing.T) {
 	}
 	read("plan-c", "first", 1)
 
-	// Deleted objects are evicted, and the size of the cache is limited.
+	// The next steps check that a deleted object is evicted from the cache, and that the cache does not grow beyond its size limit.
 	if err := s.Delete(t.Context(), "plan-a", objectstore.Condition{}); err != nil {
 		t.Fatal(err)
 	}

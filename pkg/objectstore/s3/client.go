@@ -27,7 +27,8 @@ func NewClient(cfg aws.Config, region string) *sdk.Client {
 		}
 		o.UsePathStyle = o.BaseEndpoint != nil || cfg.BaseEndpoint != nil
 		if c, ok := o.HTTPClient.(*awshttp.BuildableClient); ok {
-			// By default the SDK keeps only ten idle connections. A wave of operations uses more, and each new connection costs round trips.
+			// By default the SDK keeps only ten idle connections. A deploy's concurrent operations use more, and each new connection costs
+			// round trips.
 			o.HTTPClient = c.WithTransportOptions(func(t *http.Transport) { t.MaxIdleConnsPerHost = t.MaxIdleConns })
 		}
 		// Don't log a missing checksum, because objects that other tools wrote may not have one.

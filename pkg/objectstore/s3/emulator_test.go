@@ -59,8 +59,8 @@ func TestTheS3StoreKeepsTheContractOnAnEmulator(t *testing.T) {
 	})
 }
 
-// conflicting fails every seventh conditional request with S3's error for concurrent requests. No emulator returns that error. At a higher
-// failure rate, one of the competing writers would sometimes run out of retries.
+// conflicting simulates concurrent requests, because no S3 emulator returns the error for them. It fails every seventh conditional request
+// with that error. If it failed more of them, one of the competing writers would sometimes run out of retries.
 type conflicting struct {
 	next http.RoundTripper
 	n    atomic.Int64

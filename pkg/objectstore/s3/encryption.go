@@ -22,7 +22,7 @@ import (
 // middleware never guesses the settings, because a header that selects S3-managed keys would override the bucket's KMS key.
 type encryption struct {
 	client *sdk.Client
-	// demanded caches the encryption header for each bucket that has required it.
+	// demanded maps each bucket that has denied an upload without the encryption header to the header that is now sent to that bucket.
 	demanded sync.Map
 }
 
@@ -59,7 +59,9 @@ func (e *encryption) upload(ctx context.Context, in middleware.InitializeInput, 
 	case awscall.Denied(unread):
 		return out, metadata, fmt.Errorf("%w (if a policy demands the encryption header, allow s3:GetEncryptionConfiguration on bucket %s)", err, u.bucket)
 	case awscall.Status(unread) >= http.StatusInternalServerError:
-		return out, metadata, unread // Return the server error instead of the original denial, so that the caller may retry.
+		// Reading the bucket's encryption settings failed with a server error. Return that error instead of the upload's AccessDenied, so
+		// that the caller may retry.
+		return out, metadata, unread
 	case unread != nil || header == sent || u.rewind() != nil:
 		return out, metadata, err
 	}
@@ -97,7 +99,8 @@ type upload struct {
 	start  int64
 }
 
-// repeatableUpload returns false for a request that chooses its own encryption, or whose body can be read only once.
+// repeatableUpload wraps an upload request so that it can be sent again with an encryption header. ok is false if the request already
+// chooses its own encryption, or if its body can be read only once.
 func repeatableUpload(input any) (u upload, ok bool) {
 	switch in := input.(type) {
 	case *sdk.CreateMultipartUploadInput:

@@ -20,7 +20,7 @@ func (s *Store) List(ctx context.Context, prefix string) ([]objectstore.Info, er
 	if err != nil {
 		return nil, fmt.Errorf("listing objects below %q: %w", prefix, err)
 	}
-	// The interface promises keys in byte order. For a general purpose bucket, S3 already returns them in that order.
+	// objectstore.Store requires List to return keys in byte order. S3 does so for a general purpose bucket, but sort them to be sure.
 	slices.SortFunc(infos, func(a, b objectstore.Info) int { return strings.Compare(a.Key, b.Key) })
 	return infos, nil
 }
@@ -37,7 +37,8 @@ func (s *Store) list(ctx context.Context, prefix string, bounds listing.Bounds) 
 		if err != nil {
 			return nil, err
 		}
-		omitted := "" // omitted is the folder of the page's last key if the listing skips that folder, and otherwise "".
+		// A listing can skip some folders. If the last key of this page is in such a folder, omitted is that folder. Otherwise it is "".
+		omitted := ""
 		for _, o := range page.Contents {
 			key, err := decodeKey(aws.ToString(o.Key), page.EncodingType)
 			if err != nil {

@@ -180,7 +180,8 @@ func (s *Store) owner() *string {
 	return &s.Owner
 }
 
-// contentType returns the content type for a key, so that the S3 console can display the object. cdkd sets the same types.
+// contentType returns the content type for a key, so that the S3 console can display the object. cdkd, another tool that uses the same
+// state format, sets the same content types.
 func contentType(key string) *string {
 	if strings.HasSuffix(key, ".json") {
 		return aws.String("application/json")

@@ -168,7 +168,8 @@ func TestResponsesBecomeTheErrorsOfTheContract(t *testing.T) {
 		name      string
 		call      func(context.Context, *s3.Store) error
 		responses []response
-		want      error // nil means that the error is neither ErrNotFound nor ErrPrecondition
+		// want is the expected error. It is nil if the error should be neither ErrNotFound nor ErrPrecondition.
+		want error
 	}{
 		{"reading a key that is not there", get, []response{errorResponse(404, "NoSuchKey")}, missing},
 		{"reading from a bucket that is not there", get, []response{errorResponse(404, "NoSuchBucket")}, nil},

@@ -44,7 +44,8 @@ func versionsIn(page *sdk.ListObjectVersionsOutput, key string) []objectstore.Ve
 	var latest, older []objectstore.Version
 	add := func(of *string, isLatest *bool, v objectstore.Version) {
 		switch {
-		case aws.ToString(of) != key: // the listing also returns longer keys that start with this key
+		// S3 lists versions by prefix, so skip the longer keys that merely start with this key.
+		case aws.ToString(of) != key:
 		case aws.ToBool(isLatest):
 			latest = append(latest, v)
 		default:
