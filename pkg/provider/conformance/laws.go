@@ -31,15 +31,15 @@ const (
 // violation records that a provider broke one of the rules that all providers must obey.
 type violation struct {
 	law law
-	// subject is the property or API operation that broke the rule. The exemptions in exemptions.go are matched against it. The field
-	// "detail" describes what happened.
+	// subject is the property or API operation that broke the rule, and is used to look for an exemption in exemptions.go. detail describes
+	// what happened.
 	subject, detail string
 }
 
 func (v violation) Error() string { return fmt.Sprintf("%s, %s: %s", v.law, v.subject, v.detail) }
 
-// audit checks a case's resource against all the provider rules in this file. It continues after a violation, so that one run finds them
-// all.
+// audit checks the provider of one test case against the rules that all providers must obey. It continues after a violation, so that one
+// test run finds all of them.
 type audit struct {
 	*life
 	// entry is the resource's entry in the state. It includes the live properties that later drift checks compare against.
@@ -111,7 +111,8 @@ func (c Case) forLaws(known results) (emulator string, lawful Case) {
 	return "", c
 }
 
-// singlyChangeable lists the properties that the case can change one at a time.
+// singlyChangeable lists the properties that the test case changes in its update, except those that must be changed together
+// (Case.Together).
 func (c Case) singlyChangeable() []string {
 	return slices.DeleteFunc(slices.Sorted(maps.Keys(c.Change)), func(name string) bool { return slices.Contains(c.Together, name) })
 }
@@ -127,7 +128,7 @@ func (a *audit) create() error {
 	return a.checkNoDiff("the create", p)
 }
 
-// updateState updates the state after an update, as the engine does.
+// updateState updates the resource's entry in the stack's state after an update, as a real deploy does.
 func (a *audit) updateState(p provider.Progress, to map[string]any) {
 	before := a.entry
 	a.entry = a.entryOf(p, to)
@@ -161,15 +162,16 @@ func (a *audit) checkNoDiff(after string, p provider.Progress) error {
 	subject := drift.Subject{Resource: a.entry, Unread: map[string]string{}}
 	req := a.removal(a.c.Type, a.resource())
 	if len(req.Previous) == 0 {
-		// The template sets no properties. Pass the live create-only properties, such as the generated name, as a real drift check does. A
-		// request without any properties would make the provider read every property.
+		// The template sets no properties, but a read request without any properties would make the provider read all of them. To avoid
+		// that, pass the live values of the create-only properties, such as the generated name. A real drift check does the same.
 		req.Previous = maps.Clone(a.entry.ObservedProperties)
 		maps.DeleteFunc(req.Previous, func(name string, _ any) bool { return !slices.Contains(req.Schema().CreateOnly, name) })
 	}
 	req.AlsoRead = subject.AlsoRead()
 	live, err := a.readWithRetry(req)
 	if err != nil {
-		// Retry without the additional properties (AlsoRead), because the emulator may not implement the API calls that read them.
+		// Retry without the properties that the template does not set (AlsoRead). The emulator may not implement the API calls that read
+		// them.
 		req.AlsoRead = nil
 		if live, err = a.readWithRetry(req); err != nil {
 			return fmt.Errorf("reading after %s: %w", after, err)

@@ -84,7 +84,7 @@ func auditOfQueue(t *testing.T, plant func(*queueKind)) error {
 	}}).checkLaws()
 }
 
-// before modifies the provider to call the given function before it updates the queue's attributes.
+// before modifies the SQS queue provider k so that it calls the function "first" each time before it updates the queue's attributes.
 func before(k *queueKind, first func(context.Context, *queueCall) error) {
 	put := k.Facets[0].Put
 	k.Facets[0].Put = func(ctx context.Context, c *queueCall) error { return errors.Join(first(ctx, c), put(ctx, c)) }

@@ -16,9 +16,9 @@ import (
 )
 
 var (
-	// destroying matches the operations that delete or disable something.
+	// destroying matches the names of AWS API operations that delete or disable something, such as DeleteBucketPolicy.
 	destroying = regexp.MustCompile(`^(Delete|Disable|Decrease|Stop|Terminate)`)
-	// granting matches the properties that give access.
+	// granting matches the names of resource properties that grant access, such as Policies or SecurityGroupIngress.
 	granting = regexp.MustCompile(`Polic(y|ies)|Roles?$|Groups?(Ids)?$|gress$|^(Users|Queues|Topics|ProviderARNs)$`)
 )
 
@@ -35,8 +35,8 @@ func (a *audit) checkUpdates() error {
 		if _, err := a.watch(name, a.c.Properties); err != nil {
 			return fmt.Errorf("changing %s back: %w", name, err)
 		}
-		// Check that the provider notices when the service ignores an update. That is possible only if the value is readable before and after
-		// the update. One such property is enough to prove that the provider verifies its updates.
+		// Check that the provider notices when AWS accepts an update but ignores it. The provider can notice this only for a property that
+		// it can read back, and whose value clearly changes. One such property is enough to prove that the provider verifies its updates.
 		unread := slices.Contains(a.c.Unread, name) || provider.Request{Type: a.c.Type}.Schema().IsWriteOnly([]string{name})
 		if detected || !plainlyDiffers(a.c.Properties[name], to[name]) || len(writes) == 0 || unread || !resourcetype.Of(a.c.Type).ReadsBack(name) {
 			continue
@@ -110,7 +110,8 @@ func (a *audit) checkAccess(changed string, r createdResource, to map[string]any
 	if !granting.MatchString(changed) || r.properties[changed] == nil || to[changed] == nil {
 		return
 	}
-	// A provider reads only the policies listed in the request, so the resource is read twice, with the old and with the new template.
+	// A provider reads only the policies that the read request lists. Read the resource twice, with the old and with the new properties, so
+	// that the policies of both are seen.
 	asBefore, _ := a.read(r.id, r.properties)
 	asAfter, _ := a.read(r.id, to)
 	for name, was := range r.properties {
@@ -194,8 +195,9 @@ func (a *audit) checkOutsideChanges() error {
 		}
 		previous := declared
 		previous.properties = with(declared.properties, name, a.c.Change[name])
-		// The service may reject the template's value for this property together with the out-of-band values of the others. The error is
-		// ignored, because only the effects of the requests are checked.
+		// This update sets one property back to the template's value. AWS may reject that value, because the other properties still have
+		// the values that were set outside the template. The error is ignored, because the check is only that those other properties stay
+		// unchanged.
 		a.withoutDelays(func() { _, _ = a.runStep(a.provider().Update, a.change(previous, declared.properties)) })
 		after, err := a.read(outside.id, outside.properties)
 		if err != nil {
@@ -214,7 +216,8 @@ func (a *audit) checkOutsideChanges() error {
 	if a.expectGone(outside) == nil {
 		return nil
 	}
-	// An out-of-band change has blocked the delete, so revert that change. If the revert fails, the next delete fails too.
+	// The resource still exists, because one of the changes made outside the template has blocked the delete. Revert those changes and
+	// delete again. An error from the revert is ignored, because the second delete then fails too.
 	a.withoutDelays(func() { _, _ = a.runStep(a.provider().Update, a.change(outside, declared.properties)) })
 	if _, err := a.runStep(a.provider().Delete, a.removal(a.c.Type, declared)); err != nil {
 		return fmt.Errorf("deleting: %w", err)

@@ -26,15 +26,17 @@ type lab struct {
 	tap     *tap
 	account string
 	region  string
-	// yield gives the emulator real time to work while an operation waits.
+	// yield sleeps in real time while an operation waits, so that the emulator can make progress.
 	yield func(time.Duration)
 	// plain has functions that create a test's dependencies by calling AWS directly. They are for types that Slipway has no SDK provider for.
 	plain map[string]func(properties map[string]any) (id string, remove func() error, err error)
-	// seed makes the tokens of this run differ from those of any other.
-	seed   string
-	broken bool // true once the emulator has dropped a connection
+	// seed is part of the stack name and of the idempotency tokens, so that they differ from those of other test runs.
+	seed string
+	// broken is true once the emulator has dropped a connection.
+	broken bool
 	tokens int
-	// waits counts the polls that only repeated the previous call. Their number depends on the emulator's speed.
+	// waits counts the polls that made the same API call as the poll before, while waiting for the emulator. The count varies with the
+	// emulator's speed.
 	waits int
 }
 
@@ -42,7 +44,7 @@ type lab struct {
 type life struct {
 	*lab
 	c Case
-	// needs are the resources that the case refers to.
+	// needs has the resources that the test case depends on, which are created before the resource under test.
 	needs map[string]createdResource
 	order []Need
 	// all lists every resource of the tested type that createResource has created, including those that failed creates left behind.
@@ -294,8 +296,8 @@ func (l *life) prepare() error {
 	return nil
 }
 
-// cleanUpAfterFailure cleans up after a failed check, because other checks count the emulator's resources. It ignores errors, since the
-// check's failure is already reported.
+// cleanUpAfterFailure deletes the test case's resources and their dependencies after a failed check. Leftovers would disturb other checks,
+// which count the emulator's resources. Errors are ignored, because the check's failure is already reported.
 func (l *life) cleanUpAfterFailure() {
 	for _, r := range slices.Backward(l.all) {
 		_, _ = l.runStep(l.provider().Delete, l.removal(l.c.Type, r))

@@ -74,7 +74,7 @@ func TestEveryTypeHasACaseAndEveryPropertyARoute(t *testing.T) {
 	}
 }
 
-// handled converts the providers' coverage reports to the format of package coverage.
+// handled converts a list of SDK provider descriptions to a map from each resource type to the properties that its provider can set.
 func handled(list []direct.Coverage) coverage.Coverage {
 	out := coverage.Coverage{}
 	for _, c := range list {

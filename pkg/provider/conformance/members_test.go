@@ -21,8 +21,8 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/schema"
 )
 
-// unobserved lists the nested fields that this test can't see being sent, grouped by reason. A create never sends these fields here,
-// because the test's fake service returns only empty responses.
+// unobserved lists the nested fields that this test can't check, grouped by the reason. The provider does not send them during the test's
+// create, whose fake service returns only empty responses.
 var unobserved = map[string][]string{
 	"put after a read": {
 		"ApiGateway::Stage AccessLogSetting", "ApiGateway::Stage MethodSettings", "AutoScaling::AutoScalingGroup MetricsCollection",
@@ -82,8 +82,9 @@ func TestEveryFieldOfAPropertyIsSentOrRouted(t *testing.T) {
 	t.Log(counts)
 }
 
-// baseProperties returns sets of properties to which the test can add a field. Each test case of the type contributes three sets: its
-// initial properties, its properties after the update, and its initial properties without "property".
+// baseProperties returns sets of resource properties to which the test can add a nested field. Each test case for the resource type
+// contributes three sets: its initial properties, its properties after the update, and its initial properties minus the one that the last
+// argument names.
 func baseProperties(cases []Case, typeName, property string) (all []any) {
 	for _, c := range cases {
 		if c.Type != typeName {
@@ -113,15 +114,16 @@ func (l *recordingService) respond(r *http.Request, sent string) (int, string) {
 	for _, name := range []string{"Authorization", "X-Amz-Date", "Amz-Sdk-Request", "X-Amz-Content-Sha256"} {
 		headers.Del(name)
 	}
-	// Map entries are serialized in random order, so the comparison ignores order.
+	// The entries of a map are serialized in random order. Sort the characters of the request, so that two requests compare as equal
+	// regardless of that order.
 	letters := []byte(anyUUID.ReplaceAllString(fmt.Sprint(r.URL, headers, sent), ""))
 	slices.Sort(letters)
 	l.calls = append(l.calls, string(letters))
 	return http.StatusOK, ""
 }
 
-// recordWrites modifies a service's providers so that they skip all reads and only write. Each write step reports success, even if the fake
-// service's empty response causes an error or a panic.
+// recordWrites modifies the providers of one AWS service so that they skip all reads, and returns a fake service that records their write
+// requests. Each write reports success, even if the fake's empty response causes an error or a panic.
 func recordWrites(set direct.Set) *recordingService {
 	l := new(recordingService)
 	replace := func(step reflect.Value, call bool) {
@@ -210,7 +212,8 @@ func nestedFields(typ *schema.Type, properties []string) (paths [][]string) {
 	return paths
 }
 
-// richest picks one alternative of a union type. It prefers an alternative with fields, and otherwise returns the last alternative.
+// richest picks the type to test for a property that the schema allows to have several types. It prefers an object or a list of objects,
+// and otherwise returns the last type.
 func richest(p *schema.Property) *schema.Property {
 	for i, a := range p.Alternatives {
 		if a.Ref != "" || a.Elem != nil && a.Elem.Ref != "" || i == len(p.Alternatives)-1 {
@@ -225,11 +228,13 @@ type sample struct {
 	*schema.Type
 	// nth selects which of two sample values the field under test gets.
 	nth int
-	// required has the lowercase names of additional fields to set in every object that allows them.
+	// required has the lowercase names of fields that the AWS API requires although the schema does not. They are set in every generated
+	// object that has such a field.
 	required map[string]bool
 }
 
-// object adds the definition's required fields to base and returns the result. If a path is given, it also sets a value there.
+// object builds a sample value for the schema definition def. It copies base and adds the required fields that base lacks. If path is not
+// empty, it also sets the nested field at that path.
 func (s sample) object(def *schema.Definition, base any, path []string) map[string]any {
 	out := map[string]any{}
 	given, _ := base.(map[string]any)

@@ -18,7 +18,7 @@ import (
 // plainLambda creates the dependencies of the Lambda cases.
 func plainLambda(t *testing.T, cfg aws.Config) map[string]func(map[string]any) (string, func() error, error) {
 	return map[string]func(map[string]any) (string, func() error, error){
-		// Creates a table with a stream. The ID is the stream's ARN.
+		// "Stream" creates a DynamoDB table with a stream, and returns the stream's ARN as the ID.
 		"Stream": func(properties map[string]any) (string, func() error, error) {
 			client := dynamodb.NewFromConfig(cfg)
 			table := aws.String(direct.Text(properties["TableName"]))
@@ -39,7 +39,8 @@ func plainLambda(t *testing.T, cfg aws.Config) map[string]func(map[string]any) (
 				return present(err)
 			}, nil
 		},
-		// Changes a function, because publishing requires a change, and then publishes a new version. The ID is the version number.
+		// "NextVersion" publishes a new version of a Lambda function, and returns the version number as the ID. It changes the function
+		// first, because Lambda publishes no new version without a change.
 		"NextVersion": func(properties map[string]any) (string, func() error, error) {
 			client := lambda.NewFromConfig(cfg)
 			name := aws.String(direct.Text(properties["FunctionName"]))

@@ -19,9 +19,10 @@ import (
 // plain returns functions that create dependencies with plain API calls, for types that have no SDK provider.
 func plain(t *testing.T, cfg aws.Config) map[string]func(map[string]any) (string, func() error, error) {
 	cfg = cfg.Copy()
-	cfg.APIOptions = nil // drop the middleware, which is meant only for the provider's calls
+	// Drop the SDK middleware, which is meant only for the calls that the provider under test makes.
+	cfg.APIOptions = nil
 	made := map[string]func(map[string]any) (string, func() error, error){}
-	// Creates a bucket with the object "code.zip", an archive of one file. The ID is the bucket's name.
+	// "Archive" creates a bucket that contains "code.zip", an archive of one file. It returns the bucket's name as the ID.
 	made["Archive"] = func(properties map[string]any) (string, func() error, error) {
 		client := pathStyle(cfg)
 		bucket := direct.Text(properties["BucketName"])
@@ -62,5 +63,5 @@ func plain(t *testing.T, cfg aws.Config) map[string]func(map[string]any) (string
 	return made
 }
 
-// present ignores NotFound in a delete, because the SDK may retry a delete that has already succeeded.
+// present returns the error of a delete call, or nil if that error is NotFound. The SDK may retry a delete that has already succeeded.
 func present(err error) error { return direct.Errors{}.Unless(err, provider.KindNotFound) }

@@ -12,7 +12,8 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/provider/direct/directtest"
 )
 
-// lifeOf prepares the named case for use in a standalone test.
+// lifeOf returns a fixture that can create, update and delete the resource of the named test case. The resources that the case depends on
+// are already created.
 func lifeOf(t *testing.T, name string) *life {
 	t.Helper()
 	cases, err := Cases()
@@ -37,7 +38,8 @@ func TestARollingUpdateTerminatesEveryInstanceOnce(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	// The test does not change the launch template, because moto reports the group's current launch template for every instance.
+	// The test triggers the rolling update with PlacementGroup instead of a new launch template. The moto emulator reports the group's
+	// current launch template for every instance, so no instance would appear outdated.
 	req := l.change(r, with(r.properties, "PlacementGroup", "near"))
 	req.UpdatePolicy = directtest.Object(`{"AutoScalingRollingUpdate": {"MinInstancesInService": 1, "WaitOnResourceSignals": true, "SuspendProcesses": ["AZRebalance"]}}`)
 	_, err = l.runStep(l.provider().Update, req)

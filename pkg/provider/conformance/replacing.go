@@ -10,7 +10,7 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/provider/direct"
 )
 
-// checkUnchanged checks that an update without changes only reads.
+// checkUnchanged runs an update that changes no property, and checks that the provider makes only read requests.
 func (l *life) checkUnchanged(r createdResource) error {
 	before := len(l.wire.Calls())
 	if _, err := l.runStep(l.provider().Update, l.change(r, r.properties)); err != nil {
@@ -49,9 +49,9 @@ func (l *life) replace(old createdResource) error {
 	return nil
 }
 
-// checkOnce replaces the retry checks for a create that can't be retried, because its response contains a secret. The check loses that
-// response. Neither the same process nor one that takes over may then create a second resource. Both must return an error that identifies
-// the existing resource.
+// checkOnce tests a create that must not be retried, because its response contains a secret. It runs instead of the usual retry checks. It
+// drops the response to the create, and then tries again, first as the same process and then as one that takes over. Neither attempt may
+// create a second resource. Both must return an error that identifies the existing one.
 func (l *life) checkOnce() error {
 	l.wire.Reset()
 	l.wire.Lose = func(_ int, operation string) (error, bool) {

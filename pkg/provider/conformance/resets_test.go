@@ -88,7 +88,8 @@ func TestTheEvidenceNamesSourcesAndProperties(t *testing.T) {
 	}
 }
 
-// A source must be more specific than the root of a repository, so that a reader can verify the fact.
+// Package resourcetype links each fact about a resource type to a source. The link must be more specific than the root of a repository, so
+// that a reader can verify the fact.
 func TestTheEvidenceSaysWhatWasComparedAndWhere(t *testing.T) {
 	specific := regexp.MustCompile(`^https://github.com/[^/]+/[^/]+/(blob|tree|issues|pull)/.+`)
 	for facts := range resourcetype.All() {
@@ -103,7 +104,8 @@ func TestTheEvidenceSaysWhatWasComparedAndWhere(t *testing.T) {
 	}
 }
 
-// typesWithRemovals returns the types that have rules for removed settings, sorted.
+// typesWithRemovals returns the sorted names of the resource types for which package resourcetype says what happens when a property is
+// removed from the template.
 func typesWithRemovals() (names []string) {
 	for facts := range resourcetype.All() {
 		if facts.Removals != nil {

@@ -87,12 +87,13 @@ func (l *life) shapeOf(endpoint string) (shape, error) {
 	return s, l.remove(r)
 }
 
-// word is a string that varies between runs, and the placeholder that replaces it.
+// word pairs a string that differs between test runs, such as the stack's name, with the placeholder that replaces it, such as "{stack}".
 type word struct{ text, placeholder string }
 
 type words []word
 
-// words returns the known strings that vary between runs.
+// words returns the strings that are known to differ between test runs, such as the account and the stack's name, each with its
+// placeholder.
 func (l *life) words(endpoint string) words {
 	stack := "Conf" + l.seed
 	out := words{
@@ -115,7 +116,8 @@ func (l *life) words(endpoint string) words {
 	return out
 }
 
-// sort orders the words by descending length, and equal words by placeholder. It drops short words, which could match by chance.
+// sort puts the longest strings first, and orders equal strings by their placeholder. It drops strings of fewer than five bytes, which
+// could match by chance.
 func (w *words) sort() {
 	*w = slices.DeleteFunc(*w, func(e word) bool { return len(e.text) < 5 })
 	slices.SortStableFunc(*w, func(a, b word) int {
@@ -155,7 +157,8 @@ var generatedPatterns = []struct {
 
 // text replaces the varying parts of a string with placeholders.
 func (w words) text(s string) string {
-	// Each match gets a temporary marker first, so that later patterns don't match its placeholder.
+	// Replace each match with a temporary marker first, and insert the placeholders only at the end. Otherwise a later pattern could match
+	// the text of a placeholder.
 	var found []string
 	keep := func(placeholder string) string {
 		found = append(found, placeholder)

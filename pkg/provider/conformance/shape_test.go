@@ -45,7 +45,7 @@ func sandboxLab(t *testing.T) *lab {
 		open:  func(typeName string) provider.Provider { return all[typeName] },
 	}
 	l.plain = map[string]func(map[string]any) (string, func() error, error){
-		// The sandbox does not simulate S3 objects.
+		// The simulated AWS has no S3 objects, so this function creates nothing and only returns the bucket's name.
 		"Archive": func(properties map[string]any) (string, func() error, error) {
 			return direct.Text(properties["BucketName"]), func() error { return nil }, nil
 		},
@@ -72,8 +72,8 @@ func sandboxLab(t *testing.T) *lab {
 	return l
 }
 
-// implied lists, by type, the properties that a test case may omit from a dependency. In an emulator, the function that creates the
-// dependency (lab.plain) sets them itself.
+// implied has, by resource type, required properties that a test case may leave out when it declares a resource that it depends on. Against
+// an emulator, the function that creates that resource (lab.plain) supplies the values itself.
 var implied = map[string]map[string]any{
 	"AWS::ApiGatewayV2::Authorizer": {"AuthorizerType": "REQUEST", "Name": "implied"},
 	"AWS::EC2::PrefixList":          {"AddressFamily": "IPv4", "PrefixListName": "implied"},

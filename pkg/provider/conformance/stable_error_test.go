@@ -9,12 +9,17 @@ import (
 
 // unstable matches the parts of an error that stableError removes. The text of the capturing group is kept.
 var unstable = regexp.MustCompile(strings.Join([]string{
-	`^(?:after )?call \d+: `, // The call number depends on how many times the provider has polled.
-	`(should be \d+): .*`,    // Drop the list of IDs that follows the expected count.
+	// Drop a prefix such as "after call 2: ". The number depends on how many times the provider has polled.
+	`^(?:after )?call \d+: `,
+	// Drop the list of IDs from a message such as "there are 2 where there should be 1: id1, id2".
+	`(should be \d+): .*`,
 	` \(the calls: .*`,
-	`, want .*`, // The test case already records the desired value.
+	// Drop the expected value from a message such as `reads "a", want "b"`. The test case already has that value.
+	`, want .*`,
 	`operation error |https response error `,
-	`, RequestID: (?:, .*|[^,]*)`, // A response without a request ID is an error page, and the remaining text is a parse error.
+	// Drop the request ID. If it is empty, the response was an error page. The rest of the text is then only a parse error, so drop that
+	// too.
+	`, RequestID: (?:, .*|[^,]*)`,
 }, "|"))
 
 // generated matches the values that differ in each run.
@@ -34,7 +39,8 @@ func stableError(err error) string {
 	return generated.ReplaceAllString(unstable.ReplaceAllString(line, "$1"), "*")
 }
 
-// expectedError is used in the recorded result of a check that is expected to fail. It separates the reason from the error text.
+// expectedError is the separator in the recorded result of a check that is expected to fail. The reason for the failure precedes it, and
+// the error text follows it.
 const expectedError = ". The expected error is "
 
 func TestAStableErrorKeepsTheCauseAndNoGeneratedValue(t *testing.T) {

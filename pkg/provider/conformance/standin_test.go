@@ -81,7 +81,8 @@ func checkStandInShape(t *testing.T, c Case) {
 	}
 }
 
-// standInLife prepares a case whose providers call a fake service. Dependencies of other types are represented only by an ID.
+// standInLife returns a fixture that runs a test case against a fake AWS service instead of an emulator. If the case depends on a resource
+// that the fake does not cover, that resource gets only an ID and is not created.
 func standInLife(t *testing.T, c Case) (*life, *sdkcalls.StandIn) {
 	t.Helper()
 	service := new(sdkcalls.StandIn)

@@ -80,26 +80,32 @@ const (
 	defaultTimeout = time.Hour
 	// readyTimeout is how long the function may take to become ready.
 	readyTimeout = 10 * time.Minute
-	// defaultInvokeWait is the default of Provider.Attend. Most handlers finish within this time. The wait does not slow the deploy down,
-	// because the engine always gives operations that start together at least this much time.
+	// defaultInvokeWait is how long the provider waits for a handler's Lambda invocation to return, unless Provider.Attend is set. Most
+	// handlers finish within this time. The wait does not slow the deploy down, because the deploy engine always allows at least this long
+	// for a batch of operations that start together.
 	defaultInvokeWait = 5 * time.Second
 )
 
-// phase says what the operation is waiting for.
+// phase says what an operation on a custom resource is waiting for: the handler's Lambda function to become ready, or the handler's
+// response.
 type phase string
 
 const (
-	phaseReady    phase = "ready"    // the function is being created or updated
-	phaseResponse phase = "response" // the request was delivered, and the response is pending
+	// phaseReady means that the handler's Lambda function can't be invoked yet, because it is being created or updated.
+	phaseReady phase = "ready"
+	// phaseResponse means that the request was delivered to the handler, which has not responded yet.
+	phaseResponse phase = "response"
 )
 
 // handle is the saved progress of an operation, from which Poll continues. It does not store the request for the handler, because Poll can
 // rebuild that request.
 type handle struct {
-	Request string    `json:"request"` // the RequestType sent to the handler: Create, Update or Delete
-	Phase   phase     `json:"phase"`
-	Since   time.Time `json:"since"` // when the current phase began
-	Polls   int       `json:"polls,omitempty"`
+	// Request is the RequestType that is sent to the handler: Create, Update or Delete.
+	Request string `json:"request"`
+	Phase   phase  `json:"phase"`
+	// Since is when the current phase began.
+	Since time.Time `json:"since"`
+	Polls int       `json:"polls,omitempty"`
 	// Until is when the response URL expires, or zero if that is unknown.
 	Until time.Time `json:"until,omitzero"`
 }
@@ -175,12 +181,13 @@ func unlessDeleted(req provider.Request, progress provider.Progress, err error) 
 	return provider.Progress{Done: true, Skipped: fmt.Sprintf("its handler has not deleted it: %v (handler: %v)", err, req.Previous[serviceToken])}, nil
 }
 
-// RequestID derives the request ID from a token. It is a UUID, as in CloudFormation.
+// RequestID returns the RequestId to send to a custom resource's handler. It is derived from the operation's idempotency token, and is a
+// UUID, as in CloudFormation.
 func RequestID(token string) string {
 	return uuid.NewSHA1(uuid.NameSpaceURL, []byte("slipway:custom-resource:"+token)).String()
 }
 
-// ResponsesPrefix is the key prefix of responses.
+// ResponsesPrefix is the S3 key prefix under which custom resource handlers upload their responses.
 const ResponsesPrefix = layout.ResponsesPrefix
 
 // responseKey returns the key of the object that holds the response.
