@@ -209,7 +209,7 @@ func (c *checker) findInMap(arg any, path string) {
 	}
 }
 
-// target checks that the target of a reference is valid.
+// target checks the name that a Ref, Fn::GetAtt or Fn::Sub refers to. It must be a resource, a parameter or a pseudo parameter.
 func (c *checker) target(target, attribute, path string) {
 	t := c.v.t
 	if IsPseudo(target) {

@@ -21,13 +21,13 @@ type Deployed struct {
 // DeleteEdge says that the resource in the field First must be deleted before the one in the field Then. Both fields are logical IDs.
 type DeleteEdge struct{ First, Then string }
 
-// DeleteEdges returns the deletion order that AWS requires in addition to the dependencies in the state. For example, a VPC is deleted
-// after its contents, and an internet gateway is deleted after the NAT gateways of its VPC. A security group is deleted after the functions
-// that use it, and an alarm is deleted after the composite alarms that refer to it.
+// DeleteEdges returns pairs of resources that AWS requires to be deleted in a certain order, beyond the dependencies in the stack's state.
+// For example, a VPC is deleted after its contents, and an internet gateway is deleted after the NAT gateways of its VPC. A security group
+// is deleted after the Lambda functions that use it, and an alarm is deleted after the composite alarms that refer to it.
 //
-// It orders two resources only if they are related, whereas the tool cdkd also orders unrelated ones. Two resources are related if one
-// depends on the other, or has the other's physical ID in a property. For gateways it is enough that both belong to the same VPC. The edges
-// are sorted. They are computed from the state alone, so no template is needed.
+// It orders two resources only if they are related. (cdkd, another CDK deploy tool, also orders unrelated ones.) Two resources are related
+// if one depends on the other, or has the other's physical ID in a property. For gateways it is enough that both belong to the same VPC.
+// The result is sorted. It is computed from the state alone, so no template is needed.
 func DeleteEdges(records map[string]Deployed) []DeleteEdge {
 	d := &deletion{deployed: records, byType: map[string][]string{}}
 	d.index()
@@ -135,7 +135,8 @@ func (d *deletion) related(first, then string) bool {
 	if d.refers[first][then] || d.refers[then][first] {
 		return true
 	}
-	// A gateway serves a whole VPC, so other gateways don't refer to it. They count as related if they belong to the same VPC.
+	// A resource such as an internet gateway serves a whole VPC, so the resources that rely on it don't refer to it. Treat the two
+	// resources as related if they belong to the same VPC.
 	if resourcetype.Of(d.deployed[then].Type).Network.ServesWholeVPC {
 		for vpc := range d.networks[first] {
 			if then == vpc || d.networks[then][vpc] {

@@ -6,7 +6,8 @@ import (
 	"github.com/slipway-cdk/slipway/internal/model/resourcetype"
 )
 
-// Live reports whether a resource exists under the evaluated conditions.
+// Live reports whether the template has a resource with this logical ID, and the resource's Condition, if any, is true. The conditions map
+// holds the value of each condition.
 func (t *Template) Live(id string, conditions map[string]bool) bool {
 	r := t.Resources[id]
 	return r != nil && (r.Condition == "" || conditions[r.Condition])
@@ -47,11 +48,11 @@ type DependencyOption func(*dependencyOptions)
 
 type dependencyOptions struct{ relaxVPCRoutes bool }
 
-// RelaxVPCRoutes makes roles, policies and Lambda functions ignore DependsOn entries that point to routes or route table associations. The
-// CDK adds such entries to every resource in a VPC, so that nothing runs before the network is reachable. But roles, policies and functions
-// don't use the network during creation, and waiting for a NAT gateway takes minutes.
+// RelaxVPCRoutes makes IAM roles, policies and Lambda functions ignore DependsOn entries that point to routes or route table associations.
+// The CDK adds such entries to every resource in a VPC, so that nothing runs before the network is reachable. But these three kinds of
+// resource don't use the network while they are created, and waiting for a NAT gateway takes minutes.
 //
-// If the resource also refers to the route, as with Ref, the dependency is kept. The tool cdkd differs in this.
+// If the resource also refers to the route, for example with Ref, the dependency is kept. cdkd, another CDK deploy tool, does not keep it.
 func RelaxVPCRoutes() DependencyOption {
 	return func(o *dependencyOptions) { o.relaxVPCRoutes = true }
 }

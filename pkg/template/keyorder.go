@@ -11,7 +11,8 @@ import (
 // ignores the entry, because its Go type is not one that JSON decodes to.
 type keyOrder []string
 
-// orderKey is the map key of the keyOrder entry. decode rejects a template that uses this key.
+// orderKey is the key of a hidden entry in a JSON object inside Fn::ToJsonString. That entry remembers the order of the object's real keys.
+// A template that uses this key itself is rejected.
 const orderKey = "\x00order"
 
 // Keys lists the keys of an object of a template: in the template's order inside of Fn::ToJsonString, sorted elsewhere.
@@ -22,16 +23,18 @@ func Keys(m map[string]any) []string {
 	return slices.Sorted(maps.Keys(m))
 }
 
-// KeepOrder preserves the key order of an object inside Fn::ToJsonString. made is a new object that was derived from the object from, and
-// keys lists its keys in order. KeepOrder does nothing unless from has a recorded key order. The caller must not modify keys afterwards.
+// KeepOrder records the key order of a new JSON object that the caller has built from another one inside Fn::ToJsonString. The parameter
+// "made" is the new object, keys lists its keys in order, and "from" is the original. KeepOrder does nothing unless the original has a
+// recorded key order. The caller must not modify keys afterwards.
 func KeepOrder(made, from map[string]any, keys []string) {
 	if _, ordered := from[orderKey]; ordered && !isFunction(keys) {
 		made[orderKey] = keyOrder(keys)
 	}
 }
 
-// isFunction reports whether an object with these keys is an intrinsic function. Such an object must have exactly one key, so the extra
-// entry that records key order must not be added to it. Fn::ForEach does not count as a function, because it expands to any number of keys.
+// isFunction reports whether a JSON object with these keys is an intrinsic function, such as {"Ref": …}. Slipway adds a hidden entry to
+// some objects to remember their key order. It must not add one to an intrinsic function, which needs to have exactly one key. Fn::ForEach
+// does not count here, because it expands to any number of keys.
 func isFunction(keys []string) bool {
 	return len(keys) == 1 && (keys[0] == "Ref" || strings.HasPrefix(keys[0], "Fn::") && !strings.HasPrefix(keys[0], LoopPrefix))
 }

@@ -114,12 +114,12 @@ func (t *Template) HasLanguageExtensions() bool {
 type parser struct {
 	doc   *document
 	diags diag.Diagnostics
-	// raw is true if the template uses AWS::LanguageExtensions and has not been expanded yet. The parser then skips Fn::ForEach loops, and
-	// functions in places that need a literal, instead of rejecting them.
+	// raw is true if the template uses AWS::LanguageExtensions and that transform has not been applied yet. The parser then skips two
+	// things that it would otherwise reject: Fn::ForEach loops, and intrinsic functions in places that need a literal, such as DependsOn.
 	raw bool
 }
 
-// skips reports whether a key is an unexpanded loop or a macro.
+// skips reports whether the parser should skip a key: an Fn::Transform, or an Fn::ForEach loop that has not been expanded yet.
 func (p *parser) skips(key string) bool {
 	return key == "Fn::Transform" || (p.raw && strings.HasPrefix(key, LoopPrefix))
 }

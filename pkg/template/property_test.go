@@ -135,8 +135,8 @@ func TestNoEdgeIsLostWhenLogicalIDsAreRenamed(t *testing.T) {
 		want := edges(before, func(id string) string { return names[id] })
 		got := edges(after, func(id string) string { return id })
 		for e := range want {
-			// Don't compare the dependencies that Slipway adds itself. It skips such a dependency if it would create a cycle, so the result
-			// depends on the order in which they are added.
+			// Don't compare the implicit dependencies, which Slipway adds on its own. Slipway leaves one out if it would create a cycle.
+			// Which one is left out depends on the order of the logical IDs, and the renaming changes that order.
 			if e.Kind != string(template.RefImplicit) && got[e] != want[e] {
 				t.Fatalf("the edge %v was there %d times, and is there %d times", e, want[e], got[e])
 			}

@@ -111,7 +111,8 @@ func (w *walker) intrinsic(name string, arg any, path string) {
 		if target, attribute, ok := GetAttTarget(arg); ok {
 			text, _ := attribute.(string)
 			w.found(target, text, RefGetAtt, path)
-			w.value(attribute, path) // the attribute's name may be computed
+			// The attribute name in an Fn::GetAtt may itself be an intrinsic function, so search it for references too.
+			w.value(attribute, path)
 			return
 		}
 	case "Fn::ValueOf":

@@ -42,8 +42,9 @@ func TestDependsOnRoutesIsDroppedOnlyOnRequest(t *testing.T) {
 		t.Errorf("by default (-want +got):\n%s", diff)
 	}
 	relaxed := map[string][]string{
-		"Role": {"Queue"}, "Function": {"Route"}, // the function also refers to the route, so that dependency is kept
-		"Instance": {"Route", "Association"}, "Custom": {"Route"}, // other types keep their dependencies on routes
+		// The Lambda function also refers to the route in its properties, so it keeps that dependency.
+		"Role": {"Queue"}, "Function": {"Route"},
+		"Instance": {"Route", "Association"}, "Custom": {"Route"}, // only roles, policies and Lambda functions stop waiting for routes
 	}
 	if diff := cmp.Diff(relaxed, targets(template.Dependencies(tmpl, nil, template.RelaxVPCRoutes()))); diff != "" {
 		t.Errorf("relaxed (-want +got):\n%s", diff)

@@ -57,7 +57,8 @@ type Resource struct {
 	UpdatePolicy        any
 	CreationPolicy      any
 	Metadata            map[string]any
-	// Extra holds the attributes that CloudFormation does not define; Validate refuses them.
+	// Extra holds the resource's top-level keys that CloudFormation does not define, such as a misspelled "Propertes". Validate rejects
+	// them.
 	Extra map[string]any
 }
 

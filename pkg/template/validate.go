@@ -40,7 +40,8 @@ func (v *validator) loops() {
 	}
 }
 
-// section is the part of a template that contains a value. It determines which functions are allowed.
+// section says which part of a template contains a value, such as Resources or Outputs. That determines which intrinsic functions the value
+// may use.
 type section int
 
 const (
@@ -76,8 +77,9 @@ func (v *validator) resource(r *Resource) {
 	}
 	c := checker{v: v, id: id, section: inResources}
 	for _, name := range slices.Sorted(maps.Keys(r.Properties)) {
-		// CloudFormation rejects a null property. Nested nulls are not checked here. They may be valid inside a JSON document, such as a state
-		// machine definition, and only the type's schema shows where such documents are.
+		// CloudFormation rejects a top-level property whose value is null. A null further inside is not checked here. It may be valid if it
+		// is in a free-form JSON document, such as a state machine definition, and only the resource type's schema says which properties
+		// those are.
 		if r.Properties[name] == nil {
 			v.add(id, "Properties."+name, "null is not allowed here", "a property without a value is left out", "Remove the property, or use AWS::NoValue.")
 		}
@@ -95,7 +97,8 @@ func (v *validator) resource(r *Resource) {
 		if name == "UpdateReplacePolicy" {
 			p = r.UpdateReplacePolicy
 		}
-		c.value(p, name) // CloudFormation accepts functions here even without AWS::LanguageExtensions
+		// CloudFormation accepts intrinsic functions in DeletionPolicy and UpdateReplacePolicy, even without AWS::LanguageExtensions.
+		c.value(p, name)
 	}
 }
 

@@ -59,8 +59,8 @@ type yamlWriter struct {
 	aliases, aliased int
 }
 
-// maxAliased is the maximum number of values that the YAML aliases of a template may expand to. The size limit limits.Template is not
-// enough, because many short values would exhaust memory long before their text reached that size.
+// maxAliased is the maximum number of values that the YAML aliases of a template may expand to. The limit on a template's size in bytes
+// (limits.Template) is not enough. A huge number of very short values would exhaust memory long before their text reached that size.
 const maxAliased = limits.Value / budget.PerValue
 
 func nodeError(n *yaml.Node, why, next string) error {
@@ -75,7 +75,7 @@ func (w *yamlWriter) value(n *yaml.Node, depth int) error {
 	case depth > limits.Depth:
 		return nodeError(n, fmt.Sprintf("it nests deeper than %d levels", limits.Depth), "")
 	case w.out.Len() > limits.Template:
-		// A few nested aliases can expand to an arbitrary amount of text.
+		// Limit the size of the output, because a few YAML aliases that refer to each other can expand to an enormous amount of text.
 		return nodeError(n, fmt.Sprintf("with its aliases written out it has more than %d bytes", limits.Template), "")
 	case w.aliased > maxAliased:
 		return nodeError(n, fmt.Sprintf("its aliases stand for more than %d values", maxAliased), "Look for aliases that repeat other aliases.")
@@ -99,7 +99,7 @@ func shortForms() []string {
 	return names
 }
 
-// function writes a short-form function in its full form.
+// function converts the YAML short form of an intrinsic function to JSON. For example, "!Ref X" becomes {"Ref": "X"}.
 func (w *yamlWriter) function(n *yaml.Node, name string, depth int) error {
 	if known := shortForms(); !slices.Contains(known, name) {
 		why := "there is no function !" + name
@@ -121,7 +121,8 @@ func (w *yamlWriter) function(n *yaml.Node, name string, depth int) error {
 	case n.Kind == yaml.ScalarNode && name == "Fn::GetAtt" && dotted:
 		err = w.writer.value([]string{resource, attribute})
 	case n.Kind == yaml.ScalarNode:
-		// In "!Ref 123", the function's name takes the place of the YAML tag that gives the scalar's type. The scalar is therefore a string.
+		// In "!Ref 123", YAML sees !Ref as the tag that gives the scalar's data type, so nothing marks 123 as a number. Write the argument
+		// as a string.
 		err = w.writer.value(n.Value)
 	default:
 		err = w.plain(n, depth+1)
@@ -221,7 +222,7 @@ func (w *yamlWriter) scalar(n *yaml.Node) error {
 		return nil
 	case "!!str":
 		if n.Style == 0 {
-			// https://yaml.org/type/bool.html
+			// YAML 1.1 also reads unquoted words such as "yes" and "on" as booleans (https://yaml.org/type/bool.html).
 			switch n.Value {
 			case "yes", "Yes", "YES", "on", "On", "ON":
 				w.out.WriteString("true")

@@ -69,17 +69,17 @@ type Objects interface {
 	HeadObject(context.Context, *s3.HeadObjectInput, ...func(*s3.Options)) (*s3.HeadObjectOutput, error)
 }
 
-// Executions starts executions.
+// Executions is the part of the Step Functions client that the trigger calls.
 type Executions interface {
 	StartExecution(context.Context, *sfn.StartExecutionInput, ...func(*sfn.Options)) (*sfn.StartExecutionOutput, error)
 }
 
-// Trigger starts the deployments of one control plane.
+// Trigger starts a deploy on a control plane (Slipway's deploy service) whenever a cloud assembly is uploaded under certain S3 prefixes.
 type Trigger struct {
 	Objects    Objects
 	Executions Executions
-	// Notices is the state bucket. The trigger stores a small object there, called a notice, for each upload that starts a deploy. The run
-	// accepts such an upload only if its notice exists.
+	// Notices is the state bucket. For each uploaded archive that starts a deploy, the trigger writes a small object there, called a
+	// notice. The deploy checks for this notice, and rejects an archive that has none.
 	Notices objectstore.Store
 	// Bucket is the name of the uploads bucket, and Account is the account that owns it. Machine is the ARN of the state machine that
 	// executes runs.
@@ -88,7 +88,7 @@ type Trigger struct {
 	Logger                   *slog.Logger
 }
 
-// Started is the function's response.
+// Started is the response of the trigger's Lambda function. It identifies the deploy that was started, or says why none was.
 type Started struct {
 	RunID     string `json:"runId,omitempty"`
 	Execution string `json:"execution,omitempty"`
@@ -96,8 +96,8 @@ type Started struct {
 	Ignored string `json:"ignored,omitempty"`
 }
 
-// Handle starts the run for one event. An invalid event also starts a run, which fails with an explanation, because the uploader is waiting
-// for a result. If Handle returns an error, the event is delivered again.
+// Handle starts a deploy for one EventBridge event about an uploaded archive. It starts one even if the event is invalid. That deploy fails
+// with an explanation, which the uploader is waiting for. If Handle returns an error, the event is delivered again.
 func (t *Trigger) Handle(ctx context.Context, payload []byte) (Started, error) {
 	x, ignored, err := t.execution(ctx, payload)
 	if err != nil {
@@ -126,7 +126,8 @@ func (t *Trigger) Handle(ctx context.Context, payload []byte) (Started, error) {
 	return Started{RunID: x.RunID, Execution: name}, nil
 }
 
-// announce stores a notice in the state bucket, which records that an archive was uploaded to an inbox.
+// announce writes a small object to the state bucket that says who uploaded an archive to an inbox (an S3 prefix where every upload starts
+// a deploy). The deploy accepts the archive only if that object exists.
 func (t *Trigger) announce(ctx context.Context, x execution.Upload, payload []byte) error {
 	var e Event
 	if t.Notices == nil || !strings.HasPrefix(x.Upload.Key, layout.InboxPrefix) || json.Unmarshal(payload, &e) != nil {
@@ -137,13 +138,14 @@ func (t *Trigger) announce(ctx context.Context, x execution.Upload, payload []by
 	}})
 }
 
-// execution returns the execution to start for an event, or the reason for ignoring the event.
+// execution returns the Step Functions execution to start for an EventBridge event, or the reason for ignoring the event.
 func (t *Trigger) execution(ctx context.Context, payload []byte) (x execution.Upload, ignored string, err error) {
 	var e Event
 	x.Command = runlog.CommandDeploy
 	if err := json.Unmarshal(payload, &e); err != nil || e.Detail.Object.Key == "" || e.Detail.Bucket.Name != t.Bucket || !strings.HasPrefix(e.Detail.Object.Key, layout.InboxPrefix) {
-		// The event is invalid, so start a run that will fail and explain why. Pass on the key only if the object is in this bucket. That is
-		// safe, because the run rejects any key outside an inbox (a prefix for uploads that start deploys).
+		// The event is invalid, so start a deploy that will fail and explain why. Give that deploy the S3 key only if the object is in the
+		// expected bucket. This can't deploy an unintended object, because the deploy rejects any key outside the prefixes for automatic
+		// deploys (the inboxes).
 		if e.Detail.Bucket.Name == t.Bucket && !strings.HasPrefix(e.Detail.Object.Key, layout.UploadsPrefix) {
 			x.Upload.Key = clip(e.Detail.Object.Key)
 		}
@@ -175,9 +177,11 @@ func unversioned(e Event) string {
 	return e.Detail.Object.ETag + e.Detail.Object.Sequencer
 }
 
-// created returns when the object was uploaded. The run ID is derived from this time, so it must be the same for duplicate events. Their
-// own timestamps can differ, so created reads the object's timestamp from S3. If S3 is unavailable, it returns an error so that the event
-// is redelivered. It falls back to the event's timestamp only if the object is gone or access is denied.
+// created returns when the S3 object was uploaded. The ID of the deploy is derived from this time, so it must be the same if EventBridge
+// delivers the event twice. Duplicate events can have different timestamps, so created reads the object's timestamp from S3.
+//
+// If S3 is unavailable, it returns an error so that the event is delivered again. It uses the event's timestamp only if the object is gone
+// or access is denied.
 func (t *Trigger) created(ctx context.Context, e Event) (time.Time, error) {
 	in := &s3.HeadObjectInput{Bucket: &t.Bucket, Key: &e.Detail.Object.Key, ExpectedBucketOwner: &t.Account}
 	if e.Detail.Object.VersionID != "" {

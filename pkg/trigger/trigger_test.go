@@ -116,8 +116,8 @@ func TestADeletedObjectStillStartsARunThatReportsIt(t *testing.T) {
 	}
 }
 
-// If S3 fails temporarily, the trigger must not use the event's timestamp instead of the object's. The run ID would differ, so the upload
-// could start a second run.
+// The ID of a deploy is derived from the time of the upload, which the trigger reads from S3. If S3 fails temporarily, the trigger must
+// return an error and not use the event's own timestamp. That would give a different ID, so one upload could start two deploys.
 func TestATransientS3ErrorCausesARedelivery(t *testing.T) {
 	for _, err := range []error{errors.New("connection reset"), &smithy.GenericAPIError{Code: "SlowDown"}, &smithy.GenericAPIError{Code: "InternalError"}} {
 		f := &fakes{headErr: err}

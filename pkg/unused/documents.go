@@ -27,25 +27,27 @@ var runID = lazy.Regexp(`[0-9]{8}T[0-9]{9}Z-[0-9a-f]{8}`)
 // are set.
 type document struct {
 	etag string
-	// names lists the assets that the document mentions. It is limited to assets that are candidates for deletion. runs lists the run IDs
-	// that the document mentions.
+	// names lists the assets that this file mentions, but only those that are candidates for deletion. runs lists the IDs of the runs (past
+	// commands, such as deploys) that this file mentions.
 	names, runs []string
 
-	// digest is the digest of a state, or "" if the state can't be read.
+	// digest is a hash of the content if this file is a stack's state. It is "" if that state can't be read.
 	digest string
-	// leftovers is true if the document lists resources that have left the template but still exist, because they were retained or await
-	// deletion. live is true for a state that has any resources, including such leftovers.
+	// leftovers is true if this file lists resources that are no longer in the template but still exist in AWS, because they were retained
+	// or await deletion. live is true if this file is a stack's state and lists any resources at all, including such ones.
 	live, leftovers bool
 
 	assets   *state.AssetUse
 	retained state.RetainedAssets
-	// planned lists the stacks of a saved plan. It is set only if the document is the request of the run that created the plan.
+	// planned lists the stacks of a saved deployment plan. It is set only if this S3 object is the stored request of the command that
+	// created that plan.
 	planned []request.Stack
-	// written is when a state or a request was written, by the clock of its writer.
+	// written is when a state file or a stored request was written, according to the clock of the machine that wrote it.
 	written time.Time
 }
 
-// bucket reads the documents of a state bucket. It reads each version of a document only once.
+// bucket reads the files in a state bucket that can refer to assets. It caches what it has read, and reads a file again only if it has
+// changed.
 type bucket struct {
 	objects    objectstore.Store
 	candidates assetname.Set
@@ -85,8 +87,8 @@ func (b bucket) read(ctx context.Context, infos []objectstore.Info) error {
 	return group.Wait()
 }
 
-// parse extracts a document from an object. It returns no error if a stack's state or its sidecar (the file that lists its assets) is
-// unreadable. The stack's assets are then treated as unknown (see Found.Unrecorded).
+// parse extracts the references to assets from one S3 object of the state bucket. If a stack's state or its sidecar (the file that lists
+// its assets) is unreadable, parse returns no error. The stack's assets are then treated as unknown (see Found.Unrecorded).
 func (b bucket) parse(key string, object objectstore.Object) (d *document, err error) {
 	d = &document{etag: object.ETag}
 	switch layout.Lookup(key) {

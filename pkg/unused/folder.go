@@ -9,7 +9,8 @@ import (
 	"strings"
 )
 
-// Folder is the asset storage of a simulated account. asset.LocalBucket stores files in it, and image.Folder stores images under _images.
+// Folder is a local directory that stands in for the asset bucket and repository of a simulated AWS account. asset.LocalBucket writes file
+// assets to it, and image.Folder writes container images to its _images subdirectory.
 type Folder struct{ Dir string }
 
 var _ Storage = Folder{}
