@@ -27,10 +27,10 @@ const (
 	KindNumber  PropertyKind = "number"
 	KindBoolean PropertyKind = "boolean"
 	KindJSON    PropertyKind = "json" // any JSON value
-	KindList    PropertyKind = "list" // Elem describes the items
-	KindMap     PropertyKind = "map"  // string keys; Elem describes the values
+	KindList    PropertyKind = "list" // a JSON array; Property.Elem is the schema of its items
+	KindMap     PropertyKind = "map"  // a JSON object with arbitrary keys; Property.Elem is the schema of its values
 	KindObject  PropertyKind = "object"
-	KindUnion   PropertyKind = "union" // any of Alternatives
+	KindUnion   PropertyKind = "union" // a value that matches any of the schemas in Property.Alternatives
 )
 
 // Property describes one property or nested value.
@@ -52,7 +52,8 @@ type Property struct {
 	Unordered bool `json:"u,omitempty"`
 	// RelationType is the resource type that the value refers to, such as "AWS::KMS::Key". It is set only if the registry names it.
 	RelationType string `json:"rt,omitempty"`
-	// RelationProperty is the property of that resource that the value holds, such as "Arn". It also comes from the registry.
+	// RelationProperty says which property of the resource named by RelationType the value holds, such as the "Arn" of a KMS key. It comes
+	// from the CloudFormation registry.
 	RelationProperty string `json:"rp,omitempty"`
 }
 
@@ -77,7 +78,7 @@ type Type struct {
 	PropertiesReadable bool `json:"pr,omitempty"`
 	// PrimaryIdentifier lists the paths whose values, joined with "|", are Cloud Control's identifier.
 	PrimaryIdentifier []string `json:"pi,omitempty"`
-	// AdditionalIdentifiers are other paths that identify a resource.
+	// AdditionalIdentifiers lists the alternatives to PrimaryIdentifier. Each is a list of property paths whose values identify a resource.
 	AdditionalIdentifiers [][]string `json:"ai,omitempty"`
 	// RefProperty is the property or attribute whose value Ref returns. If it is "Id" and the type has no such attribute, Ref returns the
 	// physical ID. It is empty if Ref returns several values; see RefIdentifier.

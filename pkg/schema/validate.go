@@ -88,7 +88,7 @@ func (v *validator) reportEnum(path []string, allowed []string, suggestion strin
 	v.problems[len(v.problems)-1].Doubtful = isOpenEnum(path)
 }
 
-// isOpenEnum guesses from a property's name whether AWS often adds values to its enumeration.
+// isOpenEnum guesses from a property's name whether AWS often adds to its allowed values, as it does for Runtime and InstanceType.
 func isOpenEnum(path []string) bool {
 	for _, name := range slices.Backward(path) {
 		if _, err := strconv.Atoi(name); err == nil {
@@ -121,7 +121,8 @@ func (v *validator) object(def *Definition, value map[string]any, path []string)
 		case p != nil:
 			v.value(p, value[name], at)
 		case def.Open || name == "Fn::Transform" || strings.HasPrefix(name, "Fn::ForEach::"):
-			// Accept the key. Fn::Transform and Fn::ForEach appear among the properties, but are not properties themselves.
+			// Accept the key. Either the object allows unknown properties, or the key is Fn::Transform or Fn::ForEach, which are not
+			// properties.
 		case len(path) == 0 && slices.Contains(v.t.ReadOnly, name):
 			v.report(at, ProblemReadOnly, "", "%s is set by AWS and can't be given", name)
 		default:

@@ -7,9 +7,9 @@ import (
 	"github.com/slipway-cdk/slipway/internal/model/layout"
 )
 
-// Filled returns the IDs of the top-level runs that still have secrets in the vault. It considers only run IDs that start with ids. A run
-// ID starts with the time at which the run was requested, so the prefix selects a period. Keep the period short, because Filled lists every
-// object of the matching runs.
+// Filled returns the IDs of the commands (top-level runs) whose encrypted secrets have not been deleted yet. It considers only run IDs that
+// have the prefix ids. A run ID starts with the time of the request, so the prefix selects a period. Keep the period short, because Filled
+// lists every object of the matching runs.
 func (v *Vault) Filled(ctx context.Context, ids string) ([]string, error) {
 	infos, err := v.Objects.List(ctx, layout.Secret.Prefix()+ids)
 	if err != nil {

@@ -9,7 +9,8 @@ import (
 // the plain text.
 type Hidden struct{ value any }
 
-// Hide returns v with some of its scalars wrapped in Hidden. It wraps those for which hold returns true.
+// Hide returns a copy of the JSON value v in which each scalar for which hold returns true is wrapped in Hidden, so that it prints as
+// "***".
 func Hide(v any, hold func(leaf any) bool) any {
 	return Leaves(v, func(leaf any) any {
 		if hold(leaf) {

@@ -103,8 +103,8 @@ func (k *KMS) loadDigestKey(ctx context.Context) ([]byte, error) {
 	if !foreignKey(err) {
 		return key, err
 	}
-	// The error may be transient, because KMS briefly denies access to a newly created role. To rule that out, check that this control plane
-	// can use its own KMS key, and then retry. Only a second failure shows that another KMS key encrypted the digest key.
+	// KMS would not decrypt the stored HMAC key. Either a different KMS key encrypted it, or this role is so new that KMS still denies it
+	// access. To rule out the second cause, encrypt and decrypt a data key with k.KeyID, and then try the stored HMAC key again.
 	_, wrapped, err := k.dataKey(ctx, digestKeyObject)
 	if err == nil {
 		_, err = k.unwrap(ctx, wrapped, digestKeyObject)
@@ -124,8 +124,8 @@ func foreignKey(err error) bool {
 	return errors.Is(err, ErrSealed) || slices.Contains([]string{"IncorrectKeyException", "AccessDeniedException"}, awscall.Code(err))
 }
 
-// digestKeyAt reads the digest key from an object, and creates the key if it is missing. If two processes create a key at once, the first
-// write wins.
+// digestKeyAt reads and decrypts the HMAC key that is stored in the named S3 object. If the object is missing, it creates a new HMAC key.
+// If two processes do so at once, both use the one that was written first.
 func (k *KMS) digestKeyAt(ctx context.Context, object string) ([]byte, error) {
 	obj, err := k.Objects.Get(ctx, object)
 	if errors.Is(err, objectstore.ErrNotFound) {

@@ -14,31 +14,32 @@ import (
 type Scope struct {
 	// Secret reports whether a parameter or attribute is secret. name is "Name" for a parameter, and "LogicalID.Attribute" for an attribute.
 	Secret func(name string) bool
-	// Conditions are the evaluated conditions: only the chosen branch of an Fn::If counts.
+	// Conditions holds the value of each of the template's conditions. In an Fn::If, only the branch that they select is searched for
+	// secrets.
 	Conditions map[string]bool
 	// Mappings is the Mappings section of the template.
 	Mappings map[string]any
-	// Resolve resolves an expression that refers to no secret parameter.
+	// Resolve evaluates the intrinsic functions in a part of the template. It is called only for parts that use no secret parameter.
 	Resolve func(v any, path string) (any, error)
 }
 
-// NameOf returns the name of a reference's target: "Name" for a parameter, "LogicalID.Attribute" for an attribute.
+// NameOf returns the name of what a Ref or Fn::GetAtt reads. That is "Name" for a parameter, and "LogicalID.Attribute" for an attribute.
 func NameOf(ref template.Reference) string { return intrinsic.NameOf(ref) }
 
-// Place is a position in a resolved value where an intrinsic function has used a secret. Everything below that position derives from the
-// secret. Places are found by examining the expression and not the resulting text, so functions such as Fn::Base64, Fn::Split and
-// Fn::Select can't hide a secret.
+// Place says where in a resource's resolved properties an intrinsic function has used a secret. The whole value at that position counts as
+// secret. Places are found by examining the template's expression, not its result. A secret is therefore found even after Fn::Base64,
+// Fn::Split or Fn::Select has transformed it.
 type Place struct {
 	// Path is the position in the resolved value.
 	Path Path
-	// Secrets are the names of the secrets, sorted.
+	// Secrets are the sorted names of the secret parameters and attributes that the expression uses.
 	Secrets []string
-	// Others lists the references in the expression that are not secret. Each item is a Ref or an Fn::GetAtt.
+	// Others lists the expression's references to values that are not secret. Each item is a Ref or an Fn::GetAtt.
 	Others []any
-	// Skeleton is the expression with everything but the secrets resolved. The resolved value can change only if Skeleton or one of the
-	// secrets changes.
+	// Skeleton is the template's expression with everything resolved except the references to secrets. If neither Skeleton nor a secret has
+	// changed, the expression's result has not changed either.
 	Skeleton any
-	// Waits lists the references in the expression that can't be resolved yet.
+	// Waits lists the expression's references whose values are not known yet, such as an attribute of a resource that has not been created.
 	Waits []string
 }
 
@@ -73,7 +74,8 @@ func (s Scope) walk(v any, at Path, visit func(Place, any) any) any {
 		for n, item := range v {
 			out[n] = s.walk(item, append(slices.Clone(at), strconv.Itoa(i)), visit)
 			if !origins.Vanishes(item) {
-				i++ // an item that is AWS::NoValue does not take up an index
+				// Advance the index only for items that remain in the resolved list. An item that resolves to AWS::NoValue is dropped.
+				i++
 			}
 		}
 		return out

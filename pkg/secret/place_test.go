@@ -72,7 +72,8 @@ func TestPlacesAreFoundByTheirExpression(t *testing.T) {
 	}
 }
 
-// Place.Skeleton stays the same when only a secret's value changes. Any other change to the expression changes it.
+// Place.Skeleton is an expression in which everything except the secrets is resolved. It must stay the same if only a secret's value
+// changes, and must differ after any other change to the expression.
 func TestASkeletonIsWhatSurroundsTheSecret(t *testing.T) {
 	skeleton := func(properties string, parameters map[string]any) string {
 		places, _ := placesIn(t, properties, parameters)

@@ -41,7 +41,8 @@ func ReplaceIn(properties map[string]any, p Path, with any) map[string]any {
 	return jsonvalue.ReplaceIn(properties, p, with)
 }
 
-// Leaves rebuilds a value with every leaf replaced by the result of f. Keys are visited in order.
+// Leaves returns a copy of a JSON value in which each string, number, boolean and null is replaced by the result of f. It visits the keys
+// of an object in sorted order.
 func Leaves(v any, f func(leaf any) any) any {
 	return jsonvalue.Map(v, f)
 }

@@ -80,8 +80,8 @@ type cached struct {
 // Resolved is a value whose dynamic references were replaced.
 type Resolved struct {
 	Value any
-	// Secrets maps each value that must not be shown to its dynamic reference. These are the values from Secrets Manager, ssm-secure
-	// and SecureString parameters (docs/state-format.md#secrets).
+	// Secrets maps each resolved secret to the dynamic reference that produced it, such as "{{resolve:secretsmanager:db}}". A value is
+	// secret if it comes from Secrets Manager, ssm-secure or a SecureString parameter (docs/state-format.md#secrets).
 	Secrets map[string]string
 }
 
@@ -157,7 +157,8 @@ func (r *Resolver) value(ctx context.Context, in Where, ref intrinsic.DynamicRef
 	return whole, err
 }
 
-// once caches the result of read. It does not cache transient errors.
+// once calls read the first time that it sees a key, and returns the cached result afterwards. The only errors that it caches are
+// ErrNotFound and ErrDenied, because a retry may fix any other.
 func (r *Resolver) once(key string, read func() (Parameter, error)) (Parameter, error) {
 	r.mu.Lock()
 	if r.cache == nil {

@@ -134,7 +134,7 @@ func TestAFailureNamesTheReferenceAndNoValue(t *testing.T) {
 	if _, err := (&Resolver{}).Resolve(ctx, Where{}, "{{resolve:ssm:/plain}}"); err == nil {
 		t.Error("without a source it is resolved")
 	}
-	// A permanent error is cached, but a transient one is not.
+	// The resolver caches ErrDenied, so it reads the parameter once. It does not cache ErrUnavailable, so it reads the parameter twice.
 	r = &Resolver{Source: source}
 	for failing, calls := range map[error]int{ErrUnavailable: 2, ErrDenied: 1} {
 		name := fmt.Sprintf("{{resolve:ssm:/for-%d}}", calls)

@@ -95,7 +95,7 @@ func (k *SSMKeys) read(ctx context.Context) ([]byte, error) {
 	}
 	keys, err := base64.StdEncoding.DecodeString(aws.ToString(out.Parameter.Value))
 	if err != nil || len(keys) != 2*keySize {
-		// Quote neither the error nor the value, because they may contain a key.
+		// Leave the decoding error and the parameter's value out of the message, because both may contain an encryption key.
 		return nil, errors.New("the parameter does not hold keys of Slipway")
 	}
 	return keys, nil
@@ -118,8 +118,8 @@ func (k *SSMKeys) generate(ctx context.Context) error {
 	return nil
 }
 
-// Chosen is a Sealer that delays choosing its implementation until first use, because the choice requires a request to AWS. Errors are not
-// cached.
+// Chosen is a Sealer (an encrypter of secrets) that forwards to the Sealer that Choose returns. It calls Choose only on first use, because
+// choosing requires a request to AWS. If Choose fails, the next use calls it again.
 type Chosen struct {
 	Choose func(context.Context) (Sealer, error)
 

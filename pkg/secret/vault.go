@@ -27,7 +27,8 @@ var ErrVaultUnread = errors.New("its store has failed")
 
 func key(root, entryID string) string { return layout.Secret.Key(root, entryID) }
 
-// Put seals a JSON value and returns its entry ID, which is random.
+// Put encrypts a value as JSON, and stores it with the secrets of the run whose ID is root. It returns a random ID under which Get can read
+// the value.
 func (v *Vault) Put(ctx context.Context, root string, value any) (entryID string, err error) {
 	var random [16]byte
 	if _, err := rand.Read(random[:]); err != nil {
@@ -54,7 +55,7 @@ func (v *Vault) PutAt(ctx context.Context, root, entryID string, value any) erro
 	return nil
 }
 
-// create seals a value into a new entry. It fails if the entry exists.
+// create encrypts a value and stores it under entryID. It fails if a value is already stored under that ID.
 func (v *Vault) create(ctx context.Context, root, entryID string, value any) error {
 	plain, err := format.Marshal(value)
 	if err != nil {

@@ -13,33 +13,34 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/state"
 )
 
-// accessLog has the facts that the simulation needs to check each access to the state store.
+// accessLog holds what the simulation needs to check that each process reads and writes only the state of the stacks that it works on.
 type accessLog struct {
 	mu sync.Mutex
 	// requests holds the request of each run, keyed by run ID.
 	requests map[string]runRequest
-	// submitted holds the stacks that users have selected for each deployment, keyed by deploymentOf(runID). It is needed because the
-	// control plane reads the state of these stacks during admission, before it stores the run's request.
+	// submitted holds the stacks that a user selected for each deploy command, keyed by deploymentOf(runID). The requests field is not
+	// enough, because the control plane reads these stacks' state while it checks the command, before it stores the request.
 	submitted map[string][]runlog.StackRef
-	// creators maps each existing object key to the account that created the object. It covers only keys that have no account prefix.
+	// creators maps the S3 key of each existing object to the AWS account whose stack created the object. It covers only the keys that do
+	// not already name an account in their prefix.
 	creators map[string]string
-	// requesters maps each object key to the process that last requested a write to it. It is needed for write-behind stores, which perform
-	// the write later, in the background.
+	// requesters maps each object key to the process that last asked to write it. The write itself may happen later, in another process
+	// that writes in the background.
 	requesters map[string]*process
 	// deadRuns lists, for each process, the runs whose Step Functions execution the process has found to have ended. The process may recover
 	// those runs.
 	deadRuns map[*process][]string
-	// partners links each inline run and its parent deployment: the ID of either maps to the ID of the other. An inline run is a stack's run
-	// that has no Step Functions execution of its own. It shares the deployment's execution and function invocations.
+	// partners links the run of a whole deploy command with the run of one of its stacks, if both use the same Step Functions execution and
+	// Lambda invocations. The ID of either run maps to the ID of the other.
 	partners map[string]string
-	// lastLegacyWrite covers the stacks that release 0.2.0 deployed, whose object keys have no account prefix. For each stack, it records
-	// when one of those keys was last written. The time is given as the ID of the newest process, because process IDs only increase.
+	// lastLegacyWrite says, for each stack that Slipway 0.2.0 deployed, when its state was last written under that release's S3 keys, which
+	// have no account prefix. Process IDs only increase, so the ID of the newest simulated process serves as the time.
 	lastLegacyWrite map[runlog.StackRef]int
 	// accountFirstRecorded records when each sidecar (the metadata file next to a stack's state) first contained an account ID. It covers
 	// only keys that have no account prefix. The time is given as the ID of the newest process, because process IDs only increase.
 	accountFirstRecorded map[string]int
-	// searching is the set of processes that have searched the part of the bucket that has no account prefix. A search is a listing, or a read
-	// of the exports index.
+	// searching is the set of processes that have looked for state under the S3 keys of Slipway 0.2.0, which have no account prefix. A
+	// process looks by listing those keys, or by reading the file that lists the stacks' exports.
 	searching map[*process]bool
 }
 
@@ -78,7 +79,8 @@ func (a *accessLog) noteSubmission(runID string, stacks []runlog.StackRef) {
 	a.submitted[deploymentOf(runID)] = stacks
 }
 
-// noteInline updates a.partners if the store call writes the header of an inline run, which shares its parent deployment's execution.
+// noteInline watches for a store call that registers a stack's run without a Step Functions execution of its own. It links such a run with
+// its parent run in a.partners.
 func (a *accessLog) noteInline(c intercept.Call) {
 	h, _ := c.Entry.(runlog.Header)
 	if !h.Inline {
@@ -89,15 +91,16 @@ func (a *accessLog) noteInline(c intercept.Call) {
 	a.partners[h.RunID], a.partners[h.Parent] = h.Parent, h.RunID
 }
 
-// shareExecution reports whether two runs use the same Step Functions execution. They do if they are the same run, or if one is a
-// deployment and the other is a stack's run that executes inline in that deployment.
+// shareExecution reports whether two run IDs belong to the same Step Functions execution. They do if they are equal. They also do if one
+// run is a whole deploy command, and the other deploys one of its stacks without an execution of its own.
 func (a *accessLog) shareExecution(one, other string) bool {
 	a.mu.Lock()
 	defer a.mu.Unlock()
 	return one == other || other != "" && a.partners[one] == other
 }
 
-// noteDead records that a process has detected the end of an execution. The execution's name has the run ID as its suffix.
+// noteDead records that the process p has found a Step Functions execution to have ended. p may then recover the run that the execution was
+// performing. That run's ID is the end of the execution's name.
 func (a *accessLog) noteDead(p *process, execution string) {
 	a.mu.Lock()
 	defer a.mu.Unlock()
@@ -108,8 +111,8 @@ func (a *accessLog) noteDead(p *process, execution string) {
 	}
 }
 
-// requestedBy wraps a store that writes in the background. It records that p requested each write, so that the write can be checked against
-// p's permissions when it happens later.
+// requestedBy returns a wrapper that records p as the author of each write to the store. The store performs writes later, in the
+// background, and the simulation must then check them against p's permissions.
 func (a *accessLog) requestedBy(p *process, store objectstore.Store) objectstore.Store {
 	return intercept.Objects(func(c intercept.Call, do func(objectstore.Store) error) error {
 		if c.Writes {
@@ -124,11 +127,11 @@ func (a *accessLog) requestedBy(p *process, store objectstore.Store) objectstore
 
 // permissions lists the stacks that a process may access.
 type permissions struct {
-	// writes lists the stacks that the process may write: the stack of its own run, and the stacks of the dead runs that it recovers. reads
-	// lists the stacks that it may read.
+	// writes lists the stacks whose state the process may write. Those are the stack that it is deploying, and the stacks of the
+	// interrupted deploys that it recovers. reads lists the stacks whose state it may read.
 	//
-	// A run that deploys several stacks may read all of them, in order to plan them. It writes a stack's state only if it deploys that stack
-	// within its own Step Functions execution.
+	// A process that coordinates a deploy of several stacks may read all of them, in order to plan them. It may write only those that it
+	// deploys itself, without starting a separate Step Functions execution.
 	writes, reads []runlog.StackRef
 	searching     bool
 }

@@ -16,11 +16,12 @@ type environment struct{ account, region string }
 func environmentOf(ref runlog.StackRef) environment { return environment{ref.Account, ref.Region} }
 
 var (
-	// home is the environment of the state bucket and the control plane.
+	// home is the account and region that contain the state bucket and the control plane (the service that runs the deploys).
 	home = environment{account, region}
-	// second is the second environment of a simulation that has several. Only this environment can have state that release 0.2.0 wrote.
+	// second is the additional account of a simulation that deploys to more than one. It is the only account in which the simulation lets
+	// Slipway 0.2.0 write state.
 	second = environment{"222222222222", region}
-	// thirds lists the candidates from which a simulation picks its third environment.
+	// thirds lists the accounts and regions from which a simulation picks one, if it deploys to a third besides home and second.
 	thirds = []environment{{"333333333333", region}, {"333333333333", region}, {account, "us-east-1"}, {second.account, "us-east-1"}}
 )
 
@@ -33,12 +34,12 @@ func (e environment) qualify(name string) string {
 	return e.account[:3] + ":" + e.region + ":" + name
 }
 
-// ref returns the identity of the stack.
+// ref returns the stack's account, region and name.
 func (s *stack) ref() runlog.StackRef {
 	return runlog.StackRef{Account: s.env.account, Region: s.env.region, Name: s.name}
 }
 
-// id distinguishes the stack from those with the same name in other environments.
+// id returns a name for the stack that is unique across the simulated accounts and regions. Stacks in different ones may share s.name.
 func (s *stack) id() string { return s.env.qualify(s.name) }
 
 // addEnvironments copies the app to one or two more accounts or regions. It does so in a third of the simulations. The copies start with
@@ -70,7 +71,7 @@ func (w *world) addEnvironments(rng *rand.Rand) {
 	}
 }
 
-// shorten keeps only the first n resources. Their last one takes over the Fn::ImportValue references of the removed resources.
+// shorten keeps only the stack's first n resources. The Fn::ImportValue references of the removed resources move to the last remaining one.
 func (s *stack) shorten(n int) {
 	n = min(n, len(s.resources))
 	last := s.resources[n-1]
