@@ -20,7 +20,8 @@ const (
 	UndoSuffix = ".undo"
 )
 
-// Role says whether an operation is a cleanup or a rollback. The zero Role means an ordinary change.
+// Role says whether an operation removes an old resource, reverts an earlier operation, or both. The zero value means an ordinary change.
+// It has nothing to do with IAM roles.
 type Role struct {
 	// Old is true if the operation removes a resource that was replaced, or that an earlier run left behind.
 	Old bool
@@ -87,9 +88,9 @@ func Build(in Input) Plan {
 	return p
 }
 
-// deletedFirst handles the resources that an earlier run left behind. If one of them blocks a create or a replacement, deletedFirst plans
-// its deletion and makes the blocked operation wait for that. It returns those deletions, and the leftovers that remain for the cleanup
-// phase.
+// deletedFirst handles the resources that an earlier run left behind (the leftovers). If a leftover blocks a create or a replacement,
+// deletedFirst plans the leftover's deletion and makes the blocked operation wait for it. It returns those deletions, and the remaining
+// leftovers, which are deleted in the cleanup phase.
 func deletedFirst(ops []Operation, leftovers []Leftover) (first []Operation, rest []Leftover) {
 	for _, l := range leftovers {
 		i := slices.IndexFunc(ops, func(op Operation) bool {
@@ -213,8 +214,8 @@ func cleanup(in Input) []Operation {
 		}
 	}
 	if len(ids) > 0 {
-		// Order the resources that earlier runs left behind by the state's dependencies too. Another resource may still refer to such a
-		// leftover instead of its replacement.
+		// Some of the resources to delete were left behind by earlier runs. Order those deletions by the dependencies in the state too,
+		// because another resource may still refer to a resource that was left behind instead of to its replacement.
 		c.orderByState(in.Record, true)
 	}
 	for _, e := range in.DeleteEdges {
@@ -289,7 +290,8 @@ func (c *removals) add(op Operation) {
 
 func (c *removals) has(id string) bool { return c.ids[id] }
 
-// orderByState orders the operations by the dependencies in the state.
+// orderByState makes the removal of each resource come before the removal of the resources that it depends on, according to the state. If
+// soft is true, these constraints are the first to be dropped in a cycle.
 func (c *removals) orderByState(record *state.Record, soft bool) {
 	if record == nil {
 		return

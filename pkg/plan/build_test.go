@@ -325,7 +325,8 @@ func TestPlansRespectTheGraph(t *testing.T) {
 		g := p.graph()
 		isAfter := func(later, earlier string) bool { return slices.Contains(g.Descendants(earlier), later) }
 		forward := map[string]bool{}
-		removes := map[string]string{} // maps each resource to its cleanup operation
+		// removes maps each resource to the ID of the operation that deletes it in the cleanup phase.
+		removes := map[string]string{}
 		for _, op := range p.Operations {
 			if op.Phase == PhaseForward {
 				forward[op.ID] = true

@@ -2,9 +2,10 @@ package plan
 
 import "slices"
 
-// Chain returns operations that can run one after another without waiting for any other work. The sequence follows the running operation
-// with the ID "head", and has at most "limit" entries. Each entry is the only operation that becomes ready when the one before it succeeds.
-// Chain calls accept with the previous operation and the next candidate, and ends the sequence if accept returns false.
+// Chain returns a sequence of operations that can run one after another without waiting for any other work. The sequence starts after the
+// running operation whose ID is in the argument head, and has at most limit entries. Each entry is the only operation that becomes ready
+// when the one before it succeeds. Chain calls accept with the previous operation and the next candidate, and ends the sequence if accept
+// returns false.
 func (o *Order) Chain(head string, states map[string]OpState, limit int, accept func(before, op Operation) bool) []string {
 	ops := o.plan.Operations
 	chain := []int{o.index[head]}

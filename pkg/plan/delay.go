@@ -24,7 +24,7 @@ func (op Operation) RunsCode() bool {
 	return op.Action == ActionUpdate && resourcetype.Of(op.Type).UpdateSwitchesCode
 }
 
-// HoldsPolicy reports whether the operation's resource is an IAM role or policy, which can give a role permissions.
+// HoldsPolicy reports whether the operation works on an IAM role or an IAM policy. Changing either can give a role new permissions.
 func (op Operation) HoldsPolicy() bool {
 	access := resourcetype.Of(op.Type).Access
 	return access.IsRole || access.RolesIn != ""

@@ -18,7 +18,8 @@ type DeploymentInput struct {
 
 // DeploymentAsset is an asset to publish.
 type DeploymentAsset struct {
-	ID   string // the asset's hash, or another unique key
+	// ID is the asset's hash, or another key that is unique to the asset.
+	ID   string
 	Name string // the display name
 }
 
@@ -31,7 +32,7 @@ type DeploymentStack struct {
 	ChildRun string
 	// DependsOn lists the IDs or names of the stacks to wait for. Stacks that are not in the deployment are ignored.
 	DependsOn []string
-	// Assets lists the IDs of the assets that the stack needs published.
+	// Assets lists the IDs of the assets that must be published before the stack is deployed.
 	Assets []string
 }
 

@@ -13,16 +13,17 @@ const MaxItems = 200
 // MapWidth is how many operations the Step Functions Map state works on at once.
 const MapWidth = 40
 
-// Status is the progress of an operation, as Next sees it.
+// Status says how far an operation has got, such as running or failed. The function Next uses it to choose what runs next.
 type Status string
 
-// The statuses. An operation without a state is waiting.
+// These constants are the statuses of an operation. An operation that has no recorded state yet counts as waiting.
 const (
 	StatusWaiting   Status = ""
 	StatusRunning   Status = "running" // The operation has started. It is polled or retried at the time OpState.NotBefore.
 	StatusSucceeded Status = "succeeded"
-	StatusFailed    Status = "failed" // the failure is final; an operation that will be retried has StatusRunning
-	StatusSkipped   Status = "skipped"
+	// The operation has failed for good. An operation that will be retried has StatusRunning instead.
+	StatusFailed  Status = "failed"
+	StatusSkipped Status = "skipped"
 )
 
 // Ended reports whether nothing more will happen to the operation.
@@ -40,18 +41,18 @@ type OpState struct {
 	Patient bool
 }
 
-// Options tune the choice of a wave.
+// Options control how Next chooses the operations to start and poll.
 type Options struct {
 	// Now is the current time. A poll is due once its NotBefore is reached.
 	Now time.Time
-	// Concurrency limits the operations in flight, counting both the new and the running ones. The value 0 sets no limit, and neither does a
-	// value of MapWidth or more. The concurrency of the Step Functions Map state is then the only limit.
+	// Concurrency limits how many operations are in progress at once, counting both new and running ones. It has no effect if it is 0 or at
+	// least MapWidth. The concurrency of the Step Functions Map state is then the only limit.
 	Concurrency int
 	// KeepGoing makes the run continue after a failure, with the operations that don't depend on the failed one. The cleanup and rollback
 	// phases always continue, because skipping their operations would leave resources behind.
 	KeepGoing bool
-	// Ahead is how long before its due time a poll may be handed out. It applies only to operations whose worker sleeps until the due time
-	// (OpState.Patient).
+	// Ahead is how early an operation may be given to a worker, before its next poll is due. It applies only if that worker can itself
+	// sleep until the poll is due (OpState.Patient).
 	Ahead time.Duration
 	// Stop prevents new operations from starting in any phase. Running operations are polled until they end, and the rest are then skipped.
 	Stop bool
@@ -105,7 +106,8 @@ func Next(p Plan, states map[string]OpState, opts Options) Wave {
 	return NewOrder(p).Next(states, opts)
 }
 
-// Next is like the function Next, for the plan of this Order.
+// Next chooses the operations that can make progress now. It works like the package's function Next, but reuses the dependency structure
+// that o has precomputed.
 func (o *Order) Next(states map[string]OpState, opts Options) Wave {
 	p := o.plan
 	n := newChoice(o, states)
@@ -128,7 +130,8 @@ func (o *Order) Next(states map[string]OpState, opts Options) Wave {
 			w.skip(op.ID, n.cause[i])
 		case n.status[i] != StatusWaiting || opts.Stop:
 		case op.Phase == PhaseCleanup && n.forwardFailed:
-			// The cleanup can't run. It is skipped below, once everything else has ended.
+			// A create or update has failed, so this cleanup operation must not run. It is marked as skipped below, once all other
+			// operations have ended.
 		case stopped && op.Phase == PhaseForward:
 		case !n.ready(i):
 		case opts.Delays == nil || due(opts.Delays.NotBefore(*op)):
@@ -154,8 +157,8 @@ func (o *Order) Next(states map[string]OpState, opts Options) Wave {
 			early = append(early, op.ID)
 		}
 	}
-	// If the wave has room, include polls that are not due yet. Their workers sleep until the due time. That is faster than making the state
-	// machine wait before the next wave, because it can wait only for whole seconds.
+	// If the Step Functions Map state has room, also include the operations whose next poll is not due yet. Their workers sleep until it is
+	// due. That is faster than a wait in the state machine, which can wait only for whole seconds.
 	if len(w.Start)+len(w.Poll)+len(early) <= MapWidth {
 		w.Poll = append(w.Poll, early...)
 	}
@@ -208,7 +211,8 @@ func (w *Wave) inPlanOrder(n *choice) {
 	slices.SortFunc(w.Skip, func(a, b string) int { return n.index[a] - n.index[b] })
 }
 
-// choice has the working data of one call of Next. Its slices are indexed by position in the plan.
+// choice holds the working data with which one call of Next chooses the operations to run. Its slices have one element for each operation,
+// in plan order.
 type choice struct {
 	*Order
 	status []Status
@@ -216,8 +220,8 @@ type choice struct {
 	blocked []bool
 	// cause has, for each blocked operation, the ID of the failed operation that blocks it.
 	cause []string
-	// failed is true if any operation has failed. forwardFailed is true if a forward operation has failed or was skipped. forwardDone is true
-	// if all forward operations have succeeded.
+	// failed is true if any operation has failed. The other two fields describe the forward phase, which creates and updates resources.
+	// forwardFailed is true if an operation in that phase has failed or was skipped. forwardDone is true if all of them have succeeded.
 	failed, forwardFailed, forwardDone bool
 	firstFailed                        string
 }
@@ -241,7 +245,7 @@ func newChoice(o *Order, states map[string]OpState) *choice {
 }
 
 // ready reports whether an operation may start. Everything in its DependsOn must have succeeded, and everything in its After must have
-// ended. A cleanup operation also needs all forward operations to have succeeded.
+// ended. An operation in the cleanup phase also waits until all creates and updates (the forward phase) have succeeded.
 func (n *choice) ready(i int) bool {
 	if n.plan.Operations[i].Phase == PhaseCleanup && !n.forwardDone {
 		return false
@@ -260,8 +264,8 @@ func (n *choice) ready(i int) bool {
 	return true
 }
 
-// spreadFailures marks every waiting operation that depends, directly or not, on one that has failed or is
-// skipped.
+// spreadFailures marks the waiting operations that will never run. Those are the operations that depend, directly or indirectly, on a
+// failed or skipped operation.
 func (n *choice) spreadFailures() {
 	var queue []int
 	for i, s := range n.status {
@@ -288,8 +292,8 @@ func (n *choice) spreadFailures() {
 	}
 }
 
-// limit sorts and truncates the wave's lists. The operation with the most dependents comes first. In a tie, polling a running operation
-// comes before starting a new one, because a poll may finish work that is in progress.
+// limit sorts the operations that w would start and poll, and drops those that exceed the limits. The operation with the most dependents
+// comes first. In a tie, polling a running operation comes before starting a new one, because a poll may finish work that is in progress.
 func (n *choice) limit(w *Wave, running int, opts Options) {
 	rank := n.ranks()
 	type candidate struct {

@@ -19,7 +19,7 @@ type Order struct {
 
 const unknown = -1
 
-// NewOrder works out the order of a plan, which must not be changed afterwards.
+// NewOrder precomputes the dependency structure of a plan. The plan must not be changed afterwards.
 func NewOrder(p Plan) *Order {
 	o := &Order{
 		plan: p, index: make(map[string]int, len(p.Operations)), needs: make([][]int, len(p.Operations)),
@@ -66,7 +66,7 @@ func (o *Order) ranks() []int {
 	return o.rank
 }
 
-// ByRank returns the operations sorted by the priority with which Next starts them.
+// ByRank returns the operations in order of priority. An operation comes first, and starts first, if more operations depend on it.
 func (o *Order) ByRank() []Operation {
 	rank := o.ranks()
 	ops := slices.Clone(o.plan.Operations)

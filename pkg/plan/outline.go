@@ -4,13 +4,13 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/diag"
 )
 
-// Outline describes how the changes of a stack would be applied, and identifies the inputs that they were computed from.
+// Outline lists the operations that would apply a stack's changes. It also has digests of the inputs that the changes were computed from.
 type Outline struct {
-	// Basis identifies the inputs of the plan.
+	// Basis has digests of the inputs that the plan was computed from, such as the template and the state.
 	Basis Basis `json:"basis"`
 	// Operations are the steps of the plan, with their dependencies.
 	Operations []Operation `json:"operations,omitempty"`
-	// Routes has the API that each operation uses, by operation ID: "sdk" or "cc-api".
+	// Routes maps each operation's ID to the API that the operation calls: "sdk" for the service's own API, or "cc-api" for Cloud Control.
 	Routes map[string]string `json:"routes,omitempty"`
 	// After lists the stacks that are deployed before this one.
 	After []string `json:"after,omitempty"`
@@ -21,7 +21,7 @@ type Outline struct {
 	Needs []Need `json:"needs,omitempty"`
 }
 
-// Need is a group of IAM actions that the deploying role needs on one resource.
+// Need lists the IAM actions that the deploying role must be allowed in order to manage one resource.
 type Need struct {
 	// LogicalID and Type identify the resource that needs the actions. Both are empty if the stack as a whole needs the actions.
 	LogicalID string   `json:"logicalId,omitempty"`
@@ -29,8 +29,8 @@ type Need struct {
 	Actions   []string `json:"actions"`
 	// Resources lists the ARN patterns that the actions apply to. A pattern may contain wildcards, or be just "*".
 	Resources []string `json:"resources"`
-	// Listed is true if the actions were copied from the handler permissions in the resource type's schema. Some may be unnecessary, because
-	// the schema does not say when a handler uses each action.
+	// Listed is true if the IAM actions were copied from the resource type's CloudFormation schema, which lists the permissions of each
+	// handler. Some of those actions may be unnecessary, because the schema does not say when a handler uses each one.
 	Listed bool `json:"listed,omitempty"`
 }
 
@@ -40,8 +40,9 @@ type Basis struct {
 	Record string `json:"record"`
 	// Template is the digest of the template after macro expansion, and of the stack's tags and settings.
 	Template string `json:"template"`
-	// Parameters is the digest of the parameter values. NoEcho parameters contribute a keyed digest.
+	// Parameters is a digest of the parameter values. A NoEcho value is first hashed with a secret key, so that the digest does not reveal
+	// it.
 	Parameters string `json:"parameters"`
-	// Outside is the digest of the values read from other stacks, from SSM parameters and from the region.
+	// Outside is a digest of the values that come from outside the template: from other stacks, from SSM parameters and from the region.
 	Outside string `json:"outside"`
 }

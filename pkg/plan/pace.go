@@ -10,17 +10,17 @@ import (
 const (
 	minPace = 0.5
 	maxPace = MapWidth
-	// shrink is the factor by which the rate limit is multiplied after a wave in which the service throttled requests.
+	// shrink is the factor by which the rate limit is multiplied after the AWS service has throttled requests in a batch of operations.
 	shrink = 0.5
 )
 
-// Pace limits how fast operations of one AWS service start while that service throttles requests. It is the state of a token bucket,
-// carried over from one wave of operations to the next. The workers that call AWS are separate processes, so the planner, which sees all
-// their results, keeps this state. The zero value sets no limit.
+// Pace limits how fast operations of one AWS service start while that service throttles requests. It is the state of a token bucket, which
+// is kept from one batch of operations to the next. The workers that call AWS are separate processes and can't share a bucket. The process
+// that schedules them keeps it instead, because that process sees all their results. The zero value sets no limit.
 type Pace struct {
 	// PerSecond is the rate. Zero means no limit.
 	PerSecond float64 `json:"perSecond"`
-	// Tokens is the number of operations that may start at the time At.
+	// Tokens is the content of a token bucket: how many operations may start at the time in the field At.
 	Tokens float64   `json:"tokens"`
 	At     time.Time `json:"at"`
 }
@@ -28,12 +28,12 @@ type Pace struct {
 // Limited reports whether there is a rate limit.
 func (p Pace) Limited() bool { return p.PerSecond > 0 }
 
-// Learn returns the adjusted rate limit after a wave of operations that lasted d. "throttled" counts the operations that the service
-// throttled, and "taken" counts those that it accepted.
+// Learn returns the adjusted rate limit after a wave (a set of operations that started together). The wave lasted d. "throttled" counts the
+// operations that the AWS service throttled, and "taken" counts those that it accepted.
 //
-// The method is additive increase and multiplicative decrease. The first throttled wave sets the limit to half the rate that the service
+// Learn uses additive increase and multiplicative decrease. The first throttled wave sets the limit to half the rate that the service
 // accepted. Each later throttled wave halves the limit. A wave without throttling raises the limit by one operation per second. The limit
-// is lifted when it reaches MapWidth.
+// is removed when it reaches MapWidth operations per second.
 func (p Pace) Learn(throttled, taken int, d time.Duration) Pace {
 	switch {
 	case throttled > 0 && !p.Limited():
@@ -51,7 +51,8 @@ func (p Pace) Learn(throttled, taken int, d time.Duration) Pace {
 	return p
 }
 
-// Refill returns the pace at a later time. The bucket's capacity is two seconds' worth of tokens, but at least one token.
+// Refill adds the tokens that the rate limit has earned by the time now, and returns the result. The token bucket holds at most the tokens
+// of two seconds, but always has room for one token.
 func (p Pace) Refill(now time.Time) Pace {
 	if !p.Limited() {
 		return p
@@ -73,9 +74,10 @@ func (p Pace) wait() time.Duration {
 	return time.Duration(math.Ceil(missing / p.PerSecond * float64(time.Second)))
 }
 
-// Paced applies each service's rate limit to a wave, and returns the updated limits. It removes the operations that would exceed a limit,
-// starting from the end of the wave. The "begins" callback reports whether an operation sends a new request. Operations that only poll an
-// earlier request are never held back. If the wave becomes empty, its Wait is the time until the next operation may start.
+// Paced applies each AWS service's rate limit to the wave w, which lists the operations to start and poll now. It returns the updated
+// limits. It removes the operations that would exceed a limit, starting from the end of the wave. The "begins" callback reports whether an
+// operation sends a new request. Operations that only poll an earlier request are never held back. If no operations remain, the wave's Wait
+// field is the time until the next one may start.
 func (w Wave) Paced(paces map[string]Pace, service func(id string) string, begins func(id string) bool, now time.Time) (Wave, map[string]Pace) {
 	left := make(map[string]Pace, len(paces))
 	for s, p := range paces {

@@ -33,9 +33,10 @@ type Action string
 // The actions of operations. Two of them change only the state and don't call AWS. ActionForget removes a retained resource from the state.
 // ActionRecord updates something in a resource's state entry, such as its DeletionPolicy.
 const (
-	ActionCreate  Action = "create"
-	ActionUpdate  Action = "update"
-	ActionReplace Action = "replace" // creates the replacement; a cleanup operation deletes the old resource
+	ActionCreate Action = "create"
+	ActionUpdate Action = "update"
+	// ActionReplace creates the replacement of a resource. A separate operation in the cleanup phase deletes the old resource.
+	ActionReplace Action = "replace"
 	ActionDelete  Action = "delete"
 	ActionForget  Action = "forget"
 	ActionRecord  Action = "record"
@@ -50,7 +51,8 @@ const (
 // phase.
 type Phase string
 
-// The phases.
+// These constants are the phases of a plan. The forward phase creates and updates resources, the cleanup phase deletes removed and replaced
+// resources, and the rollback phase reverts earlier operations.
 const (
 	PhaseForward  Phase = "forward"
 	PhaseCleanup  Phase = "cleanup"
@@ -76,7 +78,8 @@ type Operation struct {
 	DependsOn []string `json:"dependsOn,omitempty"`
 	// After lists the IDs of the operations that must have ended before this one starts, successfully or not.
 	After []string `json:"after,omitempty"`
-	// Speculative is true if the operation may turn out to have nothing to do.
+	// Speculative is true if the operation may turn out to have nothing to do. An example is the deletion of the old resource after an
+	// update that may or may not replace it.
 	Speculative bool `json:"speculative,omitempty"`
 	// MayReplace is true for an update that may turn out to be a replacement. It counts as a replacement if the provider returns a different
 	// physical ID.
@@ -95,11 +98,12 @@ type Operation struct {
 	PhysicalID string `json:"physicalId,omitempty"`
 	// Undoes is the id of the operation that this one reverts.
 	Undoes string `json:"undoes,omitempty"`
-	// ChildRun is set for an operation on a whole stack. It is the ID of the separate run that the operation starts for that stack.
+	// ChildRun is set only if the operation deploys, destroys or rolls back a whole stack. Such an operation starts a separate run for the
+	// stack, and ChildRun is that run's ID.
 	ChildRun string `json:"childRun,omitempty"`
 }
 
-// Plan is the immutable plan of one run: plan.json.
+// Plan lists the operations of one run and their dependencies. It is stored as plan.json and never changes.
 type Plan struct {
 	Version    int         `json:"version"`
 	Operations []Operation `json:"operations"`
@@ -134,7 +138,7 @@ type StackView struct {
 	Broadened []diff.Broadening `json:"broadened,omitempty"`
 	// Unchanged counts the resources that stay as they are.
 	Unchanged int `json:"unchanged"`
-	// Undecided says why the stack's diff can't be computed until another stack is deployed. If it is set, the view lists no changes.
+	// Undecided says why the stack's changes can't be computed until another stack is deployed. If it is set, no changes are listed.
 	Undecided string `json:"undecided,omitempty"`
 	// Replay is set for a rollback. It says whether and how each change in the stack's rollback journal is reverted.
 	Replay []Entry `json:"replay,omitempty"`
@@ -148,14 +152,16 @@ type StackView struct {
 	Outline *Outline `json:"outline,omitempty"`
 }
 
-// NestedView says where a nested stack belongs. Its StackView.Stack is "{parent}~{logicalId}"
-// (docs/state-format.md#nested-stacks).
+// NestedView identifies the parent of a nested stack in a plan that is shown to users. The nested stack's name (StackView.Stack) has the
+// form "{parent}~{logicalId}" (docs/state-format.md#nested-stacks).
 type NestedView struct {
-	// Parent is the StackView.Stack of the parent stack. LogicalID is the nested stack's resource in it.
+	// Parent is the name of the parent stack, as in StackView.Stack. LogicalID is the logical ID of the nested stack in the parent's
+	// template.
 	Parent    string `json:"parent"`
 	LogicalID string `json:"logicalId"`
 	// Gone is true if the nested stack is in the parent's state but no longer in its template.
 	Gone bool `json:"gone,omitempty"`
-	// Undecided says why the nested stack's diff can't be computed before the deploy. If it is set, the view lists no changes.
+	// Undecided says why the nested stack's changes can't be computed before the deploy. If it is set, no changes are listed for that
+	// stack.
 	Undecided string `json:"undecided,omitempty"`
 }

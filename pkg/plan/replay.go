@@ -14,36 +14,40 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/state"
 )
 
-// ReplayInput is the input of BuildReplay, which plans how to revert the changes that are recorded in a rollback journal.
+// ReplayInput is the input of BuildReplay, which plans how to revert failed or interrupted deploys from the stored list of their changes
+// (the rollback journal).
 type ReplayInput struct {
 	Journal *state.Journal
 	// Record is the stack's current state, or nil if it has none.
 	Record *state.Record
 	// Leftovers are the resources that earlier runs did not clean up.
 	Leftovers []Leftover
-	// Lives reports whether the old resource of a replacement still exists in AWS. The function OldHalves lists the resources to check.
+	// Lives reports whether a resource that a deploy has replaced still exists in AWS. The function OldHalves lists the resources to check.
 	Lives func(*state.Resource) bool
 	// RevertFailed makes the replay revert failed operations too. A failed update is reverted as if it had applied the properties that it
 	// attempted. Any resource that a failed create left behind is deleted.
 	RevertFailed bool
-	// Force skips a journal entry if reverting it needs a secret that the state does not store. The resource stays as it is, and the entry is
-	// removed from the journal.
+	// Force makes the rollback skip a change that can be reverted only with a secret that the state does not store. The resource stays as
+	// it is, and the change is removed from the list of changes to revert (the rollback journal).
 	Force bool
-	// Orphans are resources that the replay must leave unchanged in AWS. If the journal records the creation of such a resource, the replay
+	// Orphans lists the resources that the rollback must leave unchanged in AWS. If the failed deploy created such a resource, the rollback
 	// only removes the resource from the state.
 	Orphans []string
-	// Types are the resource types that are in the account's registry but not in the embedded schemas.
+	// Types has the schemas of the resource types that are in the account's CloudFormation registry but are not built into Slipway.
 	Types schema.Registered
 }
 
-// Replay is a plan that reverts the changes in a rollback journal, which lists what failed or interrupted deploys have changed.
+// Replay is the plan of `slipway rollback`. It reverts the changes of failed or interrupted deploys, which a file called the rollback
+// journal lists.
 type Replay struct {
 	Plan Plan `json:"plan"`
 	// Entries says what happens to each change in the journal. The changes of the newest deploy come first.
 	Entries []Entry `json:"entries"`
-	// Undone describes the changes that the plan reverts. To find the change that an operation reverts, look up the operation's Undoes field.
+	// Undone describes the changes that the plan reverts. Each key is the value of an operation's Undoes field, and leads to the change
+	// that this operation reverts.
 	Undone map[string]Undone `json:"undone,omitempty"`
-	// Segments identifies the journal's segments, oldest first. A segment has the changes of one deploy.
+	// Segments identifies the failed or interrupted deploys that the rollback journal lists, oldest first. The journal has one segment of
+	// changes for each deploy.
 	Segments []SegmentID `json:"segments"`
 	// Initial is true if the oldest changes in the journal come from the stack's first deploy.
 	Initial bool `json:"initial,omitempty"`
