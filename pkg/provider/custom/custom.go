@@ -195,7 +195,8 @@ func responseKey(req provider.Request) string {
 	return layout.Response.Key(RequestID(req.Token))
 }
 
-// begin starts a request. It checks for a response first, because a process that crashed may already have sent the request.
+// begin starts a Create, Update or Delete of a custom resource. It first checks whether the handler has already responded, because a
+// process that crashed may have sent the request before.
 func (p *Provider) begin(ctx context.Context, req provider.Request, requestType string) (provider.Progress, error) {
 	if !provider.IsCustom(req.Type) {
 		return provider.Progress{}, &provider.Error{Kind: provider.KindUnsupported, Code: "NotCustom", Message: req.Type + " is not a custom resource"}
@@ -206,7 +207,8 @@ func (p *Provider) begin(ctx context.Context, req provider.Request, requestType 
 	return p.advance(ctx, req, handle{Request: requestType, Phase: phaseReady, Since: p.Clock.Now()})
 }
 
-// advance delivers the request or checks for its response, depending on the handle's phase.
+// advance continues an operation from its saved progress. It delivers the request to the handler if that has not happened yet, and
+// otherwise checks for the handler's response.
 func (p *Provider) advance(ctx context.Context, req provider.Request, at handle) (provider.Progress, error) {
 	to, err := serviceOf(req, at.Request)
 	if err != nil {
@@ -224,7 +226,8 @@ func (p *Provider) advance(ctx context.Context, req provider.Request, at handle)
 	return p.wait(req, at)
 }
 
-// wait returns a handle for polling a delivered request, or an error if the request has timed out.
+// wait returns the progress that tells the caller to poll again for the handler's response. It returns an error if the time for a response
+// has run out.
 func (p *Provider) wait(req provider.Request, at handle) (provider.Progress, error) {
 	limit, err := timeoutOf(properties(req, at.Request))
 	if err != nil {
@@ -281,7 +284,8 @@ func (p *Provider) fetchResponse(ctx context.Context, req provider.Request, requ
 	return done, true, err
 }
 
-// These properties configure the request itself, rather than the handler's resource.
+// These properties tell Slipway where to send a custom resource's request and how long to wait. They do not describe the resource that the
+// handler manages.
 const (
 	serviceToken   = "ServiceToken"
 	serviceTimeout = "ServiceTimeout"

@@ -58,7 +58,7 @@ func TestEveryKindOfHandlerIsUnderstood(t *testing.T) {
 	}
 }
 
-// later runs f at the first poll for a response after d has passed.
+// later schedules f to run when the provider first polls for the handler's response after the duration d has passed.
 func (h *handlers) later(d time.Duration, f func()) {
 	h.due = h.clk.Now().Add(d)
 	h.then = f
@@ -275,7 +275,8 @@ func TestTheWaitEndsWhenTheResponseURLExpires(t *testing.T) {
 	}{
 		{20 * time.Minute, nil, "ResponseURLEnded", 20 * time.Minute},
 		{20 * time.Minute, object{"ServiceTimeout": 600}, "NoResponse", 10 * time.Minute},
-		{time.Hour - time.Second, nil, "NoResponse", time.Hour}, // a one-hour session, whose expiry is rounded to a whole second
+		// The URL is signed with one-hour credentials. Their expiry time is rounded to a whole second, so it falls just short of an hour.
+		{time.Hour - time.Second, nil, "NoResponse", time.Hour},
 	} {
 		for _, to := range []string{function, topic} {
 			h := newHandlers(func(*handlers, event) (string, bool) { return "null", false })
@@ -428,12 +429,14 @@ func (s sent) Invoke(ctx context.Context, _ *lambda.InvokeInput, _ ...func(*lamb
 
 func TestAReleasedStepStopsWaitingForTheInvocation(t *testing.T) {
 	for name, test := range map[string]struct {
-		released time.Duration // the time until Request.Release fires; 0 means never
+		// released is how long after the start the provider is asked to stop waiting (Request.Release). 0 means never.
+		released time.Duration
 		want     time.Duration
 	}{
-		"nobody waits":               {0, 4 * time.Second},
-		"somebody does":              {3 * time.Second, 3 * time.Second},
-		"somebody did at the start":  {time.Nanosecond, time.Second}, // the step still waits a second, so that the request can reach the function
+		"nobody waits":  {0, 4 * time.Second},
+		"somebody does": {3 * time.Second, 3 * time.Second},
+		// Even after an immediate release, the provider waits for a second, so that the request can reach the function.
+		"somebody did at the start":  {time.Nanosecond, time.Second},
 		"somebody does when it ends": {4*time.Second + 1, 4 * time.Second},
 	} {
 		t.Run(name, func(t *testing.T) {

@@ -110,7 +110,8 @@ func cancelOnRelease(ctx context.Context, cancel func(), release <-chan struct{}
 // redeliveryDelay is how long the handler gets to respond before an invocation with an unknown outcome is retried.
 const redeliveryDelay = 15 * time.Second
 
-// undelivered classifies the error of an invocation. If the request may have reached the function, it delays the retry.
+// undelivered converts the error of a failed Lambda invocation to a *provider.Error. If the request may have reached the handler anyway,
+// the retry is delayed, so that the handler has time to respond.
 func (p *Provider) undelivered(cause error) error {
 	err := wrap(cause)
 	var api smithy.APIError

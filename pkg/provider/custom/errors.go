@@ -42,8 +42,8 @@ var kinds = map[string]provider.Kind{
 	"InvalidRequestContentException": provider.KindInvalid,
 }
 
-// wrap classifies an error of a call to Lambda or SNS. The error is Undecided if the service did not accept the call or the response was lost.
-// The request is then delivered again with the same ID, so the handler may receive it twice.
+// wrap converts an error from Lambda or SNS to a *provider.Error. It sets Undecided if the call was throttled, the service was unavailable
+// or the response was lost. The request is then delivered again with the same RequestId, so the handler may receive it twice.
 func wrap(err error) *provider.Error {
 	e := classified(err)
 	e.Undecided = e.Kind == provider.KindUnavailable || e.Kind == provider.KindThrottled

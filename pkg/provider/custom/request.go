@@ -19,7 +19,8 @@ const (
 	requestDelete = "Delete"
 )
 
-// payload builds the request of a step. It includes any secrets in the properties, so it must be sent only to the handler.
+// payload builds the JSON request for a custom resource's handler. The request includes any secrets in the properties, so it must be sent
+// only to the handler.
 func payload(req provider.Request, requestType, url string) ([]byte, error) {
 	e := event{
 		RequestType: requestType, RequestID: RequestID(req.Token), ResponseURL: url,

@@ -75,7 +75,7 @@ func (r response) complete(requestType string) error {
 	return nil
 }
 
-// progress converts a response to the step's result.
+// progress converts a handler's response to the result of the create, update or delete. A FAILED response becomes an error.
 func (r response) progress(req provider.Request, requestType string) (provider.Progress, error) {
 	if r.Status == statusFailed {
 		reason := cmp.Or(r.Reason, "the handler gives no reason; see its log")

@@ -98,7 +98,7 @@ func TagsBy[C, Set, SetOut, Drop, DropOut, O any](set Operation[C, Set, SetOut, 
 		})
 }
 
-// ID returns the physical ID. It can be passed to TagsBy.
+// ID returns the resource's physical ID. Pass it to TagsBy if the service's tagging calls identify the resource by its physical ID.
 func ID[C any](c *Call[C]) *string { return &c.PhysicalID }
 
 // inputBuilder returns a function that builds an SDK input with a resource's ID in the named field. inputBuilder itself panics if there is

@@ -28,7 +28,8 @@ func Covers(typeName, property string, live, want any) bool {
 	return comparison{t}.covers(p, live, want)
 }
 
-// comparison compares values according to a type's schema. Its methods get a nil property for values that the schema does not describe.
+// comparison compares property values according to the schema of a resource type. Its methods take the value's schema as a
+// *schema.Property, which is nil if the schema does not describe the value.
 type comparison struct{ t *schema.Type }
 
 func (c comparison) covers(p *schema.Property, live, want any) bool {

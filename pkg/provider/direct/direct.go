@@ -34,7 +34,8 @@ const (
 	ByMark
 	// ByToken is for types whose create call accepts a client token (Call.Token), so that a retry returns the same resource.
 	ByToken
-	// ByPut is for types whose create call overwrites an existing resource, as in CloudFormation. The call is simply retried.
+	// ByPut is for resource types whose create call overwrites any existing resource with the same name, as it does under CloudFormation.
+	// After a lost response, the call is simply retried.
 	ByPut
 )
 
@@ -47,19 +48,20 @@ const (
 	NotYet Level = iota
 	// Usable means that calls on the resource work. --no-wait waits for this level.
 	Usable
-	// Ready means that the rest of the deploy can use the resource, and that the operation can no longer fail. This is the default level.
+	// Ready means that the rest of the deploy can use the resource, and that the operation can no longer fail. By default, a deploy waits
+	// for this level.
 	Ready
 	// Settled means that the resource is stable by CloudFormation's criteria. --full-wait waits for this level.
 	Settled
 )
 
-// Kind describes a resource type. C is the client of its service.
+// Kind defines the SDK provider for one CloudFormation resource type. C is the AWS SDK client of the type's service, such as *sqs.Client.
 type Kind[C any] struct {
 	// Type is the CloudFormation type.
 	Type     string
 	Identity Identity
-	// LookFirst is true if the service's create call returns the existing resource when the name is already in use. Find is then called before
-	// the first create. It applies only to ByName.
+	// LookFirst is true if the service's create call returns the existing resource instead of an error when the name is already in use. The
+	// provider then calls Find before the first create, to detect the conflict. LookFirst applies only if Identity is ByName.
 	LookFirst bool
 	// Unmarkable is true for a type that has no tags or other place to store the ID of the operation that created it (Call.Mark). Find then
 	// returns the resource's properties, to be compared with the template. Somebody else's resource could have the same properties, so Find
@@ -70,25 +72,26 @@ type Kind[C any] struct {
 	// Create creates the resource and returns its physical ID (docs/state-format.md#physical-ids). It makes one API call. Properties that
 	// need another call belong in Facets.
 	Create func(ctx context.Context, c *Call[C]) (id string, err error)
-	// NeedsMark is true if the resource must never be created without the tag that identifies its operation (Call.Mark). The providers of
-	// other resources need that tag to recognize this resource when they read their own.
+	// NeedsMark is true if the resource must never be created without the tag that identifies its create operation (Call.Mark). The
+	// providers of related resources rely on that tag to recognize this resource when they read their own.
 	NeedsMark bool
-	// DeniedAtFirst is true if the service may briefly deny access to a new resource, even to the account that created it.
+	// DeniedAtFirst is true if the service may briefly respond with "access denied" for a resource that was just created, even to the
+	// account that created it.
 	DeniedAtFirst bool
 	// CreateOnly lists the top-level properties that Create sets and that this provider can't update. If AWS can update one of them in place,
 	// Cloud Control makes that update, provided that it uses the same physical IDs for the type (provider.SharesID).
 	CreateOnly []string
-	// Implied has the default values of create-only properties. If such a property has its default value, adding it to the template or
-	// removing it from the template does not count as a change.
+	// Implied has the values that AWS uses for create-only properties that the template omits. Adding such a property to the template with
+	// that value, or removing it again, does not count as a change.
 	Implied map[string]any
 	// CheckUpdate rejects an update that would fail partway through. It is called before anything is changed, and sends no request.
 	CheckUpdate func(c *Call[C]) error
-	// Find looks for a resource that an earlier create request created, by name or by Call.Mark. If there is none, it returns KindNotFound or
-	// a zero Found.
+	// Find looks for a resource that an earlier create request may have created. It searches by name, or by the tag that identifies the
+	// create operation (Call.Mark). If there is no such resource, it returns a KindNotFound error or a zero Found.
 	Find func(ctx context.Context, c *Call[C]) (Found, error)
-	// Stable returns how far the resource has stabilized. If Stable is nil, the resource counts as fully stable (Settled) as soon as the API
-	// call returns. An error means that the resource will not stabilize, and ends the operation. If the poll is read-only (Call.Peek), Stable
-	// and Gone must not change anything.
+	// Stable reports how far the resource has stabilized. An error means that the resource will never stabilize, and ends the operation. If
+	// Stable is nil, the resource counts as fully stable as soon as the API call returns. If Call.Peek is set, the poll is read-only, and
+	// neither Stable nor Gone may change anything.
 	Stable func(ctx context.Context, c *Call[C]) (Level, error)
 	// Facets are the groups of properties that can be updated, in the order in which they are applied.
 	Facets []Facet[C]
@@ -98,7 +101,8 @@ type Kind[C any] struct {
 	Prepare func(ctx context.Context, c *Call[C]) error
 	// Delete removes the resource. If it returns KindNotFound, the provider calls Gone or Read to confirm that the resource no longer exists.
 	Delete func(ctx context.Context, c *Call[C]) error
-	// Snapshots is true if Prepare or Delete takes the final snapshot requested in Call.FinalSnapshot.
+	// Snapshots is true if the provider can take a final snapshot before it deletes the resource (Call.FinalSnapshot). Either Prepare or
+	// Delete takes the snapshot.
 	Snapshots bool
 	// Gone reports whether a deletion has finished. A KindNotFound error also counts as finished. If Gone is nil, the deletion is finished
 	// when Delete returns.
@@ -116,18 +120,19 @@ type Kind[C any] struct {
 
 // Facet is a group of a resource's properties that has its own API call, such as the versioning of a bucket.
 type Facet[C any] struct {
-	// Properties are the top-level properties that the facet covers.
+	// Properties lists the top-level resource properties that belong to this group.
 	Properties []string
-	// Created is true if Create also sets these properties, so a create skips Put.
+	// Created is true if Kind.Create already sets this group's properties. Put is then called only for updates.
 	Created bool
-	// AfterCreate is true if Put must run after every create. It is for a side effect that no property describes.
+	// AfterCreate is true if Put must run after every create, even if the template sets none of this group's properties. It is for setup
+	// work that no property describes.
 	AfterCreate bool
-	// Defaults has the values for properties that are removed from the template. Put sees them as if the template had set them. If a property
-	// has no default, Put must detect the removal with Call.Removed.
+	// Defaults has the values to apply when properties are removed from the template. Put sees them as if the template had set them. If a
+	// property has no default, Put must detect the removal with Call.Removed.
 	//
-	// Some properties keep their value when they are removed (provider.KeptWhenRemoved). The default of such a property applies only in a
-	// rollback, and only if the property was unset before the failed deploy. For all other properties, a non-empty default needs a documented
-	// source in the type's Removals field in package resourcetype.
+	// A non-empty default needs a documented source: a link in the resource type's Removals field in package resourcetype. The exception is
+	// a property that keeps its value when it is removed (provider.KeptWhenRemoved). Its default is used only to roll back a failed deploy
+	// that set the property for the first time.
 	Defaults map[string]any
 	// Put applies the values of these properties from c.Properties. It must be idempotent. If it needs several API calls with a wait after
 	// each, it makes one call at a time and returns ErrAgain until no calls remain.
@@ -137,7 +142,8 @@ type Facet[C any] struct {
 	Settle bool
 }
 
-// ErrAgain is returned by a Put that must be called again once the resource is Usable.
+// ErrAgain is returned by a Facet.Put function that has more API calls to make. The provider waits until the resource accepts calls again,
+// and then calls Put again.
 var ErrAgain = errors.New("the facet is to be put again")
 
 // Found is the result of Kind.Find.
@@ -170,7 +176,8 @@ type Call[C any] struct {
 	unmarked bool
 	pos      *position
 	now      time.Time
-	// skipped collects the properties that a Read leaves out. Copies of the call share it. It is nil outside of a Read.
+	// skipped collects the properties that Kind.Read did not read, to save API calls. All copies of a Call share the same map. It is nil
+	// except during Kind.Read.
 	skipped map[string]bool
 }
 

@@ -19,8 +19,8 @@ func (m *machine[C]) findCreated(ctx context.Context, c *Call[C], pos *position)
 		switch found, err = m.kind.Find(ctx, c); {
 		case err == nil, m.errors.IsKind(err, provider.KindNotFound):
 		case pos.Unsent && !m.kind.LookFirst && m.errors.IsKind(err, provider.KindAccessDenied):
-			// The check that the name is unused was denied. The create can proceed without it, because the service itself rejects a duplicate
-			// name. The provider only loses the ability to recover from a lost response.
+			// Access was denied for the lookup that checks whether the name is unused. The create can proceed anyway, because the service
+			// itself rejects a duplicate name. The provider only loses the ability to recover from a lost response.
 			found = Found{}
 			pos.Unchecked = true
 		default:
@@ -40,7 +40,8 @@ func (m *machine[C]) findCreated(ctx context.Context, c *Call[C], pos *position)
 		pos.Phase = phaseCreate
 		pos.Unsent = false
 		if pos.Tries > 0 {
-			// The saved progress still says that no create was sent. Pause, so that the engine saves the new progress before the create is sent.
+			// The progress that was last saved says that no create request has been sent. Return a short wait, so that the deploy engine
+			// saves the new progress before the create is sent.
 			return time.Second, nil
 		}
 		return 0, nil

@@ -19,7 +19,7 @@ func unmarkable() Kind[*store] {
 	return k
 }
 
-// createWithRetries creates the resource "q" as the engine would if a new process took over after every wait.
+// createWithRetries creates the queue "q", and retries as a real deploy would. It acts as if a new process took over after every wait.
 func (b *bench) createWithRetries() (progress provider.Progress, err error) {
 	req := request(map[string]any{"QueueName": "q"})
 	for range 10 {
@@ -91,7 +91,8 @@ func TestAHandleThatSaysNothingWasSentIsReplacedBeforeTheCreate(t *testing.T) {
 	if err != nil || progress.Done || b.store.created != 0 {
 		t.Fatalf("after the lookup: %d resources, %+v, %v", b.store.created, progress, err)
 	}
-	// The process dies after the create, and the next process resumes from the progress that was saved before it.
+	// The first iteration sends the create. The second simulates a process that takes over after a crash: it resumes from the progress that
+	// was saved before the create.
 	for _, req.Repeat = range []bool{false, true} {
 		if p, err := b.p.Poll(t.Context(), req, *progress.Handle); err != nil || p.PhysicalID != "q" || b.store.created != 1 {
 			t.Errorf("repeated %t: %d resources, %+v, %v", req.Repeat, b.store.created, p, err)

@@ -8,7 +8,7 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/provider"
 )
 
-// goneTimeout is how long a resource may stay readable while its delete returns NotFound.
+// goneTimeout is how long the provider keeps retrying a delete that returns NotFound while reads still find the resource.
 const goneTimeout = 5 * time.Minute
 
 // deleteOrConfirm sends the delete, and reports whether the resource is known to be gone already. If the delete returns NotFound, it

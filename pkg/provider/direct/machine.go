@@ -80,15 +80,16 @@ func (m *machine[C]) Poll(ctx context.Context, req provider.Request, h provider.
 	return m.run(ctx, req, pos)
 }
 
-// peek is a read-only poll. It checks once whether a resource is stable or gone, without running the next phase. It does not increment
-// pos.Tries, so the saved progress stays the same for as long as AWS is still working.
+// peek checks once whether a resource is stable or gone, without changing anything or starting the operation's next phase. It does not
+// increment pos.Tries, so the saved progress stays the same for as long as AWS is still working.
 func (m *machine[C]) peek(ctx context.Context, req provider.Request, pos position) (provider.Progress, error) {
 	_, wait, err := m.step(ctx, m.call(req, &pos), &pos)
 	if err != nil {
 		return provider.Progress{}, m.errors.wrap(err)
 	}
 	if m.clock.Now().Add(wait).Sub(pos.Begun) > orElse(m.kind.Deadline, defaultDeadline) {
-		return provider.Progress{}, nil // the deadline would pass; leave it to machine.run to report the timeout
+		// The next wait would exceed the operation's deadline. Leave it to machine.run to report the timeout.
+		return provider.Progress{}, nil
 	}
 	h, err := pos.handle()
 	return provider.Progress{PhysicalID: pos.ID, Handle: h, RetryAfter: wait}, err
@@ -108,7 +109,7 @@ func (m *machine[C]) Read(ctx context.Context, req provider.Request) (provider.S
 	return found, nil
 }
 
-// call builds the Call for the next step.
+// call builds the Call that is passed to the resource type's functions, from the request and the operation's saved progress.
 func (m *machine[C]) call(req provider.Request, pos *position) *Call[C] {
 	if pos.ID != "" {
 		req.PhysicalID = pos.ID
@@ -220,7 +221,8 @@ func (m *machine[C]) step(ctx context.Context, c *Call[C], pos *position) (live 
 			return live, 0, err
 		}
 		if level < needed(c.Wait) {
-			// The service is still working, so restart the timer that limits how long reads may return old values (readBackTimeout).
+			// The resource has not stabilized yet. Restart the timer that limits how long reads may return the values from before the
+			// update (readBackTimeout), because that limit applies only to a stable resource.
 			delete(pos.Notes, staleNote)
 			return live, pause(pos.Tries), nil
 		}
@@ -298,7 +300,7 @@ func (m *machine[C]) pending(c *Call[C], pos position) bool {
 	return slices.ContainsFunc(m.kind.Facets[min(pos.Facet, len(m.kind.Facets)):], func(f Facet[C]) bool { return f.due(c, pos.Operation) })
 }
 
-// due reports whether the create or update has to call f.Put.
+// due reports whether a create or an update has to apply this group of properties, by calling f.Put.
 func (f Facet[C]) due(c *Call[C], operation string) bool {
 	if operation == opCreate {
 		return f.AfterCreate || !f.Created && slices.ContainsFunc(f.Properties, c.Has)
@@ -306,7 +308,7 @@ func (f Facet[C]) due(c *Call[C], operation string) bool {
 	return slices.ContainsFunc(f.Properties, c.Changed)
 }
 
-// fill returns a copy of c in which the properties that were removed from the template have their defaults.
+// fill returns a copy of c in which each property of this group that was removed from the template is set to its value in f.Defaults.
 func (f Facet[C]) fill(c *Call[C]) *Call[C] {
 	filled := *c
 	filled.Properties = maps.Clone(c.Properties)
@@ -364,14 +366,17 @@ func (m *machine[C]) afterFailure(ctx context.Context, c *Call[C], pos *position
 			undecided.Undecided = true
 			return 0, &undecided
 		case failure.Kind == provider.KindPropagation:
-			return 0, failure // Nothing has been created yet, and the engine decides how long to retry.
+			// Nothing has been created yet, so there is no progress to keep. The deploy engine decides how long to retry.
+			return 0, failure
 		case failure.Kind == provider.KindAccessDenied && taggingAction(failure) != "":
 			return 0, m.untaggable(c, pos, failure)
 		}
 	case phasePrepare, phaseGone:
 		if failure.Kind == provider.KindNotFound {
 			if pos.Phase == phasePrepare {
-				pos.Phase = phaseDelete // The NotFound error may refer to another resource. The delete will show whether this resource is gone.
+				// A NotFound error during the preparation may refer to some other resource. Go on to the delete, which shows whether this
+				// resource is gone.
+				pos.Phase = phaseDelete
 			} else {
 				pos.Phase = phaseDone
 			}
@@ -391,8 +396,8 @@ func (m *machine[C]) afterFailure(ctx context.Context, c *Call[C], pos *position
 	return 0, failure
 }
 
-// transient reports whether the provider itself retries a call that failed with this kind of error, and keeps the operation's progress.
-// Other retries are left to the engine, such as waiting for the name of a deleted resource to become available.
+// transient reports whether the provider itself retries a call that failed with this kind of error, continuing where the operation left
+// off. For any other error, the deploy engine decides whether to retry. An example is a name that a deleted resource has not released yet.
 func transient(k provider.Kind) bool {
 	switch k {
 	case provider.KindThrottled, provider.KindUnavailable, provider.KindConflict, provider.KindPropagation:

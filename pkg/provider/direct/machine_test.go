@@ -208,7 +208,7 @@ func TestTheCreateOfAnEarlierProcessIsFound(t *testing.T) {
 		if err != nil {
 			t.Fatal(err)
 		}
-		// the next attempt has another token
+		// Simulate a second attempt of the same operation. Each attempt has its own idempotency token.
 		req.Token = "t2"
 		req.Repeat = true
 		again, err := b.runStep(b.p.Create, req)

@@ -16,8 +16,8 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/schema"
 )
 
-// Renames lists the fields whose name in the service's API differs from CloudFormation's by more than case. The key is CloudFormation's
-// path ("Code/ImageUri", "Rules/*/Id"), and the value is the service's name for the last element.
+// Renames lists the fields that the service's API and CloudFormation name differently, apart from capitalization. The key is the field's
+// path in CloudFormation, such as "Code/ImageUri" or "Rules/*/Id". The value is the API's name for the last element of that path.
 type Renames map[string]string
 
 // Into writes the named properties, or all if none is named, into an SDK input. Fields are matched by name, ignoring case.
@@ -60,7 +60,7 @@ func decodeHook(from, to reflect.Type, v any) (any, error) {
 	return v, nil
 }
 
-// describe says where decoding failed, without quoting the value.
+// describe returns a message that says which field could not be converted to the SDK's input. The message does not quote the field's value.
 func describe(err error) string {
 	var all []string
 	var walk func(error)

@@ -11,9 +11,9 @@ import (
 // markText matches the suffix that Marked appends to a string, such as " (slipway:operation 0123…cdef)".
 var markText = lazy.Regexp(` ?\(` + regexp.QuoteMeta(markKey) + ` ([0-9a-f]{32})\)$`)
 
-// Marked appends the operation's ID (Call.Mark) to a string such as a description. A resource without tags can then be recognized after a
-// lost response. "longest" is the service's length limit. If the result would be longer, Marked leaves the string out and returns only the
-// suffix. The step that Whole builds sets the string afterwards.
+// Marked appends the ID of the create operation (Call.Mark) to text, such as a resource's description. This lets the provider recognize a
+// resource without tags after a lost response. longest is the service's length limit for the text. If the ID does not fit, Marked returns
+// only the ID, and the text must be set after the create (see Whole).
 func (c *Call[C]) Marked(text string, longest int) string {
 	mark := "(" + markKey + " " + c.Mark() + ")"
 	if with := strings.TrimPrefix(text+" "+mark, " "); len(with) <= longest {
