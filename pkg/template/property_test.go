@@ -136,7 +136,7 @@ func TestNoEdgeIsLostWhenLogicalIDsAreRenamed(t *testing.T) {
 		got := edges(after, func(id string) string { return id })
 		for e := range want {
 			// Don't compare the implicit dependencies, which Slipway adds on its own. Slipway leaves one out if it would create a cycle.
-			// Which one is left out depends on the order of the logical IDs, and the renaming changes that order.
+			// Which one is left out depends on the order in which they are added, and renaming can change that order.
 			if e.Kind != string(template.RefImplicit) && got[e] != want[e] {
 				t.Fatalf("the edge %v was there %d times, and is there %d times", e, want[e], got[e])
 			}
