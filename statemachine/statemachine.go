@@ -1,28 +1,29 @@
 // Package statemachine embeds Slipway's state machines. Step Functions and the local executor (pkg/asl) run the same definitions, which
-// refer to functions and state machines with ${Name} placeholders.
+// refer to Lambda functions and state machines with ${Name} placeholders.
 //
 // A task whose IAM role has not propagated yet fails with States.TaskFailed, and must be retried. But a retrier for States.TaskFailed
-// matches every error except a timeout. It is therefore preceded by a retrier with zero attempts, which catches the errors that a retry
-// can't fix. These are the errors with which Slipway rejects a request, and the errors of a function that died or panicked. For a panic,
-// the Lambda runtime for Go uses the type of the panic value as the error name.
+// matches every error except a timeout. An earlier retrier with zero attempts therefore catches the errors that a retry can't fix. These
+// are the errors with which Slipway rejects a request, and the errors of a Lambda function that died or panicked. For a panic, the Lambda
+// runtime for Go uses the Go type of the panic value as the error name.
 //
 // The first retrier of a task handles throttling. Its 240 attempts last two hours on average. Step Functions reports a throttled
 // StartExecution as StepFunctions.AWSStepFunctionsException, the name that it uses for every error that the API does not list.
 //
-// The tasks that change resources are an exception. They run in batches called waves, and each makes only three attempts. With more, the
-// retries of 200 such tasks would fill the execution history, and would keep the planner function from renewing the stack's lock. A
-// throttled task instead reports the throttling to the planner, which schedules the work again in a later wave.
+// The tasks that change resources get only three attempts when they are throttled. They run in batches called waves. With more attempts,
+// the retries of 200 such tasks would fill the execution history. They would also delay the planner Lambda function, which runs between
+// waves and renews the stack's lock. A task that is still throttled reports that to the planner, which schedules the work again in a later
+// wave.
 package statemachine
 
 import _ "embed"
 
-// Run is the state machine that executes a run. It prepares the run, performs the operations in batches called waves, and then finalizes
-// the run.
+// Run is the definition of the state machine that carries out one command, such as a deploy. The state machine plans the work, performs the
+// resource operations in batches called waves, and then records the result.
 //
 //go:embed run.asl.json
 var Run []byte
 
-// Settle is the state machine that recovers a run whose execution has died.
+// Settle is the definition of the state machine that recovers a command, such as a deploy, whose Step Functions execution has died.
 //
 //go:embed settle.asl.json
 var Settle []byte

@@ -26,8 +26,8 @@ const (
 type needs struct {
 	// keys has the assetname.Key of every asset that is needed.
 	keys map[string]bool
-	// publishedBefore covers documents that refer to resources with unknown assets. It maps the document's key to a cutoff time. Those
-	// resources may use any asset that was published before that time.
+	// publishedBefore has an entry for each file that describes resources whose assets are unknown. It maps the file's S3 key to a time.
+	// Those resources may use any asset that was published before that time.
 	publishedBefore map[string]time.Time
 	// unrecorded lists the object keys of the state files whose assets are not recorded. locked lists the object keys of the stack locks that
 	// are currently held.
@@ -100,8 +100,8 @@ func (b bucket) needs(ctx context.Context, now time.Time) (*needs, error) {
 	return n, b.addRuns(ctx, n, all, runs, now)
 }
 
-// describesUse reports whether the object with this key can refer to assets or runs that are still needed. The files of a rollout count
-// only while the rollout is unfinished.
+// describesUse reports whether the S3 object with this key is of a kind that can refer to assets that are still needed, either directly or
+// by naming a past deploy. The files of a rollout (a staged deploy to several environments) count only while the rollout is unfinished.
 func (l listing) describesUse(key string) bool {
 	file := layout.Lookup(key)
 	if file.Keeps.Has(layout.KeepsAssetsWhileOpen) {
@@ -110,15 +110,16 @@ func (l listing) describesUse(key string) bool {
 	return file.Keeps.Has(layout.KeepsAssets)
 }
 
-// ofPlan reports whether a file belongs to a run that created a plan. Such a run also has a file with the plan for display (layout.View),
-// so ofPlan looks for that file.
+// ofPlan reports whether an S3 object belongs to a command that saved a deployment plan. Such a command also writes a copy of the plan for
+// display (layout.View), so ofPlan checks whether that copy is in the listing.
 func (l listing) ofPlan(key string) bool {
 	return l.has(layout.View.Key(layout.RunFolder.Value(key, "run")))
 }
 
-// addStack examines the stack whose state has the given key. The stack's assets are listed in a second file, the sidecar. If that list is
-// missing or out of date, addStack adds the key to n.unrecorded. If a rollback is possible, it also marks the assets that the rollback
-// would restore as needed.
+// addStack checks whether Slipway knows which assets a stack uses. key is the S3 key of the stack's state file. The assets are listed in a
+// second file, the sidecar. If that list is missing or out of date, addStack adds the key to n.unrecorded.
+//
+// If the stack's last deploy can still be rolled back, addStack also marks the assets that the rollback would use as needed.
 func (b bucket) addStack(n *needs, all listing, key string) {
 	folder := path.Dir(key)
 	stack := path.Base(path.Dir(folder))
@@ -141,13 +142,15 @@ func (b bucket) addStack(n *needs, all listing, key string) {
 	case outermost == stack || !all.has(store.StateKey(outermost, region)) || d.digest == "":
 		n.unrecorded = append(n.unrecorded, key)
 	case d.leftovers || sidecar.leftovers:
-		// This is a nested stack with retained or replaced resources. The root stack records the assets of the nested stack's template, but not
-		// the assets of those resources. Keep every asset that was published before this state was written.
+		// This is a nested stack with retained or replaced resources. Its root stack lists the assets that the nested stack's current
+		// template uses. That list does not cover resources that are no longer in the template. So keep every asset that was published
+		// before the nested stack's state was written.
 		n.publishedBefore[key] = all[key].LastModified.Add(clockSkew)
 	}
 }
 
-// addRuns adds the assets of the given runs, of recent runs, and of saved plans that can still be deployed.
+// addRuns marks the assets of certain runs (past commands, such as deploys) as needed. These are the runs whose IDs are in the "runs" set,
+// all recent runs, and the runs whose saved plans can still be deployed.
 func (b bucket) addRuns(ctx context.Context, n *needs, all listing, runs map[string]bool, now time.Time) error {
 	inUse := func(info objectstore.Info) bool {
 		return now.Sub(info.LastModified) <= recent || runs[runID().FindString(info.Key)]
@@ -186,7 +189,8 @@ func (b bucket) changedAfter(states []objectstore.Info, s request.Stack, plan ob
 	}
 	return slices.ContainsFunc(states, func(info objectstore.Info) bool {
 		later := info.LastModified.After(plan.LastModified)
-		// S3's timestamps have a resolution of one second. If they are equal, compare the times that the writers stored in the files.
+		// S3's timestamps have a resolution of one second. If the state file and the plan have the same timestamp, compare the more precise
+		// times that are stored inside the two files.
 		if d := b.documents[info.Key]; d != nil && info.LastModified.Equal(plan.LastModified) {
 			later = d.written.After(b.documents[plan.Key].written)
 		}

@@ -1,9 +1,11 @@
 // Package unused finds the published assets that nothing needs.
 //
-// Each deploy records the assets of its stack in the sidecar, a file next to the stack's state (state.AssetUse). An asset is needed if a
-// sidecar lists it, or if a retained resource uses it. The assets of a run are also needed if the run is recent, can be rolled back,
-// belongs to an unfinished rollout or has saved a plan. If any stack's assets are not recorded, every asset counts as needed. As a second
-// check, an asset is also kept if any state or rollback journal contains its name.
+// Each deploy lists its stack's assets in the sidecar, a file next to the stack's state (state.AssetUse). An asset is needed if a sidecar
+// lists it, or if a retained resource uses it. The assets of a past command, such as a deploy, are also needed in four cases: the command
+// is recent, it can be rolled back, it is part of an unfinished rollout (a staged deploy), or it has saved a plan.
+//
+// If the list of assets is missing for any stack, every asset counts as needed. As a second check, an asset is also kept if its name
+// appears in any state file, or in any list of changes to roll back.
 //
 // The search is valid only if all stacks that use the asset storage keep their state in the state bucket that is searched. That does not
 // hold for the storage that cdk bootstrap creates, because CloudFormation stacks use it too.
@@ -45,16 +47,17 @@ type Found struct {
 	Unused []Asset
 	// Published is the total number of assets. Documents is the number of state files and related documents that were read.
 	Published, Documents int
-	// Locked lists the keys of the stack locks that are currently held.
+	// Locked lists the S3 keys of the lock files of the stacks that are currently locked.
 	Locked []string
 
-	// Unrecorded lists the keys of the state files whose assets are not recorded. If this list has any entries, Unused is empty.
+	// Unrecorded lists the S3 keys of the state files of stacks for which Slipway has no valid list of assets. Such a stack might use any
+	// asset, so if there is even one, the Unused field is empty.
 	Unrecorded []string
-	// Uncertain lists the keys of files that describe a retained resource whose assets are unknown. Any older asset might belong to such a
-	// resource. A file is listed only if at least one asset is kept for that reason.
+	// Uncertain lists the S3 keys of the files that describe a retained resource whose assets are unknown. That resource might use any
+	// asset that was published before it was retained. A file is listed only if at least one asset is kept for that reason.
 	Uncertain []string
-	// Withheld is the number of assets that nothing refers to, but that are kept because some resources' assets are unknown. See Unrecorded
-	// and Uncertain.
+	// Withheld is the number of assets that are kept although nothing is known to refer to them. They are kept because, for some stacks or
+	// resources, Slipway does not know which assets they use. See Unrecorded and Uncertain.
 	Withheld int
 
 	read map[string]*document // the documents that have been read, by object key
@@ -70,8 +73,8 @@ func (f *Found) Delete(ctx context.Context) error {
 	return failed
 }
 
-// Find searches the storage for unused assets. An asset is unused if it was published before the cutoff time and no document in the state
-// bucket refers to it.
+// Find searches the given asset buckets and repositories for unused assets. An asset is unused if it was published earlier than "before",
+// and no file in the state bucket (objects) refers to it.
 func Find(ctx context.Context, objects objectstore.Store, storage []Storage, before, now time.Time) (Found, error) {
 	found := Found{read: map[string]*document{}, from: map[Asset]Storage{}}
 	for _, s := range storage {
@@ -96,7 +99,8 @@ func (f *Found) Again(ctx context.Context, objects objectstore.Store, now time.T
 	return f.dropReferenced(ctx, objects, now)
 }
 
-// dropReferenced reads the documents that are new or have changed, and removes the assets that they need from Unused.
+// dropReferenced removes the assets that are still needed from f.Unused. To find them, it reads the files in the state bucket that are new
+// or have changed since its last call.
 func (f *Found) dropReferenced(ctx context.Context, objects objectstore.Store, now time.Time) error {
 	var candidates []string
 	for _, a := range f.Unused {

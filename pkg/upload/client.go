@@ -51,9 +51,9 @@ type Client struct {
 	Clock clock.Clock
 }
 
-// minRemainingLifetime is how long an object that is already in the bucket must remain there for the client to reuse it. If the bucket's
-// lifecycle rule would expire it sooner, the client uploads it again. This allows a day for the control plane to accept the deploy, and a
-// week for the longest approval.
+// minRemainingLifetime is how much time must be left before a lifecycle rule deletes an uploaded archive, for the client to reuse it. If
+// less is left, the client uploads the archive again. The eight days allow one day for the deploy to be accepted, and a week for it to be
+// approved.
 const minRemainingLifetime = 8 * 24 * time.Hour
 
 // Outcome is the result of Upload.
@@ -64,8 +64,10 @@ type Outcome struct {
 	Bytes, Sent int64
 }
 
-// Upload packs p and uploads it to key, which must contain p's digest. It does not resend data that this or another process has already
-// uploaded. sent is an optional callback that reports progress. It is first called before any data is sent, and may be called concurrently.
+// Upload zips the cloud assembly p and uploads it to S3. The S3 key must contain p's digest. Data that this or another process has already
+// uploaded is not sent again.
+//
+// sent is an optional callback that reports progress. It is first called before any data is sent, and may be called concurrently.
 func (c *Client) Upload(ctx context.Context, key string, p *Package, sent func(done, total int64)) (Outcome, error) {
 	there, overwrite, err := c.present(ctx, key)
 	if err != nil || there {
@@ -94,7 +96,8 @@ func (c *Client) File(ctx context.Context, key string, file io.ReaderAt, size in
 	return c.send(ctx, key, file, size, digest, overwrite, sent)
 }
 
-// Has reports whether the object under a content-addressed key exists and will not expire soon.
+// Has reports whether an object exists and will not soon be deleted by a lifecycle rule. The S3 key must contain a hash of the content,
+// because Has does not compare the content.
 func (c *Client) Has(ctx context.Context, key string) (bool, error) {
 	there, _, err := c.present(ctx, key)
 	return there, err
@@ -116,7 +119,7 @@ func (c *Client) send(ctx context.Context, key string, file io.ReaderAt, size in
 	return Outcome{Bytes: size, Sent: size}, nil
 }
 
-// Put stores a small document, unless the key already exists.
+// Put uploads a small object to S3, unless an object with that key already exists.
 func (c *Client) Put(ctx context.Context, key string, body io.ReadSeeker, size int64) error {
 	return c.put(ctx, key, body, size, false)
 }
@@ -149,8 +152,8 @@ func (c *Client) present(ctx context.Context, key string) (there, expires bool, 
 // (https://docs.aws.amazon.com/AmazonS3/latest/API/API_HeadObject.html, x-amz-expiration).
 var expiryDate = lazy.Regexp(`expiry-date="([^"]+)"`)
 
-// expires reports whether an object should be uploaded again, because it expires soon and a new copy would expire later. S3 calculates
-// expiration in whole days, in UTC.
+// expires reports whether an object should be uploaded again, because a lifecycle rule will soon delete it and a new copy would last
+// longer. S3 calculates expiration in whole days in UTC, so a new copy of an object from today would expire at the same time.
 func (c *Client) expires(expiration *string, stored time.Time) bool {
 	m := expiryDate().FindStringSubmatch(aws.ToString(expiration))
 	if m == nil {
@@ -180,7 +183,8 @@ func (c *Client) put(ctx context.Context, key string, body io.ReadSeeker, size i
 	return nil
 }
 
-// ifNoneMatch returns the If-None-Match header, which protects an existing object unless overwrite is set.
+// ifNoneMatch returns the value of the If-None-Match header for an upload. That is "*", which makes S3 reject the upload if the object
+// exists, or nil if overwrite is true.
 func ifNoneMatch(overwrite bool) *string {
 	if overwrite {
 		return nil

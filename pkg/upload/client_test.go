@@ -69,7 +69,7 @@ func TestUploadSkipsAnExistingArchive(t *testing.T) {
 	}
 }
 
-// unlisted is a bucket as it appears to a caller without s3:ListBucket.
+// unlisted is a fake bucket for a caller without s3:ListBucket. Like S3, it returns 403 instead of 404 for a missing object.
 type unlisted struct{ *uploadtest.Bucket }
 
 func (u unlisted) HeadObject(ctx context.Context, in *sdk.HeadObjectInput, opts ...func(*sdk.Options)) (*sdk.HeadObjectOutput, error) {

@@ -23,7 +23,8 @@ const (
 	extraZip64       = 1
 )
 
-// span is the range of bytes that an entry must at least occupy in the archive. It is used to detect entries that overlap.
+// span is the smallest range of bytes that one entry can occupy in a zip archive, according to its header. It is used to detect entries
+// that overlap.
 type span struct {
 	name       string
 	begin, end uint64

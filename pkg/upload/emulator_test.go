@@ -104,7 +104,7 @@ func TestUploadingAndReadingOnAnEmulator(t *testing.T) {
 
 func isNoUpload(err error) bool { return errors.Is(err, ErrNoUpload) }
 
-// sumOf is the digest of the archive as a whole.
+// sumOf returns the SHA-256 of the zip archive's bytes. This differs from Package.Digest, which is a hash of the list of files.
 func sumOf(t *testing.T, p *Package) string {
 	t.Helper()
 	sum := sha256.New()

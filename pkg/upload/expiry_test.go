@@ -34,7 +34,8 @@ func TestAnExpiringObjectIsUploadedAgain(t *testing.T) {
 			sent bool
 		}{
 			{time.Date(2026, 12, 23, 0, 0, 0, 0, time.UTC), false},
-			{time.Date(2026, 12, 26, 0, 0, 0, 0, time.UTC), true}, // the object would expire within the week that an approval may take
+			// A deploy may wait a week for approval, and the object would expire within that week. It must be uploaded again.
+			{time.Date(2026, 12, 26, 0, 0, 0, 0, time.UTC), true},
 			{time.Date(2026, 12, 31, 12, 0, 0, 0, time.UTC), true},
 		} {
 			client := Client{API: expiring{bucket}, Bucket: "uploads", Owner: "me", PartSize: 5000, Clock: clock.NewFake(c.now)}

@@ -21,8 +21,8 @@ import (
 	"github.com/slipway-cdk/slipway/internal/aws/awscall"
 )
 
-// resumeInfo records an incomplete multipart upload. The upload is resumed only if the archive's bytes are identical, because another release
-// may pack the same files differently.
+// resumeInfo describes an incomplete S3 multipart upload, so that a later attempt can continue it. It includes a hash of the zip archive's
+// bytes, which must match. The same files are not enough, because another Slipway release may zip them differently.
 type resumeInfo struct {
 	Key      string `json:"key"`
 	UploadID string `json:"uploadId"`

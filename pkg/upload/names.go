@@ -60,7 +60,8 @@ func (n *names) add(name string) string {
 			if other != dir {
 				return "is in a directory that differs from " + quoted(other) + " in case only"
 			}
-			break // the parent directories have already been added
+			// This directory is already known, so all of its parent directories are known too.
+			break
 		}
 		if _, ok := n.files[key]; ok {
 			return "is in what is a file, too"

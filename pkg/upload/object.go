@@ -48,7 +48,8 @@ const (
 // Object is one version of an object in S3, read by range. It is an io.ReaderAt that may be used concurrently, for as
 // long as its context lasts.
 type Object struct {
-	Ref  Ref // Ref.Version is set if the bucket is versioned
+	// Ref identifies the S3 object. Its Version field is set if the bucket is versioned.
+	Ref  Ref
 	Size int64
 	// Modified is when the object was uploaded.
 	Modified time.Time
@@ -94,7 +95,8 @@ func (o *Object) readBeginning() error {
 		return err
 	}
 	defer out.Body.Close()
-	size := aws.ToInt64(out.ContentLength) // this is the object's size if the server ignored the Range header
+	// If the server ignored the Range header, Content-Length is the object's size. Otherwise the size is in Content-Range.
+	size := aws.ToInt64(out.ContentLength)
 	if _, total, ranged := strings.Cut(aws.ToString(out.ContentRange), "/"); ranged {
 		if size, err = strconv.ParseInt(total, 10, 64); err != nil {
 			return fmt.Errorf("the response has no valid size: %w", err)
@@ -162,14 +164,16 @@ func (o *Object) ReadAt(p []byte, off int64) (int, error) {
 	return done, nil
 }
 
-// Err returns the error of a failed read from S3, or nil. If an archive appears to be invalid, this may be the real cause.
+// Err returns the error of a failed read from S3, or nil. Check it if the zip archive in this object appears to be invalid, because a
+// failed read may be the real cause.
 func (o *Object) Err() error {
 	o.mu.Lock()
 	defer o.mu.Unlock()
 	return o.err
 }
 
-// block returns block n, from the cache if possible. Requests are serialized, because concurrent readers often need the same block.
+// block returns the n-th chunk of blockSize bytes of the S3 object, from the cache if possible. Only one request runs at a time, so that
+// concurrent readers who need the same chunk don't each download it.
 func (o *Object) block(n int64) ([]byte, error) {
 	o.mu.Lock()
 	defer o.mu.Unlock()
@@ -201,7 +205,8 @@ func (o *Object) fetch(first, last int64) (body []byte, err error) {
 			return nil, err
 		}
 		if aws.ToString(out.ContentRange) == "" && aws.ToInt64(out.ContentLength) == o.Size {
-			// A server may ignore the range and return the whole object (RFC 9110, section 14.2).
+			// The server has ignored the Range header and returned the whole object, as RFC 9110, section 14.2 allows. Skip to the first
+			// byte that was requested.
 			_, err = io.CopyN(io.Discard, out.Body, first)
 		}
 		if err == nil {

@@ -38,11 +38,11 @@ type Package struct {
 	paths   map[string]string // maps each path in the archive to the path on disk
 }
 
-// Gather finds and hashes the files that are needed to deploy the given stacks. It includes the stacks' file assets. It also includes all
-// documents of the assembly, because they refer to each other. Container images are uploaded separately, by layer. Other files are
-// skipped, because the CDK leaves old assets in cdk.out.
+// Gather finds and hashes the files of a cloud assembly that are needed to deploy the given stacks. It includes those stacks' file assets.
+// It also includes the manifests and templates of all stacks, because they refer to each other. Container images are uploaded separately,
+// by layer. Other files are skipped, because the CDK leaves old assets in cdk.out.
 //
-// It returns diag.Diagnostics if an asset's command fails, a file is missing, or the control plane would reject a path.
+// It returns diag.Diagnostics if the command that generates an asset fails, a file is missing, or the control plane would reject a path.
 func Gather(ctx context.Context, asm *assembly.Assembly, stacks []*assembly.Stack) (*Package, error) {
 	g := fileCollector{asm: asm, paths: map[string]string{}}
 	for _, path := range asm.Documents() {

@@ -27,7 +27,8 @@ type Reader struct {
 	limits Limits
 	files  map[string]*zip.File
 	dirs   map[string]bool
-	order  []string // paths, sorted
+	// order has the paths of the archive's files, sorted.
+	order []string
 	// index holds the index entries by path. It is nil until the index is read or computed.
 	index map[string]Entry
 	// digest is the digest of the index, or "" while there is no index.
@@ -132,8 +133,8 @@ func (r *Reader) readIndex() error {
 	return r.Adopt(body)
 }
 
-// Adopt uses body as the archive's index (the list of its files and their digests), and checks the entries against it. It is for an archive
-// that was uploaded without an index. body is the result of an earlier call to Index.
+// Adopt gives an index (a list of files and their digests) to a zip archive that was uploaded without one. body is the index as JSON, from
+// an earlier call of the Index method. Adopt checks that the archive's entries match it.
 func (r *Reader) Adopt(body []byte) error {
 	var x Index
 	dec := json.NewDecoder(bytes.NewReader(body))
@@ -286,7 +287,8 @@ func unpack(w io.Writer, f *zip.File) (int64, error) {
 	return n, nil
 }
 
-// damaged returns a *Refusal if err means that the entry is corrupt, and otherwise wraps the read error.
+// damaged converts an error from reading a zip entry. If the entry is corrupt, it returns a *Refusal, the error for a rejected archive. It
+// wraps any other error.
 func damaged(f *zip.File, err error) error {
 	var corrupt flate.CorruptInputError
 	switch {

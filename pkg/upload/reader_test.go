@@ -245,7 +245,7 @@ func TestDamagedContentIsRefused(t *testing.T) {
 	if _, err := w.Write([]byte{0xff, 0xff, 0xff, 0xff}); err != nil {
 		t.Fatal(err)
 	}
-	// An entry that unpacks to more than its declared size.
+	// Add a zip entry that unpacks to more bytes than its header declares.
 	var packed bytes.Buffer
 	d, err := flate.NewWriter(&packed, flate.BestSpeed)
 	if err != nil {

@@ -17,7 +17,7 @@ import (
 )
 
 const (
-	// IndexFile is the entry that holds the index. Package.WriteTo writes it first.
+	// IndexFile is the name of the file in the zip archive that lists all other files and their digests. Package.WriteTo writes it first.
 	IndexFile = "slipway-index.json"
 	// OptionsFile is the archive entry that holds the deploy options. It is used if the upload of the archive itself starts the deploy, so
 	// that no separate request carries the options.
@@ -50,13 +50,13 @@ func (x Index) encode() ([]byte, error) {
 	return b, nil
 }
 
-// digestOf returns the digest of an encoded index. This digest is used as the archive's name.
+// digestOf returns the SHA-256 of an archive's index, the JSON list of its files and their digests. The archive is named after this hash.
 func digestOf(index []byte) string {
 	sum := sha256.Sum256(index)
 	return hex.EncodeToString(sum[:])
 }
 
-// Limits bound what is read from an archive.
+// Limits restrict the number and size of the files in an uploaded zip archive, which is not trusted.
 type Limits struct {
 	// Entries is the maximum number of entries.
 	Entries int
@@ -70,7 +70,7 @@ type Limits struct {
 	Document int64
 	// Documents is the maximum total size of the files that one Reader reads into memory.
 	Documents int64
-	// Ratio is the maximum compression ratio of an entry larger than 16 MiB.
+	// Ratio limits zip bombs. A file larger than 16 MiB may be at most this many times as large as its compressed form.
 	Ratio int64
 	// Name is the maximum length of a path, in bytes.
 	Name int
