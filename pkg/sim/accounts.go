@@ -160,7 +160,8 @@ func (w *world) upgrade() {
 		}
 		sidecar, etag, err := w.states.LoadSidecar(ctx, s.name, region)
 		if err != nil || sidecar.Next.RunID == "" && len(sidecar.Cleanup) == 0 {
-			// Keep the account ID. Without it, the engine infers the account from a run that the sidecar names, and this sidecar names none.
+			// Keep the account ID in this stack's metadata file (the sidecar). If the ID is missing, the engine takes the account from a
+			// run that the file mentions, but this file mentions no run.
 			continue
 		}
 		sidecar.Next.Account = ""

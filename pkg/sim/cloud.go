@@ -53,7 +53,7 @@ type liveResource struct {
 	foreign bool
 }
 
-// request is one asynchronous request.
+// request is one create, update or delete that the fake AWS has accepted, and that may complete later.
 type request struct {
 	token, operation, typ, id, body string
 	at, ready                       time.Time
@@ -75,8 +75,8 @@ type kind struct {
 	text, createOnly string
 	// secret is the name of the property that can hold a secret, or "" if the type has no such property.
 	secret string
-	// named is the name of the property that holds the resource's unique name, or "" if the type has none. A template may retain a resource
-	// without such a name, because a retained resource then can't conflict with a new one.
+	// named is the name of the property that holds the resource's unique name, or "" if the resource type has none. Generated templates
+	// retain only resources without such a name, because a retained resource could otherwise block a new one with the same name.
 	named string
 	route provider.Route
 	// attribute is the name of the attribute that templates read with Fn::GetAtt.
@@ -105,8 +105,8 @@ func kindOf(typ string) kind {
 	return kind{name: typ}
 }
 
-// textOf returns the value of the property in which the simulation stores a resource's "stack/logicalId" and its references to other
-// resources.
+// textOf returns the string that the simulation puts into one property of every resource. The string holds the resource's "stack/logicalId"
+// and its references to other resources. Which property holds it depends on the resource type.
 func textOf(typ string, props map[string]any) string {
 	switch v := props[kindOf(typ).text].(type) {
 	case string:

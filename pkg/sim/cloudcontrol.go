@@ -141,7 +141,8 @@ func (a ccAPI) DeleteResource(ctx context.Context, in *cloudcontrol.DeleteResour
 	return &cloudcontrol.DeleteResourceOutput{ProgressEvent: ev}, nil
 }
 
-// start starts a request, or returns the existing request with the same client token.
+// start begins an asynchronous Cloud Control operation, and returns its progress event. If an earlier request had the same client token,
+// start returns that request's event instead.
 func (a ccAPI) start(operation, typ, id, body, token string, effect func(*request) error) (ev *types.ProgressEvent, err error) {
 	method := "cloudcontrol." + operation[:1] + strings.ToLower(operation[1:]) + "Resource"
 	ans := ccFaults
@@ -257,8 +258,8 @@ func patched(props map[string]any, document string) (map[string]any, error) {
 	return out, err
 }
 
-// identifiedByName wraps a provider, and changes the schema in each request so that the resource's name is its identifier. The real schemas
-// may use an ARN or a URL instead.
+// identifiedByName wraps a resource provider. In each request, it changes the resource type's schema so that the resource's name is its
+// primary identifier. In the real schema, the identifier may be an ARN or a URL instead.
 type identifiedByName struct{ provider.Provider }
 
 // Create implements provider.Provider.

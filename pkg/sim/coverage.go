@@ -22,7 +22,7 @@ func NewCoverage() *Coverage {
 	return &Coverage{ids: map[string]int{}, byPC: map[uintptr]int{}}
 }
 
-// Site is a call site with its counts.
+// Site is a place in the code under test that calls a store or a provider. Hits counts its calls, and Faults the faults injected into them.
 type Site struct {
 	Name         string
 	Hits, Faults int
@@ -39,7 +39,8 @@ func (c *Coverage) Sites() []Site {
 	return out
 }
 
-// site finds the call site in the stack trace of the calling goroutine.
+// site returns the ID of the place in the code under test that has just called the given store or provider method. It searches the current
+// goroutine's stack trace, and returns -1 if it finds none.
 func (c *Coverage) site(method string) int {
 	// Unwind only a few stack frames at first, which is enough to find most callers. A deeper trace would cost more than the simulated call
 	// itself.
@@ -53,7 +54,8 @@ func (c *Coverage) site(method string) int {
 	return -1
 }
 
-// among searches the stack frames for the first one in Slipway's own code, outside the simulation. It returns that call site's ID.
+// among returns the ID of the call site from which a store or provider was called. That is the first of the given stack frames that is in
+// the code under test.
 func (c *Coverage) among(frames []uintptr, method string) (int, bool) {
 	c.mu.Lock()
 	defer c.mu.Unlock()
@@ -89,7 +91,8 @@ func (c *Coverage) among(frames []uintptr, method string) (int, bool) {
 	return 0, false
 }
 
-// callerOf returns the short name of a function in product code. It ignores helpers that only forward a call.
+// callerOf shortens the full name of a Go function from a stack trace. It returns false if the function is not part of the code under test,
+// or is a helper that only forwards a call.
 func callerOf(function string) (string, bool) {
 	_, name, ok := strings.Cut(function, "/slipway/pkg/")
 	if !ok {

@@ -9,7 +9,7 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/provider"
 )
 
-// The invariants of custom resources.
+// These are the invariants that the simulation checks for custom resources. Each text names the invariant in failure reports.
 const (
 	handlersKeepResources = "no handler gets a Delete for a physical ID that stays in the state"
 	oneStackID            = "all requests for a custom resource have one stack ID"

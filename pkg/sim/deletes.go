@@ -14,14 +14,15 @@ import (
 // This file checks that a deployment deletes only the resources that its plan showed as deleted. The check reads the changes that are
 // displayed to the user. It does not rely on the list of allowed deletes that the engine itself enforces.
 
-// shownPlan is a plan that somebody has looked at and approved.
+// shownPlan holds the planned changes that a simulated user has seen and approved before a deploy.
 type shownPlan struct {
 	views []plan.StackView
 	// current holds the physical IDs that were in the state when the plan was shown. It is keyed by environment and then by "stack/logicalId".
 	current map[environment]map[string]string
 }
 
-// deploymentOf returns the part of a run's ID that all runs of its deployment share.
+// deploymentOf returns the part of a run ID before the first "-". A command on several stacks has one run for itself and one for each
+// stack, and all of their IDs share that part.
 func deploymentOf(runID string) string {
 	began, _, _ := strings.Cut(runID, "-")
 	return began
@@ -33,7 +34,8 @@ func (w *world) showPlan(o *order) {
 	planning := *o
 	planning.command = runlog.CommandPlan
 	planning.of = o.command
-	w.quiesce() // make sure that the plan and the code below see the same state
+	// Wait until all earlier commands are idle, so that the stacks' state does not change between the plan and the reads below.
+	w.quiesce()
 	w.restartCLI()
 	o.planRun = w.submit(planning)
 	w.quiesce()
@@ -76,15 +78,16 @@ func (c *cloud) checkDelete(ctx context.Context, t *liveResource) {
 
 const deletesAreShown = "every delete is in the plan that was shown, or rolls back a create of that run"
 
-// deletes reports whether the plan says that a resource is or may be deleted.
+// deletes reports whether the plan that the user approved shows the resource t as deleted, or as possibly deleted.
 func (p *shownPlan) deletes(env environment, t *liveResource) bool {
 	stack, logicalID, _ := strings.Cut(t.owner, "/")
 	view, found := p.view(env, stack)
 	if !found {
 		return false
 	}
-	// A rollback may revert several deploys. It may then switch back to a resource that one deploy replaced, and delete that resource when it
-	// reverts an earlier deploy. In a rollback, any physical ID therefore counts as current.
+	// The plan tells the resource that was in the state when the plan was shown (current) from older ones with the same logical ID. That
+	// does not work for a rollback of several deploys, which may switch back to an older resource and then delete that one too. In a
+	// rollback, any physical ID therefore counts as current.
 	current := p.current[env][t.owner] == t.id || view.Command == string(runlog.CommandRollback)
 	return slices.ContainsFunc(view.Changes, func(c diff.Change) bool {
 		switch {

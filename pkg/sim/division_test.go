@@ -12,7 +12,8 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/state"
 )
 
-// The invariants of an app whose resources are divided among several stacks.
+// These are the invariants that are checked when an app's resources are split among several stacks. Each text names the invariant in
+// failure reports.
 const (
 	divisionsAgree = "every division of a graph deploys at once, and ends with the same resources and references"
 	nothingDangles = "no live resource refers to one that was deleted"
@@ -27,9 +28,12 @@ func TestDivisionsWithFaults(t *testing.T) {
 		return
 	}
 	for _, seed := range []uint64{
-		// A run missed a replacement, because it treated a nested stack's outputs as unknown. That stack only had old resources to delete.
+		// With this seed, a deploy once missed a replacement. It treated a nested stack's outputs as unknown, although that stack had
+		// nothing to do but delete resources.
 		52,
-		111,  // A parent stack deleted a resource that old resources in its nested stack still used.
+		// With this seed, a parent stack once deleted a resource too early. Resources of its nested stack that awaited deletion still used
+		// it.
+		111,
 		245,  // A rollback deleted a resource that an interrupted nested stack still used.
 		1012, // After an interrupted destroy, the stack still exported values of deleted resources.
 	} {
@@ -39,7 +43,7 @@ func TestDivisionsWithFaults(t *testing.T) {
 	}
 }
 
-// divided is a simulation in which one resource graph is divided among several stacks.
+// divided is a simulation in which one set of interdependent resources is split among several stacks, so that references cross stacks.
 type divided struct {
 	*world
 	graph    *division.Graph
@@ -78,7 +82,8 @@ func divide(w *world) *divided {
 	return d
 }
 
-// withoutFaults prepares a fault-free simulation. Each version of the app is planned, and then deployed once according to that plan.
+// withoutFaults prepares a simulation in which no faults are injected, and returns the function that runs it. The function deploys four
+// successive versions of the app. It plans each version first, and then deploys according to that plan.
 func withoutFaults(w *world) func() {
 	d := divide(w)
 	w.stopFaults()
@@ -132,7 +137,8 @@ func (d *divided) finish() {
 	d.finished = true
 }
 
-// write synthesizes the current version of the resource graph, and assigns each stack its template.
+// write generates the templates for the current version of the resources, and gives each stack its own. If failing is not "", it names a
+// stack whose deploy must fail.
 func (d *divided) write(failing string) {
 	app := d.division.Synthesize(d.graph, failing)
 	for _, root := range d.app {
@@ -143,7 +149,7 @@ func (d *divided) write(failing string) {
 	}
 }
 
-// submitAny submits a command. Half of the deploys have a failing stack.
+// submitAny submits the given command, such as a deploy, for the given stacks. Half of the time, the templates make one random stack fail.
 func (d *divided) submitAny(stacks []*stack, command runlog.Command) {
 	d.commands++
 	d.restartCLI()
@@ -193,7 +199,7 @@ func (d *divided) checkRivals() {
 	for _, s := range d.stacks[len(d.app):] {
 		rec, err := d.states.Look(context.Background(), s.name, region)
 		if err != nil {
-			continue // The deploy was rejected or rolled back.
+			continue // This stack has no state, because its deploy was rejected or rolled back.
 		}
 		if policy := rec.Resources["Policy"]; rec.Outputs["export:contested"] != nil || policy != nil && policy.Properties["PolicyName"] == "contested" {
 			owners++

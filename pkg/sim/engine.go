@@ -11,7 +11,8 @@ import (
 // of the engine is attributed to p, and blocks until the simulation's scheduler lets it proceed.
 func (pl *executionHost) engine(p *process) *run.Engine {
 	w := pl.w
-	// In a Lambda function, the guard checks each call against the function's IAM role. Elsewhere it only rejects unknown object keys.
+	// The roles wrapper fails the simulation if a Lambda function makes a call that its IAM role would not allow. In a CLI process, it only
+	// rejects S3 keys that Slipway does not define.
 	roles := functionroles.Guard{Errorf: w.denied}
 	c := wiring.Config{
 		Objects:    roles.Objects(w.objectsOf(p)),
@@ -41,7 +42,7 @@ func (pl *executionHost) engine(p *process) *run.Engine {
 	w.connectCloud(e, p)
 	pl.shareMemory(e, p)
 
-	// Apply the simulation's low limits, so that even small stacks exercise the code paths for large stacks.
+	// Give the engine low limits, so that even the simulation's small stacks reach the code that handles large ones.
 	e.History = w.history
 	e.Unsaved = []int{0, 2, 100}[hashed(w.seed, "unsaved")%3]
 	e.NewInstance = w.newInstance

@@ -10,9 +10,9 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/provider"
 )
 
-// The simulated account is eventually consistent. Package eventual has the rules for how long a new resource takes to become usable. The
-// simulation borrows two of them for all its types. A reference to a new policy is delayed like a Lambda function's reference to a new
-// role. A reference to any other new resource is delayed like a subnet's reference to a new VPC.
+// These rules say how long a new resource takes to become usable by other resources, which simulates eventual consistency. Both are taken
+// from package eventual. policyPropagationRule applies to references to a new policy, and uses the delay between a new IAM role and a
+// Lambda function. defaultPropagationRule applies to all other references, and uses the delay between a new VPC and a subnet.
 var (
 	policyPropagationRule  = ruleOf("AWS::Lambda::Function", "AWS::IAM::Role")
 	defaultPropagationRule = ruleOf("AWS::EC2::Subnet", "AWS::EC2::VPC")

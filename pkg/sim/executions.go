@@ -53,16 +53,17 @@ type executionHost struct {
 	local    bool
 	// running are the invocations that have not ended.
 	running []*process
-	// work tracks the active invocations of a simulated process.
+	// work tracks the function invocations that are in progress in a simulated --local or --direct process.
 	work run.AtWork
-	// logCache is the cache of the run log that those invocations share.
+	// logCache caches the run log (the status, operations and events of each run) for all invocations on this host.
 	logCache *carried.Memory
 	// writeBehind is the store through which a --direct process writes in the background.
 	writeBehind *behind.Store
 	log         *objects.Store
-	// writer is the simulated process that performs those background writes.
+	// writer is the simulated process that performs the background writes of the writeBehind store.
 	writer *process
-	// schedulerCaches holds the engine's scheduler cache for each of the two warm Lambda processes.
+	// schedulerCaches holds the data that the deploy engine keeps in memory between invocations. There is one cache for each of the two
+	// simulated warm Lambda execution environments.
 	schedulerCaches [2]run.Memory
 }
 
@@ -137,9 +138,9 @@ func (pl *executionHost) Invoke(ctx context.Context, function string, payload []
 	pl.p.s.setOutcome(v.step, "as "+inv.name)
 	failsAtOnce := v.fault == Lost && v.step%2 == 0
 	if failsAtOnce {
-		// Invoke is about to return while the handler is only starting. The executor then cancels the context, which would race with an
-		// in-process handler. Cancel the context in advance, to keep the simulation deterministic. A simulated Lambda function does not use
-		// this context, so it is not affected.
+		// Invoke is about to return an error while the function's handler is still starting, and the executor then cancels ctx. With
+		// --local or --direct, the handler uses ctx, so it might or might not see the cancellation. Cancel ctx now, to keep the simulation
+		// deterministic. A simulated Lambda function does not use ctx.
 		cancelled, cancel := context.WithCancel(ctx)
 		cancel()
 		ctx = cancelled
@@ -153,7 +154,7 @@ func (pl *executionHost) Invoke(ctx context.Context, function string, payload []
 	}
 	lost := &asl.FunctionError{Type: "Lambda.ServiceException", Message: "the answer was lost"}
 	if failsAtOnce {
-		return nil, lost // the caller gets an error, but a Lambda function keeps running
+		return nil, lost // Simulate a lost response: Invoke fails, but a Lambda function that has started keeps running.
 	}
 	select {
 	case a := <-result:
@@ -272,7 +273,8 @@ func (pl *executionHost) removeInvocation(inv *process) {
 	pl.w.s.mu.Lock()
 	defer pl.w.s.mu.Unlock()
 	for i, r := range pl.running {
-		// With --direct, the invocation stays in the list, so that killing the process also kills the invocation's background work.
+		// With --direct, a finished invocation stays in pl.running. It may have left work in the background, which must die with the CLI
+		// process.
 		if r == inv && pl.writeBehind == nil {
 			pl.running = append(pl.running[:i], pl.running[i+1:]...)
 			break
@@ -395,13 +397,14 @@ func (x livenessChecker) Running(ctx context.Context, name string) (bool, error)
 	return running, nil
 }
 
-// HolderAlive implements run.Executions. A Lambda function always counts as alive, because its status is unknown.
+// HolderAlive implements run.Executions. It reports whether the process that holds a lock is still running. If the holder is a Lambda
+// function, there is no way to tell, so the result is true.
 func (x livenessChecker) HolderAlive(_ context.Context, holder string) bool {
 	h := x.w.hosts[holder]
 	return h == nil || !h.p.isDead()
 }
 
-// assets is a fake publisher that only records the IDs of assets.
+// assets is a fake for publishing CDK assets. It uploads nothing, and only records the assets' IDs.
 type assets struct {
 	p *process
 	w *world

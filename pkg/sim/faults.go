@@ -14,7 +14,7 @@ const (
 	CrashAfter         // the process dies after its call takes effect
 	Broken             // the call fails without taking effect, as with a 5xx, a 409 or a refused connection
 	Lost               // the call takes effect, but its response is lost
-	Echo               // the call takes effect but returns 412, as when a retry conflicts with its own first attempt
+	Echo               // a conditional write succeeds but returns HTTP 412, as when a retry conflicts with its own first attempt
 	Throttled          // the call is throttled
 	Refused            // the handler of a resource fails
 	Late               // the call is delayed, either briefly, or until all leases have expired, or until recovery has finished
@@ -48,7 +48,7 @@ type faults struct {
 	n int
 	// Faults with a sequence number above limit are suppressed.
 	limit int
-	// skip has the sequence numbers of further faults to suppress.
+	// skip holds the sequence numbers of individual faults that must not be injected, even if they are within limit.
 	skip  map[int]bool
 	count [numFaults]int
 }
@@ -79,7 +79,8 @@ func (f *faults) happens(kind Fault) bool {
 	return hit && f.take(kind)
 }
 
-// take counts a fault, and returns false if it is suppressed.
+// take gives the next sequence number to a fault that is about to be injected. It returns false if the fault must not be injected, because
+// faults are turned off or f.limit or f.skip excludes that number.
 func (f *faults) take(kind Fault) bool {
 	if f.off {
 		return false
@@ -99,7 +100,8 @@ func (f *faults) decide(g *gate) Fault {
 		return None
 	}
 	if g.p.moving {
-		// Raise the fault rate while a stack's state moves to new object keys. A move happens only once and makes few calls.
+		// Make faults six times as likely while a stack's state is being moved to S3 keys with an account prefix. Such a move happens only
+		// once and makes few calls, so it would otherwise rarely get a fault.
 		u /= 6
 	}
 	if g.kind&rareCall != 0 {

@@ -16,7 +16,8 @@ type process struct {
 	s    *scheduler
 	id   int
 	name string
-	// host is true if the process represents a whole machine. When a host dies, its goroutines return normally instead of being terminated.
+	// host is true if the process represents a whole computer, not one invocation. After such a process has died, its goroutines return
+	// normally. Those of other processes are terminated.
 	host bool
 	// noFaults is true if no faults are injected into the process's calls. noDelays is true if its calls are never delayed, which is needed
 	// when the simulation waits for the process.
@@ -29,20 +30,22 @@ type process struct {
 	execution, runID string
 	function, action string
 	decision         int
-	// zombie is set once one of the invocation's calls has been delayed. aborted is set once its execution has been aborted.
+	// zombie is true once a call of this function invocation has been delayed. aborted is true once the Step Functions execution that
+	// started the invocation has been aborted.
 	zombie, aborted bool
 	// reads and writes list the stacks that the process may access outside of a run. They are set for a CLI command, a rollout or another
 	// tool.
 	reads, writes []runlog.StackRef
 	// writesBehind is true for the background writer of a --direct process. It writes on behalf of all other callers in that process.
 	writesBehind bool
-	// moving is true while the process moves a stack's state to new keys and holds the lock at the destination.
+	// moving is true while the process moves a stack's state to S3 keys with an account prefix, and holds the stack's lock under those
+	// keys.
 	moving bool
-	// closing is set when the process marks a stack's run as finished, and is cleared at the process's next call.
+	// closing is true from the call with which the process records a stack's run as finished until the process's next call.
 	closing atomic.Bool
 	// began is set once the scheduler has let the process's first call proceed. ended is set once the process has finished.
 	began, ended bool
-	// machine is the host on which the process runs. If the host dies, so does the process.
+	// machine is the simulated CLI process or Step Functions service that started this process. If it dies, so does this process.
 	machine *executionHost
 	// died is closed when the process dies.
 	died chan struct{}
@@ -82,13 +85,14 @@ const (
 	starts                           // a request to the service that runs state machine executions
 	lists                            // a read that may be stale
 	notices                          // a message that may be lost
-	rareCall                         // a rare call; its fault rate is raised, so that it still gets faults
+	rareCall                         // marks a call that seldom happens; faults are five times as likely in it, so that they still get tested
 )
 
 // faultResponses holds the result that a call returns for each kind of fault.
 type faultResponses struct {
-	// These are the errors that a call returns for a fault. unknownOutcome means that the call may or may not have taken effect. throttled
-	// and rejected mean that it definitely failed. echo is for a conditional write that succeeded, but whose retry then failed the condition.
+	// These are the errors that a call returns when a fault is injected. With unknownOutcome, the call may or may not have taken effect.
+	// With throttled or rejected, it had no effect. With echo, a conditional write succeeded, but its automatic retry then failed the
+	// condition.
 	unknownOutcome, throttled, rejected, echo error
 	// stale performs the call against outdated data.
 	stale func() error
