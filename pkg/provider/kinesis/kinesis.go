@@ -28,8 +28,8 @@ func Service() direct.Set {
 	}, stream())
 }
 
-// stream provisions a stream, and waits for it in every wait mode. A stream accepts no other change until it is active, and a new stream
-// accepts no consumer until then.
+// stream provisions a Kinesis stream. It waits until the stream is active, even with --no-wait. Until then, a stream accepts no other
+// change, and a new stream accepts no consumer.
 func stream() mapped.Kind {
 	r := &mapped.Resource{
 		Type: "AWS::Kinesis::Stream", Fixed: "Name", Renames: direct.Renames{"Name": "StreamName"},

@@ -161,7 +161,7 @@ func withDeletionCheck(put func(ctx context.Context, c *call) error) func(ctx co
 	return func(ctx context.Context, c *call) error { return notFoundIfPendingDeletion(ctx, c, put(ctx, c)) }
 }
 
-// stableKey implements Kind.Stable. A key that is waiting for imported key material counts as stable.
+// stableKey checks whether a key has finished being created or updated. A key that is waiting for imported key material counts as finished.
 func stableKey(ctx context.Context, c *call) (direct.Level, error) {
 	k, err := describeKey(ctx, c, c.PhysicalID)
 	if err != nil {

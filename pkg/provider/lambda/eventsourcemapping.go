@@ -81,7 +81,7 @@ func mappingARN(c *call) *string {
 	return aws.String("arn:" + direct.Partition(c.Region) + ":lambda:" + c.Region + ":" + c.Account + ":event-source-mapping:" + c.PhysicalID)
 }
 
-// mappings lists the event source mappings of the desired function and source.
+// mappings lists the event source mappings between the Lambda function and the event source that the template specifies.
 func mappings(ctx context.Context, c *call) ([]types.EventSourceMappingConfiguration, error) {
 	in := lambda.ListEventSourceMappingsInput{FunctionName: aws.String(c.Text("FunctionName"))}
 	if c.Has("EventSourceArn") {
@@ -93,7 +93,8 @@ func mappings(ctx context.Context, c *call) ([]types.EventSourceMappingConfigura
 		})
 }
 
-// findMapping reads the tags of each mapping, because the list does not include them.
+// findMapping looks for the event source mapping that this operation has created, which has a tag that identifies the operation. It reads
+// each mapping's tags separately, because ListEventSourceMappings does not return tags.
 func findMapping(ctx context.Context, c *call) (direct.Found, error) {
 	all, err := mappings(ctx, c)
 	if err != nil {

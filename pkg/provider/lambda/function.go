@@ -134,9 +134,10 @@ func findFunction(ctx context.Context, c *call) (direct.Found, error) {
 	return found, nil
 }
 
-// functionLevel implements Kind.Stable. Other resources can refer to a pending function, so a create waits only in three cases: with
-// --full-wait, in a replacement, or if further settings need an active function. An update always waits, because Lambda rejects other
-// changes while an update is in progress. https://docs.aws.amazon.com/lambda/latest/dg/functions-states.html
+// functionLevel checks whether a Lambda function is ready for the deploy to continue. Other resources can refer to a function that is still
+// pending. A create therefore waits only with --full-wait, in a replacement, or if further settings need an active function. An update
+// always waits, because Lambda rejects other changes while an update is in progress.
+// https://docs.aws.amazon.com/lambda/latest/dg/functions-states.html
 func functionLevel(ctx context.Context, c *call) (direct.Level, error) {
 	created := c.Previous == nil
 	replaces := c.NameSuffix != "" && c.Wait != provider.WaitNone // A replacement must be active before it gets the old function's traffic.
@@ -173,7 +174,7 @@ func putConfiguration(ctx context.Context, c *call) error {
 	if c.Removed("LoggingConfig") {
 		c.Properties["LoggingConfig"] = map[string]any{"LogFormat": "Text", "LogGroup": "/aws/lambda/" + c.PhysicalID}
 	}
-	if c.Has("Environment") { // Lambda keeps the variables if Environment has no Variables.
+	if c.Has("Environment") { // Always send Variables, because Lambda keeps the old variables if that field is missing.
 		c.Properties["Environment"] = direct.Filled(c.Properties["Environment"], map[string]any{"Variables": map[string]any{}})
 	}
 	in := lambda.UpdateFunctionConfigurationInput{FunctionName: &c.PhysicalID}

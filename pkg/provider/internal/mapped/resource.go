@@ -30,17 +30,18 @@ type Resource struct {
 	// Key has the request fields that identify the resource, and any other fields that are always sent. Each API operation receives only
 	// the fields that it accepts. If one of these fields is also a property of the resource, Read includes it in the returned properties.
 	Key Templates
-	// KeyOf returns additional Key fields that can't be expressed with placeholders.
+	// KeyOf computes further identifying request fields from the physical ID. It is for fields that the placeholders in Key can't express.
 	KeyOf      func(id string) Doc
 	Attributes Templates
-	// Values maps each non-string attribute to its path in the result of Describe.
+	// Values is for Fn::GetAtt attributes that are not strings. It maps each attribute's name to its path in the result of Describe.
 	Values map[string]string
 
 	// Fixed lists the properties that Create sets and that can't be updated.
 	Fixed     string
 	Renames   direct.Renames
 	Unhandled map[string]string
-	// Verbatim lists the properties that Read returns unchanged, because an empty object in them is significant.
+	// Verbatim lists the properties in which an empty object has a meaning. Read returns them exactly as the API does, including any empty
+	// objects.
 	Verbatim string
 	// Name is the property that holds the resource's name. If the template has no custom name and provider.Named has not generated one,
 	// OwnName generates the name.
@@ -50,7 +51,8 @@ type Resource struct {
 	Marked string
 	Tags   Tagging
 
-	// Sending is a hook that adjusts the input of a create or update if Renames is not enough. It receives a deep copy of the input.
+	// Sending is an optional callback that edits the input of a create or update request before it is sent. Use it for changes that go
+	// beyond renaming fields (see Renames). It receives a deep copy of the input.
 	Sending func(ctx context.Context, c *Call, in Doc) error
 	// Reading is a hook that runs before the properties and attributes are extracted from the result of Describe. It adjusts that result, or
 	// adds the results of other calls.
@@ -83,13 +85,14 @@ func (r *Resource) Kind(facets ...Facet) Kind {
 	return k
 }
 
-// longestMarked is the maximum length of the property that Resource.Marked names. The length includes the ownership mark, the string that
-// identifies the creating operation. If the template's value does not fit, a separate call sets it after the create (see Resource.Whole).
+// longestMarked is the maximum length of a text property, such as a description, after Slipway has added a string that identifies the
+// creating operation (see Resource.Marked). If the template's value does not fit, a separate call sets it after the create (see
+// Resource.Whole).
 const longestMarked = 255
 
-// Whole handles a value of the Marked property that is too long to be sent together with the ownership mark (see direct.Whole). It builds a
-// facet (a group of properties with its own API call) that sets the value after the create. The update argument is the facet that normally
-// updates that property.
+// Whole is for a property, such as a description, to which the create adds a string that identifies the operation (see Marked). A long
+// value does not fit together with that string. Whole returns a Facet (properties with their own API call) that sets the full value after
+// the create. update is the Facet that normally updates the property. See also direct.Whole.
 func (r *Resource) Whole(update Facet) Facet {
 	return direct.Whole(r.Marked, longestMarked, update.Put)
 }
@@ -168,7 +171,7 @@ func (r *Resource) keyed(c *Call, operation string, in Doc) Doc {
 	return in
 }
 
-// Ask calls an operation on the resource.
+// Ask calls the named API operation for the resource, and returns the response.
 func (r *Resource) Ask(ctx context.Context, c *Call, operation string, in Doc) (Doc, error) {
 	out, err := c.Client.api.Call(ctx, operation, r.keyed(c, operation, in))
 	return out, c.Client.classify(operation, err)
@@ -180,7 +183,7 @@ func (r *Resource) Do(ctx context.Context, c *Call, operation string, in Doc) er
 	return err
 }
 
-// Step returns a step that calls an operation with the given properties.
+// Step returns a function that calls the named API operation with the given space-separated properties of the resource.
 func (r *Resource) Step(operation, properties string) Step {
 	return func(ctx context.Context, c *Call) error {
 		return r.Do(ctx, c, operation, r.Input(c, strings.Fields(properties)...))
@@ -228,5 +231,6 @@ func (r *Resource) Setting(property, put, field, remove string) Facet {
 	})
 }
 
-// Creating reports whether the call is a create. It is for use in the Sending hook.
+// Creating reports whether c belongs to a create and not to an update. It is meant for Resource.Sending callbacks, which are called for
+// both.
 func Creating(c *Call) bool { return c.PhysicalID == "" }

@@ -1,6 +1,8 @@
-// Package mapped builds a direct.Kind from a declaration of the API calls that create, read and delete a type, and of the fields that
-// identify the resource. It supports services with a JSON protocol through internal/aws/jsonapi, without linking their SDK clients.
-// Behavior that is specific to a type is a function in that type's package.
+// Package mapped implements resource types from declarations. A declaration names the API calls that create, read and delete the resource,
+// and the fields that identify it. The package turns it into a direct.Kind, the form in which Slipway implements a resource type.
+//
+// It supports AWS services with a JSON protocol, and calls them through internal/aws/jsonapi without linking their SDK clients. Any special
+// behavior of a resource type is a callback in that type's own package.
 package mapped
 
 import (
@@ -30,8 +32,11 @@ type (
 	Step  = func(context.Context, *Call) error
 )
 
-// Refusal is a rule that classifies an API error. The rule matches if the error code equals `Code`, the operation's name starts with `Of`,
-// and the message contains `Saying`, ignoring case. A matching error gets the kind in the `Is` field.
+// Refusal is a rule that assigns a provider.Kind, given in the field Is, to some API errors. An error matches the rule if all of these are
+// true:
+//   - Its error code equals Code.
+//   - The name of the API operation starts with Of.
+//   - Its message contains Saying, in any letter case.
 type Refusal struct {
 	Code, Of, Saying string
 	Is               provider.Kind
@@ -46,7 +51,8 @@ type Client struct {
 	objects    func() *s3.Client
 }
 
-// Service groups the types of a service. name is the name of its API model. The first matching Refusal classifies an error.
+// Service bundles the resource types of one AWS service. name identifies the service's API model. An API error is classified by the first
+// of errorRules that matches it.
 func Service(name string, errorRules []Refusal, kinds ...Kind) direct.Set {
 	return direct.Service[*Client]{Name: name, Kinds: kinds, New: func(cfg aws.Config) *Client {
 		return &Client{Config: cfg, api: jsonapi.New(cfg, name), errorRules: errorRules, objects: sync.OnceValue(func() *s3.Client { return s3.NewFromConfig(cfg) })}

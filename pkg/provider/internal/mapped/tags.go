@@ -20,8 +20,8 @@ type Tagging struct {
 	Get, At string
 	// Listed is true if each item in the response of the Resource.List operation includes the resource's tags.
 	Listed bool
-	// Add and Remove are the API operations that add and remove tags. If they are empty, the type must update its tags with a Facet of its
-	// own.
+	// Add and Remove are the API operations that add and remove tags. If they are empty, the resource type must supply its own code (a
+	// Facet) to update its tags.
 	Add, Remove string
 }
 

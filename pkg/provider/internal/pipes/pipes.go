@@ -65,7 +65,8 @@ func whenIdle(step mapped.Step) mapped.Step {
 	}
 }
 
-// stable waits for the result of a create or an update. The service checks the role only after it has accepted the request.
+// stable checks whether a pipe's create or update has finished. It can still fail late, because EventBridge Pipes checks the pipe's IAM
+// role only after accepting the request.
 func (p pipe) stable(ctx context.Context, c *call) (direct.Level, error) {
 	if len(c.Properties) > 0 && !slices.ContainsFunc(strings.Fields(settings), c.Changed) {
 		return direct.Settled, nil // An update that changes only tags must not fail because the pipe failed earlier.
@@ -91,7 +92,8 @@ func (p pipe) gone(ctx context.Context, c *call) (bool, error) {
 	return false, err
 }
 
-// read omits the attributes from the returned properties, because attributes can change without an update.
+// read reads a pipe. It removes the Fn::GetAtt attributes, such as LastModifiedTime, from the returned properties, because they can change
+// without an update.
 func (p pipe) read(ctx context.Context, c *call) (direct.Live, error) {
 	live, err := p.Read(ctx, c)
 	for name := range live.Attributes {

@@ -11,7 +11,8 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/provider/internal/mapped"
 )
 
-// sending completes the input of a create or update request. For an update, the input starts with only the changed properties.
+// sending adds the required fields to the input of CreatePipe or UpdatePipe. For an update, the input initially has only the changed
+// properties.
 // https://docs.aws.amazon.com/eventbridge/latest/pipes-reference/API_UpdatePipe.html
 func sending(_ context.Context, c *call, in doc) error {
 	if logs, ok := in["LogConfiguration"].(doc); ok {

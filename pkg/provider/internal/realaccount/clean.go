@@ -34,7 +34,7 @@ func (s *Session) Providers() map[string]provider.Provider {
 	}}))
 }
 
-// clean deletes the resources in the ledger, newest first.
+// clean deletes the resources that the tests have created and not yet deleted, newest first.
 func (s *Session) clean(ctx context.Context, out io.Writer) error {
 	var failures []error
 	for pass := range cleanPasses {

@@ -9,7 +9,7 @@ import (
 	"strings"
 )
 
-// expensive is an hourly price in US dollars. A type that costs this much or more is tested only on request.
+// expensive is a threshold in US dollars per hour. A resource type that costs this much or more is tested only if the user asks for it.
 const expensive = 0.02
 
 // hourly maps a type or service to the hourly cost of an idle resource in US dollars, at the size that the cases use. The figures are

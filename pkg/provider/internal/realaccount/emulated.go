@@ -23,7 +23,8 @@ import (
 // Emulated runs a suite's TestOnAnAccount against a MiniStack account, in a child process that can be killed. It is used to test `make
 // test-aws` itself. The child's environment contains only the emulator's address and dummy credentials.
 type Emulated struct {
-	// Account is the account of the credentials, and Dir the directory of the ledger and the report.
+	// Account is the AWS account ID that the credentials belong to. Dir is the directory for the test report and the list of resources to
+	// clean up.
 	Account, Dir string
 
 	t     *testing.T

@@ -41,7 +41,7 @@ const stackType = "stack"
 // entry holds the data that a provider needs to find a created resource and delete it.
 type entry struct {
 	Type       string `json:"type"`
-	PhysicalID string `json:"physicalId,omitempty"` // empty while the outcome of the create is unknown
+	PhysicalID string `json:"physicalId,omitempty"` // PhysicalID is empty while the outcome of the create is unknown.
 	Stack      string `json:"stack,omitempty"`
 	LogicalID  string `json:"logicalId,omitempty"`
 	Operation  string `json:"operation"`
@@ -123,7 +123,8 @@ func (l *Ledger) entries() []entry {
 	return slices.Clone(l.file.Entries)
 }
 
-// add adds an entry unless the operation already has one. The earlier entry is kept because it may contain the physical ID.
+// add records a resource in the ledger, unless the same create operation is already recorded. The earlier entry is then kept, because it
+// may contain the physical ID.
 func (l *Ledger) add(e entry) error {
 	return l.change(func(all []entry) []entry {
 		if slices.ContainsFunc(all, func(other entry) bool { return other.Operation == e.Operation }) {
@@ -153,7 +154,7 @@ func (l *Ledger) AddStack(name string) error {
 	return l.add(entry{Type: stackType, PhysicalID: name, Operation: name})
 }
 
-// Recording wraps providers so that they record their resources in the ledger.
+// Recording wraps providers so that they list each resource that they create in the ledger, the file of resources to clean up.
 func (l *Ledger) Recording(providers map[string]provider.Provider) map[string]provider.Provider {
 	out := make(map[string]provider.Provider, len(providers))
 	for typeName, p := range providers {

@@ -27,7 +27,7 @@ const Region = "us-east-1"
 
 // Options are the user's settings for a run. They come from flags, so that an environment variable can't start a run.
 type Options struct {
-	// Dir is the directory for the Ledger file and the report. If Dir is empty, no test runs.
+	// Dir is the directory for the test report and for the list of resources to clean up (see Ledger). If Dir is empty, no test runs.
 	Dir string
 	// Account is the account ID that the user passes to confirm the target account.
 	Account string

@@ -22,8 +22,8 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/provider/direct"
 )
 
-// Provider wraps the provider of instances or Auto Scaling groups, and maintains the receiver. It forwards a request unchanged if Signals
-// is nil.
+// Provider adds support for cfn-init and cfn-signal to the provider of EC2 instances or Auto Scaling groups. It maintains the receiver, the
+// CloudFormation stack that those programs call. A request whose Signals field is nil is passed on unchanged.
 type Provider struct {
 	provider.Provider
 	Client func(account, region string) API
@@ -47,7 +47,8 @@ const (
 	phaseSignals  = "signals"
 )
 
-// position records how far an operation has progressed. It is stored in the provider.Handle, so that the next Poll can continue from there.
+// position records how far a create, update or delete has progressed. It is saved between calls (in a provider.Handle), so that the next
+// Poll can continue from there.
 type position struct {
 	Action string    `json:"action"`
 	Phase  string    `json:"phase"`
@@ -56,7 +57,7 @@ type position struct {
 	Receiver string `json:"receiver,omitempty"`
 	// Writes is how many times the operation has changed the receiver stack.
 	Writes int `json:"writes,omitempty"`
-	// Warning says why the operation goes on without the receiver.
+	// Warning says why the operation continues without the CloudFormation stack that cfn-init and cfn-signal call.
 	Warning    string           `json:"warning,omitempty"`
 	PhysicalID string           `json:"physicalId,omitempty"`
 	Inner      *provider.Handle `json:"inner,omitempty"`
@@ -76,7 +77,8 @@ func (p Provider) Create(ctx context.Context, req provider.Request) (provider.Pr
 	return p.run(ctx, req, position{Action: actionCreate, Phase: phaseReceiver, Since: p.Clock.Now()})
 }
 
-// Update implements provider.Provider. The receiver gets the new metadata first, because the update may launch instances.
+// Update implements provider.Provider. It first stores the new cfn-init metadata in CloudFormation, because the update may launch instances
+// that read it.
 func (p Provider) Update(ctx context.Context, req provider.Request) (provider.Progress, error) {
 	if req.Signals == nil {
 		return p.Provider.Update(ctx, req)
@@ -131,7 +133,8 @@ func (p Provider) run(ctx context.Context, req provider.Request, pos position) (
 	return p.awaitSignals(ctx, s, pos)
 }
 
-// changeReceiver takes one step in updating the receiver. If the receiver can't be used, the operation continues without it and warns.
+// changeReceiver takes one step in updating the receiver (the CloudFormation stack that cfn-init and cfn-signal call). If that stack can't
+// be used, the operation continues without it and reports a warning.
 func (p Provider) changeReceiver(ctx context.Context, s stack, pos *position) (done bool, err error) {
 	done, err = s.converge(ctx, pos)
 	failure := direct.Errors{}.Of(err)
@@ -220,8 +223,8 @@ func (p Provider) giveUp(ctx context.Context, s stack, pos position, failure err
 	return failure
 }
 
-// finished completes the result of an operation. If the resource has an entry in the receiver stack, it stores the entry's metadata in the
-// resource's attributes. A later delete or rollback needs this information.
+// finished fills in the result of a completed operation. If cfn-init metadata was stored in CloudFormation for the resource, finished also
+// saves that metadata among the resource's attributes. A later delete or rollback needs it.
 func finished(s stack, pos position, progress provider.Progress) provider.Progress {
 	progress.PhysicalID = pos.PhysicalID
 	progress.Warning = pos.Warning
@@ -241,7 +244,8 @@ func waiting(pos position, wait time.Duration, err error) (provider.Progress, er
 	return provider.Progress{PhysicalID: pos.PhysicalID, RetryAfter: wait, Handle: &provider.Handle{Version: provider.HandleVersion, Provider: handleName, Data: data}}, err
 }
 
-// unusable is an error that explains why a Slipway stack can't have a receiver stack.
+// unusable is an error that explains why the CloudFormation stack for cfn-init and cfn-signal can't be used. For example, an unrelated
+// CloudFormation stack may already have its name.
 type unusable string
 
 func (u unusable) Error() string { return string(u) }

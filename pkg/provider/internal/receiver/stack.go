@@ -45,14 +45,15 @@ type API interface {
 	DeleteStack(context.Context, *cloudformation.DeleteStackInput, ...func(*cloudformation.Options)) (*cloudformation.DeleteStackOutput, error)
 }
 
-// mark identifies the content that Slipway wrote to an entry (a resource of the receiver stack). If the entry waits for signals, Token
-// identifies the create attempt that the signals belong to.
+// mark is stored in the Metadata of each resource of the receiver (the CloudFormation stack that cfn-init and cfn-signal call). Digest is
+// the SHA-256 of the metadata that Slipway wrote there. Token is set if the resource waits for signals, and identifies the create attempt
+// that they belong to.
 type mark struct {
 	Digest string `json:"digest"`
 	Token  string `json:"token,omitempty"`
 }
 
-// entry is a resource of the receiver as CloudFormation describes it.
+// entry is a placeholder resource in the CloudFormation stack that cfn-init and cfn-signal call, together with its CloudFormation status.
 type entry struct {
 	mark
 	status types.ResourceStatus
@@ -63,7 +64,7 @@ type entry struct {
 type stack struct {
 	api API
 	req provider.Request
-	// wanted is the desired content of the resource's entry in the receiver.
+	// wanted holds the cfn-init metadata and the signal count that the CloudFormation stack should have for this resource.
 	wanted provider.Signals
 }
 
@@ -92,7 +93,8 @@ func isReceiver(found *types.Stack) bool {
 		slices.ContainsFunc(found.Tags, func(t types.Tag) bool { return aws.ToString(t.Key) == tagKey && aws.ToString(t.Value) == "true" })
 }
 
-// entry returns the resource's entry in the given receiver stack. If there is no such entry, the result has an empty status.
+// entry reads the placeholder that represents the instance or Auto Scaling group in the CloudFormation stack stackID. If there is none, the
+// result has an empty status.
 func (s stack) entry(ctx context.Context, stackID string) (entry, error) {
 	out, err := s.api.DescribeStackResource(ctx, &cloudformation.DescribeStackResourceInput{StackName: &stackID, LogicalResourceId: &s.req.LogicalID})
 	if direct.Says(err, "does not exist") {
@@ -104,17 +106,19 @@ func (s stack) entry(ctx context.Context, stackID string) (entry, error) {
 	var metadata map[string]json.RawMessage
 	e := entry{status: out.StackResourceDetail.ResourceStatus, reason: aws.ToString(out.StackResourceDetail.ResourceStatusReason)}
 	if json.Unmarshal([]byte(aws.ToString(out.StackResourceDetail.Metadata)), &metadata) == nil {
-		_ = json.Unmarshal(metadata[markKey], &e.mark) // entries that cdkd wrote have no mark
+		// An entry written by cdkd (another deploy tool) lacks this key, so the error is ignored.
+		_ = json.Unmarshal(metadata[markKey], &e.mark)
 	}
 	return e, nil
 }
 
-// converge takes one step toward the desired entry. It stores the receiver's ID in pos, and returns true once the entry is in the desired
-// state.
+// converge takes one step in updating the receiver, the CloudFormation stack that cfn-init and cfn-signal call. The receiver has an entry
+// (a placeholder resource) for each instance or Auto Scaling group. converge returns true once this resource's entry is as desired. It
+// stores the receiver's stack ID in pos.
 //
-// Neither a metadata entry nor a wait condition can be updated, so a change removes the entry and adds it again. The receiver accepts one
-// update at a time. An update that adds a wait condition lasts until the signals arrive, and the stack's other resources must wait for
-// that update.
+// An entry either holds only metadata or is a wait condition. Neither can be updated, so a change removes the entry and adds it again. The
+// receiver accepts one update at a time. An update that adds a wait condition lasts until the signals arrive, and the stack's other
+// resources must wait for that update.
 func (s stack) converge(ctx context.Context, pos *position) (done bool, err error) {
 	found, err := s.describe(ctx, s.req.Stack)
 	switch {
@@ -160,8 +164,8 @@ func (s stack) converge(ctx context.Context, pos *position) (done bool, err erro
 	})
 }
 
-// hasDesiredEntry reports whether the receiver stack already has the desired entry. If only metadata is needed, a completed wait condition with
-// that metadata is sufficient.
+// hasDesiredEntry reports whether the CloudFormation stack already has the placeholder resource that cfn-init and cfn-signal need. If no
+// signals are expected, any completed placeholder with the right metadata will do, even a wait condition.
 func (s stack) hasDesiredEntry(ctx context.Context, stackID string) (bool, error) {
 	e, err := s.entry(ctx, stackID)
 	want := s.mark()
@@ -197,8 +201,9 @@ func (s stack) create(ctx context.Context) error {
 	}))
 }
 
-// resource returns the definition of the desired entry for the receiver stack's template. The definition's signal timeout is always 12
-// hours. Slipway enforces the user's timeout itself, counting from when the instance or Auto Scaling group has been created.
+// resource returns the template definition of the placeholder resource that cfn-init and cfn-signal refer to. If the placeholder waits for
+// signals, its timeout is always 12 hours. Slipway enforces the user's timeout itself, counting from when the instance or Auto Scaling
+// group has been created.
 func (s stack) resource() object {
 	r := object{"Type": metadataType, "Metadata": direct.Filled(direct.ParseDocument(&s.wanted.Metadata), object{markKey: s.mark()})}
 	if s.wanted.Count > 0 {
@@ -220,8 +225,9 @@ func body(resources object) *string {
 	return new(direct.Text(object{"Description": description, "Resources": resources}))
 }
 
-// abandon cancels the receiver stack's update, or deletes a receiver stack that is still being created, if the stack is waiting for this
-// attempt's signals. The wait would otherwise block the stack's next change for hours.
+// abandon stops the receiver (the CloudFormation stack that cfn-signal calls) from waiting for the signals of this create attempt. It
+// cancels the stack's update, or deletes the stack if it is still being created. Otherwise the wait would block the stack's next change for
+// hours.
 func (s stack) abandon(ctx context.Context, stackID string) error {
 	e, err := s.entry(ctx, stackID)
 	if err != nil || e.mark != s.mark() || e.status != types.ResourceStatusCreateInProgress {
