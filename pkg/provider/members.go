@@ -8,9 +8,9 @@ import (
 	"github.com/slipway-cdk/slipway/internal/model/resourcetype"
 )
 
-// Given lists what a template sets on a resource, so that Registry.For can choose a provider that supports all of it. The list starts with
-// the sorted property names. Dotted paths follow, one for each nested field that is set but that the type's SDK provider can't send. Pass
-// the list as the `properties` argument of Registry.For in a create or update.
+// Given lists the properties that a template sets on a resource. Pass the list to Registry.For in a create or update, so that it can choose
+// a provider that supports them all. The list starts with the sorted top-level property names. It then has a dotted path, such as "A.B",
+// for each nested field that is set and that Slipway's own code for the resource type can't send.
 func Given(typeName string, properties map[string]any) []string {
 	given := slices.Sorted(maps.Keys(properties))
 	for _, path := range resourcetype.Of(typeName).Unsent {

@@ -15,8 +15,8 @@ import (
 // Its fields are Property, MaxLen, Lower, Letter, Prefix, FifoProperty, Reserved and Unless.
 type NameRule = resourcetype.NameRule
 
-// NameRuleOf returns the rule of a type, if Slipway generates its names (docs/state-format.md#names). Generated names are deterministic
-// and contain the name of their stack. Every other type gets its name from its service.
+// NameRuleOf returns the rule by which Slipway generates physical names for a resource type (docs/state-format.md#names). Generated names
+// are deterministic and contain the stack's name. The second result is false if the AWS service chooses the names instead.
 func NameRuleOf(typeName string) (NameRule, bool) {
 	rule := resourcetype.Of(typeName).Name
 	return rule, rule.Property != ""
@@ -52,10 +52,12 @@ func GeneratedName(rule NameRule, stack, logicalID, suffix string, props map[str
 	return rule.Prefix + name + tail
 }
 
-// StableName returns the physical name "{stack}-{logicalId}-{end}". It is used for a stack that has an instance ID, a UUID in the stack's
-// state. The end argument is a hash of that ID, the logical ID, and a counter that increases when the resource is recreated
-// (state.NameSuffix). The name therefore differs between accounts, regions and stacks, after each recreation, and between logical IDs that
-// differ only in case. cdkd, whose state format Slipway uses, has applied this rule since version 13 of that format.
+// StableName returns the physical name "{stack}-{logicalId}-{end}". It is used for stacks whose state contains a UUID for the stack (its
+// instance ID). The argument end is a hash of three values (see state.NameSuffix): that UUID, the logical ID, and a counter that increases
+// when the resource is recreated.
+//
+// The name therefore differs between accounts, regions and stacks, and changes with each recreation. It also differs for logical IDs such
+// as "Queue" and "queue". cdkd, whose state format Slipway uses, has applied this rule since version 13 of that format.
 func StableName(rule NameRule, stack, logicalID, end string, props map[string]any) string {
 	tail := fifoSuffix(rule, props)
 	name := cleanName(rule, stack+"-"+logicalID)

@@ -9,7 +9,7 @@ const RouteCloudFormation Route = "cloudformation"
 type OwnStack struct {
 	// ID is the stack's ID. Ref is the resource's Ref value in that stack. Both are empty if the resource has no stack yet.
 	ID, Ref string
-	// Stale is true if the resource has been changed outside of its stack.
+	// Stale is true if the resource has been changed without an update of its dedicated CloudFormation stack.
 	Stale bool
 	// Identifier is what CloudFormation needs to import the resource. It is nil if the resource can't be imported.
 	Identifier map[string]string

@@ -10,7 +10,7 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/provider/direct"
 )
 
-// functionNames lists the fields that the API names differently.
+// functionNames maps a template property to its field in the GetFunction response, where the two names differ.
 var functionNames = direct.Renames{"ImageConfig": "ImageConfigResponse"}
 
 func getFunction(ctx context.Context, c *call) (*lambda.GetFunctionOutput, error) {

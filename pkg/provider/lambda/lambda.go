@@ -52,7 +52,8 @@ var errorKinds = direct.Codes(map[provider.Kind]string{
 	provider.KindPropagation: "EC2AccessDeniedException KMSAccessDeniedException",
 })
 
-// classifyConflict converts a create's conflict error to KindAlreadyExists if the find callback reports that the resource exists.
+// classifyConflict decides whether a conflict error from a create means that the resource already exists. It calls find to look for the
+// resource. If the resource exists, it returns an error of KindAlreadyExists, and otherwise err.
 func classifyConflict(ctx context.Context, c *call, err error, find func(context.Context, *call) (direct.Found, error)) error {
 	if !errorKinds.IsKind(err, provider.KindConflict) {
 		return err
@@ -74,9 +75,9 @@ func functionOf(ref string) (name, qualifier string) {
 	return name, qualifier
 }
 
-// functionName decides how a read reports a property that refers to a function, which may be written as a name or as an ARN. The arn
-// argument is the live value. If the template or the state refers to the same function, functionName returns that value as written.
-// Otherwise it returns the function's name, followed by the version or alias if the ARN has one.
+// functionName returns the value that a read reports for a property that refers to a Lambda function. Such a property may be a name or an
+// ARN, and arn is its value in AWS. If the template or the state refers to the same function, functionName returns that spelling. Otherwise
+// it returns the function's name, followed by the version or alias if arn has one.
 func functionName(c *call, property, arn string) string {
 	name, qualifier := functionOf(arn)
 	known := direct.Text(c.Known(property))

@@ -75,7 +75,8 @@ func layerOf(arn string) (layer string, number int64, err error) {
 	return layer[strings.LastIndexByte(layer, ':')+1:], number, nil
 }
 
-// findLayerVersion checks only the newest version, which is the one that an earlier call of this operation would have published.
+// findLayerVersion looks for a layer version that an earlier call of this create has published. Only the layer's newest version is checked,
+// because that call would have published the newest.
 func findLayerVersion(ctx context.Context, c *call) (direct.Found, error) {
 	name := c.Text("LayerName")
 	list, err := c.Client.ListLayerVersions(ctx, &lambda.ListLayerVersionsInput{LayerName: &name})

@@ -26,8 +26,8 @@ func putProvisioned(ctx context.Context, c *call, function, qualifier string) er
 	return err
 }
 
-// provisionedLevel waits for provisioned concurrency. The function can be invoked during the allocation, but the allocation can fail at
-// any time before it completes.
+// provisionedLevel checks whether Lambda has finished allocating provisioned concurrency. The function can be invoked during the
+// allocation, but the allocation can fail at any time before it completes.
 func provisionedLevel(ctx context.Context, c *call, function, qualifier string) (direct.Level, error) {
 	if !c.Has("ProvisionedConcurrencyConfig") {
 		return direct.Settled, nil
@@ -46,7 +46,7 @@ func provisionedLevel(ctx context.Context, c *call, function, qualifier string) 
 	return direct.Settled, nil
 }
 
-// concurrency reads the provisioned concurrency of a version or an alias; nil when there is none.
+// concurrency reads the provisioned concurrency of a version or an alias. It returns nil if none is configured.
 func concurrency(ctx context.Context, c *call, function, qualifier string) (*lambda.GetProvisionedConcurrencyConfigOutput, error) {
 	out, err := c.Client.GetProvisionedConcurrencyConfig(ctx, &lambda.GetProvisionedConcurrencyConfigInput{FunctionName: &function, Qualifier: &qualifier})
 	if errorKinds.IsKind(err, provider.KindNotFound) {

@@ -46,7 +46,7 @@ func shiftTraffic(ctx context.Context, c *call) error {
 		reason := direct.Text(jsonapi.At(out, "deploymentInfo/errorInformation/message"))
 		return direct.Broken("CodeDeploy's deployment "+c.Noted("deployment")+" has "+strings.ToLower(status), &reason)
 	}
-	c.Prolong() // Extend the operation's timeout, because CodeDeploy enforces its own.
+	c.Prolong() // Restart Slipway's timeout for the operation. CodeDeploy has a timeout of its own.
 	return direct.ErrWait
 }
 

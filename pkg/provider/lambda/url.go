@@ -59,7 +59,8 @@ func url() direct.Kind[*client] {
 	}
 }
 
-// urlTarget splits the physical ID.
+// urlTarget splits the physical ID of a function URL into the function's ARN and the alias. alias is nil if the URL belongs to the function
+// itself.
 func urlTarget(c *call) (function, alias *string) {
 	if _, qualifier := functionOf(c.PhysicalID); qualifier != "" {
 		return aws.String(strings.TrimSuffix(c.PhysicalID, ":"+qualifier)), &qualifier

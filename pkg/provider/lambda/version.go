@@ -101,7 +101,8 @@ func lastVersion(ctx context.Context, c *call) (int, error) {
 	return last, nil
 }
 
-// versionLevel waits while a version is pending. With SnapStart, a version is pending for minutes and can't be invoked during that time.
+// versionLevel checks whether a Lambda function version has left the Pending state. With SnapStart, a version is pending for minutes and
+// can't be invoked during that time.
 // https://docs.aws.amazon.com/lambda/latest/dg/snapstart.html
 func versionLevel(ctx context.Context, c *call) (direct.Level, error) {
 	out, err := c.Client.GetFunctionConfiguration(ctx, &lambda.GetFunctionConfigurationInput{FunctionName: &c.PhysicalID})

@@ -34,7 +34,8 @@ func logStream() direct.Kind[*cloudwatchlogs.Client] {
 	}
 }
 
-// readStream checks only the first stream with the prefix, because an exact match is listed first.
+// readStream reads a log stream. DescribeLogStreams filters by name prefix and lists an exact match first, so only the first result is
+// checked.
 func readStream(ctx context.Context, c *call) (direct.Live, error) {
 	group, name, _ := strings.Cut(c.PhysicalID, "|")
 	out, err := c.Client.DescribeLogStreams(ctx, &cloudwatchlogs.DescribeLogStreamsInput{LogGroupName: &group, LogStreamNamePrefix: &name})

@@ -27,7 +27,7 @@ var onAccount = realaccount.Flags()
 // results. `make test-aws` runs it as the second of its two suites.
 func TestOnAnAccount(t *testing.T) {
 	if onAccount.Dir == "" {
-		return // No run on an account was requested.
+		return // The user did not ask to run the tests on a real AWS account.
 	}
 	trials, err := Trials()
 	if err != nil {
@@ -91,7 +91,8 @@ func TestAKilledComparisonIsCleanedUpAndRunsAgain(t *testing.T) {
 		return len(out.LogGroups)
 	}
 	flags := []string{"-aws.account=" + e.Account, "-aws.only=^logs-group$"}
-	// The first kill leaves behind a resource that Slipway created. The second leaves behind a CloudFormation stack.
+	// The test process is killed twice. Killing it after CreateLogGroup leaves behind a log group that Slipway created. Killing it after
+	// UpdateStack leaves behind a CloudFormation stack.
 	for _, killAfter := range []string{"CreateLogGroup", "UpdateStack"} {
 		if succeeded, output, _ := e.Run(killAfter, flags...); succeeded || groups() != 1 {
 			t.Fatalf("the run that is killed after %s leaves %d log groups:\n%s", killAfter, groups(), output)

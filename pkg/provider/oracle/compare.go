@@ -15,12 +15,13 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/provider/direct"
 )
 
-// Stack is the result of a deploy.
+// Stack holds the resources and outputs that one deploy, by Slipway or by CloudFormation, has produced.
 type Stack struct {
 	Resources map[string]Resource
 	Outputs   map[string]string
-	// Order lists the resources in dependency order. The comparison replaces each generated name with a placeholder that is named after a
-	// resource. If several resources share the name, the first of them in Order is used.
+	// Order lists the logical IDs in dependency order. Before two stacks are compared, each generated name is replaced with a placeholder
+	// that is based on the resource's logical ID. If several resources have the same generated name, the logical ID that comes first in
+	// Order is used.
 	Order []string
 	// Given is the text of the template. Names that appear in this text are not treated as generated names.
 	Given string
@@ -102,8 +103,8 @@ var (
 	// digest matches the hash of a zip archive. The hash differs between Slipway and CloudFormation, because each builds its own archive,
 	// and archives contain timestamps.
 	digest = regexp.MustCompile(`^[A-Za-z0-9+/]{43}=$`)
-	// random matches Slipway's token. It also matches the random parts of host names, IDs and ARNs for load balancers, databases,
-	// distributions and Auto Scaling groups.
+	// random matches any value of 32 hex digits, which is the form of Slipway's tokens. It also matches the random parts of the host names,
+	// IDs and ARNs of load balancers, databases, distributions and Auto Scaling groups.
 	random    = regexp.MustCompile(`\b[a-z0-9]{8,14}(\.us-east-1\.(?:docdb|elb|rds)\.|\.cloudfront\.net)|\b[0-9A-F]{20}$|[0-9a-f-]{36}(:autoScalingGroupName)|^[0-9a-f]{32}$`)
 	timestamp = regexp.MustCompile(`\b20\d\d-\d\d-\d\dT\d\d:\d\d:\d\d(\.\d+)?(Z|\+\d\d:?\d\d)?`)
 )
@@ -170,7 +171,7 @@ func mapped(v any, f func(string) string) any {
 	})
 }
 
-// atoms returns the generated values of all the stack's resources.
+// atoms maps each name or ID that was generated for the stack's resources to its placeholder.
 func (s Stack) atoms() Atoms {
 	a := Atoms{}
 	for _, id := range slices.Concat(s.Order, slices.Sorted(maps.Keys(s.Resources))) {

@@ -126,7 +126,7 @@ func archive(t *testing.T, bucket string) {
 	}
 }
 
-// filtered reports whether only some trials run.
+// filtered reports whether the -run flag may have excluded some of the test templates.
 func filtered() bool {
 	f := flag.Lookup("test.run")
 	return f != nil && f.Value.String() != "" && f.Value.String() != "TestBothWays"

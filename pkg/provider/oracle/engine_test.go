@@ -105,7 +105,7 @@ func (e *engine) Running(ctx context.Context, name string) (bool, error) {
 // HolderAlive implements run.Executions.
 func (e *engine) HolderAlive(context.Context, string) bool { return true }
 
-// zones lists the emulator's Availability Zones.
+// zones supplies the emulator's Availability Zones to the deploy.
 type zones struct{}
 
 func (zones) Zones(context.Context, string, string) ([]string, error) {
@@ -116,7 +116,7 @@ func (zones) SSMParameter(context.Context, string, string, string) (string, erro
 	return "", errors.New("no template has such a parameter")
 }
 
-// stackState is the engine's state of a stack.
+// stackState holds what Slipway has recorded about a deployed stack.
 type stackState struct {
 	resources map[string]*state.Resource
 	outputs   map[string]string
@@ -243,8 +243,9 @@ func (e *engine) read(t *testing.T, typeName, id string, properties map[string]a
 	return Resource{Type: typeName, ID: id, Properties: snap.Properties, Attributes: snap.Attributes}, nil
 }
 
-// leftovers returns a sorted list of the resources of stack s that still exist after the stack was deleted. Reading a resource requires its
-// properties. They are taken from r, the state of Slipway's stack `ours`, with the generated names replaced by those of s.
+// leftovers returns, sorted, the resources of the deleted stack s that still exist. Slipway or CloudFormation may have deployed s. To read
+// a resource, leftovers needs its properties. It takes them from r, the state of the stack that Slipway deployed (ours), and replaces the
+// generated names in them with those of s.
 func (e *engine) leftovers(t *testing.T, s, ours Stack, r stackState) []string {
 	t.Helper()
 	var out []string

@@ -113,7 +113,7 @@ func (f *cfnStack) readStack(t *testing.T, e *engine, record stackState, ours St
 		have := record.resources[logicalID]
 		id, ok := ids[logicalID]
 		if !ok {
-			continue // The comparison reports the resource as missing.
+			continue // Skip the resource. The comparison will report it as missing.
 		}
 		properties, _ := own.Own(plain.Plain(have.Properties)).(map[string]any)
 		r, err := e.read(t, have.ResourceType, readableID(e.account, have.ResourceType, id, properties), properties)

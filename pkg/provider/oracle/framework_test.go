@@ -84,7 +84,7 @@ func TestProviderFramework(t *testing.T) {
 
 type object = map[string]any
 
-// framework deploys the app with the engine.
+// framework deploys the test app, which uses the CDK's custom resource provider framework, with Slipway.
 type framework struct {
 	*engine
 	stack    string
@@ -114,7 +114,8 @@ func newFramework(t *testing.T) *framework {
 		t.Cleanup(func() { removeBucket(t, client, name) })
 	}
 	own := onlyDirect(e.providers)
-	// The handlers and the waiter run in real time, so their timeouts must too.
+	// The custom resource handlers and the state machine that waits for them run in real time, so this provider uses the real clock for its
+	// timeouts.
 	own.Custom = &custom.Provider{
 		Functions: func(string, string) custom.Functions { return lambda.NewFromConfig(cfg) },
 		Topics:    func(string, string) custom.Topics { return sns.NewFromConfig(cfg) },
@@ -167,7 +168,7 @@ func (f *framework) deploy(t *testing.T, properties object) {
 	}
 }
 
-// fails deploys properties that the handler rejects, and checks that its reason reaches the user.
+// fails deploys properties that the custom resource's handler rejects. It checks that the deploy's error contains the handler's reason.
 func (f *framework) fails(t *testing.T, properties object, reason string) {
 	t.Helper()
 	_, err := f.engine.deploy(t, f.stack, f.with(t, properties))

@@ -1,7 +1,7 @@
-// Package oracle deploys one template to an emulator in two ways: with the emulator's own CloudFormation, and with the engine and the SDK
-// providers. It reads both results through the services and compares every value of every resource. Each difference must be fixed, or
-// explained in differences.json with a link to the documentation that shows which side is right. The test that deploys has the build tag
-// "emulators".
+// Package oracle checks that Slipway deploys a template as CloudFormation does. It deploys the template to an AWS emulator twice: with the
+// emulator's own CloudFormation, and with Slipway. It then reads both stacks through the service APIs, and compares every value of every
+// resource. Each difference must be fixed, or explained in differences.json with a link to the documentation that shows which side is
+// right. The test that deploys has the build tag "emulators".
 package oracle
 
 import (
@@ -74,8 +74,8 @@ func (t Trial) Types() []string {
 	return slices.Sorted(maps.Keys(seen))
 }
 
-// unsupportedByEmulator lists the types with an SDK provider that MiniStack's CloudFormation rejects ("Unrecognized resource types"). No trial can use
-// them, but the conformance suite covers them.
+// unsupportedByEmulator lists the resource types that Slipway implements itself, but that the CloudFormation of the MiniStack emulator
+// rejects ("Unrecognized resource types"). This package can't compare them. The providers' conformance tests cover them instead.
 var unsupportedByEmulator = []string{
 	"AWS::EC2::EIP", "AWS::EC2::NatGateway", "AWS::EC2::SecurityGroupEgress", "AWS::EC2::SecurityGroupIngress",
 	"AWS::EC2::FlowLog", "AWS::IAM::AccessKey", "AWS::IAM::Group", "AWS::WAFv2::WebACLAssociation",

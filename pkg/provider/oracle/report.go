@@ -9,13 +9,13 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/provider/internal/measured"
 )
 
-// The stages of a trial.
+// These are the steps of a test case after which the two deploys are compared.
 const (
 	stageCreate = "create"
 	stageUpdate = "update"
 )
 
-// Measured is the result of a trial's last run.
+// Measured is the result of the last run of one test case, in which Slipway and CloudFormation deploy the same template.
 type Measured struct {
 	Types     []string `json:"types"`
 	Resources int      `json:"resources"`
@@ -30,7 +30,7 @@ type Measured struct {
 	Differences []Difference `json:"differences,omitempty"`
 }
 
-// report renders the recorded results of the trials.
+// report renders the recorded results of all test cases as a Markdown page.
 func report(dir string, trials []Trial, explanations []Explanation) (string, error) {
 	var b strings.Builder
 	b.WriteString(`# The same template both ways

@@ -57,9 +57,9 @@ func TestTrialsUseSDKProvidersAndHaveAChange(t *testing.T) {
 			t.Errorf("%s: the change changes nothing, or nothing says what it is about", trial.Name)
 		}
 	}
-	// For these types, MiniStack's CloudFormation generates an ID but creates no resource.
+	// These types can't be compared, because MiniStack's CloudFormation generates an ID for them but creates no resource.
 	tried = append(tried, "AWS::ApiGateway::RequestValidator", "AWS::AppSync::FunctionConfiguration", "AWS::CloudFront::CloudFrontOriginAccessIdentity")
-	// A logging option needs a Flink application, and a target group needs an RDS proxy. Applications and proxies have no SDK provider.
+	// These two types can't be tested. They need a Flink application and an RDS proxy, which Slipway can create only through Cloud Control.
 	tried = append(tried, "AWS::KinesisAnalyticsV2::ApplicationCloudWatchLoggingOption", "AWS::RDS::DBProxyTargetGroup")
 	for _, typeName := range direct {
 		if !slices.Contains(tried, typeName) {
@@ -80,7 +80,7 @@ func TestEveryExplanationCitesDocumentation(t *testing.T) {
 	}
 }
 
-// TestOurDeletionsLeaveNothing checks the recorded results of the last run.
+// TestOurDeletionsLeaveNothing checks that Slipway's stack deletions left no resource behind in the last recorded emulator run.
 func TestOurDeletionsLeaveNothing(t *testing.T) {
 	trials, err := Trials()
 	if err != nil {

@@ -29,8 +29,8 @@ const (
 	// throttleCooldown is how long a bucket ignores throttling errors after it has lowered its rate. Those errors come from calls that were sent at
 	// the old rate.
 	throttleCooldown = time.Second
-	// MaxWait is the longest that a call waits for the rate limiter. The process that performs an operation holds a lease on it, and must
-	// finish before the lease expires. MaxWait is well below the safety margin of that lease.
+	// MaxWait is the longest that a call waits for the rate limiter. A process holds a time-limited lock (a lease) on each operation that
+	// it performs, and must finish before the lease expires. The lease includes spare time, and MaxWait is much shorter than that.
 	MaxWait = 10 * time.Second
 )
 
@@ -56,13 +56,13 @@ type bucketKey struct {
 
 type bucket struct {
 	limiter   *rate.Limiter
-	loweredAt time.Time // when the rate was last lowered, or zero
+	loweredAt time.Time // loweredAt is when the rate was last lowered, or zero if it never was.
 }
 
 // Wrap returns a provider whose calls are rate-limited by the buckets.
 func (b *Buckets) Wrap(p provider.Provider) provider.Provider { return &paced{next: p, buckets: b} }
 
-// Rate is how many calls per second the bucket lets through now.
+// Rate returns how many write calls per second the rate limiter currently allows for a service in an account and region.
 func (b *Buckets) Rate(account, region, service string) float64 {
 	b.mu.Lock()
 	defer b.mu.Unlock()
@@ -126,7 +126,7 @@ func (b *Buckets) adjustRate(l bucketKey, err error) {
 		k.loweredAt = now
 		k.limiter.SetLimitAt(now, rate.Limit(max(min(at, 2*firstThrottledRate)/2, minRate)))
 	case err == nil && at < maxRate:
-		// Raise the rate by about one call per second, every second. At a rate of r there are r calls each second, so each call adds 1/r.
+		// Each successful call raises the rate r by 1/r. There are r calls in a second, so each second adds about 1 to the rate.
 		next := rate.Limit(at + 1/max(at, 1))
 		if next >= maxRate {
 			next = rate.Inf

@@ -116,7 +116,7 @@ func TestACallThatWouldWaitTooLongIsNotSent(t *testing.T) {
 	_, b, s, p := setUp()
 	b.adjustRate(bucketKeyOf(request, false), errThrottled)
 	now := b.Clock.Now()
-	// Reserve many tokens, as other goroutines would.
+	// Use up the rate limiter's capacity, as many concurrent calls would.
 	for range 100 {
 		b.bucket(bucketKeyOf(request, false)).limiter.ReserveN(now, 1)
 	}
