@@ -35,11 +35,12 @@ func MarkOf(text string) map[string]string {
 	return tags
 }
 
-// Whole builds a step that sets a string property, such as a description, right after the create. The step acts only if the create left the
-// string out, because it was too long to be sent together with the operation's ID (see Marked). Updates of the string need a separate step.
+// Whole returns a Facet that sets a text property, such as a description, right after the create. It acts only if the create had to leave
+// the text out, because the text was too long to be sent together with the operation's ID (see Marked). Updates of the text need a separate
+// Facet.
 //
-// The step overwrites the operation's ID, so the resource can no longer be recognized. If the engine never records the result of the
-// create, a later attempt treats the resource as somebody else's.
+// Setting the text overwrites the operation's ID, by which the provider recognizes the resource. If the result of the create is then never
+// saved, a later attempt treats the resource as somebody else's.
 func Whole[C any](property string, longest int, put func(ctx context.Context, c *Call[C]) error) Facet[C] {
 	return Facet[C]{Properties: []string{property}, Put: func(ctx context.Context, c *Call[C]) error {
 		if c.Previous != nil || Unmarked(c.Marked(c.Text(property), longest)) != "" {

@@ -14,8 +14,9 @@ import (
 // with Call.Note are persisted before the pause. Read must not return ErrWait.
 var ErrWait = errors.New("the step has to wait")
 
-// Note saves a string for the later steps of this attempt. The string is stored with the operation's progress the next time the operation
-// waits, so it must not be secret. It is lost if the process crashes before that wait.
+// Note saves a string under a key, so that later calls in the same attempt of the operation can read it with Noted. The string is stored
+// with the operation's progress the next time the operation waits, so it must not be secret. It is lost if the process crashes before that
+// wait.
 func (c *Call[C]) Note(key, text string) {
 	if c.pos.Notes == nil {
 		c.pos.Notes = map[string]string{}
@@ -39,12 +40,12 @@ func (c *Call[C]) Since(key string) time.Duration {
 // Prolong restarts the timer for the operation's deadline. It is for work that has no fixed duration, such as a rolling update.
 func (c *Call[C]) Prolong() { c.pos.Begun = c.now }
 
-// Creating reports whether the step is part of a create.
+// Creating reports whether the current operation is a create, as opposed to an update or a delete.
 func (c *Call[C]) Creating() bool { return c.pos.Operation == opCreate }
 
 // AttemptToken returns an idempotency token for a create call. It is a hash of c.Token in 32 hex digits, a format that every service
-// accepts. Unlike Mark, it differs between attempts. Otherwise the service could return a resource that a failed attempt created and
-// deleted.
+// accepts. Each attempt of an operation gets a different token. With the same token, the service could return a resource that a failed
+// attempt had created and then deleted.
 func (c *Call[C]) AttemptToken() *string {
 	sum := sha256.Sum256([]byte(c.Token))
 	return new(hex.EncodeToString(sum[:16]))

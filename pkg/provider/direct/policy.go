@@ -12,7 +12,8 @@ import (
 // the targets that were listed at creation.
 type PolicyOn[C any] struct {
 	Type string
-	// Property is the property that lists the target resources. The What field is the noun that messages use for a target.
+	// Property names the resource property that lists the target resources, such as "Topics". What is the noun for one target in error
+	// messages, such as "topic".
 	Property, What string
 	// FirstOnly is true if the physical ID is the first target resource. Otherwise the ID is a comma-separated list of all targets.
 	FirstOnly bool
@@ -26,7 +27,7 @@ type PolicyOn[C any] struct {
 	Get func(ctx context.Context, c *Call[C], resource string) (*string, error)
 }
 
-// Kind builds the Kind for the policy type.
+// Kind builds the SDK provider definition for the policy resource type that p describes.
 func (p PolicyOn[C]) Kind() Kind[C] {
 	return Kind[C]{
 		Type: p.Type, Identity: ByPut,
@@ -64,7 +65,8 @@ func (p PolicyOn[C]) Kind() Kind[C] {
 	}
 }
 
-// on returns the target resources listed in a property value. If the value is empty, it takes the targets from the physical ID.
+// on returns the resources that the policy applies to, such as topic ARNs. It takes them from the given property value. If that is empty,
+// it takes them from the physical ID.
 func (p PolicyOn[C]) on(c *Call[C], recorded any) []string {
 	if on := Texts(recorded); len(on) > 0 {
 		return on

@@ -22,15 +22,19 @@ const (
 
 	phaseCreate         = "create"
 	phaseUnknownOutcome = "doubt"
-	phaseUnmark         = "unmark" // checking that the name is unused, before a create without the operation's ID tag
-	phaseStable         = "stable" // waiting until the resource accepts the next update call
-	phaseFacets         = "facets"
-	phaseAwait          = "await" // waiting until the resource is as stable as the wait mode (such as --full-wait) requires
-	phaseRead           = "read"
-	phasePrepare        = "prepare"
-	phaseDelete         = "delete"
-	phaseGone           = "gone"
-	phaseDone           = "done"
+	// phaseUnmark checks that the resource's name is unused. It runs before a create that has to omit the tag that identifies the
+	// operation.
+	phaseUnmark = "unmark"
+	// phaseStable waits until the resource accepts the next update call.
+	phaseStable = "stable"
+	phaseFacets = "facets"
+	// phaseAwait waits until the resource is as stable as the deploy requires, for example with --full-wait.
+	phaseAwait   = "await"
+	phaseRead    = "read"
+	phasePrepare = "prepare"
+	phaseDelete  = "delete"
+	phaseGone    = "gone"
+	phaseDone    = "done"
 )
 
 // position is the progress of an operation. It is saved in the provider.Handle between polls, so that any process can continue.
@@ -43,7 +47,7 @@ type position struct {
 	Rounds int `json:"rounds,omitempty"`
 	// ID is the physical ID of the resource, once it is known.
 	ID string `json:"id,omitempty"`
-	// Tries counts the waits in this phase.
+	// Tries counts how many times the operation has waited in its current phase.
 	Tries int `json:"tries,omitempty"`
 	// Stumbles counts the consecutive failed calls in this phase. Waits for the resource are not counted.
 	Stumbles int `json:"stumbles,omitempty"`
@@ -63,7 +67,8 @@ type position struct {
 	Begun    time.Time `json:"begun,omitzero"`
 	// Notes has the strings that the Kind's steps saved with Call.Note.
 	Notes map[string]string `json:"notes,omitempty"`
-	// described caches the response that Describe received in the current or the previous step. It is kept only in memory.
+	// described caches the last response to the resource's Describe request, so that the stability check and the final read can share one
+	// request. It is kept only in memory.
 	described any
 }
 

@@ -19,7 +19,7 @@ const (
 
 	// readBackTimeout is how long reads of a stable resource may still return its previous values.
 	readBackTimeout = 5 * time.Minute
-	// staleNote is the Call.Note key for the time of the first read that returned stale values.
+	// staleNote is the key under which Call.Since saves the time when a read first returned the values from before the update.
 	staleNote = "stale"
 )
 
@@ -78,7 +78,8 @@ func differ(path []string, was, is any, compared func(path []string) bool) bool 
 	case []any:
 		before, isList := Parsed(was).([]any)
 		if !isList {
-			before = []any{was} // In policies, a single value is equivalent to a one-item list.
+			// The previous value is not a list. Treat it as a list of one item, because IAM policies allow both forms.
+			before = []any{was}
 		}
 		return len(before) > 0 && slices.ContainsFunc(is, func(item any) bool {
 			return !slices.ContainsFunc(before, func(old any) bool { return !differ(append(slices.Clip(path), "*"), old, item, compared) })
@@ -91,16 +92,16 @@ func differ(path []string, was, is any, compared func(path []string) bool) bool 
 	return scalarsDiffer(strings.ToLower(Text(was)), strings.ToLower(Text(is)))
 }
 
-// placeholders are keywords that the service may replace with a concrete value, such as "latest" or the "x" in "6.x". A new value that
-// contains one may therefore mean the same as the previous value.
+// placeholders are keywords that a service may replace with a concrete value, such as "latest" or the "x" in "6.x". If an update sets a
+// value that contains one, the service may resolve it to the value that the property already had.
 var placeholders = []string{"alias", "all", "auto", "automatic", "default", "intelligent", "latest", "specified", "x"}
 
 func scalarsDiffer(was, is string) bool {
 	before, wasErr := strconv.ParseFloat(was, 64)
 	now, isErr := strconv.ParseFloat(is, 64)
 	if wasErr == nil || isErr == nil {
-		// Only two numbers can be compared, and the new one must be positive. Zero and negative numbers often select a default, which may be
-		// the previous value. A number and a name may mean the same, as 6 and "tcp" do.
+		// The values certainly differ only if both are numbers and the new one is positive. Zero or a negative number often selects a
+		// default, which may equal the previous value. A number and a name may also mean the same, as 6 and "tcp" do.
 		return wasErr == nil && isErr == nil && now > 0 && before != now
 	}
 	if a, isAddress := network(was); isAddress {
@@ -114,7 +115,9 @@ func scalarsDiffer(was, is string) bool {
 	b := " " + strings.Join(words(is), " ") + " "
 	switch {
 	case strings.HasPrefix(was, "arn:") != strings.HasPrefix(is, "arn:"), strings.Contains(a, b), strings.Contains(b, a):
-		return false // both values may mean the same thing, such as an ARN and a name, or a version and its prefix
+		// The two values may mean the same thing. One may be an ARN and the other a name, or one may be part of the other, as "8.0" is of
+		// "8.0.35".
+		return false
 	case len(words(is)) == 0, strings.ReplaceAll(a, " ", "") == strings.ReplaceAll(b, " ", ""):
 		return false
 	}

@@ -18,7 +18,7 @@ func TestAnUpdateIsReadBack(t *testing.T) {
 	const never = 24 * time.Hour
 	for _, c := range []struct {
 		name string
-		// busy is how long the service stays busy. The field "shown" is how long it takes until reads return the change.
+		// busy is how long the service reports that the update is in progress. shown is how long it takes until reads return the new value.
 		busy, shown time.Duration
 		change      func(*provider.Request)
 		fails       bool
@@ -35,7 +35,9 @@ func TestAnUpdateIsReadBack(t *testing.T) {
 		var begun time.Time
 		k.Facets[0].Put = func(context.Context, *Call[*store]) error { return nil }
 		k.Stable = func(context.Context, *Call[*store]) (Level, error) {
-			if since := b.clock.Now().Sub(begun); since > 0 && since < c.busy { // At the first poll, the service has not started the change yet.
+			// The fake service reports the resource as stable at first, as if it had not started the change yet. It is then busy until
+			// c.busy has passed.
+			if since := b.clock.Now().Sub(begun); since > 0 && since < c.busy {
 				return Usable, nil
 			}
 			return Settled, nil

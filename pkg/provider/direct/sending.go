@@ -20,7 +20,8 @@ func (c *Call[C]) Given(names ...string) map[string]any {
 	return out
 }
 
-// Changes is like Given, but returns only the changed properties. It is for API calls that leave omitted fields unchanged.
+// Changes returns those of the named properties that the template sets and that the update changes. It is for API calls that leave omitted
+// fields unchanged.
 func (c *Call[C]) Changes(names ...string) map[string]any {
 	return c.Given(slices.DeleteFunc(slices.Clone(names), func(name string) bool { return !c.Changed(name) })...)
 }
@@ -47,7 +48,7 @@ func Submit[In, Out, O any](ctx context.Context, call func(context.Context, *In,
 	return call(ctx, in)
 }
 
-// Err discards the response of a call and returns its error.
+// Err drops the first of two results and returns only the error. Wrap an SDK call in it if the response is not needed.
 func Err[Out any](_ Out, err error) error { return err }
 
 // Rewrite returns a copy of model with the given function applied to every value at a path such as "Rules/*/Id".

@@ -37,7 +37,7 @@ type Set interface {
 
 // Env has the dependencies of the providers.
 type Env struct {
-	// Config is the configuration for clients of an account and region.
+	// Config returns the AWS configuration for the clients of an account and region.
 	Config func(account, region string) aws.Config
 	Clock  clock.Clock
 }
@@ -52,7 +52,7 @@ type Coverage struct {
 	Defaults map[string]any
 	// Unhandled has the properties that the provider can't set, with the reason.
 	Unhandled map[string]string
-	// CloudControl is true if Cloud Control provisions the resources that have an unhandled property.
+	// CloudControl is true if a resource that uses a property in Unhandled can be provisioned through Cloud Control instead.
 	CloudControl bool
 }
 

@@ -21,7 +21,8 @@ const (
 	awsPrefix = "aws:"
 )
 
-// MarkKey is the key of the tag that Find looks for; its value is Call.Mark.
+// MarkKey is the key of the tag that identifies the operation that created a resource. The tag's value is Call.Mark. Kind.Find looks for
+// the tag after the response to a create was lost.
 const MarkKey = markKey
 
 // Mark returns the operation's ownership mark, which is a hash of the operation's ID and the logical ID. A provider stores it on a new

@@ -13,8 +13,8 @@ import (
 func (m *machine[C]) checkUpdate(c *Call[C]) error {
 	for _, name := range changed(c) {
 		if !slices.ContainsFunc(m.kind.Facets, func(f Facet[C]) bool { return slices.Contains(f.Properties, name) }) {
-			// Either error code makes the engine pass the update to Cloud Control. There are two codes only because released versions report both
-			// in events.
+			// With either error code, the deploy engine passes the update to Cloud Control. Both codes are kept only because released
+			// versions of Slipway show them in events.
 			code := "NotUpdatable"
 			if provider.SharesID(c.Type) {
 				code = provider.CodeHandOver

@@ -40,7 +40,7 @@ func Texts(v any) []string {
 	return collections.Map(list, Text)
 }
 
-// Models converts strings to a property value. It returns nil for an empty list.
+// Models converts a list of strings to the []any in which a resource property holds a list. It returns nil for an empty list.
 func Models(list []string) any {
 	if len(list) == 0 {
 		return nil

@@ -13,11 +13,13 @@ import (
 
 // View locates properties and attributes in a service's Describe response, by paths like "Groups/*/GroupId".
 type View struct {
-	// Properties has the paths of the properties that have a different name in the response. A property with the path "" is not read.
+	// Properties maps a CloudFormation property to the path of its value in the response. It is needed only if the response uses a
+	// different name. A property with the path "" is not read.
 	Properties map[string]string
-	// Attributes has the path of every attribute of Fn::GetAtt. Nested attributes have dotted names.
+	// Attributes maps the name of each Fn::GetAtt attribute to the path of its value in the response. A nested attribute has a dotted name,
+	// such as "Endpoint.Address".
 	Attributes map[string]string
-	// Renames has the service's names for nested fields. It works like the renames argument of From.
+	// Renames has the API's names for nested fields that CloudFormation names differently.
 	Renames Renames
 }
 
@@ -99,9 +101,9 @@ func Dig(v any, path string) any {
 // Asks reports whether a Read should make the extra API call that one property needs. See AsksAny.
 func (c *Call[C]) Asks(property string) bool { return c.AsksAny(property) }
 
-// AsksAny reports whether a Read needs any of the given properties, and so should make the extra API call that reads them. It returns true
-// if the template or the state has one of them, or if AsksAll is true for one. Otherwise it records the properties as not read, so that
-// drift detection does not treat them as unset.
+// AsksAny reports whether Kind.Read should make the extra API call that reads the given properties. It returns true if the template or the
+// stack's state has one of them, or if the caller has asked for one in full (see AsksAll). Otherwise it records the properties as not read,
+// so that drift detection does not treat them as unset.
 func (c *Call[C]) AsksAny(properties ...string) bool {
 	if slices.ContainsFunc(properties, func(name string) bool { return c.Known(name) != nil || c.AsksAll(name) }) {
 		return true
@@ -116,7 +118,7 @@ func (c *Call[C]) AsksAll(property string) bool {
 	return slices.Contains(c.AlsoRead, property) || len(c.Properties)+len(c.Previous) == 0
 }
 
-// Skips marks properties as not read.
+// Skips records that Kind.Read has not read the given properties, so that drift detection does not treat them as unset.
 func (c *Call[C]) Skips(properties ...string) {
 	if c.skipped == nil {
 		return
@@ -126,7 +128,8 @@ func (c *Call[C]) Skips(properties ...string) {
 	}
 }
 
-// Sole returns the item of a list response that was filtered by ID, or a NotFound error if the list is empty.
+// Sole returns the only item of the response to a List or Describe request that was filtered by ID. If the list is empty, it returns a
+// NotFound error that names the resource with "what" and "id".
 func Sole[T any](list []T, what, id string) (*T, error) {
 	if len(list) == 0 {
 		return nil, NotFound(what, id)
@@ -152,7 +155,8 @@ func LikeAt[C any](ctx context.Context, c *Call[C], id string, read func(context
 	return Found{ID: id, Properties: live.Properties}, nil
 }
 
-// UntilNotFound builds a Kind.Gone that waits until get returns KindNotFound.
+// UntilNotFound builds a function for Kind.Gone, which checks whether a deletion has finished. The deletion counts as finished once get
+// returns a KindNotFound error.
 func UntilNotFound[C, T any](get func(context.Context, *Call[C]) (T, error)) func(context.Context, *Call[C]) (bool, error) {
 	return func(ctx context.Context, c *Call[C]) (bool, error) { return false, Err(get(ctx, c)) }
 }

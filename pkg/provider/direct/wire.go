@@ -26,7 +26,8 @@ type WireCall struct {
 	Operation string // the API operation, such as "CreateQueue"
 	// Sent is true if the service received the request.
 	Sent bool
-	// Err is the error that the caller got, and Answer is the error that the service returned.
+	// Err is the error that the SDK returned to the caller, which a test may have injected. Answer is the error that the service really
+	// returned.
 	Err, Answer error
 }
 
@@ -44,7 +45,7 @@ func (r *Recorder) Reset() {
 	r.calls = nil
 }
 
-// Middleware adds the recorder to a client's stack.
+// Middleware adds the recorder to an AWS SDK client's middleware stack.
 func (r *Recorder) Middleware(stack *middleware.Stack) error {
 	return stack.Finalize.Add(middleware.FinalizeMiddlewareFunc("SlipwayRecorder", r.handle), middleware.After)
 }
@@ -66,7 +67,8 @@ func (r *Recorder) handle(ctx context.Context, in middleware.FinalizeInput, next
 	var err error
 	if sent = sent || injected == nil; sent {
 		if injected != nil {
-			ctx = context.WithoutCancel(ctx) // The request completes even though the caller has given up.
+			// Simulate a lost response: the service completes the request even if the caller's context is cancelled.
+			ctx = context.WithoutCancel(ctx)
 		}
 		out, meta, err = next.HandleFinalize(ctx, in)
 	}

@@ -30,7 +30,8 @@ var errorKinds = direct.Codes(map[provider.Kind]string{
 	provider.KindNotFound:  "TableNotFoundException",
 })
 
-// taken converts the ResourceInUseException of a create to KindAlreadyExists.
+// taken converts an error from CreateTable. ResourceInUseException then means that the table's name is in use, so it becomes
+// KindAlreadyExists.
 func taken(err error) error {
 	if awscall.Code(err) == "ResourceInUseException" {
 		return &provider.Error{Kind: provider.KindAlreadyExists, Code: "ResourceInUseException", Message: "there is a table with this name", Err: err}

@@ -23,7 +23,8 @@ import (
 var (
 	// sharedProperties are the properties that are the same in all regions.
 	sharedProperties = strings.Fields("AttributeDefinitions BillingMode GlobalSecondaryIndexes SSESpecification StreamSpecification TimeToLiveSpecification WarmThroughput")
-	// regional lists the replica fields that map to properties of the table in the replica's region.
+	// regional lists the fields of an item of Replicas that are also properties of AWS::DynamoDB::Table. Each applies only to the table in
+	// that replica's region.
 	regional = strings.Fields("ContributorInsightsSpecification DeletionProtectionEnabled KinesisStreamSpecification PointInTimeRecoverySpecification " +
 		"ResourcePolicy TableClass Tags")
 )
@@ -49,7 +50,7 @@ func globalTable() direct.Kind[*dynamodb.Client] {
 			"rare":                                              "GlobalTableWitnesses MultiRegionConsistency TableType VectorIndexes",
 		}),
 	}
-	// Replicas are removed first, because they need the stream, which the same update may remove.
+	// Remove replicas before any other change. Replicas need the table's stream, which the same update may remove.
 	k.Facets = append(k.Facets, direct.Facet[*dynamodb.Client]{Properties: []string{"Replicas"}, Created: true, Put: dropReplicas})
 	for _, f := range one.Facets {
 		k.Facets = append(k.Facets, direct.Facet[*dynamodb.Client]{
@@ -113,7 +114,8 @@ func replicaIn(global map[string]any, region string) map[string]any {
 	return itemWith(global["Replicas"], "Region", region)
 }
 
-// tableIn returns a copy of c that describes the global table's AWS::DynamoDB::Table in one region, with a client for that region.
+// tableIn returns a copy of c in which the global table's replica in one region appears as an AWS::DynamoDB::Table. The copy has a client
+// for that region.
 func tableIn(c *call, region string) *call {
 	t := *c
 	t.Type = "AWS::DynamoDB::Table"
@@ -126,7 +128,7 @@ func tableIn(c *call, region string) *call {
 	return &t
 }
 
-// merged returns the fields of both objects, or nil if they have none.
+// merged returns an object with the fields of both a and b, or nil if neither has any. If both have a field, the value in a is used.
 func merged(a, b any) any {
 	if both := direct.Filled(a, object(b)); len(both) > 0 {
 		return both
@@ -154,8 +156,8 @@ func asTable(global map[string]any, region string) map[string]any {
 	})
 }
 
-// readGlobal reads the table in each region. It uses the GlobalTable schema to sort the properties into those of the global table and those
-// of a replica.
+// readGlobal reads a global table's replica in each region. It uses the AWS::DynamoDB::GlobalTable schema to decide which of the properties
+// belong at the top level, and which belong in an item of Replicas.
 func readGlobal(ctx context.Context, c *call) (direct.Live, error) {
 	t, err := describe(ctx, c)
 	if err != nil {

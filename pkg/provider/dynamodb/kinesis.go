@@ -31,7 +31,7 @@ func inTransition(d types.KinesisDataStreamDestination) bool {
 	return false
 }
 
-// destinations returns the table's present and former destinations by the ARN of the stream.
+// destinations returns the table's Kinesis streaming destinations, including disabled ones, keyed by the ARN of the stream.
 func destinations(ctx context.Context, c *call) (map[string]types.KinesisDataStreamDestination, error) {
 	out, err := c.Client.DescribeKinesisStreamingDestination(ctx, &dynamodb.DescribeKinesisStreamingDestinationInput{TableName: &c.PhysicalID})
 	if err != nil {
@@ -66,7 +66,9 @@ func putKinesis(ctx context.Context, c *call) error {
 	switch {
 	case was != is && streaming(live[was]):
 		_, err = c.Client.DisableKinesisStreamingDestination(ctx, &dynamodb.DisableKinesisStreamingDestinationInput{TableName: &c.PhysicalID, StreamArn: &was})
-		if err == nil && is != "" || direct.Says(err, "must be ACTIVE") { // The "must be ACTIVE" error means that the status read earlier was stale.
+		// Wait if a new destination is to be enabled next. Also wait after a "must be ACTIVE" error, which means that the status read above
+		// was stale.
+		if err == nil && is != "" || direct.Says(err, "must be ACTIVE") {
 			return direct.ErrWait
 		}
 	case is == "":
@@ -81,8 +83,8 @@ func putKinesis(ctx context.Context, c *call) error {
 	return err
 }
 
-// enabledNote returns the key under which Call.Note saves the time at which this attempt enabled a destination. The key includes the
-// region, because a global table has a destination in each region.
+// enabledNote returns the key under which the provider saves the time when it enabled a Kinesis streaming destination (see Call.Since). The
+// key includes the region, because a global table has a destination in each region.
 func enabledNote(c *call) string { return "destination enabled in " + c.Region }
 
 // enableDestination enables an inactive destination. It sends the request only once per attempt, and returns an error if the destination
@@ -103,6 +105,7 @@ func enableDestination(ctx context.Context, c *call, arn string, precision types
 	if _, err := c.Client.EnableKinesisStreamingDestination(ctx, &in); err != nil {
 		return err
 	}
-	c.Since(note) // The first call of Since starts the timer.
+	// Record when the destination was enabled. The first call of Since with a key starts that key's timer.
+	c.Since(note)
 	return direct.ErrWait
 }

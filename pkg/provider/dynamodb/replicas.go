@@ -44,8 +44,8 @@ func idleTable(ctx context.Context, c *call) (*types.TableDescription, map[strin
 	return t, states, err
 }
 
-// changeReplica sends a replica update and makes the step wait. The update is sent only once per attempt, because DescribeTable may not
-// reflect it immediately.
+// changeReplica sends an UpdateTable request that changes a replica, and returns ErrWait so that the provider is polled again. It remembers
+// under the key "note" that the request was sent, and does not send it again, because DescribeTable may not show the change immediately.
 func changeReplica(ctx context.Context, c *call, note string, change types.ReplicationGroupUpdate) error {
 	if c.Noted(note) == "" {
 		_, err := c.Client.UpdateTable(ctx, &dynamodb.UpdateTableInput{TableName: &c.PhysicalID, ReplicaUpdates: []types.ReplicationGroupUpdate{change}})
@@ -60,9 +60,9 @@ func changeReplica(ctx context.Context, c *call, note string, change types.Repli
 	return direct.ErrWait
 }
 
-// tooEarly reports whether an error from adding a replica may be temporary. There are two such cases. In the first, the table is too new.
-// In the second, the region already has a replica that DescribeTable does not list. That replica is either being deleted, or was just
-// created by a call whose response was lost.
+// tooEarly reports whether an error from adding a replica may be temporary. That is so if the table is too new. It is also so if the region
+// already has a replica that DescribeTable does not list, because that replica is being deleted or was just created by a call whose
+// response was lost.
 func tooEarly(err error) bool {
 	switch awscall.Code(err) {
 	case "AccessDeniedException":

@@ -78,7 +78,7 @@ func names(list []index) []string {
 	return out
 }
 
-// built returns the live index with the given name, or nil.
+// built returns the table's existing global secondary index with the given name, or nil.
 func built(live *types.TableDescription, name string) *types.GlobalSecondaryIndexDescription {
 	for i := range live.GlobalSecondaryIndexes {
 		if aws.ToString(live.GlobalSecondaryIndexes[i].IndexName) == name {
@@ -155,7 +155,8 @@ func dropIndexes(c *call, live *types.TableDescription) (due []*dynamodb.UpdateT
 	return due, nil
 }
 
-// buildIndexes creates the indexes that are missing, and those that dropIndexes deletes in order to recreate them.
+// buildIndexes returns the UpdateTable requests that create the missing global secondary indexes. It also returns one for each index whose
+// keys or projection changed, because such an index is deleted (by dropIndexes) and then recreated.
 func buildIndexes(c *call, live *types.TableDescription) (due []*dynamodb.UpdateTableInput, err error) {
 	if !c.Changed("GlobalSecondaryIndexes") {
 		return nil, nil
@@ -202,7 +203,7 @@ func orUnlimited(n *int64) int64 {
 	return *n
 }
 
-// maximumOf returns a copy of t in which each unset limit has the value of the constant `unlimited`.
+// maximumOf returns a copy of the on-demand throughput t in which each unset maximum is -1, which DynamoDB reads as "no limit".
 func maximumOf(t *types.OnDemandThroughput) *types.OnDemandThroughput {
 	if t == nil {
 		t = new(types.OnDemandThroughput)
