@@ -60,7 +60,7 @@ type SegmentID struct {
 	Reason    string `json:"reason"`
 }
 
-// IDOf is the SegmentID of a segment.
+// IDOf returns the ID of a segment, which is the part of a rollback journal that lists one deploy's changes.
 func IDOf(seg state.Segment) SegmentID {
 	return SegmentID{RunID: seg.RunID, Timestamp: seg.Timestamp, Reason: seg.Reason}
 }
@@ -68,17 +68,21 @@ func IDOf(seg state.Segment) SegmentID {
 // Fate is what a rollback does with one change that is recorded in the rollback journal.
 type Fate string
 
-// The values of Fate. Only EntryLost is a problem: the change should be reverted, but stays in place.
+// These constants say what a rollback does with a recorded change. Only EntryLost is a problem: the change should be reverted, but stays in
+// place.
 const (
-	EntryUndone   Fate = "undo"
-	EntryReverted Fate = "reverted" // the entry was already reverted
-	EntryLeft     Fate = "left"     // the user asked to leave the resource unchanged
-	EntryLost     Fate = "lost"     // the entry can't be reverted; Entry.Reason says why
+	EntryUndone Fate = "undo"
+	// EntryReverted means that the change was already reverted earlier.
+	EntryReverted Fate = "reverted"
+	// EntryLeft means that the user asked to leave the resource unchanged.
+	EntryLeft Fate = "left"
+	// EntryLost means that the change can't be reverted. Entry.Reason says why.
+	EntryLost Fate = "lost"
 )
 
-// Entry describes one journal entry and what the replay does with it.
+// Entry describes one change that a failed or interrupted deploy has made, and what the rollback does with that change.
 type Entry struct {
-	// Segment identifies the deploy that made the change. It is an index into Replay.Segments.
+	// Segment identifies the deploy that made the change, as an index into the list of deploys in Replay.Segments.
 	Segment   int    `json:"segment"`
 	LogicalID string `json:"logicalId"`
 	Type      string `json:"type"`
@@ -91,7 +95,7 @@ type Entry struct {
 	Operations []string `json:"operations,omitempty"`
 }
 
-// Undone describes a journal entry that the replay reverts.
+// Undone describes one change of a failed or interrupted deploy that `slipway rollback` reverts.
 type Undone struct {
 	LogicalID string `json:"logicalId"`
 	Type      string `json:"type"`
@@ -138,8 +142,8 @@ func BuildReplay(in ReplayInput) Replay {
 	return r.out
 }
 
-// OldHalves lists the old resources of the replacements in the journal. How a replacement is reverted depends on whether its old
-// resource still exists.
+// OldHalves lists the resources that the deploys in a rollback journal have replaced. How a replacement is reverted depends on whether the
+// replaced resource still exists.
 func OldHalves(j *state.Journal) []*state.Resource {
 	var out []*state.Resource
 	for _, seg := range j.Segments {
@@ -152,8 +156,8 @@ func OldHalves(j *state.Journal) []*state.Resource {
 	return out
 }
 
-// replaced reports whether a journal entry of the type "update" was really a replacement. The journal format, which Slipway shares with the
-// tool cdkd, has no separate type for replacements.
+// replaced reports whether an operation that the rollback journal records as an "update" was really a replacement. The journal's format has
+// no separate entry type for replacements. Slipway shares that format with another tool, cdkd.
 func replaced(op state.CompletedOperation) bool {
 	was := op.PreviousState
 	if op.Properties != nil && customresource.HandlerChanges(was, op.ResourceType, op.Properties) {
@@ -269,7 +273,8 @@ func (r *replay) update(segment int, op state.CompletedOperation, current *state
 				reason = emptied(id, id).Reason
 			}
 		}
-	case nestedStack(was): // a nested stack records its changes in its own journal
+	// A nested stack records its changes in a rollback journal of its own.
+	case nestedStack(was):
 	case recordsEqual(current, was) && Unrestorable(was) != "":
 		skip(EntryReverted, "its state is unchanged; if the deploy has changed the secret in "+Unrestorable(was)+", the resource keeps the new value")
 		return
@@ -372,7 +377,7 @@ func (r *replay) id(logicalID string) string {
 	return logicalID + UndoSuffix
 }
 
-// planRevert plans the operations that revert an entry.
+// planRevert plans the operations that revert one recorded change of a failed or interrupted deploy.
 func (r *replay) planRevert(segment int, undone Undone, policy string, old oldStatus, reason string) {
 	id := r.id(undone.LogicalID)
 	of := strings.TrimSuffix(id, UndoSuffix)
@@ -391,7 +396,7 @@ func (r *replay) planRevert(segment int, undone Undone, policy string, old oldSt
 	}
 }
 
-// replaces reports whether a failed update was a replacement, in which case the old resource was not modified.
+// replaces reports whether the failed operation op was trying to replace its resource. If so, it has not modified the old resource.
 func (r *replay) replaces(op state.FailedOperation) bool {
 	if op.ResourceType != op.PreviousState.ResourceType {
 		return !customresource.HandlerChanges(op.PreviousState, op.ResourceType, op.AttemptedProperties)

@@ -125,9 +125,10 @@ func TestAfterDoesNotRequireSuccess(t *testing.T) {
 	p := ops("a b c<b d")
 	p.Operations[3].After = []string{"a", "c"}
 	for given, want := range map[string]string{
-		"":             "",
-		"a=s b=r":      "",
-		"a=f b=f":      "d", // b has failed, so c will never run, and d need not wait for it
+		"":        "",
+		"a=s b=r": "",
+		// b has failed, so c will never run. d therefore need not wait for c.
+		"a=f b=f":      "d",
 		"a=k b=s c=s":  "d",
 		"a=s b=s c=r":  "",
 		"a=f b=s c=f":  "d",

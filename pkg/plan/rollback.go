@@ -51,7 +51,8 @@ func BuildRollback(p Plan, done map[string]Outcome) Plan {
 			undo.Irreversible = append(undo.Irreversible, Irreversible{ID: op.ID, LogicalID: op.LogicalID, Reason: reason})
 			continue
 		}
-		// A delete in the forward phase only removes a resource that an earlier run left behind, so it is not reverted.
+		// A deploy normally deletes resources only in its cleanup phase. An earlier delete (in the forward phase) only removes a resource
+		// that a previous run left behind, so it is not reverted.
 		if op.Phase == PhaseForward && op.Action != ActionDelete {
 			changed[op.ID] = true
 		}
@@ -102,20 +103,23 @@ func emptied(id, logicalID string) Irreversible {
 	}
 }
 
-// oldStatus says what has happened to the old resource of a replacement.
+// oldStatus says whether a resource that a deploy has replaced still exists, and if not, when it can be recreated.
 type oldStatus int
 
 const (
-	oldExists oldStatus = iota // the old resource still exists
-	oldGone                    // the old resource is deleted, and can be recreated while the replacement exists
+	// oldExists means that the replaced resource still exists.
+	oldExists oldStatus = iota
+	// oldGone means that the replaced resource is deleted, and can be recreated while its replacement exists.
+	oldGone
 	// oldConflicts means that the old resource is deleted, and can be recreated only after the replacement has been deleted.
 	oldConflicts
-	oldMissing // the old resource is deleted, and there is no replacement
+	// oldMissing means that the old resource is deleted, and that no replacement exists.
+	oldMissing
 )
 
-// revertOperations returns the one or two operations that revert op. There are two if op replaced a resource that has since been deleted:
-// the first recreates the old resource, and the second removes the replacement. If the two resources can't coexist, a single operation does
-// both. replacePolicy is the UpdateReplacePolicy of the replacement.
+// revertOperations returns the one or two operations that revert op. There are two if op replaced a resource and the old resource has since
+// been deleted. The first operation then recreates the old resource, and the second removes the replacement. If the two resources can't
+// coexist, a single operation does both. replacePolicy is the UpdateReplacePolicy of the replacement.
 func revertOperations(op Operation, id string, old oldStatus, replacePolicy string) []Operation {
 	back := Operation{
 		ID: id, Kind: KindResource, Action: op.Action, Phase: PhaseRollback,
@@ -159,27 +163,29 @@ func asReplacementRemoval(op Operation, replacePolicy string) Operation {
 type revertGroup struct {
 	// node is the reverted operation's node in the dependency graph.
 	node string
-	// segment numbers the run that made the change, for a rollback that reverts several runs. A later run has a higher number and is reverted
+	// segment says which run made the change, in a rollback that reverts several runs. A later run has a higher number and is reverted
 	// first.
 	segment int
 	// ops has one or two operations. If there are two, the first recreates the old resource and the second removes the replacement.
 	ops []Operation
-	// allowsDependencyDeletes is true if the rollback may delete this resource's dependencies even if reverting this resource fails. It is
-	// set when the change to revert is an update that itself failed.
+	// allowsDependencyDeletes is true if the rollback may delete the resources that this resource depends on, even if it fails to revert
+	// this resource. It is set when the change to revert is an update that had itself failed.
 	allowsDependencyDeletes bool
 }
 
 func (u *revertGroup) first() *Operation { return &u.ops[0] }
 func (u *revertGroup) last() *Operation  { return &u.ops[len(u.ops)-1] }
 
-// recreates reports whether the rollback recreates a resource, which its dependents may need.
+// recreates reports whether these rollback operations recreate a deleted resource. The resources that depend on it may need it to exist
+// before they are reverted.
 func (u *revertGroup) recreates() bool {
 	return u.ops[0].Action == ActionCreate || u.ops[0].Action == ActionReplace
 }
 
-// arrange sorts the rollback operations in reverse dependency order, so a resource normally waits until its dependents have been reverted.
-// A deletion runs only if those reverts succeed. Any other operation runs even if they fail, so that one failure does not block everything
-// else. A resource that must be recreated is the exception: it comes before its dependents. The graph must have no cycle.
+// arrange orders the operations of a rollback. Normally a resource is reverted after the resources that depend on it. If the rollback
+// deletes the resource, it does so only if those dependents were reverted successfully. Any other operation runs even if they were not, so
+// that one failure does not block everything else. A resource that must be recreated is the exception: it comes before its dependents. The
+// dependency graph must have no cycle.
 func arrange(undos []*revertGroup, order *graph.Graph) []Operation {
 	byNode := map[string][]*revertGroup{}
 	for _, u := range undos {
@@ -196,7 +202,8 @@ func arrange(undos []*revertGroup, order *graph.Graph) []Operation {
 		}
 		for _, d := range dependents(order, u, byNode) {
 			last := u.last()
-			deletes := last.Action == ActionDelete || resourcetype.IsStack(last.Type) // The rollback of a nested stack may delete resources.
+			// Treat the rollback of a nested stack as a deletion, because it may delete resources.
+			deletes := last.Action == ActionDelete || resourcetype.IsStack(last.Type)
 			if deletes && !d.allowsDependencyDeletes {
 				last.DependsOn = appendNew(last.DependsOn, d.last().ID)
 			} else if !u.recreates() || len(u.ops) == 2 {
@@ -231,11 +238,11 @@ func arrange(undos []*revertGroup, order *graph.Graph) []Operation {
 	return ops
 }
 
-// dependents returns the reverts that u must wait for, because their resources depend on u's resource. It returns at most one revert per
-// dependent resource.
+// dependents returns the rollback steps that u must wait for, because their resources depend on u's resource. It returns at most one step
+// for each such resource.
 //
-// A resource may have several reverts, one for each run that changed it. Only those for u's run or a later run count, and the one that
-// executes last is returned. If a resource has none, the search continues with that resource's own dependents.
+// A resource has several steps if several runs changed it. Only the steps for u's run or a later run count, and dependents returns the one
+// that executes last. If a resource has no such step, the search continues with the resources that depend on it in turn.
 func dependents(order *graph.Graph, u *revertGroup, byNode map[string][]*revertGroup) []*revertGroup {
 	var out []*revertGroup
 	seen := map[string]bool{u.node: true}

@@ -31,13 +31,15 @@ type Plane interface {
 	// Submit creates and starts a run for the given stacks. The stacks must be in dependency order, and must include every stack listed in
 	// their DependsOn. Submit returns the ID of the deployment's run as soon as the run is stored durably.
 	Submit(ctx context.Context, asm *assembly.Assembly, stacks []*assembly.Stack, req run.Submission) (runID string, err error)
-	// Wait returns the header of a run once the run is CLOSED. If ctx ends first, Wait returns the context's error and the run continues.
+	// Wait returns the summary of a run once the run has ended (status CLOSED). If ctx ends first, Wait returns the context's error and the
+	// run continues.
 	Wait(ctx context.Context, runID string) (runlog.Header, error)
-	// Cancel asks a run to stop, as run.Engine.Cancel does. If no process is executing the run any more, Cancel recovers the run.
+	// Cancel asks a run to stop, as run.Engine.Cancel does. If the process that executed the run has died, Cancel cleans up after the
+	// interrupted run.
 	Cancel(ctx context.Context, runID, by string) error
 	// PlanViews returns the redacted plans that a planning-only run has computed, in stack order.
 	PlanViews(ctx context.Context, runID string) ([]plan.StackView, error)
-	// Log returns the run log.
+	// Log returns the store that has the status, operations and events of each run.
 	Log() runlog.Store
 	// States returns the store for reading state and removing locks.
 	States() *state.Store
@@ -56,16 +58,17 @@ type Capabilities struct {
 	Queries Queries
 	// RunLinks returns the AWS console URLs of a run. It is set in a mode that executes runs in AWS.
 	RunLinks func(runlog.Header) RunLinks
-	// OwnPlan waits for the plan that a deploy computes for itself, if the deploy was submitted with ShowPlan. If the deploy ends without a
-	// plan, OwnPlan returns only the run's header. A mode provides OwnPlan if a separate run just for the plan would take noticeably longer.
+	// OwnPlan waits for the list of changes that a deploy computes before it starts to apply them. The deploy must have been submitted with
+	// ShowPlan. If the deploy ends without such a plan, OwnPlan returns only the run's summary. A mode provides OwnPlan if computing the
+	// plan in a separate run would take noticeably longer.
 	OwnPlan func(ctx context.Context, runID string) (runlog.Header, []plan.StackView, error)
 	// WatchDelays registers a callback for messages about delays. The callback is called when the client waits for a throttled control plane,
 	// or for the recovery of a run.
 	WatchDelays func(notice func(message string))
 	// Simulation gives access to the simulated AWS (the sandbox), in a mode that deploys to it.
 	Simulation *Simulation
-	// Carry executes a run to its end, after the command that submitted the run has detached from it. It is set in modes in which a local
-	// process executes the runs.
+	// Carry executes a run to its end in this process, after the command that submitted the run has stopped waiting for it. It is set only
+	// in the modes that execute runs on the user's machine.
 	Carry func(ctx context.Context, runID string) error
 	// SettleDead recovers the runs whose process has died.
 	SettleDead func(ctx context.Context) error
@@ -89,14 +92,15 @@ type Capabilities struct {
 	WatchUploads func(watch func() (sent func(done, total int64), end func()))
 	// Explain takes an error that this Plane has returned, and adds the underlying cause if that is known. It also works after Close.
 	Explain func(error) error
-	// Published lists the places where only this Plane publishes assets. Every stack that uses those assets has its state in this Plane's
-	// store, so the gc command can tell which assets are unused.
+	// Published lists the S3 buckets and ECR repositories that hold only assets published through this Plane. This Plane stores the state
+	// of every stack that uses those assets, so `slipway gc` can tell which assets are unused.
 	Published func(ctx context.Context) ([]unused.Storage, error)
 	// FunctionLogs returns the reader of a stack's log groups, in a mode that has credentials for the stack. It also works after Close.
 	FunctionLogs func(stack runlog.StackRef) functionlogs.Reader
 	// Clock is the clock that timestamps the events of runs, if it differs from the system clock.
 	Clock clock.Clock
-	// FollowEvery is the minimum interval between polls of a run, in a mode where each poll is a request.
+	// FollowEvery is the minimum time between two polls of a run's progress. It is set in the modes where each poll sends a network
+	// request.
 	FollowEvery time.Duration
 	// Remembers is true if this process keeps the runs that it submitted in memory, so that polling them sends no request.
 	Remembers bool
@@ -129,11 +133,11 @@ type Queries interface {
 	Audit(ctx context.Context, f audit.Filter) ([]runlog.Header, error)
 }
 
-// Simulation gives access to the sandbox.
+// Simulation gives access to the simulated AWS that --local deploys to.
 type Simulation struct {
 	List func(ctx context.Context, f sandbox.Filter) ([]sandbox.Resource, error)
 	// StartOver deletes the sandbox and all its state. The plane can't be used afterwards.
 	StartOver func(ctx context.Context) error
-	// SetAlarm sets the state of a simulated alarm. The bake steps of rollouts read that state.
+	// SetAlarm sets the state of a simulated CloudWatch alarm. A rollout reads that state when it watches alarms after a deploy.
 	SetAlarm func(ctx context.Context, account, region string, to alarms.Alarm) error
 }

@@ -20,15 +20,15 @@ type Rollouts interface {
 	// this process take over the rollout if no process is executing it. It reports whether this process is working on the rollout. The result
 	// is false once the rollout has ended, and while the rollout waits for a decision.
 	Attend(ctx context.Context, id string) (bool, error)
-	// Detach makes a rollout continue without this process.
+	// Detach lets a rollout (a sequence of deploys) keep running after this process has exited.
 	Detach(ctx context.Context, id string) error
 }
 
-// RolloutQueries reads rollout data that not all callers may see, and that is therefore kept out of the run log. A control plane returns
-// data only for the stacks that the admission policy lets the caller access.
+// RolloutQueries reads the data about rollouts that not every caller may see. That data is kept out of the run log, which all callers can
+// read. A control plane returns data only for the stacks that its admission policy lets the caller access.
 type RolloutQueries interface {
 	// Plans returns the plans that are awaiting approval in a rollout.
 	Plans(ctx context.Context, id string) (review.Request, error)
-	// Versions says which version each environment has.
+	// Versions returns which version of the app the rollouts have deployed to each environment.
 	Versions(ctx context.Context) ([]versions.Deployed, error)
 }

@@ -10,14 +10,15 @@ import "github.com/slipway-cdk/slipway/internal/model/resourcetype"
 
 // Price is what one unit costs.
 type Price struct {
-	Of   string  // the AWS service that charges the price
+	// Of names the AWS service that charges the price.
+	Of   string
 	Each float64 // the price of one unit, in US dollars
 	Unit string
 	// Source is the URL of the pricing page.
 	Source string
 }
 
-// The units that are charged.
+// These constants name the units that AWS charges for. They are the keys of the price table.
 const (
 	Transition = "transition"
 	Invocation = "invocation"
@@ -60,8 +61,9 @@ func AtRest(typeName string) float64 {
 	return Table()[resourcetype.Of(typeName).IdleCost].Each
 }
 
-// IdleSweeps returns the billable usage of a control plane's periodic sweeps over 30 days, keyed by unit. The janitor function and the
-// rollout function each run a sweep every five minutes. An invocation is assumed to take 0.5 s with 1,769 MB, and to log 2 KB.
+// IdleSweeps returns what an idle control plane uses in 30 days, keyed by billing unit. The usage comes from two Lambda functions (janitor
+// and rollout), which each search for interrupted work every five minutes. An invocation is assumed to take 0.5 s with 1,769 MB, and to log
+// 2 KB.
 func IdleSweeps() map[string]float64 {
 	const invocations = 2 * 30 * 24 * 12
 	return map[string]float64{

@@ -19,7 +19,7 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/provider/internal/mapped"
 )
 
-// Service returns the service's resource types.
+// Service returns the providers for the ACM resource types.
 func Service() direct.Set {
 	return mapped.Service("acm", []mapped.Refusal{{Code: "ConflictException", Is: provider.KindConflict}}, certificate())
 }
@@ -130,7 +130,8 @@ func (r calls) level(ctx context.Context, c *mapped.Call) (direct.Level, error) 
 
 // remove deletes a certificate. If only other accounts still use the certificate, remove waits for them to release it. This happens with
 // custom domain names, whose endpoints run in an account that AWS owns. Such an endpoint keeps the certificate for up to 15 minutes after
-// the domain name is deleted. To cover that time, the first attempt waits 12 minutes, and the engine's ordinary retries add three.
+// the domain name is deleted. To cover that time, the first attempt waits 12 minutes, and the ordinary retries of a failed delete add three
+// more minutes.
 //
 // If a resource in this account uses the certificate, remove returns the error at once, and only the ordinary retries apply.
 func (r calls) remove(ctx context.Context, c *mapped.Call) error {

@@ -13,14 +13,14 @@ type (
 	doc  = mapped.Doc
 )
 
-// Service returns the service's resource types.
+// Service returns the providers for the resource types of API Gateway REST APIs.
 func Service() direct.Set {
 	return mapped.Service("apigateway", errorRules,
 		restAPI(), resource(), method(), deployment(), stage(), model(), authorizer(), requestValidator(), account(), apiKey(), usagePlan(), usagePlanKey())
 }
 
-// errorRules match on the message as well as the code, because ConflictException can mean a concurrent change, a resource in use or a name
-// conflict.
+// errorRules classifies API Gateway's errors. The rules match the message as well as the code, because ConflictException can mean a
+// concurrent change, a resource in use or a name conflict.
 var errorRules = []mapped.Refusal{
 	{Code: "ConflictException", Saying: "concurrent modification", Is: provider.KindConflict},
 	{Code: "ConflictException", Saying: "try again", Is: provider.KindConflict},
@@ -35,7 +35,8 @@ var errorRules = []mapped.Refusal{
 	{Code: "BadRequestException", Of: "Delete", Saying: "remove all base path mappings", Is: provider.KindDependencyViolation},
 	{Code: "BadRequestException", Saying: "role ARN does not have required permissions", Is: provider.KindPropagation},
 	{Code: "BadRequestException", Of: "GetRequestValidator", Saying: "Invalid Request Validator", Is: provider.KindNotFound},
-	{Code: "LimitExceededException", Is: provider.KindFailed}, // a quota error, although it has the same HTTP status as throttling
+	// This error means that a quota is exceeded. It is not throttling, although it has the same HTTP status.
+	{Code: "LimitExceededException", Is: provider.KindFailed},
 	{Code: "UnauthorizedException", Is: provider.KindAccessDenied},
 }
 

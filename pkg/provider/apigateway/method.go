@@ -39,15 +39,16 @@ func method() mapped.Kind {
 		}),
 		mapped.After("Integration MethodResponses", func(ctx context.Context, c *call) error { return integrationResponses(ctx, r, c) }),
 	)
-	// A parameter can't be removed while the integration maps it, so the integration is deleted first.
+	// API Gateway can't remove a method's parameter while the method's integration maps that parameter. Delete the integration first.
 	k.Facets = slices.Insert(k.Facets, 0, mapped.After("Integration", func(ctx context.Context, c *call) error {
 		if c.Previous["Integration"] == nil || !c.Changed("RequestParameters") && !c.Changed("MethodResponses") {
 			return nil
 		}
 		return mapped.Absent(r.Do(ctx, c, "DeleteIntegration", nil))
 	}))
-	// To find out whether an existing method came from this operation, the provider compares it with the template. Leave the method's
-	// responses out of that comparison, because an interrupted create may have added only some of them.
+	// After a lost response, the provider must find out whether it created an existing API method itself. To do so, the provider compares
+	// it with the template. Leave the MethodResponses and IntegrationResponses out of that comparison, because an interrupted create may
+	// have added only some of them.
 	find := k.Find
 	k.Find = func(ctx context.Context, c *call) (direct.Found, error) {
 		found, err := find(ctx, c)

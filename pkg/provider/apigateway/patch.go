@@ -20,15 +20,20 @@ import (
 type patchMode int
 
 const (
-	scalar   patchMode = iota // "replace" only; a removed value is replaced by its default
-	variable                  // "replace" and "remove"
-	limit                     // The first value needs "add". Later changes use "replace", as for scalar.
-	entry                     // "add", "replace" and "remove"
-	member                    // "add" and "remove" of a list item, by value
+	// A scalar path supports only "replace". To remove its value, a patch replaces the value with the default.
+	scalar patchMode = iota
+	// A variable path supports "replace" and "remove".
+	variable
+	// A limit path needs "add" for its first value. Later changes use "replace", as for a scalar path.
+	limit
+	// An entry path supports "add", "replace" and "remove".
+	entry
+	// A member path is a list whose items are added and removed by value, with "add" and "remove".
+	member
 )
 
-// field is one value of a resource, with the path that a patch uses for it. Fields under a common parent path, such as
-// "/accessLogSettings", form a group. When the last field of a group is removed, the patch removes the parent path.
+// field is one value of a resource, with the path by which an API Gateway patch operation addresses it. Fields under a common parent path,
+// such as "/accessLogSettings", form a group. When the last field of a group is removed, the patch removes the parent path.
 type field struct {
 	patchMode                        patchMode
 	path, value, defaultValue, group string
@@ -42,7 +47,7 @@ func (f field) key() string {
 	return f.path
 }
 
-// fields is a resource flattened to its patch paths.
+// fields lists all values of a resource, each with the path by which an API Gateway patch operation addresses it.
 type fields []field
 
 // scalars adds an object's scalar properties to fs, under the parent path "group". The argument "words" lists the properties, separated by
@@ -62,7 +67,8 @@ func (fs *fields) scalars(group string, object any, words string) {
 	}
 }
 
-// limits is like fields.scalars, but for a parent path that does not exist until a value is added under it.
+// limits adds an object's scalar properties to fs, as the method scalars does. Use it if the parent path does not exist in API Gateway
+// until a value is added under it. The first patch of such a value must be an "add".
 func (fs *fields) limits(group string, object any, words string) {
 	first := len(*fs)
 	fs.scalars(group, object, words)
@@ -93,9 +99,9 @@ func (fs fields) index() map[string]*field {
 	return out
 }
 
-// patch returns the operations that apply the template's changes to the live resource. It removes only values that the previous template
-// had, in the reverse of their order in "before". It checks the live values, because the service rejects adding a value that exists, or
-// removing one that doesn't.
+// patch returns the API Gateway patch operations that apply the template's changes to the live resource. "before" has the previous
+// template's values. patch removes only values that are in "before", and does so in reverse order. It checks the live values, because the
+// service rejects adding a value that exists, or removing one that doesn't.
 func patch(before, desired, live fields, undoing bool) (operations []any) {
 	had := before.index()
 	wanted := desired.index()
@@ -148,7 +154,8 @@ func patched(r *mapped.Resource, operation, properties string, of func(doc) fiel
 	}}
 }
 
-// plain returns a function that lists the patch fields of a type whose properties are all scalars.
+// plain returns a function that converts a resource's properties to patch paths and values. It is for a resource type whose properties are
+// all scalars. The argument words lists the properties, in the syntax that fields.scalars describes.
 func plain(words string) func(doc) fields {
 	return func(p doc) (fs fields) {
 		fs.scalars("", p, words)

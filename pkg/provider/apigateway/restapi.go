@@ -11,8 +11,8 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/provider/internal/mapped"
 )
 
-// restAPI creates an empty API with Slipway's ownership tag, and applies the OpenAPI definition afterwards, because ImportRestApi accepts
-// no tags.
+// restAPI returns the provider for REST APIs. It first creates an empty API, with a tag that shows that Slipway created it. It applies the
+// OpenAPI definition afterwards, because ImportRestApi accepts no tags.
 func restAPI() mapped.Kind {
 	r := &mapped.Resource{
 		Type: "AWS::ApiGateway::RestApi", Identity: direct.ByMark, Name: "Name", Tags: listedTags,
@@ -83,8 +83,8 @@ func apiFields(p doc) (fs fields) {
 	return fs
 }
 
-// account manages the IAM role that all APIs of a region use to write logs. Several stacks may set this role, so an update clears the role
-// only if this resource set it.
+// account returns the provider for AWS::ApiGateway::Account. That resource sets the IAM role that all APIs of a region use to write logs.
+// Several stacks may set the role, so an update clears it only if this resource had set it.
 func account() mapped.Kind {
 	const id, role = "ApiGatewayAccount", "CloudWatchRoleArn"
 	r := &mapped.Resource{Type: "AWS::ApiGateway::Account", Identity: direct.ByPut, Get: "GetAccount", Attributes: mapped.Templates{"Id": "{id}"}}

@@ -10,7 +10,7 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/provider/direct"
 )
 
-// apiDefaults has the values for API properties that are removed from the template.
+// apiDefaults has the value to send for each property of an API when the property is removed from the template.
 // https://docs.aws.amazon.com/apigatewayv2/latest/api-reference/apis.html
 var apiDefaults = map[string]any{
 	"ApiKeySelectionExpression": "$request.header.x-api-key", "Description": "", "DisableExecuteApiEndpoint": false, "DisableSchemaValidation": false,

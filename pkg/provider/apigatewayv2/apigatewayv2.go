@@ -15,7 +15,7 @@ import (
 
 type call = direct.Call[*apigatewayv2.Client]
 
-// Service returns the service's resource types.
+// Service returns the providers for the resource types of API Gateway HTTP and WebSocket APIs.
 func Service() direct.Set {
 	return direct.NewService("apigateway", apigatewayv2.NewFromConfig, errorKinds, api(), stage(), integration(), route())
 }
@@ -26,7 +26,8 @@ var errorKinds = direct.Codes(map[provider.Kind]string{
 	provider.KindConflict: "ConflictException",
 })
 
-// taken converts the ConflictException of a create to KindAlreadyExists, unless the exception reports a concurrent change to the API.
+// taken converts a ConflictException from a create call to an "already exists" error (KindAlreadyExists). It leaves the error unchanged if
+// the exception reports a concurrent change to the API.
 func taken(err error) error {
 	var conflict *types.ConflictException
 	if !errors.As(err, &conflict) || strings.Contains(conflict.ErrorMessage(), "concurrent modification") {
@@ -55,7 +56,8 @@ func apiID(c *call) *string {
 	return &id
 }
 
-// partID returns the ID of a stage, route or integration. If the physical ID has Cloud Control's form "apiId|id", it returns the last part.
+// partID returns the ID of a stage, route or integration. If the physical ID has Cloud Control's form "apiId|id", it returns the text after
+// the "|".
 func partID(c *call) *string {
 	id := c.PhysicalID[strings.LastIndexByte(c.PhysicalID, '|')+1:]
 	return &id

@@ -13,7 +13,7 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/provider/direct"
 )
 
-// integrationDefaults has the values for integration properties that are removed from the template.
+// integrationDefaults has the value to send for each property of an integration when the property is removed from the template.
 // https://docs.aws.amazon.com/apigatewayv2/latest/api-reference/apis-apiid-integrations.html
 var integrationDefaults = map[string]any{
 	"ConnectionId": "", "ConnectionType": "INTERNET", "CredentialsArn": "", "Description": "", "IntegrationMethod": "", "IntegrationSubtype": "",
