@@ -85,9 +85,9 @@ func (p *shownPlan) deletes(env environment, t *liveResource) bool {
 	if !found {
 		return false
 	}
-	// The plan tells the resource that was in the state when the plan was shown (current) from older ones with the same logical ID. That
-	// does not work for a rollback of several deploys, which may switch back to an older resource and then delete that one too. In a
-	// rollback, any physical ID therefore counts as current.
+	// A planned delete normally covers only the physical ID that was in the state when the plan was shown. A rollback of several
+	// deploys may switch back to an older resource with the same logical ID, and then delete that one too. In a rollback, a planned
+	// delete therefore covers any physical ID.
 	current := p.current[env][t.owner] == t.id || view.Command == string(runlog.CommandRollback)
 	return slices.ContainsFunc(view.Changes, func(c diff.Change) bool {
 		switch {

@@ -28,12 +28,10 @@ func TestDivisionsWithFaults(t *testing.T) {
 		return
 	}
 	for _, seed := range []uint64{
-		// With this seed, a deploy once missed a replacement. It treated a nested stack's outputs as unknown, although that stack had
-		// nothing to do but delete resources.
+		// A deploy missed a replacement, because it treated a nested stack's outputs as unknown. That stack had nothing to do but
+		// delete resources.
 		52,
-		// With this seed, a parent stack once deleted a resource too early. Resources of its nested stack that awaited deletion still used
-		// it.
-		111,
+		111,  // A parent stack deleted a resource while its nested stack still had undeleted resources that used it.
 		245,  // A rollback deleted a resource that an interrupted nested stack still used.
 		1012, // After an interrupted destroy, the stack still exported values of deleted resources.
 	} {
