@@ -131,7 +131,8 @@ func (p *process) call(kind callKind, method, detail string, a faultResponses, d
 	return err
 }
 
-// callOr is like process.call, but does not exit the goroutine if the process has died. It returns the given error instead.
+// callOr simulates one outgoing call of the process, as process.call does. If the process has died, callOr returns the error passed as
+// dead, whereas process.call would exit the goroutine.
 func (p *process) callOr(dead error, kind callKind, method, detail string, a faultResponses, do func() error) error {
 	v := p.s.parkAny(&gate{p: p, method: method, detail: detail, kind: kind})
 	var err error
@@ -150,7 +151,7 @@ func (p *process) callOr(dead error, kind callKind, method, detail string, a fau
 	return err
 }
 
-// crash ends the process in the middle of a call.
+// crash kills the simulated process in the middle of a call, together with the host on which it runs. It never returns.
 func (p *process) crash(v verdict) {
 	p.s.setOutcome(v.step, "the process is gone")
 	if p.machine != nil {

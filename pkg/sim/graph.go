@@ -182,7 +182,7 @@ func (s *stack) clearFailures() {
 	}
 }
 
-// template generates the stack's CloudFormation template from its current resources.
+// template generates the stack's CloudFormation template from its current resources. It also returns the S3 key for the template.
 func (s *stack) template() ([]byte, string) {
 	if s.customTemplate != nil {
 		return s.customTemplate, run.TemplateKey(digestOf(s.customTemplate))
@@ -271,7 +271,8 @@ func (s *stack) render(r *resource) map[string]any {
 	}
 	if r.policy != "" {
 		out["DeletionPolicy"] = r.policy
-		out["Metadata"] = object{"Asset": "code-" + s.env.artifactID(s.name)} // Give the resource an asset, which must be kept if the resource is retained.
+		// Give the resource a CDK asset. If the resource is retained, its asset must be kept too.
+		out["Metadata"] = object{"Asset": "code-" + s.env.artifactID(s.name)}
 	}
 	if r.replacePolicy != "" {
 		out["UpdateReplacePolicy"] = r.replacePolicy

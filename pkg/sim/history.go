@@ -57,7 +57,8 @@ func (w *world) direct() {
 	w.s.mu.Unlock()
 }
 
-// next advances the simulation to the given phase. This releases the calls that were delayed until that phase.
+// next advances the simulation to the given phase, such as phaseRecovered. Calls that an injected fault has delayed until that phase can
+// then proceed.
 func (w *world) next(phase int) {
 	w.s.mu.Lock()
 	w.s.phase = phase
@@ -109,7 +110,8 @@ func (w *world) command(i int) {
 	}
 	destroys := 8
 	if w.legacy && i == 1 {
-		destroys = 3 // make a destroy likelier while the state that release 0.2.0 wrote has not yet moved to new object keys
+		// Make a destroy likelier (1 in 3) as the second command. The state is then still under the S3 keys that Slipway 0.2.0 used.
+		destroys = 3
 	}
 	if i > 0 && w.rng.IntN(destroys) == 0 && !w.manualRollback {
 		o.command = runlog.CommandDestroy

@@ -16,7 +16,7 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/upload"
 )
 
-// The invariants of inboxes.
+// These are the invariants for an inbox, which is an S3 prefix where every uploaded cloud assembly starts a deploy.
 const (
 	oneRunPerUpload    = "every upload that the trigger has announced has exactly one run"
 	lateUploadIdle     = "an upload that is announced after a newer one of its stacks has begun changes nothing"
@@ -48,7 +48,7 @@ type inbox struct {
 type inboxUpload struct {
 	id     string
 	stacks []runlog.StackRef
-	// changed is true once the upload has changed a resource.
+	// changed is true once the deploy that this upload started has created, updated or deleted a resource.
 	changed bool
 	// overwrittenBy is the run ID of an older upload that overwrote this upload's work, or "". An older upload overwrites the work if it
 	// changes any resource after this upload has changed a resource or has succeeded.
@@ -71,8 +71,8 @@ func (w *world) choosesInbox(id string, o order) bool {
 	return w.inbox.used && !w.s.faults.off && o.command == runlog.CommandDeploy && o.planRun == "" && hashed(w.seed, "pipeline", id)%5 > 0
 }
 
-// uploadToInbox uploads the archive for a command to the inbox. The upload event reaches the trigger once or twice, with a delay of up to
-// several minutes.
+// uploadToInbox uploads a zipped cloud assembly to the inbox, an S3 prefix where every upload starts a deploy. S3's event reaches the
+// Lambda function that starts the deploy once or twice, with a delay of up to several minutes.
 func (w *world) uploadToInbox(id string, at time.Time, o order) {
 	w.inbox.uploads = append(w.inbox.uploads, &inboxUpload{id: deploymentOf(id), stacks: collections.Map(o.stacks, (*stack).ref)})
 	files := w.synthesize(o.stacks)
@@ -81,7 +81,8 @@ func (w *world) uploadToInbox(id string, at time.Time, o order) {
 	event.Detail.Bucket.Name = uploadsBucket
 	event.Detail.Object.Key = inboxKey
 	event.Detail.Object.VersionID = w.uploads.Store(inboxKey, files.archive())
-	// S3 orders the events for a key by this hex number. Start near 0xF, so that the number gains a digit during the simulation.
+	// S3 orders the events for one object key by this hexadecimal number. It starts just below 0x10, so that the simulation also compares
+	// numbers of different lengths.
 	event.Detail.Object.Sequencer = fmt.Sprintf("%X", 13+w.runs)
 	for i := range 1 + int(hashed(w.seed, "deliveries", id)%3)/2 {
 		delay := time.Millisecond << (hashed(w.seed, "delivery", id, number(i)) % 19)
@@ -116,8 +117,8 @@ func (w *world) outage(service, runID string) bool {
 	return fromInbox && !w.s.faults.off && w.s.faults.limit > 0 && hashed(w.seed, "outage", service, runID)%13 == 0
 }
 
-// watchNotice is called when the Lambda function for upload events records an upload. watchNotice notes whether a newer upload has already
-// changed a resource by then.
+// watchNotice is called when the Lambda function that handles S3 upload events has registered an uploaded cloud assembly. It notes whether
+// the event came late, meaning that the deploy of a newer upload had already changed a resource.
 func (w *world) watchNotice(runID string) {
 	id := deploymentOf(runID)
 	if _, repeated := w.inbox.announced[id]; repeated {
@@ -152,8 +153,8 @@ func (w *world) checkUploadOrder(runID string) {
 	}
 }
 
-// checkInbox checks that each announced upload has exactly one run, and checks the run's outcome. It is called after all runs have ended
-// and the janitor has finished a sweep.
+// checkInbox checks that each upload whose S3 event was received has started exactly one deploy, and checks that deploy's outcome. It is
+// called after all deploys have ended and the scheduled recovery job has run.
 func (w *world) checkInbox(when string) {
 	for _, id := range slices.Sorted(maps.Keys(w.inbox.announced)) {
 		runs := w.runsOf(id)

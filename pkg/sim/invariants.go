@@ -40,8 +40,8 @@ func (w *world) watchObject(key string, was, body []byte, conditional bool) {
 	}
 }
 
-// watchRunObject checks that a run's stored documents are immutable. Only the approvers' reviews and the Step Functions task token may be
-// overwritten.
+// watchRunObject checks a write to one of the S3 objects that belong to a run. Once written, such an object must not change. The exceptions
+// are approval.json (the approvers' decisions) and parked.json (the Step Functions task token).
 func (w *world) watchRunObject(key string, was, body []byte) {
 	runID, name, _ := strings.Cut(strings.TrimPrefix(key, "slipway/runs/"), "/")
 	if was != nil && body != nil && !bytes.Equal(was, body) && name != "approval.json" && name != "parked.json" {
@@ -66,7 +66,8 @@ func (w *world) watchChange(ctx context.Context) {
 	w.checkRaceWrite(ctx)
 }
 
-// watchLog is called after a write of a run log object. It checks the operations that the write changed.
+// watchLog is called after a write to the run log, which stores the progress of each run. It calls watchOp for each resource operation that
+// the write changed.
 func (w *world) watchLog(key string) {
 	rest, ok := strings.CutSuffix(strings.TrimPrefix(key, objects.Prefix+"runs/"), "/run.json")
 	if !ok {
@@ -103,7 +104,8 @@ func (w *world) watchLock(key string, was, body []byte) {
 	}
 	h, err := w.log.Header(context.Background(), runID)
 	if f, _ := parseKey(key); f.prefix != "" && slices.Contains(h.Moving, f.in(f.prefix)) {
-		// A run that moves a stack's state to new object keys holds the lock there only during the move. It may release that lock early.
+		// This lock is under the new S3 keys to which the run is moving a stack's state. The run needs it only during the move, and may
+		// release it before the run ends.
 		return
 	}
 	if err == nil && h.Status != runlog.StatusClosed {
@@ -117,7 +119,7 @@ func ownerIn(body []byte) string {
 	return owner
 }
 
-// watchOp checks that a run starts an operation only while it holds the stack's lock.
+// watchOp checks that a run starts to create, update or delete a resource only while it holds the lock of the resource's stack.
 func (w *world) watchOp(runID string, op runlog.Op) {
 	h, err := w.log.Header(context.Background(), runID)
 	if err != nil || h.Kind != runlog.KindStack || op.Status != runlog.OpIntent || op.Lease.Holder == "" || w.forced[environmentOf(h.Stack).qualify(h.Stack.Name)] {

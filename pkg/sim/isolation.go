@@ -49,39 +49,46 @@ func (w *world) mayRead(p *process, f stackFile, owner string) bool {
 	case slices.Contains(r.reads, f.in(owner)):
 		return true
 	case r.inAccount(owner) && (f.stack == "" || f.name == stateName):
-		return true // a process may resolve references, and search for exports or importers, within its own account
+		// A process may read the state of any stack in its own account, to resolve references or to find out who exports or imports a
+		// value.
+		return true
 	case r.inAccount(owner) && (f.name == sidecarName || f.name == lockName || f.name == journalName):
-		// The engine reads these files to find imported values, and to check whether another run still reserves an export or a policy.
+		// The engine reads these files of other stacks in its account. It does so to find imported values, and to check whether another
+		// deploy still reserves an export name or a resource's policy.
 		return true
 	case f.isLocking():
 		return f.prefix == "" && f.name == lockName || w.mayLock(p, r, f)
 	case w.mayMove(p, r, f):
 		return true
 	case f.prefix != "" && f.name == stateName:
-		return w.mayMove(p, r, stackFile{prefix: f.prefix}) // moving a stack's state also rebuilds the account's exports index if the index is missing
+		// While it moves one stack's state, the process may read the account's other state files, to rebuild a missing list of exports.
+		return w.mayMove(p, r, stackFile{prefix: f.prefix})
 	case f.prefix != "":
 		return false
 	case f.name == sidecarName || f.name == stateName && !w.sidecarNamesAccount(p, f):
 		// The key has no account ID. The engine must read the stack's metadata file (the sidecar) to learn which account owns the key.
 		return true
 	case f.name == journalName && r.inAccount(second.account) && p.id <= w.lastTenancy(f):
-		// The process was checking what another stack has reserved, such as an export. That stack's state moved to new keys after the process
-		// had looked up its location.
+		// The process reads another stack's rollback journal to see what that stack has reserved, such as an export name. It uses the old
+		// S3 key, because the stack's state was moved after the process had looked up its location.
 		return true
 	case f.name == journalName && r.inAccount(account) && w.lastTenancy(f) == 0:
-		// The process is checking what another stack has reserved, such as an export. Under that stack's keys, release 0.2.0 left a rollback
-		// journal but no state.
+		// The process reads another stack's rollback journal to see what that stack has reserved, such as an export name. The journal is
+		// left over from Slipway 0.2.0, which never saved a state file for that stack.
 		return true
 	case f.name == stateName && r.searching && (r.inAccount(account) || w.legacy && r.inAccount(second.account)):
-		// The process is searching the keys that have no account prefix, or rebuilding the exports index for them. It may do so if its own
-		// account stores state there. It also reads other accounts' state files, because it can check a file's owner only after reading it.
+		// The process is scanning all state files whose S3 keys have no account prefix, for example to rebuild the list of exports. It may
+		// do so if its own account stores state under such keys. The scan includes other accounts' files, because a file's owner is known
+		// only after the file has been read.
 		return true
 	}
 	if f.isHistory() {
-		// A stack may read the history files that another account's stack left under the same keys. See also writeShared.
+		// The process may read the deployment history that a stack of the same name in another account left under the same S3 keys. See
+		// also writeShared.
 		return w.usesSharedKeys(r, f) && (w.tenant(f.stack, f.region) != owner || w.wasTenant(p, r, f))
 	}
-	// The planner loads all files under a stack's keys at once. It can't tell that the files belong to another account until it has read them.
+	// Before a deploy, the engine loads all of a stack's files at once. It can't tell that they belong to another account's stack of the
+	// same name until it has read them.
 	return w.usesSharedKeys(r, f) && (f.name == stateName || f.name == journalName)
 }
 
@@ -105,9 +112,9 @@ func accountIn(sidecar []byte) string {
 	return s.Next.Account
 }
 
-// usesSharedKeys reports whether the process with the permissions r works on a stack that may own f. The key of f has no account prefix, so
-// two stacks with f's stack name may own it. One is in the state bucket's own account. The other is one that release 0.2.0 deployed to a
-// second account.
+// usesSharedKeys reports whether r covers a stack that may own the file f. The S3 key of f has no account prefix, so it could belong to
+// either of two stacks with that name. One is in the state bucket's own account. The other is one that Slipway 0.2.0 deployed to a second
+// account.
 func (w *world) usesSharedKeys(r permissions, f stackFile) bool {
 	legacy := f.in(second.account)
 	return slices.Contains(r.reads, f.in(account)) || w.isLegacy(legacy) && slices.Contains(r.reads, legacy)
@@ -139,7 +146,8 @@ func (w *world) mayMove(p *process, r permissions, f stackFile) bool {
 		panic(err) // the in-memory store never fails
 	}
 	return slices.ContainsFunc(runs, func(h runlog.Header) bool {
-		if f.stack == "" { // the move updates the account's exports index
+		// f belongs to no stack, as with the list of an account's exports. Moving any stack's state updates that list.
+		if f.stack == "" {
 			return len(h.Moving) > 0 && (r.inAccount(account) || p.action == "sweep")
 		}
 		return slices.Contains(h.Moving, f.in(second.account))
@@ -164,7 +172,8 @@ func (w *world) watchWrite(p *process, c intercept.Call, was, body []byte) {
 	}
 	r := w.access.permissionsOf(p)
 	if f.isHistory() {
-		// If a deployment of several stacks never starts the run for one of them, it writes that run's history file itself.
+		// A process that coordinates several stacks may write the history of any of them. It does so for a stack whose own deploy never
+		// starts.
 		r.writes = r.reads
 	}
 	var allowed bool
@@ -177,8 +186,8 @@ func (w *world) watchWrite(p *process, c intercept.Call, was, body []byte) {
 			p.moving = body != nil
 		}
 	case f.prefix != "":
-		// The account that owns the bucket keeps its state under keys without an account prefix. Under its own prefix, it writes only the
-		// history files of runs that had nothing to do.
+		// The S3 key has an account prefix. The account that owns the state bucket is a special case, because its state has no prefix.
+		// Under its own prefix, it may write only the history files of runs that had nothing to do.
 		allowed = slices.Contains(r.writes, f.in(f.prefix)) && (f.prefix != account || f.isHistory()) || w.mayMove(p, r, f) && w.isCopy(f, body)
 	default:
 		allowed = w.writeShared(p, r, f, was, body)
@@ -188,7 +197,8 @@ func (w *world) watchWrite(p *process, c intercept.Call, was, body []byte) {
 	}
 }
 
-// writeShared checks a write to a stack's file whose key has no account prefix. It also records which account created the file.
+// writeShared reports whether the process may write f, a file whose S3 key has no account prefix. Stacks of the same name in different
+// accounts share such keys. writeShared also records which account wrote the file.
 func (w *world) writeShared(p *process, r permissions, f stackFile, was, body []byte) bool {
 	creator := w.creator(f.key)
 	tenant := w.tenant(f.stack, f.region)
@@ -221,7 +231,8 @@ func (w *world) writeShared(p *process, r permissions, f stackFile, was, body []
 		}
 	}
 	if f.isHistory() && (tenant == "" || tenant == writer || w.wasTenant(p, r, f)) {
-		return true // a destroyed stack's history remains, and the next stack with the same keys appends to it
+		// The deployment history of a destroyed stack stays in S3. The next stack that uses the same S3 keys may append to it.
+		return true
 	}
 	if f.name == journalName && w.lastTenancy(f) == 0 {
 		// Ignore who created the rollback journal. A first deploy that fails before creating anything leaves no state, only a journal that
@@ -278,8 +289,8 @@ func (w *world) wasTenant(p *process, r permissions, f stackFile) bool {
 	return slices.Contains(r.reads, f.in(second.account)) && p.id <= w.lastTenancy(f)
 }
 
-// lastTenancy returns the time of the last write under f's keys for a stack that release 0.2.0 deployed. It returns 0 if that stack never
-// had state. The time is expressed as a process ID; see accessLog.lastLegacyWrite.
+// lastTenancy returns when the stack that f names last wrote its state under the S3 keys of Slipway 0.2.0, which have no account prefix. It
+// returns 0 if that never happened. Process IDs only increase, so the ID of the newest process serves as the time.
 func (w *world) lastTenancy(f stackFile) int {
 	w.access.mu.Lock()
 	defer w.access.mu.Unlock()
@@ -299,7 +310,8 @@ func (w *world) recovers(p *process, ref runlog.StackRef) bool {
 	})
 }
 
-// isCopy reports whether a file that is written below an account's prefix is a copy of the corresponding file without that prefix.
+// isCopy reports whether body, which is being written to an S3 key with an account prefix, is a copy of the same account's file under the
+// key without that prefix.
 func (w *world) isCopy(f stackFile, body []byte) bool {
 	key := strings.TrimSuffix(w.states.StateKey(f.stack, f.region), stateName) + f.name
 	if f.name == sidecarName {

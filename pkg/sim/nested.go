@@ -54,7 +54,7 @@ func (w *world) mutateNested() {
 	}
 }
 
-// nestedTemplates stores the templates of the stacks that are nested in s.
+// nestedTemplates writes the templates of the stacks that are nested in s to the object store. It returns their object keys by logical ID.
 func (w *world) nestedTemplates(s *stack) map[string]run.NestedTemplate {
 	if s.child == nil {
 		return nil

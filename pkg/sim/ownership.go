@@ -11,7 +11,7 @@ import (
 // This file determines which stack owns an object key. It uses only the key itself and the account that created the file. It does not use
 // package stackstate or the account ID that the engine stores with a stack, because both are under test.
 
-// The names of the files in a stack's state that the invariant checks treat specially.
+// These are the names of the files that Slipway stores for each stack, and that the simulation's checks treat specially.
 const (
 	stateName   = "state.json"
 	sidecarName = "sidecar.json"
@@ -19,7 +19,7 @@ const (
 	journalName = "rollback-journal.json"
 )
 
-// stackFile is a parsed key of the state store.
+// stackFile holds the parts of an S3 key in the state bucket: the account prefix, the stack, the region and the file name.
 type stackFile struct {
 	key string
 	// prefix is the account ID in the key's prefix. It is empty if the key has no account ID, as in the layout of the tool cdkd. Such keys
@@ -51,7 +51,8 @@ func parseKey(key string) (stackFile, bool) {
 	return f, true
 }
 
-// in returns the identity of the file's stack in the given account. A nested stack has the identity of its root stack.
+// in returns the account, region and name of the stack that f belongs to, assuming that the stack is in the given account. For a nested
+// stack, the name is that of the top-level stack.
 func (f stackFile) in(account string) runlog.StackRef {
 	return runlog.StackRef{Account: account, Region: f.region, Name: state.OutermostStack(f.stack)}
 }
@@ -110,8 +111,9 @@ func (w *world) storeAt(at runlog.StateAddress) *state.Store {
 	return w.states
 }
 
-// storeOf returns the store that currently holds a stack's state. A stack in the bucket's own account normally uses keys without an account
-// prefix. If another account's stack occupies those keys, storeOf returns a store in which the stack has no state.
+// storeOf returns the store that currently holds a stack's state. A stack in the state bucket's own account normally uses S3 keys without
+// an account prefix. If a stack of the same name in another account is using those keys, storeOf returns the store with the prefix, where
+// the stack has no state.
 func (w *world) storeOf(s *stack) *state.Store {
 	prefixed := w.states.OfAccount(s.env.account)
 	tenant := w.tenant(s.name, s.env.region)

@@ -34,7 +34,7 @@ type previewHistory struct {
 	*world
 	app       []*stack
 	permanent *stack
-	// disposable is the set of the preview's deploys, keyed by deploymentOf(runID).
+	// disposable is the set of the commands that deployed the temporary group of stacks (the preview). The map key is deploymentOf(runID).
 	disposable map[string]bool
 }
 

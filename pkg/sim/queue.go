@@ -9,7 +9,7 @@ import (
 	"github.com/slipway-cdk/slipway/internal/core/runqueue"
 )
 
-// The invariants of the queue.
+// These are the invariants of the queue that limits concurrent deploys. A slot is one unit of the queue's capacity.
 const (
 	withinLimit      = "the queue grants no more slots than it has"
 	waitsForCapacity = "a run that has joined the queue changes nothing before it has had slots"
@@ -18,15 +18,15 @@ const (
 
 const queuedRun = "a run waits in the queue"
 
-// queue tracks the run queue of a control plane.
+// queue holds what the simulation has seen of the control plane's queue, which limits how many deploys run at once.
 type queue struct {
 	// limit is the queue's capacity, or 0 if there is no queue.
 	limit int
 	// runs holds the queue's entries as of its last write.
 	runs []runqueue.Entry
-	// served records whether the queue has allowed each run to start, keyed by deploymentOf(runID).
+	// served says, for each command that has joined the queue, whether it has been allowed to start. The map key is deploymentOf(runID).
 	served map[string]bool
-	// sweeping is true while sweepWhileRunsWait is running the janitor's scheduled sweeps.
+	// sweeping is true while sweepWhileRunsWait is repeatedly running the scheduled job that recovers interrupted deploys.
 	sweeping bool
 }
 
@@ -34,7 +34,8 @@ func (q *queue) hasWaitingRun() bool {
 	return slices.ContainsFunc(q.runs, func(e runqueue.Entry) bool { return e.Slots == 0 })
 }
 
-// watchQueue checks every write of the run queue, and records which runs the queue has allowed to start.
+// watchQueue is called after each write of the queue that limits concurrent deploys. It checks that the queue has not exceeded its
+// capacity, and records which deploys it has allowed to start.
 func (w *world) watchQueue(body []byte) {
 	var stored struct{ Runs []runqueue.Entry }
 	q := &w.queue
@@ -64,7 +65,8 @@ func (w *world) sweepWhileRunsWait(schedule *process) {
 	w.queue.sweeping = false
 }
 
-// checkServed is called when a run changes a resource. It reports a violation if the run is still waiting in the queue.
+// checkServed is called when a run changes a resource. It fails the simulation if the run is still waiting in the queue that limits
+// concurrent deploys.
 func (w *world) checkServed(runID string) {
 	if served, joined := w.queue.served[deploymentOf(runID)]; joined && !served {
 		w.violate(waitsForCapacity, "run %s changes a resource, and the queue is %+v", runID, w.queue.runs)

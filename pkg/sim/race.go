@@ -194,7 +194,8 @@ func (w *world) beginRelease(kind string, app *stack) {
 	w.begin(&racer{kind: kind, app: app, failing: failing}, w.raceOrder(flows[w.rng.IntN(len(flows))]...))
 }
 
-// begin starts a rollout, and retries the command until it succeeds or is rejected. If r.age is not set, r becomes the newest rollout.
+// begin starts the rollout r (a staged deploy to several environments). It repeats the start command until the command succeeds or is
+// rejected. If r.age is 0, begin ranks r as the newest of the competing rollouts.
 func (w *world) begin(r *racer, o *rollouts.Order) {
 	w.pause(time.Millisecond) // give each rollout a distinct start time, because rollouts are ordered by that time in milliseconds
 	w.race.racers = append(w.race.racers, r)
@@ -227,7 +228,8 @@ func (w *world) begin(r *racer, o *rollouts.Order) {
 		return
 	}
 	if isNew {
-		// Move the start to now. A resource change made while the start command was running may count as either before or after the start.
+		// Count the rollout as starting now. The start command took some time, and a resource change during that time may be treated as
+		// having happened before the start.
 		r.start.writes = len(w.race.writes)
 	}
 	w.supervise(r.id)

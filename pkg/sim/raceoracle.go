@@ -19,7 +19,7 @@ import (
 // simulated cloud, and on the users' requests. It does not use the engine's own records of which rollout is newer, what the stack looked
 // like earlier, or which version is deployed.
 
-// The invariants that must hold when rollouts compete for a stack.
+// These are the invariants that must hold when several rollouts (staged deploys to several environments) try to deploy the same stack.
 const (
 	keepsNewerWork = "no rollout writes over a newer rollout, or over a deploy that came after it began"
 	staysDeployed  = "once a newer rollout has deployed, no older one writes"
@@ -28,13 +28,13 @@ const (
 	noFalseAlarm   = "a rollout that nothing has disturbed does not fail as stale"
 )
 
-// deployment is a deploy that somebody has requested.
+// deployment is one deploy of the contested stack, requested either by a rollout or directly by a user.
 type deployment struct {
 	by        *racer
 	requested time.Time
 	// isRevert is true if the deployment returns the stack to an earlier version.
 	isRevert bool
-	// plan is the plan that was created for the deployment, if any.
+	// plan identifies the list of changes that was computed for this deploy in advance. It is the zero value if there was none.
 	plan planned
 }
 
@@ -44,14 +44,15 @@ type planned struct {
 	moment
 }
 
-// cloudWrite is one change that a deployment makes to a resource. Its field before is a snapshot of all resources just before the change.
+// cloudWrite is one create, update or delete of a resource in the fake AWS.
 type cloudWrite struct {
 	runID, before string
 	// cleanup is true if the change deletes an old resource that is no longer in the stored state.
 	cleanup bool
 }
 
-// moment is a point in a simulation. It holds the number of resource changes so far, and the deployments that have ended.
+// moment is a point in time in a simulation. It is defined by the number of resource changes so far, and by the set of deploys that have
+// ended.
 type moment struct {
 	writes int
 	ended  map[string]bool
@@ -70,8 +71,8 @@ func (w *world) moment() moment {
 	return m
 }
 
-// since returns the index in r.writes of the first resource change after m. There is one exception. If the stack did not exist at m, and
-// was then created and destroyed again, since returns the index of the first change after that destroy.
+// since returns the index in r.writes of the first resource change after the point in time m. If the stack did not exist at m, and was
+// later created and destroyed, the changes up to that destroy are skipped.
 func (r *race) since(m moment) int {
 	for i := len(r.writes) - 1; m.absent && i > m.writes; i-- {
 		if r.writes[i].before == "" {
@@ -81,9 +82,10 @@ func (r *race) since(m moment) int {
 	return m.writes
 }
 
-// noteRequest records a run that a rollout is about to submit. After a retry, the rollout may request the same run again.
+// noteRequest records a plan or deploy that a rollout (a staged deploy to several environments) is about to start. After a retry, it may be
+// called again with the same run ID.
 func (w *world) noteRequest(r *racer, work builtin.Work, runID string) {
-	// Skip a run that is already recorded. Also skip an AssetsOnly run, which neither plans nor changes resources.
+	// Skip a run that is already recorded. Also skip a run that only publishes assets, because it neither plans nor changes resources.
 	if w.race.requested[runID] || work.Options.AssetsOnly {
 		return
 	}
