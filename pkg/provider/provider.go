@@ -20,17 +20,17 @@ import (
 // it as provisionedBy (docs/state-format.md#state-file). An existing resource keeps its route.
 type Route string
 
-// The two routes that a state file can record as provisionedBy.
+// These are the two kinds of provider that a state file can name in a resource's provisionedBy field.
 const (
 	RouteSDK          Route = "sdk"
 	RouteCloudControl Route = "cc-api"
 )
 
-// RouteHandOver makes Registry.For switch a resource from its SDK provider to Cloud Control, if Cloud Control supports the type. This value
-// is never stored in the state.
+// RouteHandOver makes Registry.For return Cloud Control for a resource that Slipway has so far managed through the service's own API. It
+// works only if Cloud Control supports the resource type. This value is never stored in the state.
 const RouteHandOver Route = "hand-over"
 
-// Request is the input of one step of an operation on a resource.
+// Request is the input of one call to a Provider method, such as Create or Poll.
 type Request struct {
 	Stack     string
 	Region    string
@@ -44,8 +44,8 @@ type Request struct {
 	Registered *schema.Type
 	// PhysicalID is empty for a create.
 	PhysicalID string
-	// Properties are the resolved desired properties, without intrinsics: JSON values with json.Number for
-	// numbers. Create and Update only.
+	// Properties are the desired properties, with all intrinsic functions resolved. They are decoded JSON, with json.Number for numbers.
+	// They are set only for Create and Update.
 	Properties map[string]any
 	// Previous holds the properties that were last sent for the resource, as recorded in the state. An update compares them with Properties.
 	Previous map[string]any
@@ -57,17 +57,19 @@ type Request struct {
 	Token string
 	// Attempt is 1 for the first try. A deliberate retry after a recorded failure increments it, which also changes Token.
 	Attempt int
-	// Operation identifies the operation that the step belongs to. Unlike Token, it is the same for all attempts. If it is empty,
-	// Token is used instead.
+	// Operation is an ID for the whole create, update or delete that this request is part of. It stays the same across retries, whereas
+	// Token changes. If Operation is empty, Token serves as the ID.
 	Operation string
 	// Repeat is true if an earlier call of this Operation may have been sent and its outcome is unknown. A create then first checks whether
 	// the earlier call created the resource.
 	Repeat bool
 	// Undoing is true if the operation is part of a rollback. Changes that AWS can't revert, such as an increased size, are then kept.
 	Undoing bool
-	// Former is set when rolling back an update that added properties. It maps each added property to its live value before the update, or
-	// to nil if the property was unset. A property whose value was not read has no entry. The key of a nested setting is its dotted path.
-	// If the rollback must also restore an attribute (see RestoredAttribute), its old value is stored under the attribute's name.
+	// Former is set when rolling back an update that added properties. It holds the values that those properties had in AWS before the
+	// update:
+	//   - The key is the property's name, or the dotted path of a nested setting.
+	//   - The value is nil if the property was not set. There is no entry if its value was not read.
+	//   - If the rollback must also restore an attribute (see RestoredAttribute), the attribute's old value is stored under its name.
 	Former map[string]any
 	// Wait says how long a create or update waits for the resource to stabilize.
 	Wait WaitMode
@@ -90,17 +92,17 @@ type Request struct {
 	NameEnd string
 	// WantAttributes lists the attributes of this resource that the template references.
 	WantAttributes []string
-	// AlsoRead lists properties that Read must return in full even though the request does not include them. A provider otherwise skips the
-	// properties that need a separate API call.
+	// AlsoRead lists further properties that Read must return in full. By default, Read skips a property that needs a separate API call,
+	// unless the request includes that property.
 	AlsoRead []string
 	// OwnStack is set if the resource is deployed in a CloudFormation stack of its own.
 	OwnStack *OwnStack
 	// Release is a channel that is closed to ask the provider to return early, because other work is waiting. The provider should then return
 	// a Handle if the operation can continue in the background. If the channel is nil, the provider is never asked to return early.
 	Release <-chan struct{}
-	// Peek asks Poll to check the operation without changing anything. It is set only if the provider supports that (Handle.Passive). If
-	// the operation has not advanced, Poll returns the Handle that it was given. The engine discards any other result and polls again
-	// without Peek.
+	// Peek asks Poll to only check whether the operation has advanced, without changing anything. If it has not advanced, Poll returns the
+	// same Handle that it was given. Any other result is discarded, and the deploy engine calls Poll again without Peek. Peek is set only
+	// if the provider has allowed it with Handle.Passive.
 	Peek bool
 }
 
@@ -140,8 +142,8 @@ type Handle struct {
 	Passive bool `json:"passive,omitempty"`
 }
 
-// Progress is the result of a step. If the operation is done, Progress describes the resource. Otherwise it has a Handle for polling the
-// operation.
+// Progress is the result of one call to Create, Update, Delete or Poll. If the operation is done, Progress describes the resource.
+// Otherwise its Handle field holds the token with which to poll the operation.
 type Progress struct {
 	Done bool
 	// PhysicalID is the ID to store in the state (docs/state-format.md#physical-ids). If it is set before Done, it is recorded
@@ -156,7 +158,7 @@ type Progress struct {
 	// Observed has the live properties after the step. Drift detection later compares the resource with them. Observed is nil if the
 	// resource was not read.
 	Observed map[string]any
-	// Unread lists the properties that the provider skipped when it read Observed.
+	// Unread lists the properties that the provider did not fetch from AWS when it filled in Observed.
 	Unread []string
 	// NoEcho is true if the attributes are secret. The state then stores "***". Other resources in the same run read the real values from the
 	// vault, which is the run's store for secrets.
@@ -172,7 +174,7 @@ type Progress struct {
 	OwnStack *OwnStack
 	// Handle is set when Done is false. The caller passes it to Poll to continue the operation.
 	Handle *Handle
-	// Throttled is true if the wait is caused by throttling.
+	// Throttled is true if the operation has to wait because AWS has throttled a request.
 	Throttled bool
 	// RetryAfter is how long the caller should wait, at least, before the next Poll.
 	RetryAfter time.Duration
@@ -189,11 +191,11 @@ type Snapshot struct {
 	Unstable bool
 }
 
-// Provider creates, updates, deletes and reads the resources of some types.
+// Provider creates, updates, deletes and reads the resources of one or more resource types.
 //
-// Every step is idempotent for a given token, so the engine may repeat it after a crash or a lost response. Errors are *Error values,
-// whose Kind decides what the engine does. If a failed step leaves a resource behind, Error.PhysicalID identifies that resource. No method
-// sleeps; slow work returns a Handle.
+// Every call is idempotent for a given Request.Token, so the deploy engine may repeat it after a crash or a lost response. Errors are
+// *Error values, whose Kind decides what the engine does next. If a failed call leaves a resource behind, Error.PhysicalID identifies that
+// resource. No method sleeps. If the work is slow, the method returns a Handle, a token that the engine later passes to Poll.
 type Provider interface {
 	// Create creates the resource. If the name is already taken, the error satisfies IsAlreadyExists.
 	Create(ctx context.Context, req Request) (Progress, error)
@@ -201,15 +203,17 @@ type Provider interface {
 	Update(ctx context.Context, req Request) (Progress, error)
 	// Delete deletes the resource, after a final snapshot if req asks for one. If the resource does not exist, the result is Done.
 	Delete(ctx context.Context, req Request) (Progress, error)
-	// Poll continues an operation that returned a handle. req is the request that started it.
+	// Poll continues an unfinished operation. h is the token that the previous call returned in Progress.Handle, and req is the request
+	// that started the operation.
 	Poll(ctx context.Context, req Request, h Handle) (Progress, error)
 	// Read returns the live resource, for drift detection, import and recovery. If it does not exist, the error satisfies IsNotFound.
 	Read(ctx context.Context, req Request) (Snapshot, error)
 }
 
-// Cleaner is a provider that stores temporary data to make a step idempotent. The data is needed until the step's result is recorded.
+// Cleaner is implemented by a provider that stores temporary data to make its calls idempotent. The data is needed until the deploy engine
+// has recorded the call's result.
 type Cleaner interface {
-	// Clean removes the temporary data of a step. req is the request that started the step. Clean may be called repeatedly or never;
-	// data that remains is not used again.
+	// Clean removes the temporary data that a call to Create, Update or Delete has stored. req is the request of that call. Clean may be
+	// called several times, or never. Data that is left behind is not used again.
 	Clean(ctx context.Context, req Request) error
 }

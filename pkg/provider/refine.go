@@ -6,7 +6,7 @@ import (
 	"time"
 )
 
-// Refine returns the kind that [Refined] would give a failure.
+// Refine returns the error kind that [Refined] would assign to an error with this kind, code and message.
 //
 // Deprecated: Use [Refined], which also adds the retry delay and advice for the user.
 func Refine(kind Kind, code, message string) Kind {

@@ -63,7 +63,7 @@ func (l *lifecycleTest) createSecond(r createdResource) {
 	}
 }
 
-// changes updates and reverts the mutable properties, first one at a time and then all together.
+// changes updates the mutable properties and changes them back, first one at a time and then all together.
 func (l *lifecycleTest) changes(r createdResource) createdResource {
 	l.Helper()
 	names := slices.Sorted(maps.Keys(l.c.Change))
@@ -235,7 +235,8 @@ func (l *lifecycleTest) crash() {
 	}
 }
 
-// tokenConflict reuses a create's client token for a different create.
+// tokenConflict sends two creates with different properties and the same client token. It checks that the second fails with
+// KindTokenConflict.
 func (l *lifecycleTest) tokenConflict() {
 	names := slices.Sorted(maps.Keys(l.c.Change))
 	if len(names) == 0 {
@@ -319,7 +320,7 @@ func (l *lifecycleTest) invalid() {
 	l.must(l.p.Delete, l.removal(r, l.c.Properties))
 }
 
-// inUse deletes a resource that another one refers to.
+// inUse checks that a delete fails with a dependency violation while another resource refers to the resource.
 func (l *lifecycleTest) inUse() {
 	r := l.must(l.p.Create, l.request(l.token()))
 	dependent := *l

@@ -25,18 +25,18 @@ type Subject struct {
 	Open    func(t *testing.T) provider.Provider
 	Account string
 	Region  string
-	// Pass advances the service's clock. It may be nil if operations take no time.
+	// Pass moves the fake service's clock forward by the given duration. It may be nil if operations take no time.
 	Pass func(time.Duration)
-	// Unsupported is a type that the provider can't provision.
+	// Unsupported names a resource type that the provider can't provision.
 	Unsupported string
 	// Look reads a resource directly, for providers that don't support Read. It returns false if the resource does not exist. If Look is nil,
 	// the suite uses Read.
 	Look func(t *testing.T, req provider.Request) (map[string]any, bool)
 }
 
-// Case is one resource.
+// Case describes one resource for the suite to create, update and delete.
 type Case struct {
-	// Name distinguishes the cases of one type. The default is the type.
+	// Name distinguishes several test cases for the same resource type. It defaults to Type.
 	Name string
 	Type string
 	// Properties are the properties of the create.
@@ -51,7 +51,7 @@ type Case struct {
 	Optional []string
 	// CreateOnly holds a changed value for a property that can't be changed in place.
 	CreateOnly map[string]any
-	// Invalid holds a value that a property can't have.
+	// Invalid maps a property to a value that the service must reject.
 	Invalid map[string]any
 	// Attributes are names of attributes that must have a value after a create, in dotted form.
 	Attributes []string
@@ -109,13 +109,13 @@ func Run(t *testing.T, s Subject, cases []Case) {
 	})
 }
 
-// lifecycleTest is one case under test.
+// lifecycleTest runs the create, update and delete checks for one test resource (a Case).
 type lifecycleTest struct {
 	*testing.T
 	s      Subject
 	c      Case
 	p      provider.Provider
-	tokens *int // the counter for client tokens, shared by all requests of one case
+	tokens *int // tokens counts the client tokens generated so far. All requests for one test resource share the counter.
 }
 
 func (l *lifecycleTest) at(t *testing.T) *lifecycleTest {
@@ -162,8 +162,8 @@ type createdResource struct {
 
 type step func(context.Context, provider.Request) (provider.Progress, error)
 
-// runStep calls a provider's create, update or delete, and polls until the operation finishes. To simulate a new process for each poll, it
-// encodes and decodes the provider.Handle and uses a new provider.
+// runStep calls a provider's Create, Update or Delete, and polls until the operation finishes. Each poll simulates a new process: it uses a
+// new provider, and a copy of the polling token (provider.Handle) that has been encoded and decoded.
 func (l *lifecycleTest) runStep(do step, req provider.Request) (provider.Progress, error) {
 	l.Helper()
 	progress, err := do(context.Background(), req)

@@ -28,7 +28,8 @@ func sample(t *schema.Type, p *schema.Property, within []string) any {
 		return sample(t, p.Alternatives[0], within)
 	case schema.KindObject:
 		out := map[string]any{}
-		if def := t.Definitions[p.Ref]; def != nil && !slices.Contains(within, p.Ref) { // Types may be recursive.
+		// A schema definition may refer to itself, so skip one that is already being expanded.
+		if def := t.Definitions[p.Ref]; def != nil && !slices.Contains(within, p.Ref) {
 			for _, name := range slices.Sorted(maps.Keys(def.Properties)) {
 				out[name] = sample(t, def.Properties[name], append(within[:len(within):len(within)], p.Ref))
 			}

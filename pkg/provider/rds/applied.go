@@ -37,7 +37,8 @@ func applied(c *call, db *types.DBInstance) (direct.Level, error) {
 	return direct.NotYet, direct.Broken("RDS accepted the change of " + strings.Join(dropped, ", ") + " but did not apply it: the events of the database in RDS say why")
 }
 
-// satisfies reports whether a live setting is the desired one. A size may be larger, because storage grows by itself and never shrinks.
+// satisfies reports whether a setting's value in AWS matches the desired value. A number also matches if it is larger than desired, because
+// RDS storage can grow automatically and never shrinks.
 func satisfies(live, want string) bool {
 	liveSize, liveErr := strconv.Atoi(live)
 	wantSize, wantErr := strconv.Atoi(want)

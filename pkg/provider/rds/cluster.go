@@ -34,8 +34,8 @@ func cluster() kind {
 		Create: func(ctx context.Context, c *call) (string, error) {
 			values := flattenSecretKey(tagged(c, slices.Concat(fixed, clusterSettings)...))
 			if !c.Has("Port") && c.Text("Engine") == "aurora-postgresql" && c.Text("EngineMode") != "serverless" {
-				// Use the same port as CloudFormation's RDS resource handler (see ModelAdapter in its source), although the RDS default is
-				// 5432.
+				// CloudFormation's RDS resource handler uses port 3306 here (see ModelAdapter in its source), although the RDS default for
+				// PostgreSQL is 5432. Use the same port as CloudFormation.
 				values["Port"] = 3306
 			}
 			_, err := direct.Submit(ctx, c.Client.CreateDBCluster, &rds.CreateDBClusterInput{}, values, clusterNames)

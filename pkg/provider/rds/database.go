@@ -18,8 +18,8 @@ import (
 
 const deadline = 8 * time.Hour
 
-// modified is the key under which Call.Note saves a flag between the steps of an operation. The flag is set once the operation has asked
-// RDS to modify the database.
+// modified is the key of a flag that an operation saves between polls, with Call.Note. The flag is set once the operation has asked RDS to
+// modify the database.
 const modified = "modified"
 
 // statusLag is how long a database may still be reported as available after a modification was requested.
@@ -78,8 +78,8 @@ func defaultGroup(ctx context.Context, c *call, engine, version *string) (string
 	return "default." + direct.Text(direct.Dig(direct.Tree(out), "DBEngineVersions/0/DBParameterGroupFamily")), err
 }
 
-// noGroups checks whether an update removes all security groups. If so, it returns an error that makes Cloud Control perform the update
-// instead. With this provider, the database would stay in its old groups.
+// noGroups checks whether an update removes all security groups from a database. This provider can't do that, and the database would stay
+// in its old groups. noGroups then returns an error that makes Cloud Control perform the update instead.
 func noGroups(c *call, property string) error {
 	if !c.Emptied(property) {
 		return nil
@@ -98,8 +98,8 @@ func busy(status *string) bool {
 	return !failed(s) && !slices.Contains([]string{"available", "stopped", "storage-full", "storage-optimization"}, s)
 }
 
-// level reports how far a database has stabilized. The deploy can rely on the database (direct.Settled) only once it is available. Before
-// then, the endpoint is unknown and the operation can still fail.
+// level checks whether a database has finished being created or modified. The deploy continues only once the database is available. Until
+// then, its endpoint is unknown and the operation can still fail.
 func level(c *call, status, version *string, pending any) (direct.Level, error) {
 	waiting := slices.ContainsFunc(slices.Collect(maps.Values(direct.Tree(pending))), func(v any) bool { return !slices.Contains([]string{"", "[]"}, direct.Text(v)) })
 	switch asked := c.Noted(modified) != ""; {
@@ -125,8 +125,7 @@ func deletion(c *call) map[string]any {
 	return values
 }
 
-// callOptions declares properties that only affect later API calls. It returns a facet (a group of properties that are updated together)
-// whose update makes no API call.
+// callOptions declares properties that are only options for later API calls. A change to one of them is accepted without any API call.
 func callOptions(properties ...string) facet {
 	return facet{Properties: properties, Created: true, Put: func(context.Context, *call) error { return nil }}
 }

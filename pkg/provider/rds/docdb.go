@@ -17,9 +17,10 @@ import (
 const docDBEngine = "docdb"
 
 var (
-	// docDBRestored lists the settings that a restore request accepts.
+	// docDBRestored lists the cluster settings that can be sent in a request to restore a cluster from a backup.
 	docDBRestored = strings.Fields("DeletionProtection EnableCloudwatchLogsExports NetworkType Port ServerlessV2ScalingConfiguration StorageType VpcSecurityGroupIds")
-	// docDBAfterRestore lists the settings that are applied after the restore.
+	// docDBAfterRestore lists the cluster settings that a restore request does not accept. They are applied once the cluster has been
+	// restored.
 	docDBAfterRestore = strings.Fields(`BackupRetentionPeriod CopyTagsToSnapshot DBClusterParameterGroupName ManageMasterUserPassword MasterUserPassword
 		MasterUserSecretKmsKeyId PreferredBackupWindow PreferredMaintenanceWindow`)
 	docDBSettings    = slices.Concat(docDBRestored, docDBAfterRestore)
@@ -81,8 +82,8 @@ func upgradeDocDBCluster(ctx context.Context, c *call) error {
 		if reached, err := level(c, db.Status, db.EngineVersion, db.PendingModifiedValues); err != nil || reached < direct.Settled {
 			return cmp.Or(err, direct.ErrWait)
 		}
-		// The upgrade has finished. Forget that it was requested and when, so that the provider waits afresh after it changes the other
-		// settings.
+		// The upgrade has finished. Clear the saved flag and time of the upgrade request. After the other settings are changed, the wait
+		// then starts from the beginning.
 		c.Note(modified, "")
 		c.Note("asked", "")
 		return nil
@@ -125,7 +126,7 @@ func putDocDBCluster(ctx context.Context, c *call) error {
 	if c.Changed("RotateMasterUserPassword") && c.Text("RotateMasterUserPassword") == "true" && db.MasterUserSecret != nil && !c.Creating() && !c.Undoing {
 		values["RotateMasterUserPassword"] = true
 	}
-	// Setting a password turns off the managed password.
+	// If the template now gives a password, stop Secrets Manager from managing the password.
 	if values["MasterUserPassword"] != nil && !c.Has("ManageMasterUserPassword") && db.MasterUserSecret != nil {
 		values["ManageMasterUserPassword"] = false
 	}

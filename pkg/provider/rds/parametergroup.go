@@ -22,7 +22,8 @@ type groupCalls struct {
 
 	create   func(ctx context.Context, c *call, values map[string]any) error
 	describe func(ctx context.Context, c *call) (group any, err error)
-	// list returns the parameters with the given source, or all parameters if source is nil.
+	// list returns the group's parameters that have the given Source in the RDS API, such as "user". It returns all parameters if source is
+	// nil.
 	list          func(ctx context.Context, c *call, source *string) ([]types.Parameter, error)
 	modify, reset func(ctx context.Context, c *call, some []types.Parameter) error
 	remove        func(ctx context.Context, c *call) error

@@ -123,7 +123,8 @@ func listTargets(ctx context.Context, c *call) ([]types.DBProxyTarget, error) {
 	return out.Targets, nil
 }
 
-// describeTargetGroup returns the group and its registered databases, without the instances that RDS tracks for a cluster.
+// describeTargetGroup returns an RDS proxy's target group and the databases that are registered with it. RDS also lists each instance of a
+// registered cluster as a target, and those instances are left out.
 func describeTargetGroup(ctx context.Context, c *call) (*types.DBProxyTargetGroup, proxyTargets, error) {
 	group, err := getTargetGroup(ctx, c)
 	if err != nil {
@@ -142,7 +143,8 @@ func describeTargetGroup(ctx context.Context, c *call) (*types.DBProxyTargetGrou
 	return group, live, err
 }
 
-// findTargetGroup reports the resource as existing if at least one of its databases is registered.
+// findTargetGroup checks whether an earlier attempt has already performed the create. The target group itself exists as long as its proxy
+// does. It therefore counts as created only if one of the template's databases is registered with it.
 func findTargetGroup(ctx context.Context, c *call) (direct.Found, error) {
 	group, live, err := describeTargetGroup(ctx, c)
 	if err != nil || live.among(declaredTargets(c.Properties)).empty() {

@@ -45,12 +45,13 @@ func findBy(property string, read func(context.Context, *call) (direct.Live, err
 	}
 }
 
-// tagged returns the named properties and the tags for a create.
+// tagged returns the input of a create call: the named properties, and the resource's tags.
 func tagged(c *call, properties ...string) map[string]any {
 	return direct.Filled(c.Given(properties...), map[string]any{"Tags": direct.TagModel(c.Tags())})
 }
 
-// tags builds the Tags facet. resource is the resource type in the ARN, such as "db".
+// tags returns the code that updates an RDS resource's Tags property with separate API calls. resource is the word for the kind of resource
+// in the ARN, such as "db".
 func tags(resource string) facet {
 	return direct.TagsBy((*rds.Client).AddTagsToResource, (*rds.Client).RemoveTagsFromResource, "ResourceName", func(c *call) *string {
 		return new(strings.Join([]string{"arn", direct.Partition(c.Region), "rds", c.Region, c.Account, resource, c.PhysicalID}, ":"))

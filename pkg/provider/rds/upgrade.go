@@ -7,20 +7,20 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/provider/direct"
 )
 
-// Keys for Call.Note, which track the progress of an engine upgrade.
+// An engine upgrade saves its progress between polls under these keys, with Call.Note.
 const (
-	previousVersion = "former" // the version before the upgrade
-	idle            = "idle"   // when the database became idle while still on the old version
+	previousVersion = "former" // This key holds the engine version before the upgrade.
+	idle            = "idle"   // This key records when the database became idle while still on the old version.
 )
 
 // upgradeTimeout is how long an idle database may keep its old version after RDS has accepted an upgrade.
 const upgradeTimeout = 5 * time.Minute
 
-// upgrades reports whether a modification changes the engine version. `values` is the input of the modify call, and upgrades may remove
-// EngineVersion from it.
-// It does so if the database already has the requested version (a live "8.0.42" matches "8.0"). RDS would otherwise pick a minor version
-// itself, and reject the request if that meant a downgrade. It also does so in a rollback, which does not revert a completed upgrade. In
-// both cases, EngineVersion is still sent if it cancels a pending upgrade.
+// upgrades reports whether a modify call, whose input is values, upgrades the engine version. It removes EngineVersion from values in two
+// situations, unless sending it would cancel a pending upgrade:
+//   - The database already has the requested version. For example, "8.0.42" satisfies "8.0". RDS would otherwise pick a minor version
+//     itself, and reject the request if that meant a downgrade.
+//   - The operation is a rollback, which does not revert a completed upgrade.
 func upgrades(c *call, values map[string]any, live string, pending any) bool {
 	keepUpgradedGroups(c, values, live)
 	switch want := direct.Text(values["EngineVersion"]); {
