@@ -46,6 +46,7 @@ type planned struct {
 
 // cloudWrite is one create, update or delete of a resource in the fake AWS.
 type cloudWrite struct {
+	// runID is the run that made the change. before describes all resources as they were just before it.
 	runID, before string
 	// cleanup is true if the change deletes an old resource that is no longer in the stored state.
 	cleanup bool
