@@ -64,7 +64,8 @@ func clientVPNEndpoint() direct.Kind[*ec2.Client] {
 	}
 }
 
-// clientVPNTags returns the template's tag specifications. It adds a tag to the endpoint that identifies this operation (Call.Mark).
+// clientVPNTags returns the TagSpecifications for creating a Client VPN endpoint. They are those of the template, plus a tag by which the
+// provider can find the endpoint after a lost response (Call.Mark).
 func clientVPNTags(c *call) []any {
 	tags := map[string]string{}
 	var others []any
@@ -87,7 +88,8 @@ func clientVPNState(endpoint *types.ClientVpnEndpoint) types.ClientVpnEndpointSt
 	return endpoint.Status.Code
 }
 
-// findClientVPNEndpoint lists all endpoints, because the call has no filter for tags.
+// findClientVPNEndpoint looks for the endpoint that this operation created, by its tag. It has to list all endpoints, because
+// DescribeClientVpnEndpoints has no filter for tags.
 func findClientVPNEndpoint(ctx context.Context, c *call) (direct.Found, error) {
 	for pages := ec2.NewDescribeClientVpnEndpointsPaginator(c.Client, &ec2.DescribeClientVpnEndpointsInput{}); pages.HasMorePages(); {
 		page, err := pages.NextPage(ctx)

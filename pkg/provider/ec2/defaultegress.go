@@ -73,7 +73,8 @@ func egressWithoutInlineRules(c *call, before, live []rule) []rule {
 	var open []rule
 	for _, r := range live {
 		if _, inline := r.among(before); r.marked() || !inline && !r.allowsAll() {
-			return nil // The group has standalone egress rules, so it has no default rule.
+			// The group has egress rules that were not declared inline, so EC2's default allow-all rule must not be kept.
+			return nil
 		}
 		if r.allowsAll() {
 			open = append(open, rule{protocol: r.protocol, ipv4: r.ipv4, ipv6: r.ipv6})

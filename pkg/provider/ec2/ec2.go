@@ -48,23 +48,24 @@ func canonical(text string) string {
 	return text
 }
 
-// mark returns a filter for the resources that this operation has created, by the tag that identifies the operation.
+// mark returns an EC2 filter that selects the resources that this operation has created. It matches the tag that holds the operation's ID.
 func mark(c *call) []types.Filter {
 	return []types.Filter{filter("tag:"+direct.MarkKey, c.Mark())}
 }
 
-// listing describes how to list the resources of a type.
+// listing describes how to look up one type of EC2 resource with its Describe call. T is the SDK's struct for the resource.
 type listing[T any] struct {
 	// name is the noun for the resource in NotFound errors.
 	name string
 	// list returns the resources that have the IDs or match the filters.
 	list func(ctx context.Context, c *call, ids []string, filters []types.Filter) ([]T, error)
-	// known returns the physical ID and the tags of a resource.
+	// known extracts the physical ID and the tags from an item of the Describe response.
 	known func(T) (id string, tags []types.Tag)
 }
 
-// listed builds a listing from a Describe call. The first callback fills in the call's input, and the second extracts the resources from
-// the response.
+// listed builds a listing, which describes how to look up one type of EC2 resource with its Describe call. fill puts IDs and filters into
+// the call's input. The function "of" extracts the resources from the response, and "known" returns the physical ID and the tags of one
+// resource.
 func listed[In, Out, T any](name string, describe direct.Operation[*ec2.Client, In, Out, ec2.Options], fill func(in *In, ids []string, filters []types.Filter), of func(*Out) []T, known func(T) (string, []types.Tag)) listing[T] {
 	return listing[T]{name: name, known: known, list: func(ctx context.Context, c *call, ids []string, filters []types.Filter) ([]T, error) {
 		in := new(In)
@@ -103,7 +104,8 @@ func (l listing[T]) get(ctx context.Context, c *call, id string) (*T, error) {
 	return &list[0], nil
 }
 
-// stableWhen builds a Kind.Stable that waits until the callback returns true.
+// stableWhen builds a stability check (Kind.Stable). The check describes the resource, and reports it as stable once the function
+// "available" returns true.
 func (l listing[T]) stableWhen(available func(*T) bool) func(context.Context, *call) (direct.Level, error) {
 	return func(ctx context.Context, c *call) (direct.Level, error) {
 		one, err := l.get(ctx, c, c.PhysicalID)
@@ -142,7 +144,7 @@ func tagged(c *call, kind types.ResourceType) []types.TagSpecification {
 func tag(k, v *string) types.Tag      { return types.Tag{Key: k, Value: v} }
 func pair(t types.Tag) (k, v *string) { return t.Key, t.Value }
 
-// model converts EC2 tags to a Tags property.
+// model converts tags from an EC2 response to the value of a CloudFormation Tags property.
 func model(tags []types.Tag) any { return direct.TagModel(direct.TagMap(tags, pair)) }
 
 // tags returns the step that updates a resource's tags. All EC2 types share it.
@@ -150,7 +152,8 @@ func tags() direct.Facet[*ec2.Client] {
 	return tagsOf(func(c *call) string { return c.PhysicalID })
 }
 
-// tagsOf is like tags for a type whose tagging calls need an ID other than the physical ID.
+// tagsOf returns the update step for the Tags property of an EC2 resource. The function "id" returns the ID to pass to CreateTags and
+// DeleteTags, which may differ from the physical ID.
 func tagsOf(id func(*call) string) direct.Facet[*ec2.Client] {
 	return direct.Tags("Tags",
 		func(ctx context.Context, c *call, tags map[string]string) error {

@@ -33,7 +33,7 @@ func elasticIP() direct.Kind[*ec2.Client] {
 		Find: addresses().find,
 		Facets: []direct.Facet[*ec2.Client]{
 			{
-				// All addresses are now in the domain "vpc".
+				// Every Elastic IP address now has the Domain "vpc".
 				// https://docs.aws.amazon.com/AWSEC2/latest/APIReference/API_AllocateAddress.html
 				Properties: []string{"Domain"}, Created: true, Defaults: map[string]any{"Domain": "vpc"},
 				Put: func(_ context.Context, c *call) error {
@@ -75,7 +75,7 @@ func allocation(c *call) string {
 	return id
 }
 
-// addresses lists Elastic IP addresses by allocation ID.
+// addresses describes how to look up Elastic IP addresses, by allocation ID or with filters.
 func addresses() listing[types.Address] {
 	return listed("address", (*ec2.Client).DescribeAddresses,
 		func(in *ec2.DescribeAddressesInput, ids []string, filters []types.Filter) {
@@ -114,7 +114,8 @@ func readAddress(ctx context.Context, c *call) (direct.Live, error) {
 	if err != nil {
 		return direct.Live{}, err
 	}
-	delete(properties, "PublicIpv4Pool") // Don't report the pool, because EC2 returns "amazon" for most addresses.
+	// Leave PublicIpv4Pool out of the properties that are read back, because EC2 returns "amazon" for most addresses.
+	delete(properties, "PublicIpv4Pool")
 	if c.Known("Address") == nil {
 		delete(properties, "Address")
 	}

@@ -96,7 +96,8 @@ func gatewayOf(properties map[string]any) (string, error) {
 	return internet + vpn, nil
 }
 
-// attachedGateway returns the gateway of an existing attachment.
+// attachedGateway returns the ID of the gateway in an existing VPC gateway attachment. It looks in the template first, then in the stack's
+// state, and finally in the physical ID.
 func attachedGateway(c *call) string {
 	for _, properties := range []map[string]any{c.Properties, c.Previous} {
 		if gateway, err := gatewayOf(properties); err == nil {

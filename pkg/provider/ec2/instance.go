@@ -127,7 +127,8 @@ func instanceLevel(ctx context.Context, c *call) (direct.Level, error) {
 	return statusChecksLevel(ctx, c)
 }
 
-// statusChecksLevel implements a CreationPolicy by waiting for the instance's status checks instead of a resource signal.
+// statusChecksLevel reports whether an instance has satisfied its CreationPolicy. Where CloudFormation waits for a resource signal, this
+// provider waits for the instance's status checks to pass.
 func statusChecksLevel(ctx context.Context, c *call) (direct.Level, error) {
 	signals, err := resourcepolicy.SignalsOf(c.CreationPolicy)
 	if err != nil {

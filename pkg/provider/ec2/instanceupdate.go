@@ -16,7 +16,7 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/provider/direct"
 )
 
-// started is the Call.Note key that records that this operation has restarted the instance.
+// started is the key under which the provider remembers, between polls, that this operation has restarted the instance (see Call.Note).
 const started = "started"
 
 // whileStopped lists the properties that can be changed only while the instance is stopped.
@@ -169,7 +169,8 @@ func putCredits(ctx context.Context, c *call) error {
 	return cmp.Or(err, unsuccessful(out, "UnsuccessfulInstanceCreditSpecifications"))
 }
 
-// unsuccessful returns the first error in the named list of a batch call's response, or nil.
+// unsuccessful returns the first per-item error in the response to an EC2 batch call, or nil. The parameter "list" names the response field
+// that lists the failed items.
 func unsuccessful(out any, list string) error {
 	failure, ok := direct.Dig(direct.Tree(out), list+"/0/Error").(map[string]any)
 	if !ok {

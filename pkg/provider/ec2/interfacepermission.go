@@ -44,7 +44,8 @@ func interfacePermission() direct.Kind[*ec2.Client] {
 			permission, err := getInterfacePermission(ctx, c)
 			return direct.View{Attributes: map[string]string{"Id": "NetworkInterfacePermissionId"}}.Of(c.Type, permission), err
 		},
-		// Without Force, EC2 rejects the delete while the other account uses the interface.
+		// The request does not set Force, so EC2 rejects the delete while the account that was granted the permission still uses the
+		// network interface.
 		Delete: direct.CallByID((*ec2.Client).DeleteNetworkInterfacePermission, "NetworkInterfacePermissionId"),
 		Gone:   direct.UntilNotFound(getInterfacePermission),
 	}

@@ -31,7 +31,8 @@ func clearingInterfaces(by string, remove func(context.Context, *call) error) fu
 		}
 		out, err := c.Client.DescribeNetworkInterfaces(ctx, &ec2.DescribeNetworkInterfacesInput{Filters: []types.Filter{filter(by, c.PhysicalID)}})
 		if err != nil || len(out.NetworkInterfaces) == 0 {
-			// Return the delete's own error if no interfaces were found. Listing can fail because the role lacks the permission.
+			// No blocking network interfaces were found, or listing them failed, for example because the role lacks the permission. Return
+			// the error of the delete itself.
 			return deleteErr
 		}
 		var left []string

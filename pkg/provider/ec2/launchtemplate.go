@@ -61,7 +61,8 @@ func launchTemplate() direct.Kind[*ec2.Client] {
 	}
 }
 
-// specified returns a copy of c that has a Tags property, filled with the tags from TagSpecifications.
+// specified returns a copy of c whose only property is Tags, filled with the tags from the launch template's TagSpecifications. This lets
+// the launch template reuse the code that updates the tags of other EC2 resources.
 func specified(c *call) *call {
 	flat := func(properties map[string]any) map[string]any {
 		all := map[string]string{}

@@ -75,7 +75,8 @@ func natGateway() direct.Kind[*ec2.Client] {
 			}
 			properties := direct.From(c.Type, g, nil)
 			properties["Tags"] = model(g.Tags)
-			delete(properties, "VpcId") // Don't report the VPC, because the subnet determines it.
+			// Leave VpcId out of the properties that are read back, because it follows from the subnet.
+			delete(properties, "VpcId")
 			attributes := map[string]any{"NatGatewayId": c.PhysicalID}
 			for _, a := range g.NatGatewayAddresses {
 				if a.IsPrimary != nil && !*a.IsPrimary {

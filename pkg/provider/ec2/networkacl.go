@@ -59,7 +59,8 @@ func networkACLEntry() direct.Kind[*ec2.Client] {
 			found, err := direct.LikeAt(ctx, c, id(c), readEntry)
 			for _, name := range []string{"CidrBlock", "Ipv6CidrBlock", "RuleAction"} {
 				if strings.EqualFold(direct.Text(found.Properties[name]), canonical(c.Text(name))) {
-					// The live value is EC2's normalized form of the template's value. Remove it, so that the caller's comparison sees no difference.
+					// The live value is the template's value as EC2 has normalized it. Leave it out, so that the entry still matches when
+					// its properties are compared with the template.
 					delete(found.Properties, name)
 				}
 			}

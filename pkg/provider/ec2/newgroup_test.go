@@ -14,7 +14,7 @@ import (
 
 // group fakes a new security group whose rules appear in listings only after a delay.
 type group struct {
-	// unlisted is how many more list calls return an empty result.
+	// unlisted is how many more requests to list the group's rules get an empty result, to simulate eventual consistency.
 	unlisted int
 	// out has the destinations of the group's egress rules.
 	out map[string]bool

@@ -128,7 +128,8 @@ func findRoute(ctx context.Context, c *call, table, destination string) (map[str
 		properties["RouteTableId"] = table
 		for _, name := range destinations {
 			if c.Known(name) != nil {
-				properties[name] = c.Known(name) // report the value as the template writes it
+				// Report the destination as the template spells it, not as EC2 has normalized it.
+				properties[name] = c.Known(name)
 			}
 		}
 		if gateway := aws.ToString(r.GatewayId); strings.HasPrefix(gateway, "vpce-") {
@@ -136,7 +137,9 @@ func findRoute(ctx context.Context, c *call, table, destination string) (map[str
 			properties["VpcEndpointId"] = gateway
 		}
 		if properties["InstanceId"] != nil && c.Known("NetworkInterfaceId") == nil {
-			delete(properties, "NetworkInterfaceId") // Don't report the network interface, because the instance determines it.
+			// Leave NetworkInterfaceId out of the properties that are read back. The route targets an instance, and EC2 has filled in that
+			// instance's interface.
+			delete(properties, "NetworkInterfaceId")
 		}
 		return properties, nil
 	}

@@ -33,7 +33,8 @@ func routePropagation() direct.Kind[*ec2.Client] {
 	}.Kind()
 }
 
-// listPropagations uses a filter, because a request by ID fails as a whole if one of the tables is gone.
+// listPropagations returns those of the given route tables to which the gateway propagates routes. It selects the tables with a filter,
+// because a request by ID fails as a whole if one of the tables is gone.
 func listPropagations(ctx context.Context, c *call, gateway string, tables []string) (ids []string, err error) {
 	in := ec2.DescribeRouteTablesInput{Filters: []types.Filter{{Name: new("route-table-id"), Values: tables}}}
 	for pages := ec2.NewDescribeRouteTablesPaginator(c.Client, &in); pages.HasMorePages(); {

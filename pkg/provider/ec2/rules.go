@@ -107,7 +107,8 @@ func groupNamed(ctx context.Context, c *call, name string) (string, error) {
 	return *out.SecurityGroups[0].GroupId, nil
 }
 
-// key identifies a rule within its group and direction.
+// key returns a string that is the same for equivalent security group rules. It consists of the protocol, the ports, and the source or
+// destination.
 func (r rule) key() string {
 	port := func(p *int32) int32 {
 		if p == nil || r.protocol == "-1" {
@@ -219,10 +220,11 @@ func (r rule) written(recorded []rule, egress bool) map[string]any {
 	return model
 }
 
-// marked reports whether the rule has Slipway's operation tag. Only rules that Slipway created as separate resources have it.
+// marked reports whether the rule has the tag slipway:operation. Slipway puts that tag on rules that are separate resources
+// (AWS::EC2::SecurityGroupIngress or …Egress), but not on a group's inline rules.
 func (r rule) marked() bool { return r.tags[direct.MarkKey] != "" }
 
-// among finds an equal rule in a list.
+// among searches the list for a security group rule with the same protocol, ports and source or destination as r.
 func (r rule) among(list []rule) (rule, bool) {
 	i := slices.IndexFunc(list, func(e rule) bool { return e.key() == r.key() })
 	if i < 0 {

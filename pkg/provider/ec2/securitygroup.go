@@ -140,8 +140,8 @@ func putDirection(ctx context.Context, c *call, property string, live []rule, eg
 		if _, stays := r.among(want); stays {
 			continue
 		}
-		// If the previous template had no such property, r is EC2's default allow-all rule. Don't revoke an identical rule that Slipway created
-		// as a separate resource.
+		// If the previous template had no inline rules in this direction, r is EC2's default allow-all rule. In that case, don't revoke a
+		// matching rule that Slipway created as a separate AWS::EC2::SecurityGroupEgress resource.
 		if there, ok := r.among(live); ok && (c.Previous[property] != nil || !there.marked()) {
 			gone = append(gone, there.id)
 		}
@@ -204,7 +204,9 @@ func readSecurityGroup(ctx context.Context, c *call) (direct.Live, error) {
 		isEgress := name == "SecurityGroupEgress"
 		declared := c.Known(name)
 		if len(c.Properties) > 0 {
-			declared = c.Properties[name] // After an update, use only the new template's rules, without falling back to the previous ones.
+			// The request has the current template's properties, so compare only with its rules. Don't fall back to the rules of the
+			// previous template.
+			declared = c.Properties[name]
 		}
 		recorded, err := parseRules(ctx, c, declared, isEgress)
 		if err != nil {

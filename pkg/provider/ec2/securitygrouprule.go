@@ -155,7 +155,7 @@ func ruleID(c *call, r rule, egress bool) string {
 	return fmt.Sprintf("%s|%s|%d|%d|%s", c.Text("GroupId"), direct.Text(c.Properties["IpProtocol"]), port(r.from), port(r.to), r.ipv4+r.ipv6+r.prefixList+r.group)
 }
 
-// ruleIDOf returns EC2's rule ID if the state has it, and otherwise "".
+// ruleIDOf returns the security group rule's "sgr-…" ID, from the physical ID or the stored attributes. It returns "" if neither has it.
 func ruleIDOf(c *call) string {
 	if strings.HasPrefix(c.PhysicalID, "sgr-") {
 		return c.PhysicalID

@@ -78,7 +78,7 @@ func putVolume(ctx context.Context, c *call) error {
 	}
 	values := c.Changes(volumeSettings...)
 	if c.Undoing {
-		delete(values, "Size") // don't send the size, because a volume can't shrink
+		delete(values, "Size") // A volume can't shrink, so a rollback keeps the current size.
 	}
 	maps.DeleteFunc(values, func(name string, v any) bool { return direct.Text(live[name]) == direct.Text(v) })
 	if len(values) == 0 {
@@ -86,7 +86,9 @@ func putVolume(ctx context.Context, c *call) error {
 	}
 	if c.Noted("modified") == "" {
 		if values["VolumeType"] != nil {
-			maps.Copy(values, c.Given("Iops", "Throughput")) // Send these too, or EC2 would reset them to the defaults of the new volume type.
+			// The volume type changes, so send Iops and Throughput even if they are unchanged. Otherwise EC2 would reset them to the new
+			// type's defaults.
+			maps.Copy(values, c.Given("Iops", "Throughput"))
 		}
 		if _, err := direct.Submit(ctx, c.Client.ModifyVolume, &ec2.ModifyVolumeInput{VolumeId: &c.PhysicalID}, values, nil); err != nil {
 			return err
@@ -96,7 +98,7 @@ func putVolume(ctx context.Context, c *call) error {
 	}
 	out, err := c.Client.DescribeVolumesModifications(ctx, &ec2.DescribeVolumesModificationsInput{VolumeIds: []string{c.PhysicalID}})
 	if errorKinds.IsKind(err, provider.KindNotFound) && c.Since("unlisted") < time.Minute {
-		return direct.ErrWait // EC2 returns NotFound until the modification is listed.
+		return direct.ErrWait // EC2 returns NotFound for a while after a modification was requested.
 	}
 	if err != nil {
 		return err

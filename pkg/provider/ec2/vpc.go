@@ -57,7 +57,8 @@ func vpc() direct.Kind[*ec2.Client] {
 // https://docs.aws.amazon.com/AWSEC2/latest/APIReference/API_ModifyVpcTenancy.html
 func putTenancy(ctx context.Context, c *call) error {
 	if c.Undoing {
-		return nil // A rollback does nothing, because a VPC that has the default tenancy can't be changed back.
+		// In a rollback, leave the tenancy as it is. EC2 can't change a VPC back from the default tenancy.
+		return nil
 	}
 	if c.Text("InstanceTenancy") != string(types.TenancyDefault) {
 		return &provider.Error{Kind: provider.KindImmutable, Code: "NotUpdatable", Message: "the tenancy of a VPC can only be changed to default"}
@@ -69,7 +70,7 @@ func putTenancy(ctx context.Context, c *call) error {
 	return err
 }
 
-// vpcs are the VPCs of the account and region.
+// vpcs describes how to look up VPCs with DescribeVpcs.
 func vpcs() listing[types.Vpc] {
 	return listed("VPC", (*ec2.Client).DescribeVpcs,
 		func(in *ec2.DescribeVpcsInput, ids []string, filters []types.Filter) {

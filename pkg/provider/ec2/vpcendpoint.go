@@ -23,7 +23,8 @@ func vpcEndpoint() direct.Kind[*ec2.Client] {
 		Create: func(ctx context.Context, c *call) (string, error) {
 			in := ec2.CreateVpcEndpointInput{ClientToken: c.AttemptToken(), TagSpecifications: tagged(c, types.ResourceTypeVpcEndpoint)}
 			if c.Text("VpcEndpointType") == string(types.VpcEndpointTypeInterface) {
-				in.PrivateDnsEnabled = new(false) // use CloudFormation's default, which differs from EC2's
+				// PrivateDnsEnabled defaults to false in CloudFormation, but to true in the EC2 API.
+				in.PrivateDnsEnabled = new(false)
 			}
 			out, err := direct.Submit(ctx, c.Client.CreateVpcEndpoint, &in, toAPIEnums(c.Given(slices.Concat(fixed, mutable)...)), nil)
 			if err != nil {
@@ -136,7 +137,9 @@ func putEndpoint(ctx context.Context, c *call) error {
 	for _, name := range endpointLists {
 		add, drop := c.Members(name, direct.Texts(live[name]))
 		if name == "SecurityGroupIds" && direct.Dig(c.Properties[name], "0") != nil && direct.Dig(c.Previous[name], "0") == nil {
-			drop = direct.Without(direct.Texts(live[name]), direct.Texts(c.Properties[name])) // the template now lists security groups, so remove the VPC's default group
+			// The template lists security groups for the first time. Remove all other groups, such as the VPC's default group that EC2
+			// attached.
+			drop = direct.Without(direct.Texts(live[name]), direct.Texts(c.Properties[name]))
 		}
 		values["Add"+name] = direct.Models(add)
 		values["Remove"+name] = direct.Models(drop)

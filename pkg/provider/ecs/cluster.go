@@ -20,8 +20,8 @@ func cluster() mapped.Kind {
 	}
 	providers := []string{"CapacityProviders", "DefaultCapacityProviderStrategy"}
 	r.Reading = func(ctx context.Context, c *mapped.Call, described mapped.Doc) error {
-		// Report capacity providers only if the read asks for them, because a separate ClusterCapacityProviderAssociations resource may manage
-		// them.
+		// Report the capacity providers only if the template or the caller asks for them. Otherwise a separate
+		// AWS::ECS::ClusterCapacityProviderAssociations resource may be managing them.
 		if !mapped.Wanted(c, strings.Join(providers, " ")) {
 			described["capacityProviders"] = nil
 			described["defaultCapacityProviderStrategy"] = nil

@@ -35,7 +35,8 @@ func Service() direct.Set {
 
 var tagging = mapped.Tagging{At: "tags", Add: "TagResource", Remove: "UntagResource"}
 
-// alive is a mapped.Resource.Reading hook that returns NotFound for a deleted resource.
+// alive returns a NotFound error if an ECS response describes a resource that is deleted or being deleted. It is used as a
+// mapped.Resource.Reading hook.
 func alive(_ context.Context, c *mapped.Call, described mapped.Doc) error {
 	if status := mapped.Text(described, "status"); status == "INACTIVE" || status == "DELETE_IN_PROGRESS" {
 		return direct.NotFound(c.Type, c.PhysicalID)

@@ -51,7 +51,8 @@ func service() mapped.Kind {
 			described["vpcLatticeConfigurations"] = primary(described)["vpcLatticeConfigurations"]
 			described["cluster"] = c.Known("Cluster")
 			if !c.Asks("DesiredCount") {
-				delete(described, "desiredCount") // Omit the count, so that a change made by scaling is not reported as drift.
+				// The template does not set DesiredCount. Omit it, so that a change made by auto scaling is not reported as drift.
+				delete(described, "desiredCount")
 			}
 			return alive(ctx, c, described)
 		},
@@ -63,7 +64,8 @@ func service() mapped.Kind {
 	k.Stable = r.level
 	k.Gone = direct.UntilNotFound(r.Read)
 	k.Delete = func(ctx context.Context, c *mapped.Call) error {
-		// A "not active" error counts as success here. The service may still be draining, and k.Gone waits for that to end.
+		// ECS returns a "not active" error if the service is already being deleted, which counts as success here. The service may still be
+		// draining its tasks, and k.Gone waits for that to end.
 		return mapped.Absent(r.Do(ctx, c, "DeleteService", mapped.Doc{"force": true}))
 	}
 	return k

@@ -28,8 +28,8 @@ func Service() direct.Set {
 	}, fileSystem(), mountTarget(), accessPoint())
 }
 
-// withLifecycle builds a provider that waits until the resource's LifeCycleState is "available". All three EFS types have that field.
-// "before" is how stable the resource counts as until then, such as direct.NotYet.
+// withLifecycle builds a provider that waits until the resource's LifeCycleState is "available". All three EFS resource types have that
+// field. Until then, the provider reports the stability level given in "before", such as direct.NotYet.
 func withLifecycle(r *mapped.Resource, before direct.Level, facets ...mapped.Facet) mapped.Kind {
 	k := r.Kind(facets...)
 	k.Stable = func(ctx context.Context, c *mapped.Call) (direct.Level, error) {
@@ -57,8 +57,8 @@ func item(list []any, field, value string) any {
 	return nil
 }
 
-// unlessDeleting returns "found", a resource that matches the create's idempotency token, unless that resource is being deleted. In that
-// case it makes the create wait, because the token can be reused once the delete has finished.
+// unlessDeleting is called when an existing resource has the create's idempotency token. It normally returns that resource (found). If the
+// resource is being deleted, it makes the create wait instead, because the token can be reused once the delete has finished.
 func unlessDeleting(described any, found direct.Found) (direct.Found, error) {
 	switch mapped.Text(described, "LifeCycleState") {
 	case "deleting":
@@ -118,8 +118,8 @@ func accessPoint() mapped.Kind {
 	k.Find = func(ctx context.Context, c *mapped.Call) (direct.Found, error) {
 		all, err := listing.Listed(ctx, c)
 		for _, point := range all {
-			// Look for an access point that has this operation's tag. If the template sets a ClientToken, also look for that token. Like a custom
-			// name, it can conflict with an existing access point.
+			// Look for an access point whose tag shows that this operation created it. If the template sets a ClientToken, also look for an
+			// access point with that token. Somebody else's access point may already use the token, just as it might use a custom name.
 			if tags := direct.TagsOf(point["Tags"]); tags[direct.MarkKey] == c.Mark() || c.Has("ClientToken") && point["ClientToken"] == c.Text("ClientToken") {
 				return unlessDeleting(point, direct.Found{ID: mapped.Text(point, "AccessPointId"), Tags: tags})
 			}

@@ -15,7 +15,8 @@ import (
 // available, it has no endpoint and rejects all calls, even tagging.
 type cache struct {
 	typeName, resource string
-	// name is the property that has the cache's name. The field "groups" is the property that lists its security groups.
+	// name and groups are property names. name is the property that holds the cache's name, and groups is the one that lists its security
+	// groups.
 	name, groups string
 	createOnly   []string
 	// changes lists sets of properties. Each set is sent in its own modification call, because ElastiCache accepts only one set at a time.
@@ -25,8 +26,8 @@ type cache struct {
 	create, modify func(ctx context.Context, c *call, values map[string]any) error
 	describe       func(ctx context.Context, c *call) (status string, live direct.Live, err error)
 	remove         func(ctx context.Context, c *call, snapshot *string) error
-	// read does the same as the function in the field "describe", but also returns the properties that need extra API calls. It is nil if
-	// there are no such properties.
+	// read returns the cache's status and all its properties, including those that need API calls besides the Describe call. It is nil if
+	// the Describe call returns every property.
 	read func(ctx context.Context, c *call) (status string, live direct.Live, err error)
 }
 
@@ -140,9 +141,9 @@ func (k cache) declineRemoved(_ context.Context, c *call) error {
 	return nil
 }
 
-// whenIdle makes a step wait until the cache's status shows that it is idle. The status alone is not enough, because a replication group is
-// reported as available during a snapshot of one of its clusters. So the step also waits and retries if ElastiCache says that the cache is
-// not in a valid state to be deleted.
+// whenIdle wraps a function that changes the cache, so that it runs only when the cache's status is available or failed. A replication
+// group is reported as available even while one of its clusters is being snapshotted. The wrapper therefore also waits and retries if
+// ElastiCache says that the cache is not in a valid state to be deleted.
 func (k cache) whenIdle(step func(context.Context, *call) error) func(context.Context, *call) error {
 	return func(ctx context.Context, c *call) error {
 		status, _, err := k.describe(ctx, c)

@@ -84,7 +84,8 @@ var memberClusterProperties = map[string]string{
 	"SecurityGroupIds": "SecurityGroups/*/SecurityGroupId",
 }
 
-// readGroup also reads the properties in memberClusterProperties that the template sets. It omits them if the role may not describe clusters.
+// readGroup returns the status and the properties of a replication group. Some properties can be read only from a member cluster
+// (memberClusterProperties). It reads those only if the template sets them, and omits them if the role may not describe clusters.
 func readGroup(ctx context.Context, c *call) (string, direct.Live, error) {
 	g, err := getGroup(ctx, c)
 	if err != nil {
