@@ -29,9 +29,9 @@ var integrationProperties = []string{
 	"IntegrationUri", "PassthroughBehavior", "PayloadFormatVersion", "TemplateSelectionExpression", "TimeoutInMillis", "TlsConfig",
 }
 
-// integration returns the provider for integrations. To recognize a new integration after a lost response, the provider appends an
-// ownership mark (a hash that identifies the operation) to the Description. Nothing else would identify it: the service generates the ID,
-// allows duplicates, and does not support tags on integrations. Updating the Description removes the mark.
+// integration returns the provider for integrations. After a lost response, the provider must recognize the integration that it created. It
+// therefore appends a hash that identifies the Slipway operation to the Description. Nothing else would identify the integration: the
+// service generates the ID, allows duplicates, and does not support tags on integrations. Updating the Description removes the hash.
 func integration() direct.Kind[*apigatewayv2.Client] {
 	return direct.Kind[*apigatewayv2.Client]{
 		Type: "AWS::ApiGatewayV2::Integration", Identity: direct.ByMark,
@@ -149,7 +149,8 @@ func putIntegration(ctx context.Context, c *call) error {
 		}
 		for status := range before {
 			if in.ResponseParameters[status] == nil {
-				in.ResponseParameters[status] = map[string]string{} // An empty map removes the parameters of this status.
+				// This HTTP status code was removed from the template. Sending an empty map removes its response parameters.
+				in.ResponseParameters[status] = map[string]string{}
 			}
 		}
 	}

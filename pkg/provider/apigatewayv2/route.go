@@ -10,7 +10,7 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/provider/direct"
 )
 
-// routeRemoved has the values for route properties that are removed from the template.
+// routeRemoved has the value to send for each property of a route when the property is removed from the template.
 // https://docs.aws.amazon.com/apigatewayv2/latest/api-reference/apis-apiid-routes.html
 var routeRemoved = map[string]any{
 	"ApiKeyRequired": false, "AuthorizationScopes": []any{}, "AuthorizationType": "NONE", "AuthorizerId": "", "ModelSelectionExpression": "",
@@ -27,9 +27,9 @@ var routeProperties = []string{
 const maxOperationName = 64
 
 // route returns the provider for routes. The service generates a route's ID, so the provider looks the route up by its route key, which is
-// unique in an API. To recognize its own route after a lost response, the provider needs an ownership mark (a hash that identifies the
-// operation). A route has no tags, so the create stores the mark as the OperationName. The template's OperationName, if any, then replaces
-// the mark.
+// unique in an API. After a lost response, the provider must also recognize the route as the one that it created. A route has no tags, so
+// the create stores a hash that identifies the Slipway operation in the route's OperationName. The template's OperationName, if any, then
+// replaces the hash.
 func route() direct.Kind[*apigatewayv2.Client] {
 	return direct.Kind[*apigatewayv2.Client]{
 		Type: "AWS::ApiGatewayV2::Route", Identity: direct.ByName,

@@ -13,7 +13,7 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/provider/internal/mapped"
 )
 
-// Service returns the service's resource types.
+// Service returns the providers for the Application Auto Scaling resource types.
 func Service() direct.Set {
 	return mapped.Service("application-autoscaling", []mapped.Refusal{
 		{Code: "ObjectNotFoundException", Is: provider.KindNotFound},

@@ -46,8 +46,8 @@ func target() mapped.Kind {
 	find := k.Find
 	k.Find = func(ctx context.Context, c *mapped.Call) (direct.Found, error) {
 		found, err := find(ctx, c)
-		// The caller compares the target with the template to tell whether this operation created it. Leave the scheduled actions out, because
-		// an interrupted create may have added only some of them.
+		// The caller compares the scalable target that was found with the template, to tell whether this operation created it. Leave the
+		// scheduled actions out of that comparison, because an interrupted create may have added only some of them.
 		delete(found.Properties, "ScheduledActions")
 		return found, err
 	}
@@ -83,7 +83,8 @@ func (r targetCalls) putActions(ctx context.Context, c *mapped.Call) error {
 }
 
 func (r targetCalls) reading(ctx context.Context, c *mapped.Call, described mapped.Doc) (err error) {
-	delete(described, "RoleARN") // Don't report the role, because for most targets the service substitutes its own.
+	// Don't report RoleARN as a live property. For most scalable targets, the service ignores the given role and uses its own.
+	delete(described, "RoleARN")
 	if c.Asks("ScheduledActions") {
 		actions := *r.Resource
 		actions.List = "DescribeScheduledActions"

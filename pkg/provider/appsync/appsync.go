@@ -17,7 +17,7 @@ type (
 	doc  = mapped.Doc
 )
 
-// Service returns the service's resource types.
+// Service returns the providers for the AppSync resource types.
 func Service() direct.Set {
 	return mapped.Service("appsync", []mapped.Refusal{
 		{Code: "BadRequestException", Of: "Create", Saying: "already exists", Is: provider.KindAlreadyExists},
@@ -25,7 +25,8 @@ func Service() direct.Set {
 		{Code: "BadRequestException", Of: "Delete", Saying: "in use", Is: provider.KindDependencyViolation},
 		{Code: "BadRequestException", Of: "Delete", Saying: "used by", Is: provider.KindDependencyViolation},
 		{Code: "BadRequestException", Of: "Delete", Saying: "associated with data source", Is: provider.KindDependencyViolation},
-		{Code: "LimitExceededException", Is: provider.KindFailed}, // a quota error, although it has the same HTTP status as throttling
+		// This error means that a quota is exceeded. It is not throttling, although it has the same HTTP status.
+		{Code: "LimitExceededException", Is: provider.KindFailed},
 		{Code: "UnauthorizedException", Is: provider.KindAccessDenied},
 	}, api(), apiSchema(), apiKey(), dataSource(), resolver(), function())
 }
@@ -55,8 +56,8 @@ func api() mapped.Kind {
 	)
 }
 
-// immutable builds an update step that rejects any change to a property. It is for a property that AWS can't update, and whose change does
-// not cause a replacement. Omitting the property and setting it to its default value count as the same.
+// immutable returns an update step that fails if the given property has changed. It is for a property that AWS can't update, although
+// changing it does not replace the resource either. Omitting the property and setting it to defaultValue count as the same.
 func immutable(property, defaultValue string) mapped.Facet {
 	return mapped.Facet{Properties: []string{property}, Created: true, Put: func(_ context.Context, c *call) error {
 		if cmp.Or(c.Text(property), defaultValue) == cmp.Or(mapped.Text(c.Previous, property), defaultValue) {
@@ -111,7 +112,7 @@ func dataSource() mapped.Kind {
 		"OpenSearchServiceConfig RelationalDatabaseConfig ServiceRoleArn Type", doc{"Description": "", "MetricsConfig": "DISABLED"}))
 }
 
-// logic lists the properties that resolvers and functions share.
+// logic lists the properties that AppSync resolvers and AppSync functions have in common, separated by spaces.
 const logic = "Code CodeS3Location DataSourceName MaxBatchSize RequestMappingTemplate RequestMappingTemplateS3Location ResponseMappingTemplate " +
 	"ResponseMappingTemplateS3Location Runtime SyncConfig"
 
@@ -131,7 +132,8 @@ func function() mapped.Kind {
 		Create: "CreateFunction", Get: "GetFunction", At: "functionConfiguration", Delete: "DeleteFunction", List: "ListFunctions", Items: "functions",
 		ID: "{.functionArn}", Key: mapped.Templates{"apiId": "{ApiId}"},
 		KeyOf: func(arn string) doc {
-			parts := direct.Models(strings.Split(arn, "/")) // …:apis/API/functions/ID
+			// The ARN has the form …:apis/{API ID}/functions/{function ID}.
+			parts := direct.Models(strings.Split(arn, "/"))
 			return doc{"apiId": mapped.Text(parts, "1"), "functionId": mapped.Text(parts, "3")}
 		},
 		Attributes: mapped.Templates{"FunctionArn": "{id}", "FunctionId": "{.functionId}", "Name": "{.name}", "DataSourceName": "{.dataSourceName}"},

@@ -24,7 +24,7 @@ type client struct {
 	elb *elb.Client
 }
 
-// Service returns the service's resource types.
+// Service returns the providers for the EC2 Auto Scaling resource types.
 func Service() direct.Set {
 	return direct.Service[*client]{
 		Name: "autoscaling", Errors: errorKinds, Kinds: []direct.Kind[*client]{group()},

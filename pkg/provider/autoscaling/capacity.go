@@ -21,8 +21,9 @@ import (
 // launchGracePeriod is how long failed launches are tolerated. Auto Scaling retries them, and a new instance profile takes time to propagate.
 const launchGracePeriod = 5 * time.Minute
 
-// groupLevel reports how far a group has stabilized (Kind.Stable). By default a deploy waits until the instances are launched, because a
-// launch can fail. With --full-wait, it waits until they are in service. With a CreationPolicy, it waits until they are healthy.
+// groupLevel reports how far an Auto Scaling group has stabilized. It is the provider's Kind.Stable function. By default a deploy waits
+// until the instances are launched, because a launch can fail. With --full-wait, it waits until they are in service. With a CreationPolicy,
+// it waits until they are healthy.
 func groupLevel(ctx context.Context, c *call) (direct.Level, error) {
 	g, err := getGroup(ctx, c)
 	if err != nil {

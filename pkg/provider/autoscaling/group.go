@@ -78,7 +78,7 @@ func getGroup(ctx context.Context, c *call) (*types.AutoScalingGroup, error) {
 	return direct.Sole(out.AutoScalingGroups, "Auto Scaling group", c.PhysicalID)
 }
 
-// withGroup wraps a step that needs the live group.
+// withGroup returns a step that reads the Auto Scaling group from AWS and passes it to the given function.
 func withGroup(step func(context.Context, *call, *types.AutoScalingGroup) error) func(context.Context, *call) error {
 	return func(ctx context.Context, c *call) error {
 		g, err := getGroup(ctx, c)

@@ -18,16 +18,22 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/provider/direct"
 )
 
-// These are the keys under which a rolling update saves its progress with Call.Note. Notes are stored only when a step returns to wait. The
-// update therefore notes each action and waits once before performing it. After a crash, another process can then terminate the same
-// instances and restore the same group sizes.
+// These are the keys under which a rolling update saves its progress with Call.Note. A note is stored only when the provider returns to
+// wait for the next poll. The update therefore notes each action, returns once, and only then performs the action. After a crash, another
+// process can then terminate the same instances and restore the same group sizes.
 const (
-	noteOld      = "old"      // the instances to replace
-	noteSizes    = "sizes"    // the minimum and desired size before the group was enlarged
-	notePrepared = "prepared" // set once the scaling processes are suspended and the group is enlarged
-	noteBatch    = "batch"    // the instances that are being terminated
-	noteWaiting  = "waiting"  // when the batch finished terminating
-	notePausing  = "pausing"  // when the batch's replacements came up
+	// noteOld stores the IDs of the instances to replace.
+	noteOld = "old"
+	// noteSizes stores the group's minimum and desired size from before the group was enlarged.
+	noteSizes = "sizes"
+	// notePrepared is set once the scaling processes are suspended and the group is enlarged.
+	notePrepared = "prepared"
+	// noteBatch stores the IDs of the instances that are being terminated now.
+	noteBatch = "batch"
+	// noteWaiting stores when the current batch of instances finished terminating.
+	noteWaiting = "waiting"
+	// notePausing stores when the replacements for the current batch of instances came up.
+	notePausing = "pausing"
 )
 
 // rolling holds a rolling update policy and the live Auto Scaling group that it applies to.
@@ -90,7 +96,8 @@ func (r rolling) current(c *call, i types.Instance) bool {
 	case c.Has("LaunchConfigurationName"):
 		return aws.ToString(i.LaunchConfigurationName) == c.Text("LaunchConfigurationName")
 	case direct.Text(direct.Dig(c.Previous, mixed)) == direct.Text(want):
-		// The launch template is the same, so the change is elsewhere in the mixed instances policy, and the instance doesn't show it.
+		// The launch template has not changed, so the change is elsewhere in the mixed instances policy. Such a change is not visible on an
+		// instance, so assume that the instance is out of date.
 		return false
 	}
 	return direct.Covers(c.Type, "LaunchTemplate", direct.Tree(i.LaunchTemplate), want)
@@ -192,7 +199,8 @@ func (r rolling) advance(ctx context.Context, c *call) error {
 	}
 	oldUp, freshUp := split(up, ids(old))
 	_, unhealthy := split(old, ids(oldUp))
-	// Old instances that are not up can always be terminated, regardless of MinInstancesInService.
+	// An old instance that is not healthy can always be terminated. Healthy old instances are chosen only as far as MinInstancesInService
+	// allows.
 	next := append(unhealthy, oldUp[:max(min(len(oldUp), len(up)-r.MinInstancesInService), 0)]...)
 	size := desired(r.group)
 	have := capacity(old) + capacity(freshUp)

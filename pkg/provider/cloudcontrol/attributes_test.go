@@ -40,7 +40,8 @@ func TestWhatFnGetAttReadsIsInTheModel(t *testing.T) {
 	}
 }
 
-// inModel reports whether a read returns the attribute. It must be a property, a read-only path, or a parent or child of such a path.
+// inModel reports whether reading a resource through Cloud Control returns an Fn::GetAtt attribute. For that, the attribute must be a
+// property, a read-only path, or a parent or child of such a path.
 func inModel(typ *schema.Type, attribute string) bool {
 	top, _, _ := strings.Cut(attribute, ".")
 	return typ.Properties[top] != nil || slices.ContainsFunc(typ.ReadOnly, func(path string) bool {

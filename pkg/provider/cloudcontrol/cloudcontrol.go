@@ -53,9 +53,9 @@ var _ API = (*cloudcontrol.Client)(nil)
 
 var _ provider.Provider = (*Provider)(nil)
 
-// Provisionable reports whether Cloud Control can provision a type. It is used by provider.Registry. It returns true for a type that is
-// not in the embedded index, because the planner has checked that the account's registry has the type and its handlers. It returns false
-// for nested stacks, because Cloud Control would deploy them with CloudFormation.
+// Provisionable reports whether Cloud Control can provision a resource type. It is used by provider.Registry. It returns true for a
+// resource type whose schema is not built into Slipway, because planning has already checked that the account's CloudFormation registry has
+// the type and its handlers. It returns false for nested stacks, because Cloud Control would deploy them with CloudFormation.
 func Provisionable(typeName string) bool {
 	t, embedded := schema.Lookup(typeName)
 	return !embedded || t.Provisionable && typeName != "AWS::CloudFormation::Stack"
@@ -194,8 +194,8 @@ func (p *Provider) progress(ctx context.Context, req provider.Request, ev *types
 		return p.failed(ctx, req, ev, h)
 	}
 	if ev.Operation == types.OperationCreate && !created(req, h, aws.ToString(ev.Identifier)) {
-		// Don't report the ID, because the resource may be somebody else's. If the engine had the ID and abandoned the create, it would
-		// delete that resource.
+		// Don't report the ID, because the resource may be somebody else's. If the deploy knew the ID and then gave up on the create, it
+		// would delete that resource.
 		h.Identifier = ""
 	}
 	retry := time.Second

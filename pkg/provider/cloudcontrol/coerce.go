@@ -23,7 +23,7 @@ func Coerce(typeName string, props map[string]any) map[string]any {
 	return coerceObject(t, t.Properties, props)
 }
 
-// desiredModel converts properties to the form that the type's handlers expect.
+// desiredModel converts a template's properties to the form that the resource type's Cloud Control handlers expect.
 func desiredModel(t *schema.Type, properties map[string]any) map[string]any {
 	model := coerceObject(t, t.Properties, properties)
 	name := resourcetype.HandlersOf(t.Name).TextValues

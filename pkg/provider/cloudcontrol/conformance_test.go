@@ -23,7 +23,7 @@ const (
 
 var start = time.Date(2026, 3, 1, 12, 0, 0, 0, time.UTC)
 
-// serve starts a sandbox and returns its endpoint.
+// serve starts a simulated AWS (the sandbox) and returns its endpoint.
 func serve(t testing.TB, opts sandbox.Options) string {
 	t.Helper()
 	opts.Seed = 11
@@ -187,7 +187,7 @@ func cases(t testing.TB) []providertest.Case {
 	}
 }
 
-// Deleting a resource that was already deleted with its parent succeeds, so the engine need not know which deletes cascade.
+// Deleting a resource that was already deleted with its parent succeeds, so Slipway need not know which deletes cascade.
 func TestDeletingTheChildOfADeletedParentSucceeds(t *testing.T) {
 	clk := clock.NewFake(start)
 	p := open(serve(t, sandbox.Options{Clock: clk}), clk)

@@ -25,8 +25,8 @@ const maxChecks = 5
 // Create implements provider.Provider. If the identifier follows from the properties, such as a name, Create first checks whether a
 // resource with that identifier exists. If none does, Create returns, and the next Poll sends the create request.
 //
-// The check matters if the create fails and a resource with that identifier exists. The resource is this create's leftover only if it did
-// not exist before.
+// The check matters if the create fails and a resource with that identifier exists afterwards. Slipway may assume that the failed create
+// left that resource behind only if the resource did not exist before.
 func (p *Provider) Create(ctx context.Context, req provider.Request) (provider.Progress, error) {
 	return p.create(ctx, req, handle{Operation: string(types.OperationCreate), Unsent: true})
 }
@@ -37,15 +37,17 @@ func (p *Provider) create(ctx context.Context, req provider.Request, h handle) (
 		return provider.Progress{}, invalid("the desired state of %s can't be written as JSON", req.LogicalID, err)
 	}
 	// Check whether the identifier is in use. If it is unused, return, and let the next Poll send the create. Skip the check if the request
-	// already has a physical ID. The wrapper provider.Named adds no generated name to the Poll of such a request, so Poll would send the
-	// create without the name.
+	// already has a physical ID. For such a request, the wrapper that generates resource names (provider.Named) adds no name when Poll is
+	// called, so Poll would send the create without a name.
 	if id := expectedIdentifier(req); id != "" && h.Name == "" && req.PhysicalID == "" {
 		switch _, err := p.readBack(ctx, req, id); {
 		case err == nil:
-			h.Name = nameTaken // Send the create anyway, because some resources are settings that are readable before they are created.
+			// A resource with this identifier can already be read. Send the create anyway, because some resources are really settings,
+			// which can be read before they are created.
+			h.Name = nameTaken
 		case provider.IsNotFound(err):
-			// Return now, so that the engine saves the result of this check before the create is sent. Repeating the check after a crash could
-			// find the resource that this operation created, and mistake it for somebody else's.
+			// Return now, so that the caller saves the result of this check before the create is sent. If the check were repeated after a
+			// crash, it could find the resource that this operation created, and mistake it for somebody else's.
 			h.Name = nameFree
 			return unfinished(req, h, 0)
 		case provider.IsThrottled(err), provider.IsUndecided(err) && codeOf(err) == "":

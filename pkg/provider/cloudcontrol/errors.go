@@ -33,7 +33,7 @@ func APIKind(code string) provider.Kind {
 	return provider.KindFailed
 }
 
-// handlerKinds maps the handler error codes of a failed request.
+// handlerKinds gives the error kind for each error code that a resource type's handler can report for a failed request.
 // https://docs.aws.amazon.com/cloudformation-cli/latest/userguide/resource-type-test-contract-errors.html
 var handlerKinds = map[types.HandlerErrorCode]provider.Kind{
 	types.HandlerErrorCodeNotUpdatable:                 provider.KindImmutable,
@@ -54,7 +54,7 @@ var handlerKinds = map[types.HandlerErrorCode]provider.Kind{
 	types.HandlerErrorCodeInternalFailure:              provider.KindUnavailable,
 }
 
-// apiKinds maps the exceptions of the Cloud Control API and those common to all services.
+// apiKinds gives the error kind for each exception of the Cloud Control API, and for the exceptions that all AWS services share.
 // https://docs.aws.amazon.com/cloudcontrolapi/latest/APIReference/API_CreateResource.html#API_CreateResource_Errors
 // https://docs.aws.amazon.com/cloudcontrolapi/latest/APIReference/CommonErrors.html
 //
@@ -119,8 +119,8 @@ func wrap(err error) error {
 	return e
 }
 
-// classified classifies an error by its code, or else by its HTTP status. An error that has neither means that the connection failed or
-// timed out, and gets KindUnavailable.
+// classified converts an error from Cloud Control to a provider.Error. The error code determines its kind, or else the HTTP status does. If
+// the error has neither, the connection failed or timed out, and the kind is KindUnavailable.
 func classified(err error) *provider.Error {
 	e := &provider.Error{Kind: provider.KindUnavailable, Err: err}
 	if api, ok := errors.AsType[smithy.APIError](err); ok {

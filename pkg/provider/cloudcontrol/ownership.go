@@ -51,7 +51,8 @@ func expectedIdentifier(req provider.Request) string {
 	return guesses[0]
 }
 
-// givenParts returns the parts of the primary identifier, with "" for those that the properties lack.
+// givenParts returns the value of each property in the resource type's primary identifier. The value is "" if the request does not set that
+// property.
 func givenParts(req provider.Request) []string {
 	return collections.Map(req.Schema().PrimaryIdentifier, func(path string) string {
 		value, _ := jsonvalue.Field(req.Properties, strings.Split(path, "/")...)
@@ -97,7 +98,8 @@ func words(text string) string {
 	return " " + cmp.Or(strings.Join(runs, "  "), "-") + " "
 }
 
-// random reports whether a word of an identifier looks generated, unlike a constant such as "default" or a part of the type's name.
+// random reports whether a word in a resource's identifier looks as if AWS generated it. A constant such as "default", or a part of the
+// resource type's name, does not.
 func random(typeName, word string) bool {
 	const longerThanConstants = 10
 	if strings.Trim(word, "0123456789") == "" {

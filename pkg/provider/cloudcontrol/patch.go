@@ -59,7 +59,7 @@ type patcher struct {
 	t       *schema.Type
 	rules   resourcetype.HandlerRules
 	desired map[string]any
-	// model is the live model after applying the operations collected so far.
+	// model has the resource's live properties, with the patch operations that were collected so far applied to them.
 	model      map[string]any
 	operations []PatchOperation
 	// changed is true if any operation changes a value, as opposed to resending an unchanged value.
@@ -85,7 +85,8 @@ func (p *patcher) value(at []string, was, is, live any, edited bool) {
 	was = livemodel.Sendable(p.t, was, at)
 	is = livemodel.Sendable(p.t, is, at)
 	if live == nil {
-		// Leave create-only values out of the patch, because Cloud Control treats them as changed if the live model lacks them.
+		// Leave create-only values out of the patch. If the resource's live properties lack such a value, Cloud Control would treat it as a
+		// change.
 		was = livemodel.Without(was, at, p.createOnly)
 		is = livemodel.Without(is, at, p.createOnly)
 	}
@@ -152,7 +153,8 @@ func (p *patcher) items(at []string, was, is, live any, edited bool) bool {
 	return true
 }
 
-// resent reports whether an unchanged value must be sent along with other changes, because the live model omits its write-only parts.
+// resent reports whether an unchanged value must be sent along with other changes. That is the case if it has write-only parts, because
+// Cloud Control patches the properties that it reads, and those lack the write-only parts.
 func (p *patcher) resent(at []string, v any) bool {
 	compared := p.rules.ComparesWriteOnly != nil && p.rules.ComparesWriteOnly(p.desired)
 	if compared && slices.Contains(p.t.ConditionalCreateOnly, strings.Join(at, "/")) {
@@ -163,7 +165,8 @@ func (p *patcher) resent(at []string, v any) bool {
 	return p.t.Replacement(at) != schema.ReplaceAlways && contains(v, at, p.t.IsWriteOnly)
 }
 
-// unset patches a value that the template no longer has.
+// unset adds the patch operations for a value that was removed from the template. It resets the value if the resource type has a rule for
+// that, and otherwise removes it.
 func (p *patcher) unset(at []string, was any) {
 	if reset := p.rules.Resets[strings.Join(at, "/")]; reset != nil {
 		p.changed = true
@@ -184,7 +187,8 @@ func (p *patcher) set(at []string, v any) {
 	p.model = jsonvalue.ReplaceIn(p.model, at, format.Clone(v))
 }
 
-// remove removes a value whether or not the live model has it. placeholder is any value of the right type.
+// remove adds patch operations that remove a value, and that succeed even if the live resource lacks the value. They first add placeholder,
+// which can be any value of the right JSON type, and then remove it.
 func (p *patcher) remove(at []string, placeholder any) {
 	p.set(at, placeholder)
 	p.operations = append(p.operations, PatchOperation{Op: "remove", Path: pointer(at)})

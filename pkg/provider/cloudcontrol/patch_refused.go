@@ -9,7 +9,7 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/schema"
 )
 
-// dropRejected removes from the model any value that the type's update handler is known to reject.
+// dropRejected adds patch operations that remove the live values that the resource type's update handler is known to reject.
 func (p *patcher) dropRejected(live map[string]any) {
 	for _, refused := range p.rules.Refused {
 		at := strings.Split(refused.Path, "/")
@@ -47,8 +47,8 @@ func (p *patcher) satisfySchema() {
 	}
 }
 
-// repair replaces or removes an invalid value. If a patch can't address the value directly, repair uses the closest enclosing value that a
-// patch can address.
+// repair patches a live value that violates the resource type's schema, by replacing or removing it. If a patch can't address the value
+// directly, repair uses the closest enclosing value that a patch can address.
 func (p *patcher) repair(path []string) {
 	at := path
 	for n := 1; n < len(path); n++ {
@@ -72,7 +72,7 @@ func (p *patcher) repair(path []string) {
 	}
 }
 
-// asDeclared sets a path in the model to the template's value. If the template has no value there, it removes the path.
+// asDeclared patches the value at a path so that it equals the template's value. If the template has no value there, it removes the value.
 func (p *patcher) asDeclared(at []string) {
 	declared, _ := jsonvalue.Field(p.desired, at...)
 	declared = livemodel.Sendable(p.t, declared, at)

@@ -26,8 +26,8 @@ func (p *patcher) tags(name string, was, is, live any) bool {
 	// Tags that were added outside the template are preserved only in the resource's own tag property. Another property with a tag-like name
 	// may select resources by tag instead. In such a property, only AWS's reserved ("aws:") tags are preserved.
 	own := name == cmp.Or(p.t.TagProperty, "Tags")
-	// If a tag key in the previous template was a secret, its real value is unknown here. Any live tag could then be the template's own, so
-	// only AWS's reserved ("aws:") tags are preserved.
+	// The state stores a tag key that was a secret only in redacted form. If the previous template had such a key, any live tag could be
+	// that tag, so it is unknown which tags were added outside the template. Preserve only AWS's reserved ("aws:") tags in that case.
 	for key := range previous {
 		own = own && !strings.Contains(key, secret.Mask) && !secret.HasReference(key)
 	}
@@ -57,7 +57,7 @@ func (p *patcher) tags(name string, was, is, live any) bool {
 
 func reservedTag(key string) bool { return strings.HasPrefix(strings.ToLower(key), "aws:") }
 
-// tagsByKey returns the values of a map of tags, or the items of a list of tags.
+// tagsByKey indexes tags by their keys. For a map of tags, the result holds the tag values. For a list of tags, it holds the list's items.
 func tagsByKey(tags any) map[string]any {
 	if byKey, ok := tags.(map[string]any); ok {
 		return byKey

@@ -48,8 +48,10 @@ func TestPatch(t *testing.T) {
 	}
 	cases := []struct {
 		name, previous, desired string
-		live                    string // the last model that was read, or "" if unknown
-		want                    string // the expected operations, such as "set A" or "remove B"
+		// live has the resource's properties as they were last read, or "" if they are unknown.
+		live string
+		// want lists the expected patch operations, such as "set A" or "remove B".
+		want string
 		// on is the live model that the patch is applied to, and defaults to the "previous" field. The "result" field is the expected model
 		// afterwards, and defaults to the "desired" field.
 		on, result string
@@ -145,7 +147,7 @@ func TestPatchWithoutASchema(t *testing.T) {
 	}
 }
 
-// The encoding keeps empty values.
+// The JSON encoding of a patch operation must keep its "value" field even if the value is empty, such as false, "" or [].
 func TestPatchOperationsKeepEmptyValues(t *testing.T) {
 	for _, v := range []any{false, "", json.Number("0"), []any{}, map[string]any{}} {
 		got, err := encode(PatchOperation{Op: "add", Path: "/A", Value: v})

@@ -91,7 +91,7 @@ func failedEvent(operation types.Operation, code types.HandlerErrorCode, identif
 
 const queueURL = "https://sqs.eu-west-1.amazonaws.com/123456789012/q"
 
-// gateway has an identifier that AWS generates.
+// gateway is a test request for a resource whose identifier AWS generates.
 var gateway = provider.Request{Type: "AWS::EC2::InternetGateway", LogicalID: "Gateway", Token: "token-1"}
 
 var queue = provider.Request{

@@ -94,8 +94,8 @@ func resultWithoutRead(req provider.Request, id string, attributes map[string]an
 	resource := intrinsic.Resource{Type: req.Type, PhysicalID: id, Properties: req.Properties, Attributes: attributes}
 	code := cmp.Or(codeOf(cause), string(provider.KindOf(cause)))
 	for _, name := range req.WantAttributes {
-		// In a rollback, require only the attributes that the schema defines. A rollback requests every attribute in the resource's state
-		// entry, but the entry also stores the resource's ordinary properties as attributes.
+		// Fail if a requested attribute is unknown. In a rollback, do so only for the attributes that the schema defines. A rollback
+		// requests everything that the state stores as an attribute, and that includes the resource's ordinary properties.
 		if _, known := intrinsic.Attribute(scope, resource, name); !known && (!req.Undoing || req.Schema().Attributes[name] != nil) {
 			return provider.Progress{}, &provider.Error{
 				Kind: provider.KindOf(cause), Code: code, Err: cause,
@@ -103,7 +103,7 @@ func resultWithoutRead(req provider.Request, id string, attributes map[string]an
 			}
 		}
 	}
-	// Warnings are not redacted, so this one leaves out AWS's message.
+	// The warning leaves out AWS's error message. That message could contain a secret, and warnings are not redacted.
 	warning := fmt.Sprintf("Cloud Control could not read %s (%s), so it has no drift baseline and may lack attributes", req.LogicalID, code)
 	return provider.Progress{Done: true, PhysicalID: id, Attributes: attributes, Warning: warning}, nil
 }
@@ -121,7 +121,7 @@ func attributesOfEvent(t *schema.Type, ev *types.ProgressEvent) map[string]any {
 	return attributes
 }
 
-// attributesAfterUpdate returns the recorded attributes that an update does not change.
+// attributesAfterUpdate returns those Fn::GetAtt attributes from the resource's state that the update can't have changed.
 func attributesAfterUpdate(req provider.Request) map[string]any {
 	changed := func(name string) bool {
 		return name == "*" || !jsonvalue.Equal(req.Previous[name], req.Properties[name])

@@ -20,7 +20,7 @@ import (
 )
 
 const (
-	// maxPatches limits how many different patches one attempt sends.
+	// maxPatches limits how many different JSON Patch documents one attempt to update a resource may send to Cloud Control.
 	maxPatches = 5
 	// busyDelay is the delay before a patch is sent again, if Cloud Control is still applying an earlier patch of the same attempt.
 	busyDelay = 10 * time.Second
@@ -80,10 +80,12 @@ func (p *Provider) sendPatch(ctx context.Context, req provider.Request, patch []
 	}
 }
 
-// failedUpdate ends an update that AWS has rejected. That update may itself be a rollback, because a handler that rejected a change often
-// rejects its rollback too. A rejected rollback counts as a success if the live resource has none of the changes that it was to revert.
+// failedUpdate ends an update that AWS has rejected. The rejected update may be a rollback, because a resource type's handler that rejected
+// a change often rejects the reverse change too. A rejected rollback counts as a success if the live resource has none of the changes that
+// it was to revert.
 func (p *Provider) failedUpdate(ctx context.Context, req provider.Request, failure *provider.Error) (provider.Progress, error) {
-	// A handler returns NotUpdatable before it changes anything, and every earlier attempt would have failed in the same way.
+	// A NotUpdatable error (KindImmutable) means that the update had no effect. The resource type's handler returns that error before it
+	// changes anything, and every earlier attempt would have failed in the same way.
 	failure.NoEffect = failure.NoEffect || failure.Kind == provider.KindImmutable
 	if !req.Undoing || provider.Retryable(failure) || failure.Kind == provider.KindTimeout {
 		return provider.Progress{}, failure
@@ -96,8 +98,9 @@ func (p *Provider) failedUpdate(ctx context.Context, req provider.Request, failu
 	return live, nil
 }
 
-// reverted reports whether a rollback has nothing left to do at a path. The rollback changes the value "from" to the value "to", so every
-// part that differs between them must match "to" in the live value. The result is false for a write-only value, which can't be checked.
+// reverted reports whether the live value at a path is already what a rollback would make it. The rollback changes the value "from" to the
+// value "to". Wherever those two differ, the live value must equal "to". The result is false for a write-only value, which can't be
+// checked.
 func reverted(t *schema.Type, at []string, from, to, live any) bool {
 	previous, wasObject := from.(map[string]any)
 	desired, isObject := to.(map[string]any)
