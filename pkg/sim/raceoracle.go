@@ -105,17 +105,19 @@ func (w *world) noteRequest(r *racer, work builtin.Work, runID string) {
 	w.race.deployments[runID] = deployment{by: r, requested: w.s.time(), isRevert: work.Returning, plan: *plan}
 }
 
-// noteCommand remembers a run that somebody is about to submit without a rollout.
+// noteCommand records a deploy or destroy that a user is about to start directly, and not through a rollout (a staged deploy to several
+// environments). It does nothing unless the simulation has competing rollouts.
 func (w *world) noteCommand(runID string) {
 	if w.race != nil {
 		w.race.deployments[runID] = deployment{by: w.race.hotfix, requested: w.s.time()}
 	}
 }
 
-// otherToolRun is the prefix of the IDs that the oracle gives to the deploys of another tool.
+// otherToolRun is the prefix of the made-up run IDs under which the simulation records the deploys of cdkd, another CDK deploy tool.
 const otherToolRun = "cdkd-"
 
-// noteOtherTool records that another tool is about to change the stack. The test oracle treats that change like a hotfix.
+// noteOtherTool records that cdkd, another deploy tool, is about to change the stack. The checks treat that change like a deploy that a
+// user started outside any rollout.
 func (w *world) noteOtherTool(p *process) {
 	if w.race != nil {
 		id := otherToolRun + number(p.id)
@@ -193,9 +195,9 @@ func (w *world) noteCleanup(deleted *liveResource) {
 	})
 }
 
-// changedBy returns a rollout or hotfix that has changed the stack and for which matches returns true, or nil. It searches r.writes from
-// the index from. It ignores a deployment that rolled everything back, or that only deleted the old resources of an earlier deployment. It
-// also ignores the deployment that made the last write.
+// changedBy looks in r.writes, from the index from on, for a deploy that changed the stack and whose requester satisfies matches. It
+// returns that requester (a rollout or a user's direct deploy), or nil. It ignores a deploy that rolled everything back, or that only
+// deleted resources that an earlier deploy had replaced. It also ignores the deploy that made the last write.
 func (r *race) changedBy(from int, matches func(*racer) bool) *racer {
 	first := 0
 	for next, write := range r.writes {
@@ -212,7 +214,8 @@ func (r *race) changedBy(from int, matches func(*racer) bool) *racer {
 	return nil
 }
 
-// checkRace checks how each rollout has ended, and which version the stack has.
+// checkRace is called after several rollouts (staged deploys) have competed for one stack. It checks how each of them ended, and that the
+// stack has the app version of the newest one that succeeded.
 func (w *world) checkRace() {
 	var newest *racer
 	for _, r := range w.race.racers {
@@ -231,7 +234,9 @@ func (w *world) checkRace() {
 		return
 	}
 	if w.race.wrote(func(by *racer) bool { return by == w.race.hotfix || by.age >= newest.age && by != newest }, newest.start.writes) {
-		return // checkRaceWrite has already checked each of these writes
+		// A user's direct deploy, or a rollout that is at least as new, has changed the stack since. The final version may therefore
+		// differ. checkRaceWrite has already checked each of those changes.
+		return
 	}
 	marker := w.stacks[0].name + "/" + newest.app.resources[0].id + " v" + number(newest.app.resources[0].text)
 	if live := w.clouds[home].describe(); !strings.Contains(live, marker) && !w.touched[ownerOf(marker)] {
@@ -296,7 +301,8 @@ func (w *world) checkStaleRollout(r *racer, e eventlog.Event) {
 		plan = r.revertPlan
 	}
 	if r.planFailed && strings.Contains(e.Data.Error, "were not known") {
-		// This failure is legitimate. Planning failed, so the approver saw no plan. Without an approved plan, the step may not delete anything.
+		// This failure is legitimate. The rollout could not compute the changes in advance, so the approver did not see them. A deploy may
+		// not delete resources that the approver has not seen listed.
 		return
 	}
 	for id, d := range w.race.deployments {

@@ -35,7 +35,8 @@ func (s raceSite) Request(ctx context.Context, o *rollouts.Order, work builtin.W
 	return s.request(ctx, []*stack{w.race.racer(work.Version).app}, work, runID)
 }
 
-// Function returns the smoke test, which follows each deploy step.
+// Function returns a fake of the Lambda function that runs a smoke test after each deploy of a rollout. The fake fails if the simulation
+// has marked the rollout as failing.
 func (s raceSite) Function(_ context.Context, o *rollouts.Order, _ rollouts.Function) (invoke.Function, error) {
 	r := s.pl.w.race.racer(o.ID)
 	return func(context.Context, []byte) ([]byte, error) {

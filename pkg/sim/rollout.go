@@ -24,7 +24,7 @@ type rolloutScenario struct {
 	receiver *callbacktest.Receiver
 	// outageStart is the start of a one-hour outage of the endpoint that receives the rollout's events.
 	outageStart time.Time
-	// called is the set of inputs with which the rollout's steps have invoked the fake function.
+	// called is the set of payloads with which the rollout's steps have invoked the fake Lambda function.
 	called map[string]bool
 	// interrupted is true once a user has tried to cancel or abort the rollout.
 	interrupted bool
@@ -185,8 +185,8 @@ func (w *world) checkRollout() {
 	good := got == whole && len(w.rolloutScenario.called) == 2
 	if f := s.Failure; f != nil {
 		before, after, _ := strings.Cut(got, "step_failed")
-		// The events before the failure must match the start of a successful rollout. A step deploys its stacks together, so any of them may
-		// have reported service_failed instead of service_succeeded.
+		// The events before the failure must match the start of a successful rollout. One step deploys several stacks at once, so any of
+		// those stacks may have emitted the event service_failed instead of service_succeeded.
 		good = strings.HasPrefix(whole, strings.ReplaceAll(before, "service_failed ", "service_succeeded ")) && (after == "" || after == " stage_failed") && f.Error != ""
 		end = f.Reason
 	}

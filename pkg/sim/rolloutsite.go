@@ -20,7 +20,7 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/runlog"
 )
 
-// rollouts builds the rollout engine of one process.
+// rollouts builds the engine that executes rollouts (staged deploys to several environments) in the simulated process p.
 func (pl *executionHost) rollouts(e *run.Engine, p *process) *durable.Engine {
 	s := site{InProcess: durable.InProcess{Executor: pl.executor, Machine: rolloutMachine}, pl: pl, p: p}
 	for _, of := range pl.w.stacks {
@@ -33,8 +33,8 @@ func (pl *executionHost) rollouts(e *run.Engine, p *process) *durable.Engine {
 	return engine
 }
 
-// site fakes all dependencies of a rollout except the stores. Its calls block until the simulation's scheduler lets them proceed. It
-// permits every action.
+// site fakes everything that a rollout (a staged deploy to several environments) needs from outside, except storage. Its calls block until
+// the simulation's scheduler lets them proceed. It performs no permission checks.
 type site struct {
 	durable.InProcess
 	pl *executionHost
@@ -85,7 +85,8 @@ func (site) Alarms(context.Context, *rollouts.Order, rollouts.Target) (alarms.Re
 	return nil, errors.New("the simulation has no alarms")
 }
 
-// Function returns a function that never fails, although its caller may die before or after the call.
+// Function returns a fake of the Lambda function that a rollout step invokes. The fake never fails, but its caller may die before or after
+// the call.
 func (s site) Function(context.Context, *rollouts.Order, rollouts.Function) (invoke.Function, error) {
 	w := s.pl.w
 	return func(_ context.Context, input []byte) ([]byte, error) {

@@ -17,11 +17,11 @@ import (
 type scheduler struct {
 	mu  sync.Mutex
 	now time.Time
-	// syncedTo is the time to which the fake clock of testing/synctest has been advanced; see syncClock.
+	// syncedTo is the simulated time up to which syncClock has advanced a second fake clock, the one of testing/synctest.
 	syncedTo time.Time
 	// choose is the random source that selects the next goroutine and how much time passes.
 	choose *rand.Rand
-	// order is the random source that decides which goroutine to resume next, among those that wait in yield.
+	// order is a random source. It picks which goroutine continues next, among those that have called the yield method.
 	order    *rand.Rand
 	yielded  []yielded
 	faults   *faults
@@ -35,7 +35,8 @@ type scheduler struct {
 	// ending is set when the simulation is over. From then on, a goroutine exits instead of waiting for the scheduler.
 	ending   bool
 	coverage *Coverage
-	// beforeStep is a hook that runs before every step, while all goroutines are blocked.
+	// beforeStep, if set, is called each time before the scheduler resumes a goroutine or advances the clock. All simulated goroutines are
+	// blocked during the call.
 	beforeStep func()
 	// eagerSweep is true if the janitor (the scheduled recovery job) runs whenever a stack's run has finished and is about to release its
 	// lock. sweepDue is set when the janitor must start for that reason.
@@ -70,7 +71,7 @@ type gate struct {
 	verdict chan verdict
 }
 
-// verdict is the scheduler's decision for a goroutine that it releases.
+// verdict is what the scheduler tells a blocked goroutine when it resumes it: which fault its call gets, and whether its process has died.
 type verdict struct {
 	fault Fault
 	step  int
@@ -93,7 +94,8 @@ type step struct {
 	outcome        string
 }
 
-// play runs scheduler steps until the callback returns true. It returns an error after a deadlock or too many steps.
+// play resumes the simulated goroutines one step at a time, until ended returns true. It returns an error after a deadlock, or after too
+// many steps.
 func (s *scheduler) play(ended func() bool) error {
 	for {
 		s.runYielded()
@@ -105,7 +107,7 @@ func (s *scheduler) play(ended func() bool) error {
 		}
 		if s.beforeStep != nil {
 			s.beforeStep()
-			s.runYielded() // the hook may have woken a goroutine
+			s.runYielded() // beforeStep may have woken a goroutine, so let it run until it blocks again
 		}
 		if !s.step() {
 			return fmt.Errorf("nothing can happen any more and the history has not ended")
@@ -290,7 +292,7 @@ func (s *scheduler) delayForSweep(g *gate) bool {
 	return g.p.closing.Swap(false) && s.eagerSweep && !g.late && !g.p.noFaults && !g.p.noDelays
 }
 
-// drain ends all waiting goroutines.
+// drain wakes every goroutine that is waiting for the scheduler or sleeping, so that they all exit at the end of a simulation.
 func (s *scheduler) drain() {
 	for {
 		synctest.Wait()
@@ -329,7 +331,8 @@ func (s *scheduler) delay(g *gate) {
 	}
 }
 
-// park blocks until the scheduler releases the goroutine. If the process has died, park never returns.
+// park blocks the calling goroutine until the scheduler resumes it. If its simulated process has died, park exits the goroutine instead of
+// returning.
 func (s *scheduler) park(g *gate) verdict {
 	v := s.parkAny(g)
 	if v.dead {
@@ -338,7 +341,8 @@ func (s *scheduler) park(g *gate) verdict {
 	return v
 }
 
-// parkAny is like park, but also returns if the process has died.
+// parkAny blocks the calling goroutine until the scheduler resumes it. Unlike park, it also returns if the simulated process has died. The
+// result's dead field is then true.
 func (s *scheduler) parkAny(g *gate) verdict {
 	s.mu.Lock()
 	if g.p.dead || s.ending {
@@ -404,7 +408,8 @@ func (s *scheduler) note(who, what, detail string) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	s.steps = append(s.steps, step{at: s.now, who: who, method: what, detail: detail})
-	// Goroutines that were released together run in an unpredictable order, so sort their log lines.
+	// Goroutines that the scheduler resumed at the same time run in an unpredictable order. Sort their log lines by name, so that a seed
+	// always produces the same log.
 	for i := len(s.steps) - 1; i > 0; i-- {
 		if last := s.steps[i-1]; last.method != what || !last.at.Equal(s.now) || last.who <= who {
 			break

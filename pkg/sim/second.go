@@ -26,7 +26,8 @@ func (w *world) forceUnlock() {
 	if runID, ours := state.RunOfOwner(held.Owner); ours {
 		if h, err := w.log.Header(context.Background(), runID); err == nil && h.Status != runlog.StatusClosed {
 			w.s.met[LostLock] = true
-			w.forced[environmentOf(h.Stack).qualify(h.Stack.Name)] = true // the run's stack may be in another account
+			// The lock may be held by a deploy of a stack with the same name in another account. Mark that stack as force-unlocked too.
+			w.forced[environmentOf(h.Stack).qualify(h.Stack.Name)] = true
 		}
 	}
 	if _, err := store.ForceUnlock(context.Background(), s.name, s.env.region); err != nil {
@@ -49,7 +50,7 @@ func (w *world) guardsMove(s *stack, held state.StandingLock) bool {
 	return err == nil && h.Stack.Account == account && (s.env == second || w.tenant(s.name, s.env.region) == second.account)
 }
 
-// secondWriter lets another tool work on a stack.
+// secondWriter simulates cdkd, another CDK deploy tool, changing a randomly chosen stack.
 func (w *world) secondWriter() {
 	w.simulateOtherTool(w.stacks[w.s.faults.rng.IntN(len(w.stacks))])
 }
@@ -83,18 +84,22 @@ func (w *world) simulateOtherTool(s *stack) {
 		}
 		defer lock.Release(ctx) //nolint:errcheck // ignore the error, because it is harmless if the lock has already been removed
 		if w.storeOf(s).OwnPrefix() != prefix {
-			// The state has moved to keys with an account prefix. The other tool can't detect that, so assume that its user notices and stops.
+			// Slipway has moved the stack's state to S3 keys with an account prefix. cdkd, the simulated tool, can't detect that. Assume
+			// that its user notices and stops.
 			return
 		}
 		w.s.met[OtherTool] = true
-		removed := "" // the key of the resource that an earlier attempt deleted from the account, if any
+		// removed identifies the resource that an earlier pass of the loop deleted from the fake AWS, or is "". If saving the state failed,
+		// the next pass must not delete a second resource.
+		removed := ""
 		for range 6 {
 			rec, etag, err := states.Load(ctx, s.name, s.env.region)
 			if err != nil || len(rec.Resources) == 0 {
 				return
 			}
 			if w.storeOf(s).OwnPrefix() != prefix {
-				// These keys now hold another account's state. That account's first deploy saved it after the other tool took over the lock.
+				// The same S3 keys now hold the state of another account's stack. That stack's first deploy saved it after cdkd took over
+				// the lock.
 				return
 			}
 			w.s.park(&gate{p: p, method: "works", detail: s.name})
@@ -104,7 +109,7 @@ func (w *world) simulateOtherTool(s *stack) {
 				removed = w.applyOtherToolChange(s, rec, what, at, tag)
 			}
 			w.s.mu.Unlock()
-			// The other tool drops the top-level keys that it does not know.
+			// When cdkd saves a stack's state, it drops the top-level JSON keys that it does not know.
 			rec.Orphans = nil
 			rec.Extra = nil
 			if _, err = states.Save(ctx, rec, etag); err == nil || !strings.Contains(err.Error(), "modified") {

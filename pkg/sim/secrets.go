@@ -16,7 +16,7 @@ import (
 
 // This file adds secrets to resources, and checks where the secrets end up. The fake services that store secrets are in vault.go.
 
-// The invariants of secrets.
+// These are the invariants that the simulation checks for secrets. A run's vault is where its secrets are stored, encrypted, until it ends.
 const (
 	secretsStayHidden = "no secret is in an object, a journal, an event, a payload or a log"
 	secretsArrive     = "a resource gets its secret, and never a placeholder"
@@ -30,7 +30,7 @@ const (
 )
 
 const (
-	// secretMark is the prefix of every secret.
+	// secretMark is the text with which every simulated secret starts, so that a search can find leaked secrets.
 	secretMark = "hunter2-"
 	// passwordParameter is the name of the NoEcho parameter that every stack has in a simulation with secrets.
 	passwordParameter = "Password"
@@ -45,7 +45,7 @@ type secrets struct {
 	used bool
 
 	mu sync.Mutex
-	// renamed maps the original key of each vault entry to the key that stableVaultKeys has assigned.
+	// renamed maps the random object key of each stored secret to the deterministic key that stableVaultKeys uses instead.
 	renamed map[string]string
 	// sealed maps the key of each existing vault entry (an encrypted secret of a run) to the run's ID. It omits entries that were stored
 	// after the run had finished.
@@ -83,8 +83,8 @@ func (w *world) rotateSecrets() {
 	}
 }
 
-// failRotation makes the next deploy fail while it changes the password. If there is a nested stack, the deploy fails after that stack has
-// received the new password. Otherwise it fails when an SDK provider updates a resource with the password.
+// failRotation makes the next deploy fail while it changes the value of the stack's NoEcho parameter. If there is a nested stack, the
+// deploy fails after that stack has received the new value. Otherwise the fake AWS rejects the update of a resource that uses the value.
 func (s *stack) failRotation() {
 	if s.child != nil {
 		s.badReader = true
@@ -115,8 +115,8 @@ func (s *stack) returnsSecret(r *resource) bool {
 	return s.password > 0 && kindOf(r.typ).custom && hashed(0, "returns a secret", s.name, r.id)%4 > 0
 }
 
-// generatorOf searches the resources that r refers to for a custom resource that returns a secret. It returns the logical ID of the first
-// match, or "".
+// generatorOf returns the logical ID of the custom resource from which r can get a secret, or "". That is the first custom resource that r
+// refers to and that returns a secret.
 func (s *stack) generatorOf(r *resource) string {
 	for _, other := range s.resources {
 		if s.returnsSecret(other) && slices.Contains(r.refs, other.id) {
@@ -248,7 +248,8 @@ func (l checkedLog) Write(line []byte) (int, error) {
 // that it gets deleted. It ignores an entry that a delayed process stores after the run has ended. Only the next day's cleanup deletes such
 // an entry, and no simulation runs that long.
 func (w *world) watchVault(root, key string, body []byte) {
-	h, _ := w.log.Header(context.Background(), root) // a run that is being submitted has no header yet
+	// The error is ignored, because a run's secrets may be stored before the run itself is registered. h is then empty.
+	h, _ := w.log.Header(context.Background(), root)
 	w.secrets.mu.Lock()
 	defer w.secrets.mu.Unlock()
 	if body != nil && h.Result == "" {

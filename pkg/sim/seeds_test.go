@@ -12,13 +12,15 @@ var bugSeeds = []uint64{
 	29, 266, 378, 1193, 1584, 6480, 500018,
 	1798280372, 1798305922, 1798307360, 1798312943, 1798382814, 1798402584, 1798408572, 1798415622, 1798417455,
 	1798500047, 1798500291, 1798501336,
-	565,        // With --direct, a destroy deleted the state of a nested stack before its run log was stored.
+	565,        // With --direct, a destroy deleted a nested stack's state before the destroy's own progress had been written to S3.
 	1798600059, // A recovery wrote a rollback journal for a nested stack that had been rolled back and deleted.
 	1798603551,
-	// After a force-unlock, a recovery recorded that an old resource still had to be deleted. Another save then dropped that record.
+	// After a force-unlock, the recovery of an interrupted deploy noted that a replaced resource still had to be deleted. Another write
+	// then overwrote that note.
 	1798700862,
 	1798711159, // A create was invoked twice. AWS rejected the second request and then accepted the first.
-	1798712726, // An earlier background write failed with a conflict. The vault attributed that error to its own write, and did not store a secret.
+	// An earlier background write failed with a conflict. The code that stores secrets took that error for its own, and lost a secret.
+	1798712726,
 }
 
 func TestSeedsThatHaveFoundABug(t *testing.T) {

@@ -26,7 +26,7 @@ const (
 	region  = "eu-west-1"
 )
 
-// The phases of a simulation.
+// A simulation goes through these phases in order. Faults are injected only in the first.
 const (
 	phaseFaults     = iota
 	phaseRecovered  // the faults have stopped, and all runs have ended or been recovered
@@ -35,13 +35,13 @@ const (
 
 // These constants set how rare two special kinds of simulation are.
 const (
-	// In one of this many simulations, the janitor (the scheduled recovery job) runs whenever a run ends.
+	// A simulation has a 1 in 128 chance that the scheduled job that recovers interrupted deploys also runs whenever a deploy ends.
 	eagerSweep = 128
-	// In one of this many simulations, some executions fail every attempt to start them.
+	// A simulation has a 1 in 32 chance that some Step Functions executions can never be started, however often the start is retried.
 	refusing = 32
 )
 
-// The scenarios: situations that must each occur during a long test run.
+// These constants name rare situations, called scenarios. A long test run fails unless its simulations have produced each of them.
 const (
 	ZombieAfterAbort = "zombie after abort"
 	DuplicateNext    = "concurrent duplicate Next"
@@ -66,11 +66,11 @@ type Options struct {
 	Skip map[int]bool
 	// Coverage, if not nil, counts the calls at each call site.
 	Coverage *Coverage
-	// Rollout, if true, makes the simulation run a single rollout.
+	// Rollout, if true, makes the simulation run one rollout (a staged deploy to several environments) instead of separate deploy commands.
 	Rollout bool
-	// Race, if true, makes the simulation run two rollouts and a hotfix that compete for one stack.
+	// Race, if true, makes two rollouts (staged deploys to several environments) and an ordinary deploy compete for one stack.
 	Race bool
-	// scenario lets a test customize the simulation. It returns a function that performs the users' actions.
+	// scenario, if set, lets a test customize a new simulation. It returns the function that performs the simulated users' actions.
 	scenario func(*world) func()
 }
 
@@ -102,7 +102,8 @@ type world struct {
 	lagging runlog.Store
 	// writeBehind is true if the run log is in the object store and is written in the background, as with --direct.
 	writeBehind bool
-	// seen holds the version of each operation in the run log that watchLog checked last.
+	// seen maps each resource operation, as "runID/opID", to the version of its entry that watchLog last checked. watchLog uses it to skip
+	// unchanged operations.
 	seen          map[string]int64
 	executions    *asl.MemoryStore
 	executionHost *executionHost
@@ -143,7 +144,7 @@ type world struct {
 	forced map[string]bool
 	// otherToolStacks is the set of stacks that another tool is currently working on.
 	otherToolStacks map[string]bool
-	// touched is the set of resources that the other tool (cdkd, simulated in second.go) has changed.
+	// touched is the set of resources that have been changed by cdkd, another CDK deploy tool, which second.go simulates.
 	touched         map[string]bool
 	uploads         uploadtest.Bucket
 	secrets         secrets
@@ -295,7 +296,8 @@ func (w *world) addPastRuns(rng *rand.Rand) {
 	}
 	for _, s := range w.stacks {
 		if w.legacy && s.env == home {
-			// Skip this stack. Its object keys belong to a stack of the same name that release 0.2.0 deploys to the second account.
+			// Skip this stack. Slipway 0.2.0 will deploy a stack of the same name to a second account, and will store its state under the
+			// same S3 keys.
 			continue
 		}
 		store := w.storeAt(runlog.StateAddress{StackRef: s.ref(), AccountPrefix: s.env.account != account && !w.isLegacy(s.ref())})
@@ -321,7 +323,7 @@ func (w *world) process(name string) *process {
 // maxSkew is the maximum clock skew.
 const maxSkew = 10 * time.Second
 
-// skew is how far a process's clock is off.
+// skew returns how far the clock of the named process is ahead of the true time. A negative value means that the clock is behind.
 func (w *world) skew(name string) time.Duration {
 	return time.Duration(int64(hashed(w.seed, "skew", name)%uint64(2*maxSkew.Milliseconds())))*time.Millisecond - maxSkew
 }
@@ -382,7 +384,9 @@ func (w *world) injectFaultsBetweenSteps() {
 		w.s.note(w.executionHost.p.name, "kill", "the process is gone")
 		w.s.met["dead process"] = true
 		w.executionHost.kill()
-		synctest.Wait() // wait, because killing a process may wake the simulation's main goroutine, which must not run concurrently with this function
+		// Killing the process may wake the simulation's main goroutine. Wait until it blocks again, because it must not run concurrently
+		// with this function.
+		synctest.Wait()
 	}
 	if f.happens(ForceUnlock) {
 		w.forceUnlock()
@@ -392,7 +396,8 @@ func (w *world) injectFaultsBetweenSteps() {
 	}
 }
 
-// recordConcurrentDuplicates records whether duplicate invocations are running concurrently.
+// recordConcurrentDuplicates notes, for the test's coverage report, if two copies of the same Lambda invocation are running at the same
+// time. Only invocations with the action "next" count.
 func (w *world) recordConcurrentDuplicates() {
 	w.s.mu.Lock()
 	defer w.s.mu.Unlock()
@@ -405,7 +410,7 @@ func (w *world) recordConcurrentDuplicates() {
 	})
 }
 
-// abort stops an execution. Its invocations continue.
+// abort stops a random running Step Functions execution, like StopExecution. The Lambda invocations that it has started keep running.
 func (w *world) abort() {
 	running, err := w.executions.List(context.Background(), asl.Query{Machine: runMachine, Status: asl.StatusRunning})
 	if err != nil || len(running) == 0 || w.executionHost.p.dead {
@@ -427,7 +432,7 @@ func (w *world) abort() {
 	}
 	w.s.mu.Unlock()
 	if impatient {
-		// The user immediately destroys all stacks.
+		// Simulate a user who destroys all stacks right after aborting the execution, without waiting for its recovery.
 		stacks := w.stacks
 		if w.oldRelease {
 			stacks = stacksIn(second, stacks)
@@ -438,8 +443,9 @@ func (w *world) abort() {
 	go executor.Stop(context.Background(), x.ARN, "Aborted", "somebody has aborted it") //nolint:errcheck // the simulation continues even if Stop fails
 }
 
-// holdCall looks for a call that is about to change a resource, and delays it by less than 30 seconds, so that the operation's lease does
-// not expire. It returns the execution that made the call. If there is no such call, it returns other.
+// holdCall delays one pending call that would change a resource, and returns the Step Functions execution that made the call. If there is
+// no such call, it returns the execution passed as other. The delay is under 30 seconds, so that the caller's exclusive right to the
+// operation (its lease) does not expire.
 func (w *world) holdCall(running []asl.Execution, other asl.Execution) asl.Execution {
 	w.s.mu.Lock()
 	defer w.s.mu.Unlock()
@@ -460,7 +466,7 @@ func (w *world) holdCall(running []asl.Execution, other asl.Execution) asl.Execu
 	return other
 }
 
-// newInstance returns the instance ID for a new stack. It derives the ID from the seed, so that the simulation is reproducible.
+// newInstance returns a UUID for a newly created stack. It derives the UUID from the seed, so that the simulation is reproducible.
 func (w *world) newInstance() string {
 	w.instances++
 	id := uuid.NewHash(sha256.New(), uuid.Nil, fmt.Append(nil, w.seed, w.instances), 4)

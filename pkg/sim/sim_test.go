@@ -163,7 +163,8 @@ func TestHistories(t *testing.T) {
 func TestASeedIsDeterministic(t *testing.T) {
 	n := runtime.GOMAXPROCS(0)
 	defer runtime.GOMAXPROCS(n)
-	// Seeds 26 and 30 produce a stack that release 0.2.0 deploys. The low seeds that the loop adds don't.
+	// With seeds 26 and 30, the simulation includes a stack that Slipway 0.2.0 deployed. None of the seeds that the loop below adds covers
+	// that.
 	seeds := []uint64{26, 30}
 	for seed := range uint64(sample.Count(t, 10)) {
 		seeds = append(seeds, seed)

@@ -10,7 +10,7 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/run"
 )
 
-// stepFunctions is a simulated process's client for the state machine that executes runs.
+// stepFunctions is a fake Step Functions client. A simulated process uses it to start and manage the executions that perform deploys.
 type stepFunctions struct {
 	pl *executionHost
 	p  *process

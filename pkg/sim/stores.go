@@ -57,7 +57,8 @@ func (w *world) objectsOf(p *process) objectstore.Store {
 	})
 }
 
-// logOf returns one process's view of the run log.
+// logOf returns the run log (the store of each run's status, operations and events) for the simulated process p. Its calls wait for the
+// scheduler, which may inject faults.
 func (w *world) logOf(p *process) runlog.Store {
 	if w.writeBehind {
 		return &objects.Store{Objects: w.objectsOf(p), Clock: p, Mark: w.writeIDGenerator(p, p.name)}

@@ -121,7 +121,8 @@ func (w *world) cancel(runID string) {
 	p.run(func() error { return other.engine(p).Cancel(context.Background(), runID, "somebody") })
 }
 
-// runsOf returns the top-level runs of a deployment, which is identified by the timestamp in its run IDs. There should be at most one.
+// runsOf returns the top-level runs whose IDs start with the given timestamp. The timestamp identifies one user command, so there should be
+// at most one.
 func (w *world) runsOf(deployment string) (roots []runlog.Header) {
 	for _, h := range must(w.log.ListRuns(context.Background(), runlog.Filter{})) {
 		if h.RunID == h.Root && deploymentOf(h.RunID) == deployment {
