@@ -28,8 +28,8 @@ type race struct {
 	deployments map[string]deployment
 	// writes lists the changes to the stack's resources, in order.
 	writes []cloudWrite
-	// discarded is an index into writes. By approving a revert, a user agreed to lose the changes before this index. The revert's own changes
-	// also come before it.
+	// discarded is the number of leading entries of writes that a user has agreed to lose, by approving a revert to an earlier version. The
+	// revert's own changes count among those entries.
 	discarded int
 	// requested has the IDs of all runs that rollouts have requested, including plans.
 	requested map[string]bool
@@ -37,19 +37,21 @@ type race struct {
 	versions, requests int
 }
 
-// racer is one competitor for the stack: either a rollout, or the hotfix, which represents all changes made outside of rollouts.
+// racer is one of the parties that compete to deploy the stack. It is either a rollout (a staged deploy to several environments) or
+// race.hotfix, which stands for all changes made outside of rollouts.
 type racer struct {
 	id, kind string
 	// of points to the original rollout if this rollout is a retry, and is nil otherwise.
 	of *racer
-	// app is the app version that the rollout deploys. It is nil for a revert.
+	// app is the version of the stack that the rollout deploys. It is nil if the rollout reverts to an earlier version.
 	app *stack
 	// age orders the rollouts: a newer rollout has a greater value. A retry keeps the value of the failed rollout, unless the user allows the
 	// retry to overwrite newer changes.
 	age int
 	// start is the moment at which the rollout began.
 	start moment
-	// stepPlan is the rollout's latest plan for a deploy step, and revertPlan is its latest plan for a revert.
+	// stepPlan identifies the changes that the rollout last computed for a deploy. revertPlan identifies those that it last computed for a
+	// revert to an earlier version.
 	stepPlan, revertPlan planned
 	// planFailed is true if an earlier attempt to create a plan failed.
 	planFailed bool
@@ -64,8 +66,8 @@ const forcedRetry = "a retry with --allow-stale"
 // String implements fmt.Stringer.
 func (r *racer) String() string { return strings.TrimSpace(r.kind + " " + r.id) }
 
-// prepareRace reduces the app to one small stack. It disables forced unlocks, because the order of writes can't be guaranteed after a
-// forced unlock.
+// prepareRace sets up a simulation in which several rollouts (staged deploys) compete for one small stack. It turns off the fault that
+// force-unlocks a stack, because Slipway can't guarantee the order of writes after that.
 func (w *world) prepareRace() {
 	s := w.stacks[0]
 	s.resources = s.resources[:2]
@@ -168,7 +170,8 @@ func raceStage(name string, reverts bool) string {
 		{"type":"com.slipway.steps.smoke","function":"f"}]}`, name, onFailure)
 }
 
-// raceOrder returns the spec of a rollout with the given steps. Without steps it is the spec of a retry or a revert.
+// raceOrder returns the request that starts a rollout (a staged deploy) with the given steps, each a JSON object. With no steps, it returns
+// the request for retrying or reverting an earlier rollout.
 func (w *world) raceOrder(steps ...string) *rollouts.Order {
 	o := &rollouts.Order{Caller: "me@host", Organization: "1", ApprovalTimeout: 1 << 20, Origin: rollouts.Origin{Account: account, Region: region}}
 	if len(steps) == 0 {
