@@ -10,30 +10,44 @@ import (
 // Kind classifies a provider failure. The engine bases its decisions only on the kind, never on the message text.
 type Kind string
 
-// The kinds. Anything that fits none of them is KindFailed: it is not retried.
+// These are the values of Kind. An error that fits no other kind is KindFailed, and is not retried.
 const (
-	KindFailed              Kind = "Failed"
-	KindNotFound            Kind = "NotFound"
-	KindAlreadyExists       Kind = "AlreadyExists"
-	KindThrottled           Kind = "Throttled"
-	KindUnavailable         Kind = "Unavailable" // a 5xx status, a network error or an internal failure of the handler; retryable
-	KindAccessDenied        Kind = "AccessDenied"
-	KindImmutable           Kind = "Immutable"           // the update would change a create-only property
-	KindDependencyViolation Kind = "DependencyViolation" // something still uses the resource
-	KindConflict            Kind = "Conflict"            // another operation runs on the resource
-	KindInvalid             Kind = "Invalid"             // the request itself is wrong
-	KindUnsupported         Kind = "Unsupported"         // this provider does not support the step for this type
-	KindTimeout             Kind = "Timeout"             // the resource did not stabilize in time
-	KindTokenConflict       Kind = "TokenConflict"       // the client token was used for another request
-	KindPropagation         Kind = "Propagation"         // a role, policy or key that the call needs has not propagated yet, or is wrong
-	KindProtected           Kind = "Protected"           // deletion protection is enabled
-	KindRecentlyDeleted     Kind = "RecentlyDeleted"     // the name of a recently deleted resource can't be reused yet
+	KindFailed        Kind = "Failed"
+	KindNotFound      Kind = "NotFound"
+	KindAlreadyExists Kind = "AlreadyExists"
+	KindThrottled     Kind = "Throttled"
+	// KindUnavailable means an HTTP 5xx status, a network error or an internal failure of the resource type's handler. A retry may succeed.
+	KindUnavailable  Kind = "Unavailable"
+	KindAccessDenied Kind = "AccessDenied"
+	// KindImmutable means that the update would change a create-only property.
+	KindImmutable Kind = "Immutable"
+	// KindDependencyViolation means that another resource still uses this one.
+	KindDependencyViolation Kind = "DependencyViolation"
+	// KindConflict means that another operation is in progress on the resource.
+	KindConflict Kind = "Conflict"
+	// KindInvalid means that the request is invalid.
+	KindInvalid Kind = "Invalid"
+	// KindUnsupported means that the provider does not support this operation for this resource type.
+	KindUnsupported Kind = "Unsupported"
+	// KindTimeout means that the resource did not stabilize in time.
+	KindTimeout Kind = "Timeout"
+	// KindTokenConflict means that the idempotency token was already used for a different request.
+	KindTokenConflict Kind = "TokenConflict"
+	// KindPropagation means that AWS can't use an IAM role, a policy or a key that the call needs. Either it is new and has not propagated
+	// yet, or it is misconfigured.
+	KindPropagation Kind = "Propagation"
+	// KindProtected means that deletion protection is enabled on the resource.
+	KindProtected Kind = "Protected"
+	// KindRecentlyDeleted means that the name belonged to a resource that was just deleted, and can't be reused yet.
+	KindRecentlyDeleted Kind = "RecentlyDeleted"
 )
 
-// Error describes a failed step. The caller redacts Message before the text leaves the process.
+// Error describes a failed create, update, delete or read of a resource. Message may contain secrets, so the caller redacts it before the
+// text leaves the process.
 type Error struct {
-	Kind      Kind
-	Code      string // the service's own code: "ThrottlingException", "AlreadyExists"
+	Kind Kind
+	// Code is the AWS service's own error code, such as "ThrottlingException".
+	Code      string
 	Message   string
 	RequestID string
 	// PhysicalID identifies the resource that the failed step left behind, if any.
@@ -114,10 +128,11 @@ func IsRecentlyDeleted(err error) bool { return KindOf(err) == KindRecentlyDelet
 // Deprecated: Compare the result of [KindOf] with [KindProtected].
 func IsProtected(err error) bool { return KindOf(err) == KindProtected }
 
-// IsUnsupported reports whether the provider does not support the step for this type.
+// IsUnsupported reports whether err means that the provider does not support the operation for the resource type.
 func IsUnsupported(err error) bool { return KindOf(err) == KindUnsupported }
 
-// IsUndecided reports whether the step must be retried with the same token. See Error.Undecided.
+// IsUndecided reports whether the outcome of the failed call is unknown, so that it must be retried with the same idempotency token. See
+// Error.Undecided.
 func IsUndecided(err error) bool {
 	var e *Error
 	return errors.As(err, &e) && e.Undecided
@@ -127,7 +142,8 @@ func IsUndecided(err error) bool {
 // the role, policy or key is new.
 func Retryable(err error) bool { return RetryableKind(KindOf(err)) }
 
-// RetryableKind is like Retryable, but takes the kind of a recorded failure.
+// RetryableKind reports whether an error of the given kind may go away on a retry. Use it instead of Retryable if only the error's Kind was
+// stored.
 func RetryableKind(k Kind) bool {
 	switch k {
 	case KindThrottled, KindUnavailable, KindConflict, KindPropagation, KindRecentlyDeleted:

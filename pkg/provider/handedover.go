@@ -18,8 +18,8 @@ type cloudControlFallback struct {
 // CloudControlHandle is the value of Handle.Provider for an operation in progress that Cloud Control is performing.
 const CloudControlHandle = "cloudcontrol"
 
-// translate converts the request for Cloud Control. It reads the resource first, to verify the identifier. Otherwise a delete with a wrong
-// identifier would find nothing and count as a success.
+// translate returns a copy of the request with the identifier that Cloud Control uses for the resource. It verifies the identifier by
+// reading the resource. Otherwise a delete with a wrong identifier would find nothing and count as a success.
 func (h cloudControlFallback) translate(ctx context.Context, req Request) (Request, error) {
 	if req.PhysicalID = h.identifier(req); req.PhysicalID == "" {
 		return req, &Error{Kind: KindUnsupported, Code: "NoIdentifier", NoEffect: true, Message: "the state does not have the identifier that Cloud Control needs for " + req.Type}
@@ -63,7 +63,8 @@ func (h cloudControlFallback) Poll(ctx context.Context, req Request, handle Hand
 	return h.result(ctx, req, progress, err)
 }
 
-// result converts Cloud Control's progress to the SDK provider's form. After an update, it reads the resource with the SDK provider.
+// result adapts the progress of a Cloud Control operation, so that it has the physical ID that the SDK provider uses. When an update has
+// finished, it reads the resource's attributes with the SDK provider.
 func (h cloudControlFallback) result(ctx context.Context, req Request, progress Progress, err error) (Progress, error) {
 	if err != nil {
 		return Progress{}, err
@@ -79,8 +80,8 @@ func (h cloudControlFallback) result(ctx context.Context, req Request, progress 
 	return Progress{Done: true, PhysicalID: req.PhysicalID, Attributes: found.Attributes, Observed: found.Properties, Unread: found.Unread}, nil
 }
 
-// beforeRequest classifies an error from the read that precedes a Cloud Control request. Normally nothing has been changed at that point,
-// so it sets NoEffect. It doesn't do so in a retry, because an earlier request may already be in progress.
+// beforeRequest annotates an error from the read that precedes a Cloud Control update or delete. On the first attempt nothing has been
+// changed yet, so it sets NoEffect. On a retry it does not, because an earlier attempt's request may still be in progress.
 func beforeRequest(req Request, err error) error {
 	failure, ok := errors.AsType[*Error](err)
 	if !ok {

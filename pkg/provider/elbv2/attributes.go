@@ -32,7 +32,7 @@ func revertAttributes(c *call, property string, want map[string]string) {
 			want[key] = defaultValue
 		}
 	}
-	// Don't revert this attribute, because its value can't be decreased.
+	// The number of secondary IP addresses per subnet can't be decreased, so a rollback leaves that attribute as it is.
 	delete(want, "secondary_ips.auto_assigned.per_subnet")
 }
 

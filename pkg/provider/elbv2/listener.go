@@ -72,7 +72,8 @@ func readListener(ctx context.Context, c *call) (direct.Live, error) {
 		return direct.Live{}, cmp.Or(err, direct.NotFound("listener", c.PhysicalID))
 	}
 	live := direct.View{Attributes: map[string]string{"ListenerArn": "ListenerArn"}}.Of(c.Type, out.Listeners[0])
-	if c.Known("ListenerAttributes") != nil { // not every protocol supports listener attributes
+	// Read the attributes only if the template or the state has them, because not every protocol supports listener attributes.
+	if c.Known("ListenerAttributes") != nil {
 		settings, err := c.Client.DescribeListenerAttributes(ctx, &elb.DescribeListenerAttributesInput{ListenerArn: &c.PhysicalID})
 		if err != nil {
 			return direct.Live{}, err

@@ -44,7 +44,8 @@ func listenerRule() kind {
 			}},
 			{Properties: []string{"Actions", "Conditions", "Transforms"}, Created: true, Put: func(ctx context.Context, c *call) error {
 				values := c.Changes("Actions", "Conditions", "Transforms")
-				// Without Actions, the request might contain only Transforms, which ModifyRule is not known to accept. So send Conditions too.
+				// If Actions is unchanged, the request might contain only Transforms, and ModifyRule is not known to accept such a request.
+				// Send Conditions too.
 				if !c.Changed("Actions") {
 					values["Conditions"] = c.Properties["Conditions"]
 				}

@@ -100,7 +100,7 @@ func readLoadBalancer(ctx context.Context, c *call) (direct.Live, error) {
 		mappings = append(mappings, direct.Filled(direct.Dig(direct.Tree(zone), "LoadBalancerAddresses/0"), map[string]any{"SubnetId": zone.SubnetId}))
 	}
 	live := loadBalancerView.Of(c.Type, b, map[string]any{"SubnetMappings": mappings, "FullName": strings.TrimPrefix(resourceOf(c.PhysicalID), "loadbalancer/")})
-	// The API accepts either Subnets or SubnetMappings, so only one is reported.
+	// A template sets either Subnets or SubnetMappings, because the API accepts only one of them. Report only the one that it uses.
 	if c.Known("SubnetMappings") == nil {
 		delete(live.Properties, "SubnetMappings")
 	} else {

@@ -72,7 +72,7 @@ func ruleName(c *call) (bus, name *string) {
 		}
 		return bus, &id
 	}
-	if head, tail, ok := strings.Cut(id, "|"); ok { // CloudFormation's IDs have the form "bus|name"
+	if head, tail, ok := strings.Cut(id, "|"); ok { // CloudFormation's physical IDs have the form "bus|name".
 		return &head, &tail
 	}
 	if text := direct.Text(c.Known("EventBusName")); text != "" {
@@ -163,8 +163,8 @@ func listTargets(ctx context.Context, c *call) ([]types.Target, error) {
 	return targets, nil
 }
 
-// deleteRule first removes the targets that the template declared, because EventBridge can't delete a rule that has targets. A target that
-// somebody else has added stays and makes the delete fail, as with CloudFormation's DeleteHandler.
+// deleteRule deletes a rule. It first removes the targets that the template declared, because EventBridge can't delete a rule that has
+// targets. A target that somebody else has added stays and makes the delete fail, as it does in CloudFormation.
 func deleteRule(ctx context.Context, c *call) error {
 	ids := targetIDs(c.Previous["Targets"])
 	if err := removeTargets(ctx, c, ids); err != nil {
@@ -197,7 +197,8 @@ func readRule(ctx context.Context, c *call) (direct.Live, error) {
 	}
 	properties := direct.From(c.Type, out, nil)
 	if given := c.Known("EventBusName"); given != nil {
-		properties["EventBusName"] = given // keep the template's form, which may be a name or an ARN
+		// Report the bus as the template gives it, which may be by name or by ARN.
+		properties["EventBusName"] = given
 	}
 	targets, err := listTargets(ctx, c)
 	if err != nil {

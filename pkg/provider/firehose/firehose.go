@@ -21,7 +21,7 @@ func Service() direct.Set {
 	return mapped.Service("firehose", []mapped.Refusal{
 		{Code: "ResourceInUseException", Of: "Create", Is: provider.KindAlreadyExists},
 		{Code: "ResourceInUseException", Is: provider.KindConflict},
-		// This error means that the stream's IAM role was denied access, not the caller.
+		// The denied principal in this error is the stream's IAM role, not the caller. The role's policy may not have propagated yet.
 		{Code: "InvalidArgumentException", Saying: "is not authorized to", Is: provider.KindPropagation},
 		{Code: "InvalidArgumentException", Is: provider.KindInvalid},
 	}, deliveryStream())
@@ -56,8 +56,9 @@ func deliveryStream() mapped.Kind {
 	return k
 }
 
-// stable waits until the stream is ready, unless --no-wait is set. There are two reasons to wait. Creating or encrypting a stream can
-// fail. Also, creating a subscription to the stream sends it a test message.
+// stable reports whether the delivery stream is ready. The deploy waits for that unless --no-wait is set, for two reasons. Creating or
+// encrypting a stream can still fail after the call has returned. Also, creating a subscription to the stream sends it a test message,
+// which needs a ready stream.
 func (r stream) stable(ctx context.Context, c *call) (direct.Level, error) {
 	s, err := r.Describe(ctx, c)
 	switch state, keyed := mapped.Text(s, "DeliveryStreamStatus"), mapped.Text(s, encrypted+"/Status"); {
@@ -110,9 +111,9 @@ func (r stream) putDestination(ctx context.Context, c *call) error {
 	return r.Do(ctx, c, "UpdateDestination", in)
 }
 
-// update converts the destination settings "now" to the form that UpdateDestination takes. The service merges the request into the current
-// configuration, so a removed setting keeps its value, as in CloudFormation. In a rollback, "before" has the settings of the failed update,
-// and any setting that this update added is reset to its default.
+// update converts the desired destination settings (now) to the form that UpdateDestination takes. Firehose merges the request into the
+// current configuration, so a setting that the template removes keeps its value, as in CloudFormation. A rollback is different: "before"
+// then has the settings of the failed update, and each setting that the failed update added is reset to its default.
 // https://docs.aws.amazon.com/firehose/latest/APIReference/API_UpdateDestination.html
 func update(before, now doc) doc {
 	off := doc{"Enabled": false}

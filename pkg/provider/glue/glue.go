@@ -64,7 +64,7 @@ func table() mapped.Kind {
 			return nil
 		},
 	}
-	// Omit the top-level Name from updates, because UpdateTable accepts it only for Iceberg tables.
+	// UpdateTable accepts the top-level parameter Name only for Iceberg tables. Clear KeyOf, so that updates don't send it.
 	updating := *r
 	updating.KeyOf = nil
 	return r.Kind(updating.Update("UpdateTable", "TableInput", nil))

@@ -39,6 +39,8 @@ func job() mapped.Kind {
 			return r.Do(ctx, c, "UntagResource", doc{"TagsToRemove": keys})
 		})
 	k := r.Kind(r.Update("UpdateJob", jobSettings, nil), tags)
-	k.LookFirst = true // CreateJob is idempotent, so it would succeed if somebody else had an identical job with the same name.
+	// Check that the name is unused before the create. CreateJob is idempotent, so it would report success even if an identical job with
+	// that name belonged to somebody else.
+	k.LookFirst = true
 	return k
 }

@@ -14,10 +14,12 @@ type policyCalls struct {
 	attach, detach, put, remove, get, list, attached apiCall
 }
 
-// apiCall calls an operation on the resource, and returns the response as JSON values.
+// apiCall calls one IAM API operation for the user or group in c, with "given" as additional input fields. It returns the response as JSON
+// values.
 type apiCall func(ctx context.Context, c *call, given map[string]any) (map[string]any, error)
 
-// callOf builds the apiCall of an operation that takes the physical ID in the named field.
+// callOf wraps an IAM SDK operation as an apiCall. The apiCall passes the resource's physical ID in the named input field, such as
+// "UserName".
 func callOf[In, Out any](operation direct.Operation[*iam.Client, In, Out, iam.Options], field string) apiCall {
 	return func(ctx context.Context, c *call, given map[string]any) (map[string]any, error) {
 		in := new(In)
@@ -32,7 +34,7 @@ func callOf[In, Out any](operation direct.Operation[*iam.Client, In, Out, iam.Op
 	}
 }
 
-// texts returns the sorted strings at a path in all pages of the response.
+// texts calls a paginated IAM list operation, and returns the strings at the given path in all pages, sorted.
 func (a apiCall) texts(ctx context.Context, c *call, path string) (all []string, err error) {
 	for page := (map[string]any{"IsTruncated": true}); page["IsTruncated"] == true; {
 		page, err = a(ctx, c, map[string]any{"Marker": page["Marker"]})
@@ -42,7 +44,8 @@ func (a apiCall) texts(ctx context.Context, c *call, path string) (all []string,
 	return all, err
 }
 
-// membership builds the update step for a list property whose items are added and removed with one API call each.
+// membership builds the update step for a list property, such as a user's Groups. It calls add for each new item and drop for each removed
+// one, passing the item in the named input field.
 func membership(property, field string, add, drop apiCall) direct.Facet[*iam.Client] {
 	with := func(a apiCall) func(context.Context, *call, string) error {
 		return func(ctx context.Context, c *call, item string) error {
@@ -92,8 +95,8 @@ func (h policyCalls) read(ctx context.Context, c *call, model map[string]any) (e
 	return h.attached.into(ctx, c, model, "ManagedPolicyArns", "AttachedPolicies/*/PolicyArn")
 }
 
-// into calls a list operation and stores the result in model[property]. It does nothing if the read does not need that property (see
-// direct.Call.Asks).
+// into calls an IAM list operation, and stores the strings at the given path of the response in model[property]. It skips the call if the
+// caller does not need that property (see direct.Call.Asks).
 func (a apiCall) into(ctx context.Context, c *call, model map[string]any, property, path string) error {
 	if !c.Asks(property) {
 		return nil
@@ -105,8 +108,9 @@ func (a apiCall) into(ctx context.Context, c *call, model map[string]any, proper
 	return err
 }
 
-// stripped builds the step that runs before a delete (Kind.Prepare). The step removes everything that the given update steps added, such as
-// policies. Items that were added outside the template remain, and block the delete.
+// stripped builds the function that prepares a user or group for deletion (Kind.Prepare). It runs the given update steps as if the template
+// had removed all their properties, which removes the policies, for example. Items that were added outside the template remain, and block
+// the delete.
 func stripped(facets []direct.Facet[*iam.Client]) func(context.Context, *call) error {
 	return func(ctx context.Context, c *call) error {
 		c.Properties = nil

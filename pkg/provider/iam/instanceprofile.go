@@ -93,8 +93,8 @@ func putRole(ctx context.Context, c *call) error {
 	return nil
 }
 
-// added reports whether adding a role failed only because the profile already has it. The read in putRole may have missed the
-// effect of an earlier call.
+// added reports whether a failed AddRoleToInstanceProfile call can count as a success, because the profile already has that role. This
+// happens if an earlier call added the role, but putRole's read did not show it yet.
 // https://docs.aws.amazon.com/IAM/latest/APIReference/API_AddRoleToInstanceProfile.html
 func added(ctx context.Context, c *call, name string, addErr error) bool {
 	var api smithy.APIError

@@ -68,7 +68,8 @@ func inlinePolicy(c *call) map[string]any {
 
 func formerPolicy(c *call) map[string]any { return map[string]any{"PolicyName": *formerName(c)} }
 
-// policyName returns the name that the policy should have. After a rename in the template, it differs from the result of formerName.
+// policyName returns the inline policy's name according to the template. If the template renames the policy, this is the new name, and
+// formerName returns the old one.
 func policyName(c *call) *string {
 	if name := direct.Text(c.Known("PolicyName")); name != "" {
 		return &name

@@ -21,19 +21,22 @@ import (
 // ErrStays is returned by Detach if the service will not remove the attachment. The provider then treats the item as detached.
 var ErrStays = errors.New("the service keeps the attachment")
 
-// checked is a Call.Note key. It records that an update has verified that none of its new attachments exists yet.
+// checked is the key under which an update remembers, between polls, that it has checked that none of its new attachments existed before
+// (see Call.Note).
 const checked = "checked"
 
-// Set describes a type whose resources are sets of attachments. C is the client of its service.
+// Set describes a resource type that only attaches existing items to a parent. For example, AWS::IAM::UserToGroupAddition attaches users to
+// a group. C is the AWS SDK client of the type's service.
 type Set[C any] struct {
 	Type string
 	// Parent is the property that identifies the resource to which the items are attached.
 	Parent string
 	// FixedParent is true if changing the parent replaces the resource.
 	FixedParent bool
-	// Items is the property that lists the items. If the items are objects, Field is the field that identifies each item.
+	// Items names the resource property that lists the items to attach, such as "Users". If the items are objects, Field names the field
+	// that identifies each one.
 	Items, Field string
-	// IgnoreCase is true if names that differ only in case are the same name.
+	// IgnoreCase is true if the service compares names case-insensitively.
 	IgnoreCase bool
 	// Errors are the service's error codes.
 	Errors direct.Errors
@@ -41,11 +44,11 @@ type Set[C any] struct {
 	ID func(c *direct.Call[C]) string
 	// List returns the items that are attached to a parent. It may limit the result to those in the items argument.
 	List func(ctx context.Context, c *direct.Call[C], parent string, items []string) ([]string, error)
-	// Attach and Detach are idempotent.
+	// Attach attaches one item to a parent, and Detach removes it again. Both must be idempotent.
 	Attach, Detach func(ctx context.Context, c *direct.Call[C], parent, item string) error
 }
 
-// link is one attachment.
+// link is one item that is attached to one parent, such as a user in a group.
 type link struct{ parent, item string }
 
 // GeneratedID returns a physical ID for a resource that has no ID in its service. The ID is the same for all attempts of one create, and
@@ -62,7 +65,7 @@ func Exists(what string) error {
 	}
 }
 
-// Kind builds the direct.Kind that provisions the type.
+// Kind builds the SDK provider definition for the resource type that s describes.
 func (s Set[C]) Kind() direct.Kind[C] {
 	k := direct.Kind[C]{
 		Type: s.Type, Identity: direct.ByName, LookFirst: true, Unmarkable: true, Deadline: 10 * time.Minute,
@@ -97,7 +100,8 @@ func (s Set[C]) find(ctx context.Context, c *direct.Call[C]) (direct.Found, erro
 	case !c.Doubt:
 		return direct.Found{}, exists(live[0])
 	}
-	// Return no properties to compare, because an interrupted create may have attached only some of the items.
+	// Return no properties, so that the resource is accepted without being compared with the template. An interrupted create may have
+	// attached only some of the items.
 	return direct.Found{ID: s.ID(c), Properties: map[string]any{}}, nil
 }
 

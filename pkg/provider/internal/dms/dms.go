@@ -23,7 +23,8 @@ type call = direct.Call[*dms.Client]
 
 const (
 	identifier = "ReplicationInstanceIdentifier"
-	// modified is a key for Call.Note. The note is set once this operation has requested a modification of the instance.
+	// modified is the key under which an operation remembers, between polls, that it has requested a modification of the instance (see
+	// Call.Note).
 	modified = "modified"
 )
 

@@ -20,8 +20,8 @@ import (
 
 type call = direct.Call[*es.Client]
 
-// change is the key under which Call.Note saves a value between the steps of an operation. The value is the ID of the configuration change
-// that this operation requested, or "unknown".
+// change is the key under which an operation remembers, between polls, the ID of the configuration change that it requested (see
+// Call.Note). The value is "unknown" if the ID is not known.
 const change = "change"
 
 // Service returns the service's resource types.

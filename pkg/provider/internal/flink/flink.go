@@ -48,7 +48,7 @@ func loggingOption() direct.Kind[*analytics.Client] {
 			if err != nil || busy(app) {
 				return direct.Usable, err
 			}
-			// The service rolls an update back if the updated application fails to start.
+			// Check that the update has taken effect. The service rolls an update back if the application then fails to start.
 			if _, live, err := lookUp(c, app); err != nil || c.Noted(option) != "" && live != stream(c) {
 				return direct.NotYet, cmp.Or(err, direct.Broken("the application has rolled back the change of its log stream"))
 			}
@@ -84,7 +84,8 @@ func busy(app *types.ApplicationDetail) bool {
 	return !slices.Contains([]types.ApplicationStatus{types.ApplicationStatusReady, types.ApplicationStatusRunning, types.ApplicationStatusRolledBack}, app.ApplicationStatus)
 }
 
-// idOf returns the physical ID of the option that has the desired log stream, or "".
+// idOf searches an application's logging options for the one that writes to the template's log stream. It returns that option's physical
+// ID, or "" if there is none.
 func idOf(c *call, options []types.CloudWatchLoggingOptionDescription) string {
 	for _, o := range options {
 		if aws.ToString(o.LogStreamARN) == stream(c) {

@@ -22,7 +22,8 @@ type call = direct.Call[*fsx.Client]
 
 const (
 	lustre = "LustreConfiguration"
-	// requested is a key for Call.Note. The note is set once this operation has requested an update.
+	// requested is the key under which an operation remembers, between polls, that it has requested an update of the file system (see
+	// Call.Note).
 	requested = "requested"
 )
 
@@ -173,7 +174,7 @@ func put(ctx context.Context, c *call, name string) error {
 		value = lustreChanges(c)
 	}
 	if name == "FileSystemTypeVersion" && c.Undoing {
-		return nil // Lustre can't be downgraded.
+		return nil // Lustre can't be downgraded, so a rollback keeps the newer version.
 	}
 	// Storage can't shrink, so a rollback keeps the larger size.
 	size, _ := strconv.Atoi(c.Text("StorageCapacity"))
