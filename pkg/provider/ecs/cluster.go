@@ -20,7 +20,7 @@ func cluster() mapped.Kind {
 	}
 	providers := []string{"CapacityProviders", "DefaultCapacityProviderStrategy"}
 	r.Reading = func(ctx context.Context, c *mapped.Call, described mapped.Doc) error {
-		// Report the capacity providers only if the template or the caller asks for them. Otherwise a separate
+		// Report the capacity providers only if the template or the state has them, or the caller asks for them. Otherwise a separate
 		// AWS::ECS::ClusterCapacityProviderAssociations resource may be managing them.
 		if !mapped.Wanted(c, strings.Join(providers, " ")) {
 			described["capacityProviders"] = nil
