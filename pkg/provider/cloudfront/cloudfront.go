@@ -12,7 +12,7 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/provider/direct"
 )
 
-// Service returns the service's resource types.
+// Service returns the providers for the CloudFront resource types.
 func Service() direct.Set {
 	return direct.NewService("cloudfront", cloudfront.NewFromConfig, errorKinds, distribution(), originAccessControl(), originAccessIdentity(), cachePolicy(), function())
 }
@@ -32,8 +32,9 @@ var errorKinds = direct.Codes(map[provider.Kind]string{
 	provider.KindDependencyViolation: "OriginAccessControlInUse CachePolicyInUse FunctionInUse CloudFrontOriginAccessIdentityInUse",
 	provider.KindConflict:            "PreconditionFailed InvalidIfMatchVersion DistributionNotDisabled",
 	provider.KindInvalid:             "InvalidArgument IllegalUpdate InconsistentQuantities InvalidViewerCertificate",
-	// DistributionAlreadyExists means that the CallerReference was used before. Each attempt has its own CallerReference, so this attempt
-	// must have created the distribution. KindUnavailable makes the provider look the distribution up, as it does after a lost response.
+	// DistributionAlreadyExists means that the CallerReference was used before. Each attempt to create a distribution has its own
+	// CallerReference, so an earlier request of this attempt must have succeeded. Treating the error as KindUnavailable makes the provider
+	// look the distribution up, as it does after a lost response.
 	provider.KindUnavailable: "DistributionAlreadyExists",
 })
 

@@ -17,7 +17,8 @@ func submit[In, Out any](ctx context.Context, call func(context.Context, *In, ..
 	return direct.Submit(ctx, call, in, values, nil)
 }
 
-// counted converts the lists in a template's value to Items and Quantity, where the SDK type t requires that.
+// counted converts each list in a template's value to CloudFront's form, an object with Items and Quantity. It does so only where the SDK's
+// Go type t has that form.
 func counted(v any, t reflect.Type) any {
 	if t.Kind() == reflect.Pointer {
 		t = t.Elem()
@@ -57,10 +58,10 @@ func counted(v any, t reflect.Type) any {
 	return out
 }
 
-// countedInTemplates contains the names of the lists that are objects with Items and Quantity in templates as well as in the API.
+// countedInTemplates names the lists that a template already writes in the form of CloudFront's API: an object with Items and Quantity.
 var countedInTemplates = []string{"OriginGroups", "Members", "StatusCodes", "GeoRestriction"}
 
-// uncounted converts a response to JSON values, with plain lists instead of Items and Quantity.
+// uncounted converts a CloudFront response to JSON values. Each object with Items and Quantity becomes a plain list.
 func uncounted(response any) map[string]any {
 	tree := direct.Tree(response)
 	uncount(tree)

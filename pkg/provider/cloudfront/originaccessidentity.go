@@ -10,7 +10,7 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/provider/direct"
 )
 
-// originAccessIdentity returns the provider for origin access identities. The CallerReference is a hash that identifies the operation
+// originAccessIdentity returns the provider for origin access identities. It sets the CallerReference to a hash that identifies this create
 // (Call.Mark). If the create is retried, CloudFront returns the existing identity with that CallerReference.
 // https://docs.aws.amazon.com/cloudfront/latest/APIReference/API_CloudFrontOriginAccessIdentityConfig.html
 func originAccessIdentity() kind {

@@ -16,7 +16,7 @@ import (
 
 type call = direct.Call[*cloudwatch.Client]
 
-// Service returns the service's resource types.
+// Service returns the providers for the CloudWatch resource types.
 func Service() direct.Set {
 	return direct.Service[*cloudwatch.Client]{
 		Name:   "monitoring",

@@ -16,10 +16,11 @@ type (
 	doc  = mapped.Doc
 )
 
-// Service returns the service's resource types.
+// Service returns the providers for the CodeBuild resource types.
 func Service() direct.Set {
 	return mapped.Service("codebuild", []mapped.Refusal{
-		// this error means that the project's service role was denied access, not the caller
+		// This error means that the project's service role was denied access, and not the caller. A new role may still be propagating in
+		// IAM.
 		{Code: "InvalidInputException", Saying: "not authorized to perform", Is: provider.KindPropagation},
 		{Code: "InvalidInputException", Is: provider.KindInvalid},
 	}, project())
@@ -49,6 +50,7 @@ func project() mapped.Kind {
 		r.Patch("UpdateProject", "Artifacts AutoRetryLimit BadgeEnabled BuildBatchConfig Cache ConcurrentBuildLimit Description EncryptionKey Environment "+
 			"FileSystemLocations LogsConfig QueuedTimeoutInMinutes SecondaryArtifacts SecondarySourceVersions SecondarySources ServiceRole Source "+
 			"SourceVersion TimeoutInMinutes VpcConfig",
+			// These values are sent for the properties that are removed from the template.
 			// https://docs.aws.amazon.com/codebuild/latest/APIReference/API_UpdateProject.html
 			doc{
 				"AutoRetryLimit": 0, "BadgeEnabled": false, "BuildBatchConfig": doc{}, "Cache": doc{"Type": "NO_CACHE"}, "ConcurrentBuildLimit": -1,

@@ -29,8 +29,8 @@ func client() mapped.Kind {
 		},
 		Reading: func(_ context.Context, c *call, described doc) error {
 			described["GenerateSecret"] = mapped.Text(described, "ClientSecret") != ""
-			// Mask the secret, unless this read is part of a create or an update. The engine itself redacts the results of those two operations,
-			// but not the results of other reads.
+			// Mask the secret, unless this read is part of a create or an update. Slipway itself redacts the results of those two
+			// operations, but not the results of other reads.
 			if described["GenerateSecret"] == true && len(c.Properties) == 0 {
 				described["ClientSecret"] = secret.Mask
 			}
@@ -51,9 +51,9 @@ func client() mapped.Kind {
 // was not created by this operation.
 const maxClientAge = 20 * time.Minute
 
-// findClient looks for a user pool client that an earlier create request of this operation created. Client names are not unique, and a
-// client has no tags or description that could identify the operation. If this operation generated the name, the name alone is enough. With
-// a custom name, the client must also be recent and have the desired properties. An older match is a different resource, perhaps the client
+// findClient looks for a user pool client that was created by an earlier request whose response was lost. Client names are not unique, and
+// a client has no tags or description that could identify the request. If Slipway generated the name, a matching name is enough. With a
+// custom name, the client must also be recent and have the desired properties. An older match is a different resource, perhaps the client
 // that is being replaced.
 func findClient(ctx context.Context, r *mapped.Resource, c call) (direct.Found, error) {
 	items, err := r.Listed(ctx, &c)

@@ -16,7 +16,7 @@ type (
 	doc  = mapped.Doc
 )
 
-// Service returns the service's resource types.
+// Service returns the providers for the resource types of Cognito user pools.
 func Service() direct.Set {
 	return mapped.Service("cognito-idp", errorRules, userPool(), client(), domain())
 }

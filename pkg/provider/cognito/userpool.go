@@ -11,7 +11,7 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/provider/internal/mapped"
 )
 
-// factors are the properties that only SetUserPoolMfaConfig takes.
+// factors lists the properties that configure MFA factors. Only SetUserPoolMfaConfig accepts them.
 const factors = "EnabledMfas EmailAuthenticationMessage EmailAuthenticationSubject WebAuthnFactorConfiguration WebAuthnRelyingPartyID WebAuthnUserVerification"
 
 type pool struct{ *mapped.Resource }
@@ -53,8 +53,9 @@ func userPool() mapped.Kind {
 	)
 }
 
-// sending adds to an UpdateUserPool request the settings that other API calls manage. UpdateUserPool would reset those settings if they
-// were omitted. https://docs.aws.amazon.com/cognito-user-identity-pools/latest/APIReference/API_UpdateUserPool.html
+// sending completes an UpdateUserPool request before it is sent. It adds the settings that the provider changes with other API calls.
+// UpdateUserPool would reset those settings if they were omitted.
+// https://docs.aws.amazon.com/cognito-user-identity-pools/latest/APIReference/API_UpdateUserPool.html
 func (r pool) sending(ctx context.Context, c *call, in doc) error {
 	mapped.Move(in, "Name", "PoolName")
 	if mapped.Creating(c) {

@@ -10,7 +10,7 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/provider/internal/mapped"
 )
 
-// Service returns the service's resource types.
+// Service returns the providers for the resource types of Cognito identity pools.
 func Service() direct.Set {
 	return mapped.Service("cognito-identity", []mapped.Refusal{
 		{Code: "InternalErrorException", Is: provider.KindUnavailable},

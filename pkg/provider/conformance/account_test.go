@@ -37,7 +37,7 @@ func TestOnAnAccount(t *testing.T) {
 	}
 	var all []realaccount.Case
 	for _, c := range cases {
-		// Each check creates one resource, and two of the checks also create a second resource.
+		// Rounds is how many resources the test creates. Each check in lifeCycle creates one, and two of those checks create a second one.
 		one := realaccount.Case{Name: c.Name, Types: []string{c.Type}, Rounds: len(lifeCycle) + 2}
 		for _, n := range c.Needs {
 			one.Types = append(one.Types, n.Type)

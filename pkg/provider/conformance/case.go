@@ -17,8 +17,8 @@ import (
 //go:embed testdata/*.json
 var files embed.FS
 
-// Case describes the test of one resource. Property values may refer to the resource's dependencies, as in {"Ref": "Key"} and
-// {"Fn::GetAtt": ["Key", "Arn"]}. They may also refer to the account and region, as in {"Fn::Sub":
+// Case is a test case, which describes how to test the provider of one resource. Property values may refer to the resource's dependencies,
+// as in {"Ref": "Key"} and {"Fn::GetAtt": ["Key", "Arn"]}. They may also refer to the account and region, as in {"Fn::Sub":
 // "arn:aws:sqs:${AWS::Region}:${AWS::AccountId}:q"}.
 type Case struct {
 	// Name is the file's name without ".json".
@@ -26,7 +26,7 @@ type Case struct {
 	Type string `json:"type"`
 	// Needs are the resources to create, in order, before the case runs. They are deleted afterward.
 	Needs []Need `json:"needs"`
-	// Properties are the properties of the create.
+	// Properties are the properties with which the test creates the resource.
 	Properties map[string]any `json:"properties"`
 	// Named is true if the properties include a name that must be unique.
 	Named bool `json:"named"`
@@ -37,8 +37,8 @@ type Case struct {
 	Heals bool `json:"heals"`
 	// Stays is true if the resource can still be read after its deletion, because it is a setting of another resource.
 	Stays bool `json:"stays"`
-	// Once is set for a type whose create can't be retried, because its response has a secret that can't be read later. The value is a
-	// regular expression that matches the resource's physical ID.
+	// Once is set for a resource type whose create can't be retried, because the response contains a secret that can't be read later. The
+	// value of Once is a regular expression that matches the resource's physical ID.
 	Once string `json:"once"`
 	// Replace holds alternative values for properties whose change causes a replacement.
 	Replace map[string]any `json:"replace"`
@@ -51,30 +51,32 @@ type Case struct {
 	Faults string `json:"faults"`
 	// Removed has the expected live value of each optional property after its removal from the template. Null means that it is absent.
 	Removed map[string]any `json:"removed"`
-	// Unread lists properties that the service does not return.
+	// Unread lists the properties that the service does not return when the resource is read.
 	Unread []string `json:"unread"`
 	// Attributes lists the dotted names of the attributes that must have a value after the create.
 	Attributes []string `json:"attributes"`
-	// Unlike lists the values whose format in every emulator differs from their format in AWS and in Slipway's simulated AWS. Each key is an
-	// attribute name, or "id" for the physical ID, and each value is an explanation. The test fails if a listed value does not differ.
+	// Unlike lists the attributes to which every emulator gives a different format than AWS and Slipway's simulated AWS do. Each key is an
+	// attribute name, or "id" for the physical ID. Each value explains the difference. The test fails if a listed attribute does not
+	// differ.
 	Unlike map[string]string `json:"unlike"`
 	// Creates is the name of the create API call, if repeating that call would create a second resource. It is "" if the call is idempotent.
 	Creates string `json:"creates"`
-	// Calls is how many calls each step may make.
+	// Calls limits how many API calls the provider may make for each operation, such as a create.
 	Calls Calls `json:"calls"`
 	// Differs lists the checks that fail because an emulator differs from AWS. Such a check still runs, and must fail with the recorded
 	// error. An entry therefore can't hide another failure, and has to be removed once the emulator is fixed.
 	Differs []Difference `json:"differs"`
 }
 
-// Need is a resource that a case refers to.
+// Need is a resource that must exist before the tested resource can be created, because the test case refers to it.
 type Need struct {
 	ID         string         `json:"id"`
 	Type       string         `json:"type"`
 	Properties map[string]any `json:"properties"`
 }
 
-// Calls has the maximum number of API calls per step, including those that read the resource back.
+// Calls has the maximum number of API calls that a provider may make for each operation, such as a create. The calls that read the resource
+// afterwards count too.
 type Calls struct {
 	Create int `json:"create"`
 	// Update is the limit for an update of any single property.
@@ -82,23 +84,23 @@ type Calls struct {
 	Delete int `json:"delete"`
 }
 
-// Difference is a check that an emulator can't pass.
+// Difference records that an emulator can't pass one of the conformance checks, because it behaves differently from AWS.
 type Difference struct {
 	Emulator string `json:"emulator"`
 	// Check says which check the emulator can't pass, such as "create". The special value "faults" means all of the case's fault injection
 	// tests, which then run on another emulator. If Call is set, Check is instead the name of one injected fault, such as "throttled" (see
 	// faultColumns).
 	Check string `json:"check"`
-	// Call is an API call to exclude from fault injection. The check runs first with the call included, and must fail. It then runs again with
-	// the call excluded.
+	// Call names an API call for which the emulator can't handle the injected fault. The check first injects the fault into that call too,
+	// and must fail. It then runs again without injecting into that call.
 	Call string `json:"call,omitempty"`
-	// Properties lists the affected properties or attributes. The check runs first with them, and must fail. It then runs again without them.
-	// An empty list means that the whole check is affected.
+	// Properties lists the properties or attributes that the emulator gets wrong. The check first runs with them, and must fail. It then
+	// runs again without them. An empty list means that the emulator can't pass the check at all.
 	Properties []string `json:"properties"`
 	Because    string   `json:"because"`
 }
 
-// less returns the case without the properties that an emulator gets wrong.
+// less returns a copy of the test case without the named properties. It is used to leave out the properties that an emulator gets wrong.
 func (c Case) less(names []string) Case {
 	for _, part := range []*map[string]any{&c.Properties, &c.Change, &c.Removed} {
 		*part = maps.Clone(*part)
@@ -135,7 +137,7 @@ func Cases() ([]Case, error) {
 	return out, nil
 }
 
-// resolve replaces references with their values.
+// resolve replaces the references in a test case's property value, such as Ref and Fn::GetAtt, with the values that refs returns.
 func resolve(v any, refs func(id, attribute string) (any, error)) (any, error) {
 	switch v := v.(type) {
 	case map[string]any:

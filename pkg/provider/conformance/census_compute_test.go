@@ -23,8 +23,9 @@ import (
 	"github.com/aws/aws-sdk-go-v2/service/route53"
 )
 
-// undeletedIDs returns a function that extracts the IDs from a list response, and skips those whose state is "deleted" or
-// "DELETE_COMPLETE". The arguments are the paths of the IDs and of the states in the response. Pass the result to the function chosen.
+// undeletedIDs returns a function that extracts the resource IDs from a list response. That function skips the resources whose status is
+// "deleted" or "DELETE_COMPLETE". The arguments are the paths of the IDs and of the statuses in the response. The result is meant as the
+// ids argument of chosen().
 func undeletedIDs[Out any](ids, states string) func(*Out) []string {
 	return func(out *Out) (alive []string) {
 		state := textsAt(out, states)

@@ -14,9 +14,9 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/provider/direct"
 )
 
-// documents returns a counter that lists resources with an API call that uses a JSON protocol. Each trailing argument has the form
-// "field=X" and sets an input field. If the test case has a property named X, the field gets that property's value. Otherwise it gets the
-// literal X.
+// documents returns a counter that lists resources with an API call that uses a JSON protocol. Each trailing argument sets one input field
+// of that call. For example, "restApiId=RestApiId" sets the field restApiId to the test case's property RestApiId. If the test case has no
+// such property, the text after "=" is used as the value.
 func documents(service, operation, path string, given ...string) resourceCounter {
 	return resourceCounter{by: operation, list: func(ctx context.Context, cfg aws.Config, l *life) (map[string]bool, error) {
 		in := jsonapi.Doc{}
@@ -33,7 +33,7 @@ func documents(service, operation, path string, given ...string) resourceCounter
 	}}
 }
 
-// mappedTypes returns the resource counters for the types that are implemented with the "mapped" package.
+// mappedTypes returns the resource counters for the resource types whose providers are built with package mapped.
 func mappedTypes() map[string]resourceCounter {
 	const rest, graph, ids = "restApiId=RestApiId", "apiId=ApiId", "item/*/id"
 	return map[string]resourceCounter{

@@ -40,11 +40,11 @@ type resourceCounter struct {
 	list func(ctx context.Context, cfg aws.Config, l *life) (map[string]bool, error)
 }
 
-// dial creates the client of a service.
+// dial is the type of the SDK functions that create a service's client, such as sns.NewFromConfig.
 type dial[C, O any] = func(aws.Config, ...func(*O)) C
 
-// chosen builds a resource counter from one API call. It does not paginate, because the emulator holds few resources other than this
-// test's. The ids function extracts the IDs to count from the response.
+// chosen returns a counter that lists the resources of one type with a single API call. The argument ids extracts the resources' IDs from
+// the response. The counter does not paginate, because the emulator holds few resources other than this test's.
 func chosen[C, In, Out, O any](by string, client dial[C, O], list direct.Operation[C, In, Out, O], ids func(*Out) []string, prepare ...func(*life, *In)) resourceCounter {
 	return resourceCounter{by: by, list: func(ctx context.Context, cfg aws.Config, l *life) (map[string]bool, error) {
 		in := new(In)
@@ -63,14 +63,15 @@ func chosen[C, In, Out, O any](by string, client dial[C, O], list direct.Operati
 	}}
 }
 
-// listed is like chosen(), but takes the IDs from a path in the response, such as "Roles/*/Arn".
+// listed returns a counter that lists the resources of one type with a single API call. It takes their IDs from a path in the response,
+// such as "Roles/*/Arn".
 func listed[C, In, Out, O any](by string, client dial[C, O], list direct.Operation[C, In, Out, O], path string, prepare ...func(*life, *In)) resourceCounter {
 	return chosen(by, client, list, func(out *Out) []string { return textsAt(out, path) }, prepare...)
 }
 
-// within returns a counter for child resources, such as the policy of a topic. The parents are the test case's dependencies of the type
-// typeName. The counter makes one call per parent, and passes the parent's ID in the named input field. A NotFound error counts as an empty
-// list.
+// within returns a counter for resources that belong to a parent resource, such as the policy of a topic. The parents are those
+// dependencies of the test case that have the resource type typeName. The counter makes one API call for each parent, and puts the parent's
+// ID in the input field that the argument field names. A NotFound error counts as an empty list.
 func within[C, In, Out, O any](by, typeName string, client dial[C, O], list direct.Operation[C, In, Out, O], field, path string, prepare ...func(*In)) resourceCounter {
 	return resourceCounter{by: by, list: func(ctx context.Context, cfg aws.Config, l *life) (map[string]bool, error) {
 		all := map[string]bool{}
@@ -147,7 +148,7 @@ func textsAt(answer any, path string) []string {
 	return texts
 }
 
-// census returns a resource counter for every type.
+// census maps each resource type to a counter, which lists the resources of that type in the emulator.
 func census() map[string]resourceCounter {
 	all := network()
 	maps.Copy(all, mappedTypes())
@@ -157,7 +158,7 @@ func census() map[string]resourceCounter {
 	return all
 }
 
-// others returns the resource counters for the remaining types.
+// others returns the resource counters for the resource types that no other file of this test covers, such as queues, topics and roles.
 func others() map[string]resourceCounter {
 	const queue, topic, role, bucket, function, api = "AWS::SQS::Queue", "AWS::SNS::Topic", "AWS::IAM::Role", "AWS::S3::Bucket", "AWS::Lambda::Function", "AWS::ApiGatewayV2::Api"
 	alarms := func(cfg aws.Config, _ ...func(*cloudwatch.Options)) *cloudwatch.Client {
@@ -172,8 +173,8 @@ func others() map[string]resourceCounter {
 		topic: listed("ListTopics", sns.NewFromConfig, (*sns.Client).ListTopics, "Topics/*/TopicArn"),
 		"AWS::SNS::Subscription": within("ListSubscriptionsByTopic", topic, sns.NewFromConfig, (*sns.Client).ListSubscriptionsByTopic, "TopicArn",
 			"Subscriptions/*/SubscriptionArn"),
-		// Every topic has a policy, and the default one has this ID.
-		// https://docs.aws.amazon.com/sns/latest/dg/sns-access-policy-use-cases.html
+		// Every SNS topic has a policy, even without an AWS::SNS::TopicPolicy. Don't count that default policy, which has the ID
+		// "__default_policy_ID". https://docs.aws.amazon.com/sns/latest/dg/sns-access-policy-use-cases.html
 		"AWS::SNS::TopicPolicy": within("GetTopicAttributes of the topic", topic, sns.NewFromConfig, (*sns.Client).GetTopicAttributes, "TopicArn", "Attributes/Policy").
 			without("__default_policy_ID"),
 		role: listed("ListRoles", iam.NewFromConfig, (*iam.Client).ListRoles, "Roles/*/Arn"),

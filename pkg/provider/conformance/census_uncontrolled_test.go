@@ -56,9 +56,9 @@ func withoutCloudControl() map[string]resourceCounter {
 	}
 }
 
-// groupsOf returns a counter for a type whose one resource appears in AWS as n separate items. The counter considers only the items added
-// since its first listing. Exactly n new items count as one resource. Any other nonzero number counts as two resources, which makes the
-// fault injection test fail.
+// groupsOf returns a counter for a resource type where AWS lists one template resource as n separate items. The counter looks only at the
+// items that were added since its first listing. If there are exactly n, it reports one resource. If there are more or fewer, but not zero,
+// it reports two resources, so that the fault injection test fails.
 func groupsOf(n int, items resourceCounter) resourceCounter {
 	first := map[*life]map[string]bool{}
 	return resourceCounter{by: items.by, list: func(ctx context.Context, cfg aws.Config, l *life) (map[string]bool, error) {
@@ -83,7 +83,8 @@ func groupsOf(n int, items resourceCounter) resourceCounter {
 	}}
 }
 
-// plainFlink creates the Flink applications that the logging option cases depend on. The applications are discarded with the emulator.
+// plainFlink creates the Flink applications that the test cases for CloudWatch logging options depend on. It does not delete the
+// applications, because they are discarded with the emulator.
 func plainFlink(t *testing.T, cfg aws.Config) map[string]createFunc {
 	return map[string]createFunc{"AWS::KinesisAnalyticsV2::Application": func(properties map[string]any) (string, func() error, error) {
 		_, err := direct.Submit(t.Context(), flink.NewFromConfig(cfg).CreateApplication, &flink.CreateApplicationInput{}, properties, nil)

@@ -93,7 +93,8 @@ func (l *life) checkRetriedCreate() error {
 	return l.remove(r)
 }
 
-// checkSecondCreate checks that another operation's create either creates a second resource or fails because the name is taken.
+// checkSecondCreate creates the same resource again, as an unrelated operation would. That must either create a second resource, or fail
+// because the name is taken.
 func (l *life) checkSecondCreate() error {
 	r, err := l.createResource(l.request(l.c.Type, "Resource", l.c.Properties))
 	if err != nil {
@@ -191,7 +192,8 @@ func (l *life) checkRemove() error {
 		kept := provider.KeptWhenRemoved(l.c.Type, name, full[name])
 		known := less
 		if kept {
-			known = full // Include the removed property in the request, because the read might skip it otherwise.
+			// Keep the removed property in the read request. A provider may skip reading a property that the request does not mention.
+			known = full
 		}
 		live, err := l.read(r.id, known)
 		if err != nil {
@@ -248,7 +250,8 @@ func (l *life) checkDelete() error {
 	return l.remove(r)
 }
 
-// fault returns the error to inject into a call, and whether the service still receives the request.
+// fault is a function that simulates a failed API call. It returns the error that the caller gets, and whether the request still reaches
+// the service.
 type fault func() (answer error, sent bool)
 
 func responseLost() (error, bool) { return errors.New("connection reset by peer"), true }
@@ -330,8 +333,8 @@ func (l *life) eachCall(f fault) error {
 	return nil
 }
 
-// nilFault returns the fault injector f, disabled. It sets *hit, which tells f that its fault has already been injected. The caller can
-// enable f again by clearing *hit.
+// nilFault disables the fault injector f and returns it. f injects its fault only while *hit is false, so nilFault sets *hit to true. The
+// caller can enable f again by setting *hit to false.
 func nilFault(f func(int, string) (error, bool), hit *bool) func(int, string) (error, bool) {
 	*hit = true
 	return f

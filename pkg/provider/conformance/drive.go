@@ -18,7 +18,7 @@ const (
 	deleting action = "delete"
 )
 
-// tries maps each error kind to the number of failures after which the engine gives up on an operation (see the retry schedules in
+// tries says how many times an operation may fail with each kind of error before a real deploy gives up (see the retry schedules in
 // pkg/run).
 var tries = map[provider.Kind]int{
 	provider.KindThrottled: 12, provider.KindUnavailable: 5, provider.KindConflict: 5,
@@ -28,7 +28,8 @@ var tries = map[provider.Kind]int{
 const (
 	// inUseTries is the maximum number of attempts to delete a resource that is still in use.
 	inUseTries = 9
-	// maxUnknownOutcomes is the engine's limit on consecutive calls with an unknown outcome (pkg/run).
+	// maxUnknownOutcomes is how many calls in a row may end with an unknown outcome, such as a timeout. A real deploy has the same limit
+	// (see pkg/run).
 	maxUnknownOutcomes = 20
 )
 
@@ -74,7 +75,7 @@ func (l *life) drive(do action, req provider.Request) (provider.Progress, error)
 	}
 }
 
-// once runs one attempt to completion.
+// once makes a single attempt at a create, update or delete, and runs that attempt to completion.
 func (l *life) once(do action, req provider.Request, repeat *bool) (p provider.Progress, err error) {
 	unknownOutcomes := 0
 	for calls := 0; calls < 500; calls++ {

@@ -28,7 +28,7 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/provider/services"
 )
 
-// lifeCycle lists the checks that run for every case, even when the other checks run only for a sample of the cases.
+// lifeCycle names the basic checks, which run for every test case. The remaining checks may run for only a sample of the test cases.
 var lifeCycle = []string{"create", "change", "remove", "delete"}
 
 // TestMatrix runs the checks of every case against the emulator, and compares the results with the recorded results. The fault injection
@@ -81,9 +81,9 @@ func TestMatrix(t *testing.T) {
 	}
 }
 
-// run runs a check and returns the text to record as its result. If the case says that the emulator differs from AWS, the check must fail.
-// It is then run again without the affected properties. The returned text includes the error of the first failure, so a different error
-// shows up as a changed result.
+// run runs one conformance check and returns the text to record as its result. If the test case says that the emulator differs from AWS,
+// the check must fail. run then repeats it without the affected properties. The returned text includes the error of the first failure, so
+// that a different error shows up as a changed result.
 func run(t *testing.T, c Case, k check, emulator string) string {
 	missing, err := attempt(t, c, k)
 	because := ""
@@ -143,7 +143,8 @@ func once(t *testing.T, c Case, k check) (missing string, broken bool, err error
 		l.wire.Reset()
 		err = k.run(l)
 	} else if operation := new(smithy.OperationError); errors.As(err, &operation) && unimplemented(err) {
-		return operation.OperationName, l.broken, err // The emulator lacks a call that is needed to create one of the case's dependencies.
+		// The emulator does not implement an API call that is needed to create a resource that the test case depends on.
+		return operation.OperationName, l.broken, err
 	}
 	l.wire.Lose = nil
 	missing = missingCall(l.wire.Calls())

@@ -5,16 +5,18 @@ import (
 	"strings"
 )
 
-// exemption says why some types can't obey one of the provider rules in laws.go. docs/resource-types.md lists all exemptions.
+// exemption says why some resource types can't obey one of the rules for providers that laws.go defines. docs/resource-types.md lists all
+// exemptions.
 type exemption struct {
 	law law
-	// types is a space-separated list of type names, without the "AWS::" prefix. The field "subjects" is a space-separated list of the
-	// properties or API operations that may break the rule (see violation.subject).
+	// types lists the exempt resource types, separated by spaces and without the "AWS::" prefix. The field "subjects" lists the properties
+	// or API operations that may break the provider rule, also separated by spaces (see violation.subject).
 	types, subjects string
 	reason          string
 }
 
-// everything is the wildcard for exemption.subjects. It exempts all of a type's properties and API operations from a rule.
+// everything is a wildcard for the field exemption.subjects. It exempts all properties and API operations of a resource type from one of
+// the rules that providers must obey.
 const everything = "*"
 
 func exempt(l law, typeName, subject string) bool {

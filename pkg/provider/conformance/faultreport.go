@@ -30,7 +30,7 @@ var faultColumns = []faultColumn{
 	{"half answer", faultproxy.Cut, faultproxy.None, "the call has its effect, and the connection is closed in the middle of the answer"},
 }
 
-// faultResults are the results of a case's last fault injection run.
+// faultResults are the recorded results of the last fault injection test of one test case.
 type faultResults struct {
 	Type     string `json:"type"`
 	Emulator string `json:"emulator"`
@@ -49,15 +49,15 @@ type faultCell struct {
 	Delete int `json:"delete"`
 	// Result is "pass" or a description of the failure.
 	Result string `json:"result"`
-	// Expected is set if the test case excludes an API call from this fault (Difference.Call). It is the error that the check returns when
-	// that call is not excluded.
+	// Expected is set if the test case exempts an API call from this fault (Difference.Call). It holds the error with which the check fails
+	// if the fault is injected into that call anyway.
 	Expected string `json:"expected,omitempty"`
 }
 
 func (c faultCell) calls() int { return c.Create + c.Update + c.Delete }
 
-// agrees reports whether two runs have the same results. It ignores the exact numbers of calls, because a slower emulator is polled more
-// often. TestMatrix checks the numbers of calls separately.
+// agrees reports whether two executions of the fault injection tests had the same results. It ignores the exact numbers of API calls,
+// because a slower emulator is polled more often. TestMatrix checks the numbers of calls separately.
 func (r faultResults) agrees(with faultResults) bool {
 	if r.Type != with.Type || r.Emulator != with.Emulator || r.Listed != with.Listed || !slices.Equal(r.Without, with.Without) || len(r.Cells) != len(with.Cells) {
 		return false
@@ -129,7 +129,7 @@ func (c Case) excludedCall(emulator, column string) (call, because string) {
 	return "", ""
 }
 
-// faultsCheck is the value of Difference.Check that excludes an emulator from all of a case's fault injection tests.
+// faultsCheck is a special value of Difference.Check. It means that an emulator can't run any of the fault injection tests of a test case.
 const faultsCheck = "faults"
 
 // faultReport renders the recorded fault injection results.

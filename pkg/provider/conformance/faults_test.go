@@ -152,8 +152,8 @@ func proxyConfig(t *testing.T, proxy *faultproxy.Proxy) aws.Config {
 	return cfg
 }
 
-// everyCall injects a fault into each API call of a create, an update and a delete, one call at a time. It injects nothing into the API
-// operation named by "spared".
+// everyCall injects the fault f into each API call of a create, an update and a delete, one call at a time. It makes an exception for calls
+// to the API operation that the argument spared names.
 func (l *life) everyCall(t *testing.T, proxy *faultproxy.Proxy, f faultColumn, spared string, list func() (map[string]bool, error)) (cell faultCell, err error) {
 	t.Helper()
 	cell.Result = pass
@@ -276,7 +276,7 @@ func (l *life) checkGone(r createdResource) error {
 	return nil
 }
 
-// counted checks that the expected number of resources has been added since an earlier listing.
+// counted checks that exactly want resources have been added since the listing in the argument before.
 func (l *life) counted(want int, before map[string]bool, list func() (map[string]bool, error)) error {
 	now, err := list()
 	if err != nil {
