@@ -270,7 +270,7 @@ func (s *writer) try(ctx context.Context, w *write) (etag string, err error) {
 		return etag, err
 	}
 	if w.kind == Note || w.kind == Last {
-		// The write is treated as successful, because an object of this kind needs no overwriting if it already exists.
+		// The write's condition failed because the object is already stored. Treat that as success.
 		return "", nil
 	}
 	// The conflict may be with an earlier attempt of this write whose response was lost.
@@ -313,7 +313,7 @@ func (s *writer) recordResult(w *write, etag string, err error) {
 			delete(s.owned, w.key)
 		}
 	case err != nil && (w.kind == Own || w.kind == Note):
-		// Ignore the failed write. Readers can do without objects of these two kinds, so the run can continue.
+		// Ignore the failed write. Readers can do without objects of the kinds Own and Note, so the run can continue.
 	case err != nil:
 		first = !s.takenOver[w.run]
 		s.takenOver[w.run] = true

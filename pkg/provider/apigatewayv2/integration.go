@@ -116,6 +116,7 @@ func putIntegration(ctx context.Context, c *call) error {
 	properties := changed(c, integrationProperties)
 	properties["IntegrationType"] = c.Properties["IntegrationType"] // Always send the type, because the service validates the other fields against it.
 	if c.Removed("TimeoutInMillis") {
+		// The timeout was removed from the template, so restore the default.
 		// https://docs.aws.amazon.com/apigatewayv2/latest/api-reference/apis-apiid-integrations.html
 		properties["TimeoutInMillis"] = 30000
 		out, err := c.Client.GetApi(ctx, &apigatewayv2.GetApiInput{ApiId: apiID(c)})

@@ -22,8 +22,8 @@ type PatchOperation struct {
 }
 
 // Patch returns the JSON Patch from the previously sent properties to the desired properties, or nil if there is nothing to change. Both
-// sets of properties are coerced. The live argument is the model that Cloud Control reads and applies the patch to. If live is nil, Patch
-// uses the readable part of the previous properties instead.
+// sets of properties are converted to the schema's JSON types (see Coerce). The live argument is the live model: the properties that Cloud
+// Control reads and applies the patch to. If live is nil, Patch uses the readable part of the previous properties instead.
 //
 //   - If the live model has an object, the object is patched field by field, so that it keeps the fields that AWS has added. Lists and
 //     free-form JSON, such as policies, are replaced as a whole.
