@@ -116,7 +116,7 @@ var refinements = []refinement{
 		advice: "turn the protection off in the template and deploy that, or by hand, then repeat the command",
 	},
 	{
-		// The handlers of some types report their service's throttling as a general failure.
+		// Some of Cloud Control's resource handlers report throttling by their service as a general failure.
 		to: KindThrottled, from: unspecificKinds,
 		phrases: []string{"Rate exceeded (Service:", "Too Many Requests (Service:"},
 	},

@@ -26,8 +26,8 @@ type Registry struct {
 	Provisionable func(typeName string) bool
 	// CloudFormation deploys a resource in a dedicated CloudFormation stack, when For is called with RouteCloudFormation. It may be nil.
 	CloudFormation Provider
-	// Unhandled filters a list of properties down to those that the type's SDK provider can't set. Nil means that the provider can set them
-	// all.
+	// Unhandled returns those of the given properties that Slipway's own code for the resource type (its SDK provider) can't set. If
+	// Unhandled is nil, every property is assumed to be supported.
 	Unhandled func(typeName string, properties []string) []string
 	// Identifier returns the ID by which Cloud Control knows a resource that an SDK provider manages, or "" if the ID can't be derived from
 	// the request. Cloud Control needs that ID to take over an update. If Identifier is nil, Cloud Control can take over only the types

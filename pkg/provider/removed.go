@@ -15,7 +15,7 @@ import (
 // property's value before the removal. docs/resource-types.md lists these properties with their sources.
 func KeptWhenRemoved(typeName, property string, value any) bool {
 	if typeName == "AWS::EFS::FileSystem" && value == "provisioned" {
-		return false // CloudFormation switches a file system with provisioned throughput to bursting.
+		return false // This value is not kept: CloudFormation switches the file system's throughput mode from provisioned to bursting.
 	}
 	return resourcetype.Of(typeName).Kept(property)
 }
@@ -84,9 +84,9 @@ func removedAttributes(property string, old, desired map[string]any) iter.Seq2[s
 	}
 }
 
-// removedAt returns the values at a dotted path that are in `old` but not in `desired`. It ignores a value whose parent object was removed
-// too. A * in the path matches every item of a list or map. The result maps each value's actual path to the value, with the item's index or
-// key in place of the *.
+// removedAt returns the values at a dotted path that are in old but not in desired. It ignores a value whose parent object was removed too.
+// A * in the path matches every item of a list or map. The result is keyed by each value's actual path. For example, "A.*.B" may yield the
+// key "A.0.B".
 func removedAt(old, desired any, path string) map[string]any {
 	name, rest, nested := strings.Cut(path, ".")
 	found := map[string]any{}
@@ -119,8 +119,8 @@ func removedAt(old, desired any, path string) map[string]any {
 	return found
 }
 
-// entryKeys are the fields that identify an entry of a list, so that it can be matched between the old and the new template. They are
-// sufficient for every list that a resourcetype.Removal rule refers to.
+// entryKeys are the fields that identify an item of a list property, so that the same item can be found in the old and the new template.
+// They cover every list for which package resourcetype says what happens to removed settings (resourcetype.Removal).
 var entryKeys = []string{"ApiId", "HttpMethod", "Key", "ResourcePath", "Stage"}
 
 // sameEntry returns the entry of list whose entryKeys match those of entry, or nil.
@@ -134,9 +134,9 @@ func sameEntry(list []any, entry map[string]any) any {
 	return nil
 }
 
-// RestoredAttribute returns the name of the attribute that must get its old value back when an update is rolled back, or "". The rollback
-// gives the old value to the resources that refer to the attribute. If the attribute itself kept its new value, the next deploy would
-// update those resources again.
+// RestoredAttribute returns the name of the Fn::GetAtt attribute that must get its old value back when an update is rolled back, or "". An
+// example is the LatestVersionNumber of a launch template. The rollback passes the old value to the resources that refer to the attribute.
+// If the attribute itself kept its new value, the next deploy would update those resources again.
 func RestoredAttribute(typeName string) string {
 	return resourcetype.Of(typeName).RestoredAttribute
 }

@@ -54,7 +54,7 @@ func recordSet() kind {
 	}
 }
 
-// key identifies a record set.
+// key identifies a DNS record set by its hosted zone, name, record type (kind) and SetIdentifier (set).
 type key struct{ zone, name, kind, set string }
 
 // id returns the record's physical ID. The format is "zone|name|type", as in cdkd, whose state format Slipway uses. A record with a set
@@ -122,7 +122,7 @@ func changeRecords(ctx context.Context, c *call, k key, changes ...types.Change)
 			failure.Kind = provider.KindAlreadyExists
 		}
 		if strings.Contains(failure.Message, "Tried to delete") {
-			failure.Kind = provider.KindConflict // the record has changed since it was read
+			failure.Kind = provider.KindConflict // The record has changed since it was read.
 		}
 		return failure
 	}
@@ -157,8 +157,9 @@ func getRecord(ctx context.Context, c *call, properties map[string]any) (key, *t
 	}
 }
 
-// putRecord updates a record. If the type or the routing policy changes, it deletes and creates the record in one atomic batch. An upsert
-// can change neither the type nor the routing policy. It would also overwrite any record of the new type that belongs to somebody else.
+// putRecord updates a DNS record. If the record type (such as A) or the routing policy changes, it deletes and creates the record in one
+// atomic batch. An UPSERT can change neither of them. An UPSERT would also overwrite a record of the new type that belongs to somebody
+// else.
 func putRecord(ctx context.Context, c *call) error {
 	set, err := desiredRecord(c)
 	if err != nil {
@@ -167,9 +168,9 @@ func putRecord(ctx context.Context, c *call) error {
 	k, old, err := getRecord(ctx, c, c.Previous)
 	swaps := c.Changed("Type") || c.Changed("SetIdentifier")
 	if swaps {
-		// If the desired record already exists, there is nothing to do. Either the delete-and-create batch was already applied, or this is
-		// the rollback of a batch that was never applied. In both cases, a record of the previous type belongs to somebody else and must
-		// not be deleted.
+		// If the desired record already exists, there is nothing to do. Either an earlier attempt has made the change, or this is the
+		// rollback of a change that never happened. Either way, a record that still has the previous record type belongs to somebody else
+		// and must not be deleted.
 		switch live, err := readRecord(ctx, c); {
 		case err == nil && direct.Covers(c.Type, "", sortedRecords(live.Properties), sortedRecords(c.Given(recordSettings...))):
 			return nil

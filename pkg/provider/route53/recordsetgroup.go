@@ -22,12 +22,13 @@ func recordSetGroup() kind {
 	}
 }
 
-// member is a record of a group.
+// member is one DNS record of an AWS::Route53::RecordSetGroup.
 type member struct {
 	key key
 	// given is the record's item in the RecordSets property.
 	given map[string]any
-	// call represents the record as if it were a separate AWS::Route53::RecordSet resource.
+	// call is a request that describes this DNS record as a separate AWS::Route53::RecordSet, so that the code for that resource type can
+	// be reused.
 	call *call
 }
 
@@ -118,8 +119,8 @@ func createGroup(ctx context.Context, c *call) (string, error) {
 	return attachments.GeneratedID(c), b.send(ctx, c)
 }
 
-// findGroup checks whether an earlier attempt has created the group. One atomic batch creates all the records, so existing records count as
-// the group's only if all of them exist with their desired values.
+// findGroup checks whether an earlier attempt has already created the record set group. That attempt would have created all DNS records in
+// one atomic batch. The group therefore counts as created only if every record exists with its desired values.
 func findGroup(ctx context.Context, c *call) (direct.Found, error) {
 	members, err := membersOf(ctx, c, c.Properties)
 	if err != nil {
@@ -127,7 +128,8 @@ func findGroup(ctx context.Context, c *call) (direct.Found, error) {
 	}
 	existing, complete, err := existingMembers(ctx, members)
 	if err == nil && c.Doubt && len(existing) > 0 && !complete {
-		// Read the records again. A batch whose response was lost may have been applied while they were being read one by one.
+		// Read the records again. An earlier request, whose response was lost, may have created them all while they were being read one by
+		// one.
 		existing, complete, err = existingMembers(ctx, members)
 	}
 	switch {
@@ -155,7 +157,7 @@ func existingMembers(ctx context.Context, members []member) (existing []member, 
 	return existing, complete, nil
 }
 
-// putGroup sends the records that the template adds, changes or removes, and no others.
+// putGroup updates an AWS::Route53::RecordSetGroup. It sends only the DNS records that the template adds, changes or removes.
 func putGroup(ctx context.Context, c *call) error {
 	after, err := membersOf(ctx, c, c.Properties)
 	before, unread := membersOf(ctx, c, c.Previous)
@@ -193,7 +195,7 @@ func putGroup(ctx context.Context, c *call) error {
 		case i >= 0 && m.matches(set) && !before[i].matches(set):
 			continue
 		case i >= 0:
-			b.remove(m, set) // An upsert can't change the routing policy.
+			b.remove(m, set) // Delete the record and create it again, because an UPSERT can't change its routing policy.
 		case (applied || c.Undoing) && m.matches(set):
 			continue
 		default:
@@ -208,8 +210,8 @@ func putGroup(ctx context.Context, c *call) error {
 	return b.send(ctx, c)
 }
 
-// batchSent is the key under which Call.Note saves a flag between the steps of an update. The flag is set once the update has sent its
-// change batch to Route 53.
+// batchSent is the key of a flag that an update saves between polls, with Call.Note. The flag is set once the update has sent its change
+// batch to Route 53.
 const batchSent = "batch sent"
 
 func indexOf(members []member, k key) int {
@@ -265,7 +267,7 @@ func readGroup(ctx context.Context, c *call) (direct.Live, error) {
 	return direct.Live{Properties: properties, Attributes: map[string]any{"Id": c.PhysicalID}}, nil
 }
 
-// batch collects the changes of one request.
+// batch collects the DNS record changes for one ChangeResourceRecordSets request.
 type batch struct {
 	zone             key
 	deletes, creates []types.Change

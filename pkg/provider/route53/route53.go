@@ -38,7 +38,7 @@ var errorKinds = direct.Codes(map[provider.Kind]string{
 	provider.KindUnavailable: "HostedZoneAlreadyExists",
 })
 
-// trackChange records a pending change, so that inSync waits for it.
+// trackChange saves the ID of a Route 53 change that has not reached all name servers yet. The function inSync later waits for that change.
 func trackChange(c *call, change *types.ChangeInfo) {
 	if change != nil && change.Status != types.ChangeStatusInsync {
 		c.Note("change", aws.ToString(change.Id))
@@ -69,7 +69,8 @@ func canonical(name string) string {
 	return strings.ToLower(strings.TrimSuffix(name, ".")) + "."
 }
 
-// templateSpelling returns the template's spelling of a domain name if it is equivalent to the live one, and otherwise the live name.
+// templateSpelling chooses how to report a domain name. If the name in Route 53 (live) and the template's name (known) differ only in
+// spelling, such as a trailing dot, it returns the template's. Otherwise it returns the name in Route 53.
 func templateSpelling(live *string, known any) *string {
 	if canonical(aws.ToString(live)) == canonical(direct.Text(known)) {
 		return new(direct.Text(known))

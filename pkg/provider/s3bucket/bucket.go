@@ -90,7 +90,8 @@ func bucketTags(ctx context.Context, c *call, name string) (map[string]string, e
 	return direct.TagMap(out.TagSet, pair), nil
 }
 
-// putTags includes the tags that others have added, because PutBucketTagging replaces all tags.
+// putTags updates a bucket's tags. PutBucketTagging replaces all tags, so the request also includes the tags that were added outside the
+// template.
 func putTags(ctx context.Context, c *call) error {
 	tags, err := bucketTags(ctx, c, c.PhysicalID)
 	if err != nil {
@@ -120,20 +121,22 @@ const (
 	// autoDelete is the tag that the CDK sets on a bucket with autoDeleteObjects.
 	// https://docs.aws.amazon.com/cdk/api/v2/docs/aws-cdk-lib.aws_s3.Bucket.html#autodeleteobjects
 	autoDelete = "aws-cdk:auto-delete-objects"
-	// maxPages is the number of pages, of 1,000 objects each, that one step deletes.
+	// maxPages limits how many pages of 1,000 objects are deleted in one call to the provider while it empties a bucket.
 	maxPages = 10
 )
 
-// deleteBucket deletes a bucket. It empties the bucket first in only two cases: the bucket was created for a preview environment, or the
-// template gives it the tag aws-cdk:auto-delete-objects. In the second case the CDK's custom resource has already emptied the bucket, but
-// objects may have been written since.
+// deleteBucket deletes a bucket. It empties the bucket first only if one of these is true:
+//   - The bucket was created for a preview environment.
+//   - The template gives it the tag aws-cdk:auto-delete-objects. The CDK's custom resource has then already emptied the bucket, but objects
+//     may have been written since.
 func deleteBucket(ctx context.Context, c *call) error {
 	in := s3.DeleteBucketInput{Bucket: &c.PhysicalID}
 	_, err := c.Client.DeleteBucket(ctx, &in)
 	if awscall.Code(err) != "BucketNotEmpty" || !c.DeleteContents && direct.TagsOf(c.Previous["Tags"])[autoDelete] != "true" {
 		return err
 	}
-	// Users remove the tag from the live bucket to stop the CDK's handler from deleting the objects. Honor that choice here too.
+	// Users remove the tag aws-cdk:auto-delete-objects from a deployed bucket to stop the CDK's custom resource from deleting its objects.
+	// If the tag is gone, don't delete the objects here either.
 	if tags, tagsErr := bucketTags(ctx, c, c.PhysicalID); tagsErr != nil || !c.DeleteContents && tags[autoDelete] != "true" {
 		return cmp.Or(tagsErr, err)
 	}
@@ -171,7 +174,7 @@ func deletePage(ctx context.Context, c *call) (more bool, err error) {
 	if err != nil {
 		return false, err
 	}
-	if len(out.Errors) > 0 { // an object is locked, or a permission is missing
+	if len(out.Errors) > 0 { // An object can fail to be deleted because it is locked, or because a permission is missing.
 		return false, &provider.Error{Kind: provider.KindDependencyViolation, Code: aws.ToString(out.Errors[0].Code), Message: "the bucket can't be emptied: " + aws.ToString(out.Errors[0].Message)}
 	}
 	return aws.ToBool(page.IsTruncated), nil

@@ -58,7 +58,8 @@ func readPolicy(ctx context.Context, c *call) (direct.Live, error) {
 	return direct.Live{Properties: map[string]any{"Bucket": c.PhysicalID, "PolicyDocument": direct.ParseDocument(out.Policy)}}, nil
 }
 
-// findPolicy returns the bucket's policy. If the live policy is equivalent to the template's policy, it returns the template's form.
+// findPolicy checks whether the bucket already has a policy. An existing policy is an error, unless an earlier attempt of this create may
+// have set it. If the policy is equivalent to the template's, it is returned as the template writes it.
 func findPolicy(ctx context.Context, c *call) (direct.Found, error) {
 	found, err := direct.LikeAt(ctx, c, c.Text("Bucket"), readPolicy)
 	switch {

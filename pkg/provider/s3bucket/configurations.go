@@ -17,7 +17,7 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/provider/direct"
 )
 
-// renames lists the fields that the API names differently from CloudFormation.
+// renames maps the paths of template fields to their names in the S3 API, where the two differ.
 var renames = direct.Renames{
 	"AccelerateConfiguration/AccelerationStatus":                                         "Status",
 	"BucketEncryption":                                                                   "ServerSideEncryptionConfiguration",
@@ -36,7 +36,7 @@ var renames = direct.Renames{
 // configuration is a bucket property that has its own API calls.
 type configuration struct {
 	property string
-	// put applies the template's value, and drop restores the default of a new bucket.
+	// put sends the template's value to S3. drop resets the property to the value that a new bucket has.
 	put, drop func(ctx context.Context, c *call) error
 	// get returns the live value with the API's field names, or nil if there is none.
 	get func(ctx context.Context, c *call) (any, error)
@@ -71,12 +71,13 @@ func configurations() []configuration {
 	}
 }
 
-// put builds the Put function for a property whose value the API accepts without conversion.
+// put returns a function that sends one bucket property to S3 with the given API operation. It is for properties whose values need no
+// conversion.
 func put[In, Out any](operation direct.Operation[*s3.Client, In, Out, s3.Options], property string) func(context.Context, *call) error {
 	return direct.PutByID(operation, "Bucket", renames, property)
 }
 
-// drop builds a call that deletes a configuration.
+// drop returns a function that deletes one bucket setting with the given API operation, such as DeleteBucketEncryption.
 func drop[In, Out any](operation direct.Operation[*s3.Client, In, Out, s3.Options]) func(context.Context, *call) error {
 	return direct.CallByID(operation, "Bucket")
 }
@@ -165,7 +166,7 @@ func deniedButAlreadySet(ctx context.Context, c *call, in s3.PutPublicAccessBloc
 	if !awscall.Denied(failure) {
 		return false
 	}
-	// A new bucket blocks all public access, so it has the desired settings if the template enables all four.
+	// A new bucket has all four public access block settings turned on. It is therefore as desired if the template turns on all four.
 	if w := in.PublicAccessBlockConfiguration; c.Previous == nil && w != nil {
 		return !slices.Contains(aws.ToBoolSlice([]*bool{w.BlockPublicAcls, w.BlockPublicPolicy, w.IgnorePublicAcls, w.RestrictPublicBuckets}), false)
 	}
@@ -207,7 +208,7 @@ var cannedACLs = map[string]types.BucketCannedACL{
 	"PublicReadWrite":   types.BucketCannedACLPublicReadWrite,
 }
 
-// putACL sets the ACL only if it has changed. A bucket without an ACL is already private.
+// putACL sets the bucket's ACL if the template's AccessControl has changed. A missing AccessControl counts as private.
 func putACL(ctx context.Context, c *call, list types.BucketCannedACL) error {
 	if before := cannedACLs[direct.Text(c.Previous["AccessControl"])]; before == list || before == "" && list == types.BucketCannedACLPrivate {
 		return nil
@@ -220,7 +221,7 @@ func putACL(ctx context.Context, c *call, list types.BucketCannedACL) error {
 // https://docs.aws.amazon.com/AmazonS3/latest/userguide/object-lock-configure.html
 func putLock(ctx context.Context, c *call) error {
 	if c.Previous == nil && !c.Has("ObjectLockConfiguration") {
-		return nil // Create has already enabled Object Lock.
+		return nil // The CreateBucket request has already enabled Object Lock.
 	}
 	if !c.Undoing && direct.Text(c.Previous["ObjectLockEnabled"]) == "true" && c.Text("ObjectLockEnabled") != "true" {
 		return &provider.Error{Kind: provider.KindImmutable, Code: "NotUpdatable", Message: "the object lock of a bucket can't be taken away"}

@@ -52,8 +52,8 @@ func readBucket(ctx context.Context, c *call) (direct.Live, error) {
 	return direct.Live{Properties: properties, Attributes: attributes(c.PhysicalID, c.Region)}, nil
 }
 
-// get builds a function that calls an operation and returns one field of the response, or the whole response if field is "". The function
-// returns nil for the error codes listed in the `none` argument.
+// get returns a function that calls an S3 API operation and returns one field of the response, or the whole response if field is "". none
+// lists the error codes that mean that the setting does not exist. For those errors the function returns nil.
 func get[In, Out any](operation direct.Operation[*s3.Client, In, Out, s3.Options], field string, none ...string) func(context.Context, *call) (any, error) {
 	read := direct.ReadByID(operation, "Bucket")
 	return func(ctx context.Context, c *call) (any, error) {
@@ -69,8 +69,8 @@ func get[In, Out any](operation direct.Operation[*s3.Client, In, Out, s3.Options
 	}
 }
 
-// protections says how to read the bucket properties that must be applied in a special order, such as versioning and Object Lock. The
-// configurations function omits these properties, and the facets function applies them.
+// protections says how to read bucket properties such as versioning and Object Lock. These properties must be written in a special order,
+// so facets() writes them, and configurations() does not list them.
 func protections() []configuration {
 	return []configuration{
 		{property: "VersioningConfiguration", get: get((*s3.Client).GetBucketVersioning, "")},

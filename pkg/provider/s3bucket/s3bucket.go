@@ -48,8 +48,8 @@ func absent(err error, codes ...string) error {
 	return err
 }
 
-// busy wraps a step so that OperationAborted is classified as a conflict with a concurrent change. The code alone is ambiguous: S3 also
-// returns it for a bucket name that can't be reused yet.
+// busy wraps a function that changes a bucket, so that its error OperationAborted is reported as a conflict with a concurrent change. That
+// can't be the general rule, because S3 returns the same error code for a bucket name that can't be reused yet.
 func busy(put func(ctx context.Context, c *call) error) func(ctx context.Context, c *call) error {
 	return func(ctx context.Context, c *call) error {
 		err := put(ctx, c)

@@ -30,7 +30,8 @@ func plain(v any) map[string]any {
 	return set(out).(map[string]any)
 }
 
-// set returns v without the fields that are null or "", which the SDK uses for unset fields.
+// set returns a copy of v with only the fields that have a value. It drops fields that are null or "", which is how the AWS SDK represents
+// an unset field.
 func set(v any) any {
 	switch v := v.(type) {
 	case map[string]any:
@@ -98,7 +99,8 @@ func ruleInput(r map[string]any) map[string]any {
 	return out
 }
 
-// transitions merges a rule's list of transitions with its single Transition property, and converts them for the API.
+// transitions returns a lifecycle rule's storage class transitions in the API's form. A template can give them as a list and as a single
+// value. The arguments many and one name these two properties, such as "Transitions" and "Transition".
 func transitions(r map[string]any, many, one string, names map[string]string) []any {
 	given := jsonvalue.Objects(r[many])
 	if single, ok := r[one].(map[string]any); ok {
@@ -117,7 +119,8 @@ func transitions(r map[string]any, many, one string, names map[string]string) []
 	return out
 }
 
-// filterInput builds a rule's filter, which is one condition or several under And. An empty prefix matches all objects.
+// filterInput builds the Filter of a lifecycle rule for the S3 API. A single condition is used as it is, and several are combined under
+// And. Without any condition, the filter is an empty prefix, which matches all objects.
 func filterInput(r map[string]any) map[string]any {
 	given := map[string]any{}
 	move(r, given, conditions)

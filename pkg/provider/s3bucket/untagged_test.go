@@ -11,7 +11,8 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/provider/direct/directtest"
 )
 
-// tagless is a fake S3 for a caller who may create buckets but not tag them. New buckets can't be read yet.
+// tagless is a fake S3 for a caller who may create buckets but not tag them. Every read fails with NoSuchBucket, as if the new bucket were
+// not visible yet.
 type tagless struct{ createBodies []string }
 
 func (s *tagless) respond(r *http.Request, sent string) (int, string) {

@@ -84,7 +84,7 @@ func TestAScheduleThatAnEarlierCallCreatedIsFound(t *testing.T) {
 	}
 }
 
-// The new group may already have a schedule with this name.
+// A schedule moves to another schedule group, in which somebody else's schedule already has the same name.
 func TestAMovedScheduleDoesNotAdoptAForeignOne(t *testing.T) {
 	move := func(with map[string]any) provider.Request {
 		req := nightly(with)

@@ -158,8 +158,8 @@ func replicas(v any) map[string]string {
 	return out
 }
 
-// putReplicas compares the desired replicas with the live ones, because the service rejects adding an existing replica or removing a
-// missing one.
+// putReplicas adds and removes a secret's replicas. It first reads which replicas exist, because Secrets Manager rejects adding an existing
+// replica or removing a missing one.
 func putReplicas(ctx context.Context, c *call) error {
 	before := replicas(c.Previous["ReplicaRegions"])
 	now := replicas(c.Properties["ReplicaRegions"])
@@ -220,7 +220,7 @@ func removeReplicas(ctx context.Context, c *call, regions []string) error {
 	return err
 }
 
-// deleteReplicas removes the replicas, which DeleteSecret does not do.
+// deleteReplicas removes a secret's replicas, because DeleteSecret does not remove them.
 func deleteReplicas(ctx context.Context, c *call) error {
 	recorded := replicas(c.Known("ReplicaRegions"))
 	if len(recorded) == 0 {

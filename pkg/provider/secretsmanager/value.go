@@ -70,6 +70,6 @@ func complete(template, key, password string) (string, error) {
 
 // encoded returns v as JSON without unnecessary escapes.
 func encoded(v any) json.RawMessage {
-	text, _ := format.Marshal(v) // Strings and decoded JSON always encode.
+	text, _ := format.Marshal(v) // v is a string or decoded JSON, so Marshal can't fail.
 	return text
 }

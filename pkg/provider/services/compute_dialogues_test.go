@@ -12,8 +12,8 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/provider/direct/directtest"
 )
 
-// The provider must not adopt an identical entry that already exists, although creating a duplicate entry would succeed. Two resources
-// would then share the entry, and deleting either resource would delete it.
+// The provider must not adopt an identical network ACL entry that already exists, even though AWS would accept the duplicate create. Two
+// resources would then share the entry, and deleting either resource would delete it.
 // Recorded check: network-acl-entry-create-duplicate-delete. (Each "Recorded check" in this file names the check in
 // aws/aws-emulator-evaluation-suite that recorded the behavior on AWS.)
 func TestAnEqualEntryOfANetworkACLIsNotTakenOver(t *testing.T) {
@@ -60,6 +60,7 @@ func TestACreateIsRetriedOnceIfNoResourceHasTheTakenName(t *testing.T) {
 	runScript(t, req, "", slices.Concat(before, []exchange{{"Create*", "", active}}, slices.Repeat([]exchange{{"Describe*", "", active}}, 4))...)
 }
 
+// If the template omits IPV6Enabled, an update keeps the distribution's current value. If the update removes the property, it sends true.
 // Recorded check: distribution-config-defaults-materialized
 func TestADistributionWithoutAnIPv6Setting(t *testing.T) {
 	config := func(more string) string {
