@@ -5,7 +5,7 @@ import "time"
 // Signals says what a resource's instances need for cfn-init and cfn-signal. Both programs call CloudFormation, so Slipway keeps this data
 // in a helper CloudFormation stack, the receiver. The zero value removes the resource from the receiver.
 type Signals struct {
-	// Metadata is the JSON object that cfn-init reads. It has no secret.
+	// Metadata is the JSON object that cfn-init reads. It contains no secrets.
 	Metadata string `json:"metadata,omitempty"`
 	// Count is the number of signals that a create waits for.
 	Count int `json:"count,omitempty"`
@@ -17,6 +17,6 @@ type Signals struct {
 	KeepReceiver bool `json:"keepReceiver,omitempty"`
 }
 
-// SignalsAttribute is the name of the resource attribute that stores Signals.Metadata in the state. It is set for resources that have an
-// entry in the signal receiver stack.
+// SignalsAttribute is the name of the attribute under which the state stores a resource's cfn-init metadata (Signals.Metadata). It is set
+// if the resource is represented in the helper CloudFormation stack that cfn-init and cfn-signal call.
 const SignalsAttribute = "Slipway::SignalReceiver"

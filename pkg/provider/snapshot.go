@@ -30,7 +30,8 @@ func FinalSnapshotName(typeName, physicalID, runID string) string {
 	return name + tail
 }
 
-// NoFinalSnapshot returns the error of a provider that can't take the requested final snapshot. The resource is not deleted.
+// NoFinalSnapshot returns the error for a delete that is refused because the provider can't take the requested final snapshot. who names
+// the provider in the message.
 func NoFinalSnapshot(req Request, who string) error {
 	return &Error{
 		Kind: KindUnsupported, Code: "FinalSnapshot",

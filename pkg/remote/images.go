@@ -26,7 +26,8 @@ const (
 	parallelUploads = 8
 )
 
-// uploadedImage maps an image asset to its uploaded image. It is stored under the caller's prefix in the uploads bucket.
+// uploadedImage records the manifest digest of an image asset that has already been uploaded. It is stored under the caller's prefix in the
+// uploads bucket.
 type uploadedImage struct {
 	Version int `json:"version"`
 	// Manifest is the digest of the image's manifest.
@@ -77,10 +78,10 @@ func inStack(err error, stack string) error {
 	return err
 }
 
-// imageUpload uploads the images of one submission.
+// imageUpload uploads the container images for one command that is sent to a control plane.
 type imageUpload struct {
 	plane    *Plane
-	capacity chan struct{} // limits the number of concurrent layer uploads
+	capacity chan struct{} // capacity is a semaphore that limits the number of concurrent layer uploads.
 
 	mu          sync.Mutex
 	show        func(done, total int64)
@@ -137,7 +138,9 @@ func (b *imageUpload) uploadedDigest(ctx context.Context, id string) (string, er
 		return body, err
 	}, nil)
 	if err != nil {
-		return "", failed // a missing or incomplete image is rebuilt
+		// If a read failed, return its error. Otherwise the image is missing or incomplete, and the empty digest makes the caller rebuild
+		// it.
+		return "", failed
 	}
 	parts := []string{n.Manifest, image.Digest(i.Config)}
 	for _, l := range i.Layers {
@@ -195,7 +198,7 @@ func (b *imageUpload) layer(ctx context.Context, l image.Layer) error {
 	return err
 }
 
-// progress adds to the byte counts and reports them.
+// progress adds done and total to the counts of bytes uploaded and bytes to upload, and displays the new counts.
 func (b *imageUpload) progress(done, total int64) {
 	b.mu.Lock()
 	defer b.mu.Unlock()

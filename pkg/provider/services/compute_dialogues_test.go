@@ -137,7 +137,8 @@ func TestUpgradesOfADatabase(t *testing.T) {
 		{"DBCluster", "aurora-postgresql", "16.8", "17.4", "16.8", "version group", "still has version 16.8"},
 		{"DBInstance", "postgres", "14.20", "15", "14.20", "version", "still has version 14.20"},
 		{"DBInstance", "postgres", "14.2", "14.20", "14.20", "version", ""},
-		{"DBInstance", "postgres", "14.20", "14", "", "", ""}, // Recorded check: modify-instance-engine-version-downgrade-rejected
+		// The database already runs version 14, so no version is sent. Recorded check: modify-instance-engine-version-downgrade-rejected
+		{"DBInstance", "postgres", "14.20", "14", "", "", ""},
 	} {
 		const group = `{"DBInstanceParameterGroupName": "p", "EngineVersion": "`
 		req := updating("AWS::RDS::"+c.kind, "d", group+`1"}`, group+c.want+`"}`)
@@ -168,12 +169,14 @@ func TestResponsesForFileSystemsServicesAndScalableTargets(t *testing.T) {
 	}
 	target := exchange{"DescribeScalableTargets", "", `{"ScalableTargets":[{"ScalableTargetARN":"a"}]}`}
 	tags := exchange{"ListTagsForResource", "", `{"Tags":{"k":"v"}}`}
+	// The template's ClientToken already belongs to another EFS access point, so the create must fail.
 	// Recorded check: create-access-point-token-reuse-conflict
 	t.Run("the template's token is another access point's", func(t *testing.T) {
 		runScript(t, creating("AWS::EFS::AccessPoint", `{"FileSystemId":"f","ClientToken":"web"}`), provider.KindAlreadyExists,
 			exchange{"CreateAccessPoint", "", jsonError("AccessPointAlreadyExists")},
 			exchange{"DescribeAccessPoints", "url:FileSystemId=f", `{"AccessPoints":[{"AccessPointId":"old","ClientToken":"web"}]}`})
 	})
+	// EFS returns FileSystemAlreadyExists for a creation token that was used before. The provider must then find that file system.
 	// Recorded check: create-file-system-token-reuse-conflict
 	t.Run("a token that is used again finds its file system", func(t *testing.T) {
 		runScript(t, creating("AWS::EFS::FileSystem", `{"Encrypted":true}`), "",
@@ -202,6 +205,8 @@ func TestResponsesForFileSystemsServicesAndScalableTargets(t *testing.T) {
 			exchange{"DescribeServices", "", `{"services":[{"status":"DRAINING"}]}`},
 			exchange{"DescribeServices", "", `{"services":[{"status":"INACTIVE"}]}`})
 	})
+	// An earlier create request takes effect just before the retry, which then fails because it has tags. The provider must find the
+	// scalable target and succeed.
 	// Recorded check: register-upsert-carrying-tags-rejected-and-bounds-kept
 	t.Run("a target with tags whose first create arrives late", func(t *testing.T) {
 		req := creating("AWS::ApplicationAutoScaling::ScalableTarget",

@@ -27,6 +27,8 @@ func TestTemporaryErrorsAndStaleReadsAreRetried(t *testing.T) {
 	shards := func(state, count string) exchange {
 		return exchange{"DescribeStreamSummary", "", `{"StreamDescriptionSummary":{"StreamStatus":"` + state + `","OpenShardCount":` + count + `}}`}
 	}
+	// A certificate stays in use for a while after its domain name has been deleted. The provider retries until it can delete the
+	// certificate.
 	// Recorded check: delete-stage-with-base-path-mapping-conflict
 	t.Run("a deleted domain name holds its certificate", func(t *testing.T) {
 		runScriptEvery(t, time.Minute, deleting(certificate, "c", ""), "", slices.Concat(
@@ -49,6 +51,7 @@ func TestTemporaryErrorsAndStaleReadsAreRetried(t *testing.T) {
 		runScriptEvery(t, time.Minute, req, "",
 			exchange{"RequestCertificate", "", `{"CertificateArn":"c"}`}, issued, issued, exchange{"ListTagsForCertificate", "", "{}"})
 	})
+	// WAF refuses to associate a new web ACL for several minutes, and the provider keeps retrying.
 	// Recorded check: webacl-association-lifecycle-associate-disassociate-reassociate
 	t.Run("a new ACL", func(t *testing.T) {
 		runScriptEvery(t, time.Minute, creating("AWS::WAFv2::WebACLAssociation", `{"ResourceArn":"r","WebACLArn":"w"}`), "", slices.Concat(
@@ -57,6 +60,7 @@ func TestTemporaryErrorsAndStaleReadsAreRetried(t *testing.T) {
 				{"GetWebACLForResource", "", `{"WebACL":{"ARN":"w"}}`}},
 		)...)
 	})
+	// The provider retries until DynamoDB accepts the new replica. It then polls the replica, and reports that its creation has failed.
 	// Recorded check: global-table-lifecycle-create-describe-update
 	t.Run("a replica is asked for until it is taken, and followed to its end", func(t *testing.T) {
 		runScriptEvery(t, time.Minute, updating("AWS::DynamoDB::GlobalTable", "t", one, two), provider.KindTimeout,
@@ -72,6 +76,7 @@ func TestTemporaryErrorsAndStaleReadsAreRetried(t *testing.T) {
 			times(4, alone, leftover),
 		)...)
 	})
+	// One UpdateShardCount call can at most halve the shards. Just after the call, Kinesis still reports the old count.
 	// Recorded check: deep-kinesis-resharding-update-shard-count-below-half-rejected
 	t.Run("a stream is halved at most, and at first described as before", func(t *testing.T) {
 		runScriptEvery(t, time.Minute, updating("AWS::Kinesis::Stream", "s", `{"ShardCount":4}`, `{"ShardCount":1}`), "",
@@ -80,6 +85,7 @@ func TestTemporaryErrorsAndStaleReadsAreRetried(t *testing.T) {
 			exchange{"UpdateShardCount", `"TargetShardCount":1`, "{}"}, shards("ACTIVE", "2"), shards("UPDATING", "2"),
 			shards("ACTIVE", "1"), shards("ACTIVE", "1"), exchange{"ListTagsForStream", "", "{}"})
 	})
+	// Cognito rejects a new attribute as a duplicate, because an earlier request has just added it. The update must still succeed.
 	// Recorded check: add-custom-attributes-duplicate-name-rejected
 	t.Run("an attribute that a late call has added", func(t *testing.T) {
 		runScriptEvery(t, time.Minute, updating("AWS::Cognito::UserPool", "p", `{}`, `{"Schema":[{"Name":"a"}]}`), "",
@@ -126,12 +132,15 @@ func TestUpdatesMatchTheRecordedBehaviorOfAWS(t *testing.T) {
 			`{"DeveloperProviderName":"two","AllowUnauthenticatedIdentities":true}`)
 		runScript(t, req, provider.KindInvalid, people)
 	})
+	// Changing DeveloperProviderName back to its value in AWS is allowed. The request must repeat the pool's name and tags, because
+	// UpdateIdentityPool clears omitted fields.
 	// Recorded check: update-identity-pool-full-replacement-clears-fields
 	t.Run("its rollback is not, and repeats name and tags", func(t *testing.T) {
 		req := updating("AWS::Cognito::IdentityPool", "p", `{"DeveloperProviderName":"two"}`,
 			`{"DeveloperProviderName":"one","AllowUnauthenticatedIdentities":true}`)
 		runScript(t, req, "", people, exchange{"UpdateIdentityPool", `"IdentityPoolName":"n","IdentityPoolTags":{"a":"1"}`, "{}"}, people)
 	})
+	// An update of a user pool client also sends the unchanged properties.
 	// Recorded check: update-user-pool-client-reflects-changes
 	t.Run("a client is sent whole", func(t *testing.T) {
 		req := updating("AWS::Cognito::UserPoolClient", "p|c", `{"ExplicitAuthFlows":["F"]}`,
@@ -159,6 +168,7 @@ func TestUpdatesMatchTheRecordedBehaviorOfAWS(t *testing.T) {
 			exchange{"ListTagsForResource", "", "{}"},
 			exchange{"GetLifecyclePolicy", "", jsonError("LifecyclePolicyNotFoundException")})
 	})
+	// A DNS record that has both HostedZoneId and HostedZoneName is rejected without any API call.
 	// Recorded check: cfn-route53-recordset-hostedzone-id-and-name-both-rejected
 	t.Run("a record in two zones", func(t *testing.T) {
 		req := creating("AWS::Route53::RecordSet", `{"HostedZoneId":"Z","HostedZoneName":"z.","Name":"n","Type":"A"}`)

@@ -16,7 +16,7 @@ func resultAfterError(t *testing.T, req provider.Request, refusal string) error 
 	var first string
 	_, err := directtest.Operation{Types: setOf(req.Type), Request: req, Answer: func(call, _ string) (int, string) {
 		code, message, _ := strings.Cut(refusal, " ")
-		// The error is meant for the first write. Before that write, a create may check whether the name is taken.
+		// Only the first write request gets the given error. A create may first send a read, to check whether the name is taken.
 		if lookup := req.PhysicalID == "" && (strings.HasPrefix(call, "GET ") || strings.HasPrefix(call, "Get")); first == "" && !lookup {
 			first = call
 		} else if call != first {

@@ -17,8 +17,8 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/provider/direct/directtest"
 )
 
-// A dialogue tests one operation of a provider against a script. The script lists the requests that the provider must send, in order, each
-// with its response. Dialogues cover AWS behavior that no emulator reproduces. This file has the helpers for writing scripts.
+// This file has the helpers for scripted provider tests, which are called dialogues. A script lists the requests that the provider must
+// send during one operation, in order, each with its response. These tests cover AWS behavior that no emulator reproduces.
 
 // exchange is one expected request and its response.
 type exchange struct {

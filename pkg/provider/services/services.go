@@ -1,4 +1,5 @@
-// Package services lists the services whose resource types have SDK providers, one per line.
+// Package services lists the AWS services, one per line, whose resources Slipway provisions through the service's own API instead of Cloud
+// Control.
 package services
 
 import (
@@ -102,7 +103,7 @@ var constructors = []func() direct.Set{
 	waitcondition.Service,
 }
 
-// All returns every service.
+// All returns Slipway's implementation of each AWS service that it calls directly, instead of through Cloud Control.
 func All() []direct.Set {
 	return collections.Map(constructors, func(construct func() direct.Set) direct.Set { return construct() })
 }
@@ -148,7 +149,8 @@ func Coverage() []direct.Coverage {
 	return out
 }
 
-// Unhandled returns the function to use as provider.Registry.Unhandled.
+// Unhandled returns a function that picks out the properties of a resource type that Slipway can't set through the service's own API.
+// Assign it to provider.Registry.Unhandled.
 func Unhandled() func(typeName string, properties []string) []string {
 	handled := map[string]map[string]bool{}
 	for _, c := range Coverage() {

@@ -11,7 +11,7 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/provider/direct/directtest"
 )
 
-// These tests are about the types that Cloud Control lacks, in states that the conformance cases don't reach.
+// These tests cover resource types that Cloud Control does not support, in situations that the providers' conformance tests don't cover.
 
 func groupUsers(names ...string) exchange {
 	var users strings.Builder
@@ -34,7 +34,7 @@ func TestAMembershipThatExistedBeforeIsNotAdopted(t *testing.T) {
 				}
 				return directtest.Result(call, groupUsers("eve", "Bob").response)
 			}}.Follow(t)
-			// The error must have NoEffect set, or a rollback would remove the user from the group.
+			// The error must say that nothing was changed (NoEffect). Otherwise a rollback would remove the user from the group.
 			if failure, ok := errors.AsType[*provider.Error](err); !ok || !provider.IsAlreadyExists(err) || !failure.NoEffect || failure.PhysicalID != "" {
 				t.Errorf("it ends with %#v", err)
 			}

@@ -12,7 +12,7 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/provider/direct/directtest"
 )
 
-// setOf returns the service that provides a type.
+// setOf returns Slipway's implementation of the AWS service that a resource type belongs to.
 func setOf(typeName string) direct.Set {
 	all := All()
 	return all[slices.IndexFunc(all, func(s direct.Set) bool {

@@ -76,8 +76,8 @@ func TestARollbackNeitherRemovesNorEnablesAnObjectLock(t *testing.T) {
 	runScript(t, req, "stop", unlocked, exchange{"GET", "", stop})
 }
 
-// Each row removes properties from a template, and checks what the update and its rollback send to AWS. The source for the expected
-// behavior is cited with the type's rules for removed properties (Removals in package resourcetype).
+// Each row removes properties from a template, and checks what the update and its rollback send to AWS. For the evidence behind each
+// expectation, see the resource type's Facts.Removals in package resourcetype.
 func TestWhatARemovalAndItsRollbackSend(t *testing.T) {
 	for _, c := range []struct{ typeName, from, to, response, update, rollback string }{
 		{

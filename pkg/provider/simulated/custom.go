@@ -33,7 +33,7 @@ func (c *Custom) Delete(ctx context.Context, req provider.Request) (provider.Pro
 	return c.invoke(ctx, req, requestDelete)
 }
 
-// customHandle identifies a request whose handler is still running.
+// customHandle is the data that is saved between polls while a custom resource's handler is still running.
 type customHandle struct {
 	Request string `json:"request"`
 	Polls   int    `json:"polls"`
@@ -87,7 +87,7 @@ func (c *Custom) invoke(ctx context.Context, req provider.Request, requestType s
 	return progressOf(req, customHandle{Request: requestType}, response, err)
 }
 
-// The types of requests.
+// These are the values of RequestType in a custom resource request.
 const (
 	requestCreate = "Create"
 	requestUpdate = "Update"

@@ -10,7 +10,8 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/sandbox"
 )
 
-// A handler keeps running after Request.Release has made the step return early. Any later poll finds the handler's response.
+// Closing the channel Request.Release makes the provider's call return early, but the custom resource's handler keeps running. Any later
+// poll finds the handler's response.
 func TestAHandlerKeepsRunningWhenItsStepIsReleased(t *testing.T) {
 	clk := clock.NewFake(time.Date(2030, 1, 1, 0, 0, 0, 0, time.UTC))
 	_, client := serve(t, sandbox.Options{Speed: 1, Clock: clk})

@@ -40,7 +40,7 @@ type handle struct {
 	Reads int `json:"reads,omitempty"`
 }
 
-// maxReads bounds the wait for a new resource that can't be read yet, to about two minutes.
+// maxReads limits how often a new resource is read while it is not visible yet. These reads take about two minutes in all.
 const maxReads = 12
 
 // Create implements provider.Provider.
@@ -49,7 +49,7 @@ func (d *Direct) Create(ctx context.Context, req provider.Request) (provider.Pro
 	return d.progress(ctx, req, ev, 0, err)
 }
 
-// clientFor returns a copy of the sandbox's client, with FullWait set according to the request's wait mode.
+// clientFor returns a copy of the sandbox's client. Its FullWait field is true if the request asks to wait as long as CloudFormation would.
 func (d *Direct) clientFor(req provider.Request) *sandbox.Client {
 	c := *d.Client(req.Account, req.Region)
 	c.FullWait = req.Wait == provider.WaitFull
@@ -158,7 +158,8 @@ func unfinished(req provider.Request, ev sandbox.ProgressEvent, reads int, retry
 	}, nil
 }
 
-// wrap classifies an error that the sandbox returned. Any other error means that the sandbox did not respond, and is retryable.
+// wrap converts an error from a sandbox call to a provider.Error. An error response from the sandbox is classified by its code. Any other
+// error means that the sandbox did not respond, so the call may be retried.
 func wrap(err error) error {
 	if err == nil {
 		return nil

@@ -51,7 +51,7 @@ func inRegionOf(arn string) func(*sns.Options) {
 	}
 }
 
-// sameRegion rejects a Region that differs from the topic's.
+// sameRegion returns an error if a subscription's Region property differs from the region of its topic.
 func sameRegion(_ context.Context, c *call) error {
 	if c.Has("Region") && c.Text("Region") != part(c.PhysicalID, 3) {
 		return &provider.Error{Kind: provider.KindImmutable, Code: "NotUpdatable", Message: "the region of a subscription is its topic's"}
@@ -128,7 +128,8 @@ func putSubscriptionAttributes(ctx context.Context, c *call) error {
 	return nil
 }
 
-// unsubscribe ignores the error for an unconfirmed subscription, which can't be deleted. SNS removes it after two days.
+// unsubscribe deletes a subscription. An unconfirmed subscription can't be deleted, so that error is ignored. SNS removes such a
+// subscription after two days.
 // https://docs.aws.amazon.com/sns/latest/dg/sns-delete-subscription-topic.html
 func unsubscribe(ctx context.Context, c *call) error {
 	_, err := c.Client.Unsubscribe(ctx, &sns.UnsubscribeInput{SubscriptionArn: &c.PhysicalID}, inRegionOf(c.PhysicalID))

@@ -79,8 +79,8 @@ func createTopic(ctx context.Context, c *call) (string, error) {
 	return *out.TopicArn, nil
 }
 
-// classifyConflict converts the error for a resource that exists with different settings to KindAlreadyExists. It checks the message, because SNS has
-// no specific code for this error.
+// classifyConflict recognizes SNS's error for a resource that already exists with different settings, and gives it KindAlreadyExists. It
+// checks the message, because SNS has no specific code for this error.
 func classifyConflict(err error, what string) error {
 	invalid, ok := errors.AsType[*types.InvalidParameterException](err)
 	if ok && strings.Contains(strings.ToLower(invalid.ErrorMessage()), "already exists with different") {
@@ -142,7 +142,7 @@ func putTopicAttributes(ctx context.Context, c *call) error {
 		}
 	}
 	if c.Undoing {
-		delete(now, "FifoThroughputScope") // High throughput can't be turned off again.
+		delete(now, "FifoThroughputScope") // A rollback leaves this attribute unchanged, because high throughput can't be turned off again.
 	}
 	for _, name := range slices.Sorted(maps.Keys(now)) {
 		if was, ok := before[name]; ok && was == now[name] {
@@ -291,7 +291,7 @@ func loggingModel(attributes map[string]string) []any {
 				logging[field] = v
 			}
 		}
-		// Skip a protocol that has only a sample rate of 0, because that value remains after logging is removed.
+		// Omit a protocol whose only logging attribute is a sample rate of 0. SNS keeps that value after logging has been removed.
 		if len(logging) > 1 || len(logging) == 1 && logging["SuccessFeedbackSampleRate"] != "0" {
 			logging["Protocol"] = protocol
 			out = append(out, logging)

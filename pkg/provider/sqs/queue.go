@@ -86,8 +86,9 @@ func putQueueAttributes(ctx context.Context, c *call) error {
 			attributes[property] = c.Text(property)
 		}
 	}
-	// A rollback to a template without a KMS key restores SQS-managed encryption, the default for a new queue. SQS rejects a request that
-	// enables both kinds of encryption.
+	// If the template omits SqsManagedSseEnabled, normally don't send it, because SQS rejects a request that enables both KMS and
+	// SQS-managed encryption. The exception is a rollback to a template without a KMS key. It restores SQS-managed encryption, the default
+	// for a new queue.
 	if !c.Has("SqsManagedSseEnabled") {
 		delete(attributes, "SqsManagedSseEnabled")
 		if c.Undoing && c.Text("KmsMasterKeyId") == "" && (c.Changed("KmsMasterKeyId") || c.Changed("SqsManagedSseEnabled")) {

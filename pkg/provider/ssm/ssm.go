@@ -18,7 +18,7 @@ func Service() direct.Set {
 // errorKinds classifies the service's own error codes.
 // https://docs.aws.amazon.com/systems-manager/latest/APIReference/API_PutParameter.html#API_PutParameter_Errors
 var errorKinds = direct.Codes(map[provider.Kind]string{
-	// The tagging calls return InvalidResourceId.
+	// For a missing parameter, the tagging calls return InvalidResourceId.
 	provider.KindNotFound:      "ParameterNotFound InvalidResourceId",
 	provider.KindAlreadyExists: "ParameterAlreadyExists",
 	provider.KindConflict:      "TooManyUpdates",

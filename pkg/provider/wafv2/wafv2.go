@@ -82,7 +82,7 @@ func webACL() mapped.Kind {
 	return k
 }
 
-// keyOf parses an ARN of the form arn:…:regional/webacl/NAME/ID.
+// keyOf extracts the request fields Scope, Name and Id from a web ACL's ARN, such as arn:…:regional/webacl/NAME/ID.
 func keyOf(arn string) doc {
 	parts := direct.Models(strings.Split(arn, "/"))
 	scope := "REGIONAL"
@@ -97,7 +97,7 @@ const plain, encoded = "SearchString", "SearchStringBase64"
 
 func byteMatches(v any) []doc { return statements(v, "ByteMatchStatement") }
 
-// statements returns all statements of a kind, at any depth.
+// statements returns all WAF rule statements in v that have the given kind, such as "ByteMatchStatement", at any depth.
 func statements(v any, kind string) (found []doc) {
 	switch v := v.(type) {
 	case []any:
@@ -135,8 +135,8 @@ func reading(_ context.Context, c *call, acl doc) error {
 	return nil
 }
 
-// association provisions a web ACL association. The association counts as already deleted if the protected resource now has a different web
-// ACL. This matters in a replacement: the call that deletes the old association would remove the new one.
+// association provisions a web ACL association. If the protected resource now has a different web ACL, the association counts as already
+// deleted. Otherwise, deleting the old association after a replacement would remove the new one.
 func association() mapped.Kind {
 	r := &mapped.Resource{
 		Type: "AWS::WAFv2::WebACLAssociation", Identity: direct.ByPut, Fixed: "ResourceArn WebACLArn",
@@ -150,7 +150,8 @@ func association() mapped.Kind {
 		},
 	}
 	k := r.Kind()
-	// A new web ACL can't be associated for several minutes. Retry here, because the engine does not retry propagation errors for that long.
+	// WAF may refuse to associate a new web ACL for several minutes. Retry here, because the deploy engine's own retries for eventual
+	// consistency end sooner.
 	associate := k.Create
 	k.Create = func(ctx context.Context, c *call) (string, error) {
 		id, err := associate(ctx, c)

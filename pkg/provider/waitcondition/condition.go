@@ -41,7 +41,7 @@ func condition() kind {
 	}
 }
 
-// conditionStack returns the stack that has the condition.
+// conditionStack returns the helper CloudFormation stack in which Slipway has created the wait condition.
 func conditionStack(ctx context.Context, c *call) (*types.Stack, error) {
 	s, err := stackOf(ctx, c, c.PhysicalID)
 	if err == nil && output(s, path.Base(c.PhysicalID)) == nil {
@@ -85,7 +85,8 @@ func createCondition(ctx context.Context, c *call) (string, error) {
 	})
 }
 
-// updateHandleStack starts an update of a WaitConditionHandle's stack, and returns direct.ErrWait.
+// updateHandleStack starts an update of the helper CloudFormation stack that holds a WaitConditionHandle. change edits the stack's
+// template. Unless the request fails, the result is direct.ErrWait, which makes the caller poll again.
 func updateHandleStack(ctx context.Context, c *call, s *types.Stack, change func(resources, outputs object)) error {
 	out, err := c.Client.GetTemplate(ctx, &cloudformation.GetTemplateInput{StackName: s.StackId})
 	if err != nil {
@@ -101,7 +102,8 @@ func updateHandleStack(ctx context.Context, c *call, s *types.Stack, change func
 	// "No updates" means that an earlier call has already made this update.
 	case err == nil, strings.Contains(err.Error(), "No updates are to be performed"):
 		c.Note("sent", "yes")
-	// An _IN_PROGRESS error only causes a wait, because the stack may be busy with another wait condition.
+	// Return any error except "_IN_PROGRESS state". That error means that the stack may be busy with another wait condition, so the update
+	// is retried.
 	case !strings.Contains(err.Error(), "_IN_PROGRESS state"):
 		return err
 	}
