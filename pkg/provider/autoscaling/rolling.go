@@ -199,8 +199,8 @@ func (r rolling) advance(ctx context.Context, c *call) error {
 	}
 	oldUp, freshUp := split(up, ids(old))
 	_, unhealthy := split(old, ids(oldUp))
-	// An old instance that is not healthy can always be terminated. Healthy old instances are chosen only as far as MinInstancesInService
-	// allows.
+	// An old instance that is not up (in service and, if required, healthy) can always be terminated. The old instances that are up are
+	// chosen only as far as MinInstancesInService allows.
 	next := append(unhealthy, oldUp[:max(min(len(oldUp), len(up)-r.MinInstancesInService), 0)]...)
 	size := desired(r.group)
 	have := capacity(old) + capacity(freshUp)
