@@ -31,11 +31,9 @@ put {"context": {"slipway": {"mode": "direct"}}} into cdk.json.`,
 
   # See what a deploy would change
   slipway diff --all --local`,
-		SilenceUsage:  true,
-		SilenceErrors: true,
-		// Suggestions of similar commands come from subcommandsOnly, not from cobra.
-		DisableSuggestions: false,
-		CompletionOptions:  cobra.CompletionOptions{DisableDefaultCmd: true},
+		SilenceUsage:      true,
+		SilenceErrors:     true,
+		CompletionOptions: cobra.CompletionOptions{DisableDefaultCmd: true},
 		PersistentPreRunE: func(cmd *cobra.Command, _ []string) error {
 			env.streams.Verbose, env.json = global.Verbose, wantsJSON(cmd)
 			// Look up --quiet by name, because diff and synth define their own --quiet flag with a wider meaning.

@@ -143,7 +143,7 @@ func TestOnlyAClosedRunExpires(t *testing.T) {
 	if done, err := s.Expire(t.Context(), "r", at); err != nil || done {
 		t.Fatalf("Expire of an open run = %t, %v", done, err)
 	}
-	if n := expireConcurrency(t, client, s.Table); n != 0 {
+	if n := countExpiring(t, client, s.Table); n != 0 {
 		t.Fatalf("%d items of an open run expire", n)
 	}
 	h.Status = runlog.StatusClosed
@@ -154,7 +154,7 @@ func TestOnlyAClosedRunExpires(t *testing.T) {
 		if done, err := s.Expire(t.Context(), "r", at); err != nil || !done {
 			t.Fatalf("Expire of a closed run = %t, %v", done, err)
 		}
-		if n := expireConcurrency(t, client, s.Table); n != 80 {
+		if n := countExpiring(t, client, s.Table); n != 80 {
 			t.Fatalf("%d items expire, want 80", n)
 		}
 	}
@@ -163,8 +163,8 @@ func TestOnlyAClosedRunExpires(t *testing.T) {
 	}
 }
 
-// expireConcurrency counts the items that have an expiry.
-func expireConcurrency(t *testing.T, client *dynamodb.Client, table string) int {
+// countExpiring counts the items that have an expiry.
+func countExpiring(t *testing.T, client *dynamodb.Client, table string) int {
 	t.Helper()
 	out, err := client.Scan(t.Context(), &dynamodb.ScanInput{TableName: &table, FilterExpression: aws.String("expires = :at"),
 		ExpressionAttributeValues: map[string]types.AttributeValue{":at": &types.AttributeValueMemberN{Value: "1900000000"}}})
