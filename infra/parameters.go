@@ -66,8 +66,7 @@ func newParameters(scope constructs.Construct) parameters {
 	p.stateBucket = text("StateBucketName", "The bucket that holds the state of your stacks. It must exist: this stack only refers to it.",
 		"^[a-z0-9][a-z0-9.-]{1,61}[a-z0-9]$", nil)
 	p.stateBucketRegion = text("StateBucketRegion", "The state bucket's region, if it differs from this stack's.", "^[a-z0-9-]*$", "")
-	// The prefix must be short because it is part of resource names. Alarms have the longest names, and the name of a state machine is limited
-	// to 80 characters.
+	// The prefix must be short, because it is part of resource names. For example, the name of a state machine is limited to 80 characters.
 	p.prefix = text("NamePrefix", "The prefix for the names of functions, state machines and log groups. Each control plane in a region needs its own.",
 		"^[a-z][a-z0-9-]{0,30}$", "slipway")
 	p.boundary = text("PermissionsBoundaryArn", "The permissions boundary for every role (optional).",

@@ -175,7 +175,7 @@ func (a *appFlags) register(fs *pflag.FlagSet) {
 type selectionFlags struct {
 	All         bool
 	Exclusively bool
-	// otherAccounts keeps the stacks of all accounts selected, even if --account names one account. The scrub command sets it.
+	// otherAccounts is true if --account does not exclude the stacks of other accounts from the selection. The scrub command sets it.
 	otherAccounts bool
 }
 

@@ -159,7 +159,8 @@ func environmentLines(t *testing.T) []string {
 			read(name)
 		}
 	}
-	// Include the Lambda functions' environment variables, because users may deploy a control plane from their own template.
+	// The Lambda functions' environment variables must stay compatible too, because users may set them in their own template for a control
+	// plane.
 	if _, err := controlplane.ReadEnvironment(read); err == nil {
 		t.Error("an empty environment was taken for a function's")
 	}

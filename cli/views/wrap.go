@@ -130,8 +130,8 @@ func columnRow(cells []string, starts []int, width int) string {
 	return above + line
 }
 
-// columnTail appends rest, the part of a table row that does not fit into columns, to line. It wraps rest in the space between position
-// start and the right edge. If that space is too narrow, or if crowded is true, rest goes on the next line.
+// columnTail appends the free text at the end of a table row (`rest`) to the row's columns (`line`). The text is wrapped between the
+// position `start` and the right edge. It goes on the next line if that space is too narrow, or if `crowded` is true.
 func columnTail(line, rest string, start, width int, crowded bool) string {
 	room := width - start
 	switch {

@@ -215,8 +215,8 @@ func SeenAfter(typeName string) Lag {
 	return Lag{}
 }
 
-// ListedBy says which new resources a list call may omit for a while. The names identify the call, as in "iam ListRoles" (see ForCall). The
-// result is a predicate that matches the affected CloudFormation resource types, or nil if the call omits nothing.
+// ListedBy simulates eventual consistency for a list call. It returns a predicate for the CloudFormation types whose new resources the call
+// may omit, or nil if there are none. Each argument is a name of the call, such as "iam ListRoles" (see ForCall).
 func ListedBy(names ...string) func(typeName string) bool {
 	for _, s := range readDelays {
 		if matchesAny(s.lists, names) {

@@ -73,8 +73,8 @@ func (g *Graph) TransitiveDependents() map[string]int {
 		}
 		return counts
 	}
-	// Number the nodes in reverse topological order. A node's dependents then all have lower numbers than the node, which keeps its bit set
-	// short.
+	// Each node gets a bit set of its dependents, indexed by position. In reverse topological order, all dependents have lower positions than
+	// the node, which keeps the sets short.
 	position := make([]int, len(g.nodes))
 	for i, n := range order {
 		position[n] = len(order) - 1 - i

@@ -80,9 +80,8 @@ func (spec childSpec) run(ctx context.Context) (h runlog.Header, err error) {
 			}
 			time.Sleep(2 * time.Millisecond)
 		}
-		// A step such as "header stack OPEN 5" kills the process when the engine records its fifth scheduling decision. The number of decisions
-		// depends on the order in which operations finish, so the run may end before it gets there. In that case, kill the process when the run
-		// closes.
+		// A test case may ask to kill the process at the engine's fifth scheduling decision, which it writes as "header stack OPEN 5". A deploy
+		// can end with fewer decisions, depending on the order in which its operations finish. The process is then killed when the deploy ends.
 		missed := strings.HasPrefix(spec.Die, "header stack OPEN ") && strings.HasPrefix(step, "header stack CLOSED")
 		if step == spec.Die || missed {
 			_ = syscall.Kill(os.Getpid(), syscall.SIGKILL)

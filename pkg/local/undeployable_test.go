@@ -22,7 +22,7 @@ func TestThePlanRefusesWhatWillFail(t *testing.T) {
 		resources   object
 		parameter   object
 		want        []string
-		// compared is true if a read-only plan with the Lenient option succeeds with a warning. The deploy still fails.
+		// compared is true if `slipway diff` can still compare the template, and only warns. The deploy fails in every case.
 		compared bool
 	}{
 		{name: "a value out of its range", resources: object{"N": resource("AWS::SQS::Queue", object{"MessageRetentionPeriod": 4})}, want: []string{"S/N", "MessageRetentionPeriod", "from 60 to 1209600"}},

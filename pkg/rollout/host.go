@@ -21,7 +21,7 @@ type Kind string
 const (
 	KindFunction Kind = "function" // run a function: function, inputs → its output
 	KindReport   Kind = "report"   // send an event: method, path, headers, body → status, headers, body, error
-	KindRequest  Kind = "request"  // request an approval: path, headers, value → the same as KindReport
+	KindRequest  Kind = "request"  // request an approval: path, headers, value → the same result as KindReport
 	KindReceive  Kind = "receive"  // wait for a value on a channel: channel, timeout → the value, or null after the timeout
 	KindEvaluate Kind = "evaluate" // evaluate the policies: trigger, resource, context → verdict, decision_id
 	KindObject   Kind = "object"   // read a Kubernetes object → status, headers, object

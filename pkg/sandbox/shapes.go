@@ -178,8 +178,8 @@ func (m *generator) fill() ([]string, error) {
 	return m.filled, m.err
 }
 
-// withheld reports whether the attribute at path must not be generated. That is so if shapes.txt gives the attribute, or an object that
-// contains it, a condition that this resource does not meet.
+// withheld reports whether the attribute at path must not be generated. shapes.txt can set a condition for an attribute, or for an object
+// that contains it. The attribute is withheld if this resource does not meet that condition.
 func (m *generator) withheld(path string) bool {
 	for {
 		if r, ok := m.shape.find(path); ok && !r.applies(m.model) {

@@ -91,8 +91,8 @@ func (s *Sandbox) ParameterValue(ctx context.Context, caller Caller, name, numbe
 	return "", apiError(codeNotFound, "Parameter %s not found.", name)
 }
 
-// versioned returns the versions of the resource, such as an SSM parameter or a secret, for which match returns true. It returns nil if no
-// resource matches. If identifier is not empty, only resources with that identifier are considered.
+// versioned returns the versions of an SSM parameter, a secret or a similar resource. The match callback selects the resource, and the
+// result is nil if it selects none. If identifier is not empty, only resources with that identifier are considered.
 func (s *Sandbox) versioned(ctx context.Context, caller Caller, typeName, identifier string, match func(r resourceRow, model map[string]any) bool) ([]version, error) {
 	rows, err := s.db.read.QueryContext(ctx, `SELECT `+resourceColumns+` FROM resources WHERE type = ? AND account = ? AND region = ? AND (? = '' OR identifier = ?)`,
 		typeName, caller.Account, caller.scopeOf(typeName), identifier, identifier)

@@ -99,8 +99,8 @@ func (a *accessLog) shareExecution(one, other string) bool {
 	return one == other || other != "" && a.partners[one] == other
 }
 
-// noteDead records that the process p has found a Step Functions execution to have ended. p may then recover the run that the execution was
-// performing. That run's ID is the end of the execution's name.
+// noteDead records that the process p has seen that a Step Functions execution has ended. p may then recover the execution's run, whose ID
+// is the suffix of the execution's name.
 func (a *accessLog) noteDead(p *process, execution string) {
 	a.mu.Lock()
 	defer a.mu.Unlock()

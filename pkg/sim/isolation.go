@@ -310,8 +310,8 @@ func (w *world) recovers(p *process, ref runlog.StackRef) bool {
 	})
 }
 
-// isCopy reports whether body, which is being written to an S3 key with an account prefix, is a copy of the same account's file under the
-// key without that prefix.
+// isCopy reports whether a write belongs to the move of a stack's file from its old S3 key to the key with an account prefix. The old file
+// must belong to that account, and body must equal its content.
 func (w *world) isCopy(f stackFile, body []byte) bool {
 	key := strings.TrimSuffix(w.states.StateKey(f.stack, f.region), stateName) + f.name
 	if f.name == sidecarName {

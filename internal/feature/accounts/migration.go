@@ -35,7 +35,8 @@ func (m macros) CloudFormation(ctx context.Context, keep func(context.Context, [
 	}
 }
 
-// Identifiers lists the identifiers of the existing resources of a CloudFormation type. An import searches them for a name or a tag.
+// Identifiers lists the identifiers of the existing resources of a CloudFormation type. An import uses the list to find a resource by its
+// name or by a tag.
 func (f facts) Identifiers(ctx context.Context, account, region, typeName string) ([]string, error) {
 	cfg := f.aws.Config(account, region)
 	if resourcetype.Of(typeName).Identity.IsQueueURL { // List queues with the SQS API, so that no Cloud Control permission is needed.

@@ -148,8 +148,8 @@ func (s *Server) readEarlierDeploys(ctx context.Context, w *watchedStack, ref ru
 		ids = append(ids, past.RunID)
 	}
 	err := w.fetch(ctx, ids)
-	// Fetching runs increases the counter w.changes, and a higher count makes the console read the stack's details again. The details
-	// already reflect these runs, so restore the counter.
+	// Avoid reading the stack's details a second time. The fetch above has raised w.changes, which would trigger that read, but the details
+	// already reflect the fetched runs.
 	w.changes = changes
 	checks := w.historyOf(ref).lastCheck()
 	if err != nil || len(checks) == 0 || checks[0].RunID == w.driftRun {

@@ -91,8 +91,8 @@ const (
 // InlineSlot describes a list property in which each item has the same effect as a separate resource of another type.
 type InlineSlot struct {
 	Property string
-	// Like is the resource type that each item of the list is equivalent to. Target is the property in which a resource of that type names
-	// the list's owner. For a role's Policies, Like is "AWS::IAM::RolePolicy" and Target is "RoleName".
+	// Each item of the list could also be declared as a separate resource. For example, an item of a role's Policies could be an
+	// AWS::IAM::RolePolicy whose RoleName names the role. Like is that resource type, and Target is that property.
 	Like, Target string
 }
 

@@ -178,9 +178,8 @@ func Inline(region, typeName, physicalID string, properties map[string]any) []Sl
 	return slots
 }
 
-// Without returns a copy of a resource's properties, edited so that the resource no longer manages the given slots (settings of other
-// resources). For example, it removes one queue from the Queues list of a queue policy. The result ok is false if one of the slots does not
-// come from such a list.
+// Without returns a copy of a resource's properties with some list items removed. For example, it removes one queue from the Queues list of
+// a queue policy. Each Slot names one item. The result ok is false if a Slot does not come from a list.
 func Without(properties map[string]any, slots []Slot) (rest map[string]any, ok bool) {
 	rest = maps.Clone(properties)
 	for _, s := range slots {

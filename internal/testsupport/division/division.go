@@ -22,7 +22,7 @@ type Division struct {
 	relays bool
 }
 
-// Divide returns a random assignment of a graph's topics to stacks and nested stacks. The same seed gives the same assignment.
+// Divide randomly assigns the SNS topics of a generated test app to stacks and nested stacks. The same seed gives the same assignment.
 func Divide(seed uint64) Division {
 	// A topic refers only to topics at earlier positions in the graph. If the positions get their stacks in this order, the stacks never
 	// depend on each other in a cycle.

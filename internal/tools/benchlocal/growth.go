@@ -15,7 +15,8 @@ import (
 // used is the cost of a deploy: processor time in seconds, and peak memory in megabytes. The memory is 0 if the system does not report it.
 type used struct{ seconds, megabytes float64 }
 
-// grow deploys large stacks to a sandbox without latency, and compares their median costs over several rounds.
+// grow deploys stacks of growing size to a simulated AWS without latency. It compares their processor time and memory, as medians of
+// several rounds.
 func grow(bin, work string, rounds int) error {
 	deploy := func(write func(string, int) (gen.Spec, error), n int) (used, error) {
 		dir, err := os.MkdirTemp(work, "stack-")

@@ -89,9 +89,9 @@ func (p *Provider) invoke(ctx context.Context, req provider.Request, at handle, 
 	return p.wait(req, delivered)
 }
 
-// cancelOnRelease stops waiting for an invocation when the engine asks the provider to return early (Request.Release). It first waits until
-// a second after the request was written, so that the request can reach Lambda. A function that has received the request keeps running. If
-// the request were canceled before it arrived, no response would ever come.
+// cancelOnRelease cancels the HTTP request that invokes a handler when the engine asks the provider to return early (Request.Release). The
+// handler keeps running if Lambda has received the invocation. If Lambda had not, no response would ever come, so the HTTP request gets at
+// least one second after it was sent.
 func cancelOnRelease(ctx context.Context, cancel func(), release <-chan struct{}) context.Context {
 	return httptrace.WithClientTrace(ctx, &httptrace.ClientTrace{WroteRequest: func(wrote httptrace.WroteRequestInfo) {
 		if wrote.Err != nil || release == nil {

@@ -56,8 +56,8 @@ type position struct {
 	UnknownSince   time.Time `json:"doubtSince,omitzero"`
 	// Unsent is true while the provider is still checking that the name is unused. The operation has not sent any create request yet.
 	Unsent bool `json:"unsent,omitempty"`
-	// Unchecked is true if access was denied for the lookup before the first create. A resource with the same name may then have existed
-	// already.
+	// Unchecked is true if the provider was not allowed to check whether the name was in use. A resource with that name may then have existed
+	// before the create.
 	Unchecked bool `json:"unchecked,omitempty"`
 	// Taken is true if the service has reported that the name is taken.
 	Taken bool `json:"taken,omitempty"`

@@ -38,9 +38,9 @@ func (m *machine[C]) untaggable(c *Call[C], pos *position, failure *provider.Err
 	return &refused
 }
 
-// unmark prepares a create that omits the tag that identifies the operation. It checks that the name is unused, so any resource that has
-// the name afterwards belongs to this operation. It returns a delay, so that the engine saves the result of the check before the create is
-// sent.
+// unmark prepares a create without the tag by which Slipway recognizes its own resources. It checks that the name is unused, so any
+// resource that has the name afterwards belongs to this operation. It then returns a delay. The engine saves its progress before every
+// delay, so the check is on record before the create is sent.
 func (m *machine[C]) unmark(ctx context.Context, c *Call[C], pos *position) (time.Duration, error) {
 	if m.kind.Find != nil {
 		switch found, err := m.kind.Find(ctx, c); {

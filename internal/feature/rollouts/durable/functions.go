@@ -55,8 +55,8 @@ func (t *turn) function(ctx context.Context, c rollout.Call) (any, error) {
 	return result, err
 }
 
-// callInProgress reports whether another invocation of the rollout may still be waiting for a function that it called. Before such a call,
-// a process stores a lease with its own ID and a deadline. The result is true if the deadline has not passed and that process is alive.
+// callInProgress reports whether another process may still be waiting for external code that this rollout has called. That process has
+// stored a lease with its ID and a deadline. The result is true if the deadline has not passed and the process is alive.
 func (t *turn) callInProgress(ctx context.Context) bool {
 	p := t.j.Pending
 	return p != nil && p.Lease != nil && t.now().Before(p.Lease.Until) && t.Runs.Executions.HolderAlive(ctx, p.Lease.Holder)

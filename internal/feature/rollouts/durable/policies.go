@@ -63,8 +63,8 @@ func (t *turn) evaluate(ctx context.Context, c rollout.Call) (any, error) {
 	return map[string]any{"verdict": decided.Result, "decision_id": decided.Data.DecisionID}, nil
 }
 
-// policyInputs returns one policy input for each account and region that a stage or a step uses. The field in.Resource identifies that
-// stage or step. If no account and region are known, the result is a single input.
+// policyInputs returns one policy input for each account and region of the stage or step that in.Resource names. If no account and region
+// are known, the result is a single input.
 func policyInputs(o *spec.Order, in policy.Input) []policy.Input {
 	var position []int
 	for _, index := range strings.Split(in.Resource, "/steps/")[1:] {

@@ -26,7 +26,7 @@ const (
 	turnTime = 3 * time.Minute
 	// maxCalls limits how many calls a rollout's Starlark program may make, to stop endless loops.
 	maxCalls = 20_000
-	// maxPrinted limits how many lines of the Starlark program's output are kept between two calls.
+	// maxPrinted limits how many printed lines are kept between two calls from the Starlark program to Go.
 	maxPrinted = 20
 	// pollInterval is the delay before the next check of work that another process is doing.
 	pollInterval = 5 * time.Second

@@ -87,7 +87,7 @@ func (l Log) IDs(ctx context.Context) ([]string, error) {
 	return ids, err
 }
 
-// Receipt is a control plane's response to a request about a rollout (a spec.Message) that a caller has uploaded to S3.
+// Receipt is a control plane's response to a spec.Message. A caller uploads such a message to S3, for example to approve a rollout.
 type Receipt struct {
 	Refusal diag.Diagnostics `json:"refusal,omitempty"`
 }

@@ -81,7 +81,8 @@ func (l location) engineErrorMatcher() func(rollout.Data) bool {
 	case len(l.keys) == 0:
 		return mentionsAt(l.position, "")
 	case len(l.position) == 0 && len(l.keys) > 1:
-		// Match by message only. The Starlark engine reports an environment's problem at every step that uses it, so the position varies.
+		// Match by message only, because the position varies. The Starlark engine reports an invalid entry of `environments` at every step that
+		// uses the entry.
 		return mentions("flow_definition." + l.String() + " is ")
 	}
 	return mentionsAt(l.position, l.keys[0])

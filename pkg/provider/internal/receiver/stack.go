@@ -45,9 +45,9 @@ type API interface {
 	DeleteStack(context.Context, *cloudformation.DeleteStackInput, ...func(*cloudformation.Options)) (*cloudformation.DeleteStackOutput, error)
 }
 
-// mark is stored in the Metadata of each resource of the receiver (the CloudFormation stack that cfn-init and cfn-signal call). Digest is
-// the SHA-256 of the metadata that Slipway wrote there. Token is set if the resource waits for signals, and identifies the create attempt
-// that they belong to.
+// mark lets Slipway recognize what it has written to a placeholder resource in the CloudFormation stack that cfn-init and cfn-signal call.
+// It is stored in the placeholder's Metadata. Digest is the SHA-256 of the rest of that Metadata. Token identifies the create attempt that
+// waits for signals, if there is one.
 type mark struct {
 	Digest string `json:"digest"`
 	Token  string `json:"token,omitempty"`
