@@ -21,6 +21,8 @@ var bugSeeds = []uint64{
 	1798711159, // A create was invoked twice. AWS rejected the second request and then accepted the first.
 	// An earlier background write failed with a conflict. The code that stores secrets took that error for its own, and lost a secret.
 	1798712726,
+	// A deploy took over the state of another account's nested stack, which had no parent and did not record its account.
+	1798555059,
 }
 
 func TestSeedsThatHaveFoundABug(t *testing.T) {

@@ -219,8 +219,8 @@ func (b Bucket) nestedAccount(ctx context.Context, name, region string) (string,
 		if err != nil && !unreadable(err) && !state.IsNotFound(err) {
 			return "", err
 		}
-		if sidecar != nil && sidecar.Next.Account != "" {
-			return sidecar.Next.Account, nil
+		if account, err := b.accountOf(ctx, nil, sidecar); account != "" || err != nil {
+			return account, err
 		}
 	}
 	return "", nil

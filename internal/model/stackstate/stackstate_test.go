@@ -284,17 +284,29 @@ func TestAMoveSurvivesACrashAtEveryCall(t *testing.T) {
 
 // A nested stack with retained resources keeps its state after its parent is destroyed.
 func TestANestedStackWithoutItsParentIsMovedToo(t *testing.T) {
+	for name, saved := range map[string]state.Generation{
+		"its sidecar names the account": {Account: dev},
+		"its sidecar names only a run":  {RunID: "earlier"},
+	} {
+		t.Run(name, func(t *testing.T) { moveNestedStackAlone(t, saved) })
+	}
+}
+
+// moveNestedStackAlone stores a nested stack of the account dev without its parent, and moves it with a crash at each call in turn.
+func moveNestedStackAlone(t *testing.T, saved state.Generation) {
 	for crashAt, done := 1, false; !done; crashAt++ {
 		f := newFixture(t)
-		f.save(f.store, "web~Kept", &state.Generation{Account: dev})
+		_, err := f.log.CreateRun(t.Context(), runlog.Header{RunID: "earlier", Stack: web(dev), Status: runlog.StatusClosed, Result: runlog.ResultFailed})
+		f.check(err)
+		f.save(f.store, "web~Kept", &saved)
 		f.check(f.store.KeepRetained(t.Context(), "web~Kept", region, nil))
 		f.check(f.Of(runlog.StateAddress{StackRef: web(dev)}).Confirm(t.Context(), false))
 		h := f.lock(web(own), "mover")
 		if occupant, err := f.Of(h.State()).Occupant(t.Context(), nil, nil, ""); occupant != dev || err != nil {
-			t.Fatalf("the occupant is %q: %v", occupant, err)
+			t.Fatalf("got the occupant %q and error %v, want %s", occupant, err, dev)
 		}
 		before := f.contents()
-		h, err := stackstate.Mover{Bucket: f.crashingAfter(crashAt), Log: f.log}.MakeRoom(t.Context(), h, web(own), dev)
+		h, err = stackstate.Mover{Bucket: f.crashingAfter(crashAt), Log: f.log}.MakeRoom(t.Context(), h, web(own), dev)
 		done = err == nil
 		f.check(stackstate.Mover{Bucket: f.Bucket, Log: f.log}.Finish(t.Context(), h))
 		if got := f.contents(); !maps.Equal(got, moved(before)) {
