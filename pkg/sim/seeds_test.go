@@ -23,6 +23,8 @@ var bugSeeds = []uint64{
 	1798712726,
 	// A deploy took over the state of another account's nested stack, which had no parent and did not record its account.
 	1798555059,
+	1798558000,
+	1798558940, // With --direct, a state file that was read during its deletion stayed in the cache.
 }
 
 func TestSeedsThatHaveFoundABug(t *testing.T) {

@@ -129,6 +129,8 @@ type writer struct {
 	unlockedReads map[string]cachedObject
 	// changed is the time at which this process last wrote a file that is protected by a lock.
 	changed time.Time
+	// changedAt has the time at which this process last wrote or deleted each Guarded file.
+	changedAt map[string]time.Time
 	// snapshot caches the objects that were read with a context from fresh.Snapshot (see snapshot.go).
 	snapshot map[string]cachedObject
 	// wrote is the time at which the last synchronous write ended.
@@ -159,7 +161,7 @@ func New(store objectstore.Store, clk clock.Clock, kind func(key string) (k Kind
 		latest: map[string]*write{}, owned: map[string]*object{}, written: map[string]bool{},
 		runCreatedAt: map[string]time.Time{}, takenOver: map[string]bool{}, independent: map[string]bool{}, private: map[string]bool{},
 		held: map[string]*hold{}, guards: map[string]*guard{}, signalReadAt: map[string]time.Time{}, unlockedReads: map[string]cachedObject{},
-		failures: map[string]error{}, snapshot: map[string]cachedObject{},
+		changedAt: map[string]time.Time{}, failures: map[string]error{}, snapshot: map[string]cachedObject{},
 	}}
 }
 
@@ -315,6 +317,9 @@ func (s *Store) Delete(ctx context.Context, key string, cond objectstore.Conditi
 		return err
 	}
 	defer s.outdateSnapshot(kind, key)
+	if kind == Guarded {
+		return s.deleteGuarded(ctx, key, cond)
+	}
 	return s.Store.Delete(ctx, key, cond)
 }
 

@@ -73,6 +73,7 @@ func (s *writer) guardOf(group string) *guard {
 func (s *writer) forget(key string) {
 	delete(s.unlockedReads, key)
 	s.changed = s.wall()
+	s.changedAt[key] = s.changed
 	for _, g := range s.guards {
 		delete(g.files, key)
 	}
@@ -110,7 +111,8 @@ func (s *writer) readCached(key string, age time.Duration) (k cachedObject, ok b
 	return k, false
 }
 
-// cacheRead caches the result of a read that began at the given time.
+// cacheRead caches the result of a read that began at the given time. It does not cache a file that this process has changed since then,
+// because the read may have returned the earlier content.
 func (s *writer) cacheRead(key string, asked time.Time, o *objectstore.Object, err error) {
 	if err != nil && !errors.Is(err, objectstore.ErrNotFound) {
 		return
@@ -145,7 +147,7 @@ func (s *writer) cacheRead(key string, asked time.Time, o *objectstore.Object, e
 		}
 		if g := s.guardOf(of); g == nil && !asked.Before(s.changed) {
 			s.unlockedReads[key] = k
-		} else if g != nil && !asked.Before(g.since) {
+		} else if g != nil && !asked.Before(g.since) && !asked.Before(s.changedAt[key]) {
 			g.files[key] = k
 		}
 	}
@@ -177,6 +179,16 @@ func (s *writer) renewed(group, key string, body []byte) bool {
 		g.lock.object.Body, g.lock.object.Size = body, int64(len(body))
 	}
 	return slices.ContainsFunc(s.open, func(o *write) bool { return o.key == key })
+}
+
+// deleteGuarded deletes a file that a lock protects. It drops the cached copies afterwards, because another run of this process may have
+// read the file while the request was in flight.
+func (s *Store) deleteGuarded(ctx context.Context, key string, cond objectstore.Condition) error {
+	err := s.Store.Delete(ctx, key, cond)
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	s.forget(key)
+	return err
 }
 
 // putGuarded writes a lock, or a file that a lock protects, and updates the cache.

@@ -3,6 +3,7 @@ package behind_test
 import (
 	"errors"
 	"strings"
+	"sync"
 	"testing"
 	"testing/synctest"
 	"time"
@@ -246,4 +247,60 @@ func TestAFileUnderSeveralLocksIsReadAsItWasLastWritten(t *testing.T) {
 		}
 		read(t, s, "App/file", "App/file")
 	})
+}
+
+// Several runs share the store of a process, so one may read a file while the holder of its lock changes it.
+func TestAReadThatOverlapsAChangeIsNotCached(t *testing.T) {
+	for _, c := range []struct {
+		name string
+		// want is the content that the change leaves. It is empty for a delete.
+		want string
+		// response is how long the response to the read takes. The change takes a second.
+		response time.Duration
+	}{
+		{"the read ends during a delete", "", time.Millisecond},
+		{"the read ends after a delete", "", 2 * time.Second},
+		{"the read ends during a write", "new", time.Millisecond},
+		{"the read ends after a write", "new", 2 * time.Second},
+	} {
+		t.Run(c.name, func(t *testing.T) {
+			synctest.Test(t, func(t *testing.T) {
+				stored := &memory.Objects{}
+				if _, err := stored.Put(t.Context(), "App/file", []byte("old"), onlyNew); err != nil {
+					t.Fatal(err)
+				}
+				slow := intercept.Objects(func(call intercept.Call, do func(objectstore.Store) error) error {
+					if call.Writes {
+						time.Sleep(time.Second)
+					} else {
+						defer time.Sleep(c.response)
+					}
+					return do(stored)
+				})
+				s := behind.New(slow, clock.Real{}, func(key string) (behind.Kind, string) {
+					if key == "App/lock" {
+						return behind.Lock, "App"
+					}
+					return behind.Guarded, "App"
+				})
+				acquireLock(t, s, "mine")
+				var other sync.WaitGroup
+				other.Go(func() {
+					time.Sleep(100 * time.Millisecond)
+					read(t, s, "App/file", "old")
+				})
+				var err error
+				if c.want == "" {
+					err = s.Delete(t.Context(), "App/file", objectstore.Condition{})
+				} else {
+					_, err = s.Put(t.Context(), "App/file", []byte(c.want), objectstore.Condition{})
+				}
+				if err != nil {
+					t.Fatal(err)
+				}
+				other.Wait()
+				read(t, s, "App/file", c.want)
+			})
+		})
+	}
 }
