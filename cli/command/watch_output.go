@@ -20,7 +20,7 @@ type ownOutput struct {
 	pending func(context.Context) ([]string, error)
 	streams *views.Streams
 	// previous has the files that changed while the app last ran. edited has the files whose changes have triggered a deploy. reported has
-	// the files that the user has already been told about.
+	// the files that a warning has already named.
 	previous, edited, reported map[string]bool
 }
 

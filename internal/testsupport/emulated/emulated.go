@@ -31,10 +31,10 @@ func Require(t testing.TB, emulator, reason string) {
 func NewAccount() string { return fmt.Sprint(1e11 + rand.Int64N(8e11)) } //nolint:gosec // the ID is not a secret
 
 // Environment returns the variables that send a program's AWS requests to endpoint, with dummy credentials. They also keep the program
-// away from the user's profiles and from the instance metadata service.
+// away from the user's profiles and from the instance metadata service. MiniStack checks presigned URLs against the secret "test".
 func Environment(home, endpoint, accessKey string) []string {
 	return []string{
 		"HOME=" + home, "AWS_ENDPOINT_URL=" + endpoint, "AWS_REGION=us-east-1",
-		"AWS_ACCESS_KEY_ID=" + accessKey, "AWS_SECRET_ACCESS_KEY=testing", "AWS_EC2_METADATA_DISABLED=true",
+		"AWS_ACCESS_KEY_ID=" + accessKey, "AWS_SECRET_ACCESS_KEY=test", "AWS_EC2_METADATA_DISABLED=true",
 	}
 }

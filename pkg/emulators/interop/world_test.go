@@ -75,7 +75,6 @@ func newWorld(t *testing.T) *world {
 	w.states = &state.Store{Objects: &bucket.Store{Client: w.cfn.S3, Bucket: "cdkd-state-" + w.account, Owner: w.account}}
 	w.env = append(emulated.Environment(w.dir, *w.cfg.BaseEndpoint, w.account), "PATH="+os.Getenv("PATH"), "NO_COLOR=1",
 		"NODE_COMPILE_CACHE="+filepath.Join(filepath.Dir(os.Getenv("SLIPWAY_TEST_PROGRAM")), "node"))
-	w.env = append(w.env, "AWS_SECRET_ACCESS_KEY=test") // MiniStack checks the signature of a presigned URL with this secret.
 	w.ok(os.WriteFile(filepath.Join(w.dir, "cdk.json"), []byte(`{"app": "app"}`), 0o600))
 	w.run(0, w.command(os.Getenv("SLIPWAY_TEST_PROGRAM"), "bootstrap", "--bucket-only", "--yes"))
 	w.parameter("/plain", "plain")
