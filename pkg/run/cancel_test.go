@@ -174,8 +174,8 @@ func TestACancellationAtAnyMoment(t *testing.T) {
 			calls := len(s.calls(t))
 			ends := map[string]int{}
 			for k := range calls {
-				// A cancellation before the last call comes too late, which the check below needs.
-				if most(k, "") || k < calls-1 && !sample.Has(t, k, calls) {
+				// Every sample has the first and the last call, because the check below needs a cancellation in time and one that is too late.
+				if k > 0 && k < calls-1 && (most(k, "") || !sample.Has(t, k, calls)) {
 					continue
 				}
 				w, m := s.world(t)
