@@ -3,6 +3,7 @@ package run_test
 import (
 	"testing"
 
+	"github.com/slipway-cdk/slipway/pkg/provider"
 	"github.com/slipway-cdk/slipway/pkg/runlog"
 	"github.com/slipway-cdk/slipway/pkg/state"
 )
@@ -76,6 +77,31 @@ func TestANewResourceBesideAForeignOneIsNotLost(t *testing.T) {
 	equal(t, "theirs", w.record("App").Resources["New"].PhysicalID, "recorded is %s")
 	w.deploy(after())
 	empty(t, w.pending("App"), "pending %v")
+}
+
+// Providers tell a create from an update by the physical ID. With one, they skip the check of the name, or address the other resource.
+func TestACreateDoesNotGetTheIDOfAForeignResource(t *testing.T) {
+	w := newWorld(t)
+	m := w.submitDeploy(line())
+	w.cloud.script("create B", script{fails: func(attempt int) *provider.Error {
+		if attempt > 1 {
+			return nil
+		}
+		return &provider.Error{Kind: provider.KindThrottled}
+	}})
+	m.until(m.atItem("B"))
+	m.step()
+	w.cloud.live["theirs"] = thing{Type: "AWS::SNS::Topic"}
+	w.edit(func(rec *state.Record) {
+		rec.Resources["B"] = &state.Resource{PhysicalID: "theirs", ResourceType: "AWS::SNS::Topic", Properties: map[string]any{}}
+	})
+	w.finish(m)
+	creates := w.cloud.steps("create B")
+	equal(t, 2, len(creates), "B was attempted %d times")
+	for _, c := range creates {
+		equal(t, "", c.physicalID, "a create was sent with the ID %q")
+	}
+	same(w, "resources that exist", len(w.record("App").Resources)+len(w.pending("App")), len(w.cloud.exists()))
 }
 
 func TestARollbackLeavesAForeignResourceAlone(t *testing.T) {

@@ -25,6 +25,7 @@ var bugSeeds = []uint64{
 	1798555059,
 	1798558000,
 	1798558940, // With --direct, a state file that was read during its deletion stayed in the cache.
+	1798600025, // A create was sent with the ID of a resource that a recovery had added to the state, and lost what it left behind.
 }
 
 func TestSeedsThatHaveFoundABug(t *testing.T) {

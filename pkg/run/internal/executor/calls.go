@@ -256,7 +256,8 @@ func requestOf(in runstore.OperationInput, op runlog.Op) (provider.Request, *sta
 			return req, nil, fmt.Errorf("reading the former values of %s: %w", op.LogicalID, err)
 		}
 	}
-	if in.Operation.Action != plan.ActionReplace {
+	// A create has an entry if another process has added one during the run. That entry describes a different resource.
+	if !in.Creates() {
 		req.PhysicalID = before.PhysicalID
 	}
 	if req.Undoing && in.Operation.Action == plan.ActionUpdate && customresource.HandlerChanges(before, op.Type, in.Recordable()) {
