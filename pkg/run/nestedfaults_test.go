@@ -8,6 +8,7 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/provider"
 	"github.com/slipway-cdk/slipway/pkg/run"
 	"github.com/slipway-cdk/slipway/pkg/runlog"
+	"github.com/slipway-cdk/slipway/pkg/state"
 )
 
 // changingLevels has deployed three levels of stacks, and begins to change them all.
@@ -53,6 +54,23 @@ func TestNestedStacksThatHaveDiedTogetherAreRecoveredAndRolledBack(t *testing.T)
 		m.buried()
 		w.succeeded(w.rollBackApp(), first)
 		w.noJournals()
+	}
+}
+
+// After a forced unlock, another deploy can create the nested stack before the parent's run has seen that its own attempt has failed.
+func TestAFailedCreateDoesNotClaimTheNestedStackOfALaterRun(t *testing.T) {
+	w := newWorld(t)
+	m := w.submitApp(app{command: runlog.CommandDeploy, stacks: []appStack{w.levels("1", 2)}})
+	theirs := &state.Record{StackName: "App~Kid", Region: "eu-west-1", Outputs: map[string]any{"Out": "theirs"}}
+	w.faults.meanwhile("delete cdkd/App~Kid/eu-west-1/lock.json", func() {
+		if _, err := w.states.Save(t.Context(), theirs, ""); err != nil {
+			t.Error(err)
+		}
+	})
+	w.finish(m)
+	same(w, "the parent's state", nil, w.record("App"))
+	if rec := w.record("App~Kid"); rec == nil || rec.Outputs["Out"] != "theirs" {
+		t.Errorf("the state of the other run's nested stack is %+v", rec)
 	}
 }
 

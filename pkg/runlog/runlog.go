@@ -153,7 +153,7 @@ type Header struct {
 	Cause string `json:"cause,omitempty"`
 	// Waiting says what the run waits for. It is nil while the run works or waits for AWS.
 	Waiting *Waiting `json:"waiting,omitempty"`
-	// StateETag is the ETag of the stack's state file, as this run last saved it.
+	// StateETag is the ETag of the stack's state file, as this run last saved it. In a closed run, it is empty if the run has left no state.
 	StateETag string `json:"stateEtag,omitempty"`
 	// SidecarETag is the ETag of the stack's sidecar file, as this run last saved it. The sidecar accompanies the state file, and has
 	// further data about the stack, such as its account and parameters.

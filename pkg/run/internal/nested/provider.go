@@ -155,8 +155,8 @@ func (p Provider) failure(ctx context.Context, in runstore.OperationInput, h run
 			failed.Message += ": " + f.Detail
 		}
 	}
-	if in.Creates() && h.Epoch == 0 {
-		return failed // the run never opened, so any state of the nested stack is another run's
+	if in.Creates() && h.StateETag == "" {
+		return failed // the run has left no state, so any state of the nested stack is another run's
 	}
 	left, err := p.unfinished(ctx, in, h.State())
 	if err != nil {

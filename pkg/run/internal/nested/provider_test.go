@@ -39,10 +39,10 @@ func TestANestedStackExistsAsLongAsItsState(t *testing.T) {
 		}
 	}
 	create := runstore.OperationInput{Operation: plan.Operation{Action: plan.ActionCreate}}
-	for epoch, want := range []string{codeStackFailed, runstore.CodeStackUnfinished} {
-		failed, _ := errors.AsType[*provider.Error](p.failure(t.Context(), create, runlog.Header{Stack: ref.StackRef, Epoch: epoch}))
+	for etag, want := range map[string]string{"": codeStackFailed, "saved": runstore.CodeStackUnfinished} {
+		failed, _ := errors.AsType[*provider.Error](p.failure(t.Context(), create, runlog.Header{Stack: ref.StackRef, StateETag: etag}))
 		if failed.Code != want {
-			t.Errorf("a create whose run has failed in epoch %d has the code %s, want %s", epoch, failed.Code, want)
+			t.Errorf("a create whose run has failed with the state's ETag %q has the code %s, want %s", etag, failed.Code, want)
 		}
 	}
 	for command, fails := range map[runlog.Command]bool{runlog.CommandRollback: true, runlog.CommandDeploy: false} {

@@ -107,6 +107,7 @@ func (c Closer) Stack(ctx context.Context, h *runlog.Header) (runlog.Result, err
 	default:
 		err = c.finishDeploy(ctx, h, req, file, ops, ws)
 	}
+	h.StateETag = ws.StateETag
 	warnOfOperations(h, ops)
 	nameRetained(h, file, ops, ws)
 	if len(file.Held) == 0 && !(req.DeferCleanup && result == runlog.ResultSucceeded) {

@@ -97,6 +97,7 @@ func (c Closer) deleteStackFiles(ctx context.Context, h *runlog.Header, ws *work
 		if err := c.States.Of(h.State()).Delete(ctx, ws.StateETag); err != nil {
 			return err
 		}
+		ws.StateETag = ""
 	}
 	if ws.SidecarETag == "" {
 		return nil
