@@ -74,6 +74,16 @@ func TestAFailedCreateDoesNotClaimTheNestedStackOfALaterRun(t *testing.T) {
 	}
 }
 
+// The parent's state does not list such a nested stack, so no later run would delete its journal.
+func TestANestedStackThatHasCreatedNothingLeavesNoJournal(t *testing.T) {
+	w := newWorld(t)
+	kid, nested := w.nesting(resources(object{"Bad": showing("bad")}), nil, nil)
+	s := appStack{name: "App", template: resources(object{"A": showing("a"), "Kid": kid}), nested: nested}
+	w.failed(w.finish(w.submitApp(app{command: runlog.CommandDeploy, stacks: []appStack{s}, options: run.Options{NoRollback: true}})), lives(1))
+	w.succeeded(w.destroyStacks("App"))
+	w.noJournals()
+}
+
 func TestCancellingAStackCancelsThoseInIt(t *testing.T) {
 	w, m := changingLevels(t)
 	w.cloud.script("create R", script{takes: time.Hour})

@@ -27,6 +27,7 @@ var bugSeeds = []uint64{
 	1798558940, // With --direct, a state file that was read during its deletion stayed in the cache.
 	1798600025, // A create was sent with the ID of a resource that a recovery had added to the state, and lost what it left behind.
 	2026127502, // A recovery took the state of a later run's nested stack for what its own failed create had left.
+	2026129187, // A nested stack that had failed before its first resource left a rollback journal that nothing deleted.
 }
 
 func TestSeedsThatHaveFoundABug(t *testing.T) {

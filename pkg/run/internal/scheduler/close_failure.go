@@ -45,6 +45,9 @@ func (c Closer) finishFailure(ctx context.Context, h *runlog.Header, file planne
 	if len(seg.Operations)+len(seg.FailedOperations) == 0 {
 		return nil
 	}
+	if len(seg.Operations) == 0 && ws.Persisted == nil && h.Stack.Name != state.OutermostStack(h.Stack.Name) {
+		return nil // The parent's state does not list a nested stack without state, so no later run would delete this journal.
+	}
 	if !rolledBack {
 		if err := c.pending().Write(ctx, ops); err != nil {
 			return err
