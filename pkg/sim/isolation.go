@@ -132,6 +132,14 @@ func (w *world) mayLock(p *process, r permissions, f stackFile) bool {
 	return slices.Contains(r.reads, f.in(f.prefix)) || w.mayMove(p, r, f)
 }
 
+// leftByClosedRun reports whether a lock was left by a closed run in one of r's accounts. A run releases such a lock if it protects a
+// claim that the run needs.
+func (w *world) leftByClosedRun(r permissions, lock []byte) bool {
+	runID, _ := state.RunOfOwner(ownerIn(lock))
+	h, err := w.log.Header(context.Background(), runID)
+	return err == nil && h.Status == runlog.StatusClosed && r.inAccount(h.Stack.Account)
+}
+
 // mayMove reports whether the process may access a file in order to move a stack's state. Release 0.2.0 stored state under keys without an
 // account prefix, and a move takes it to keys with one. A run must have recorded the move, and the process must be allowed to continue it.
 func (w *world) mayMove(p *process, r permissions, f stackFile) bool {
@@ -181,7 +189,7 @@ func (w *world) watchWrite(p *process, c intercept.Call, was, body []byte) {
 	case f.stack == "":
 		allowed = f.prefix == "" || r.inAccount(f.prefix) || w.mayMove(p, r, f)
 	case f.isLocking():
-		allowed = w.mayLock(p, r, f)
+		allowed = w.mayLock(p, r, f) || f.name == lockName && body == nil && w.leftByClosedRun(r, was)
 		if f.prefix != "" && f.name == lockName && !r.inAccount(f.prefix) {
 			p.moving = body != nil
 		}
@@ -301,7 +309,10 @@ func (w *world) lastTenancy(f stackFile) int {
 // and the run is not closed yet.
 func (w *world) recovers(p *process, ref runlog.StackRef) bool {
 	w.access.mu.Lock()
-	ids := slices.Clone(w.access.deadRuns[p])
+	var ids []string
+	for _, id := range w.access.deadRuns[p] {
+		ids = append(ids, id, w.access.partners[id]) // the run of a deployment's only stack dies with the deployment's execution
+	}
 	w.access.mu.Unlock()
 	return slices.ContainsFunc(ids, func(id string) bool {
 		h, err := w.log.Header(context.Background(), id)

@@ -28,6 +28,8 @@ var bugSeeds = []uint64{
 	1798600025, // A create was sent with the ID of a resource that a recovery had added to the state, and lost what it left behind.
 	2026127502, // A recovery took the state of a later run's nested stack for what its own failed create had left.
 	2026129187, // A nested stack that had failed before its first resource left a rollback journal that nothing deleted.
+	2026130198, // The simulation attributed a recovered state to the wrong account, because its run shared the deployment's execution.
+	2026132433, // The simulation did not let a run release the lock of a closed run whose claim was in its way.
 }
 
 func TestSeedsThatHaveFoundABug(t *testing.T) {
