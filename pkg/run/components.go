@@ -78,7 +78,7 @@ func (e *Engine) liveReader() workingstate.LiveReader {
 
 // journal reads and writes the rollback journals of stacks.
 func (e *Engine) journal() workingstate.Journal {
-	return workingstate.Journal{States: e.states(), Clock: e.Clock, Live: e.liveReader(), Waves: e.waves()}
+	return workingstate.Journal{States: e.states(), Runs: e.runs(), Clock: e.Clock, Live: e.liveReader(), Waves: e.waves()}
 }
 
 // macros runs the macros of templates.

@@ -43,6 +43,19 @@ func TestADelayedRecoveryDoesNotOverwriteTheNextDeploy(t *testing.T) {
 	hasTimeout(w, "2")
 }
 
+func TestADelayedRecoveryDoesNotRestoreTheJournalThatTheNextDeployHasDeleted(t *testing.T) {
+	w := newWorld(t)
+	m := w.submitDeploy(timeout("1"))
+	m.until(m.atNext)
+	m.stop()
+	w.faults.meanwhile("get cdkd/App/eu-west-1/rollback-journal.json", func() {
+		w.settle(w.process("process-2"), m.runID)
+		w.deploy(timeout("2"))
+	})
+	w.settle(w.engine, m.runID)
+	hasTimeout(w, "2")
+}
+
 func TestADelayedPlannerDoesNotOverwriteTheNextDeploy(t *testing.T) {
 	w := newWorld(t)
 	m := w.submitDeploy(timeout("1"))

@@ -9,6 +9,7 @@ import (
 	"github.com/slipway-cdk/slipway/internal/model/stackstate"
 	"github.com/slipway-cdk/slipway/pkg/clock"
 	"github.com/slipway-cdk/slipway/pkg/plan"
+	"github.com/slipway-cdk/slipway/pkg/run/acting"
 	"github.com/slipway-cdk/slipway/pkg/run/internal/runstore"
 	"github.com/slipway-cdk/slipway/pkg/runlog"
 	"github.com/slipway-cdk/slipway/pkg/state"
@@ -19,6 +20,7 @@ import (
 // (docs/state-format.md#rollback-journal).
 type Journal struct {
 	States stackstate.Bucket
+	Runs   runstore.Runs
 	Clock  clock.Clock
 	Live   LiveReader
 	Waves  runstore.WaveReader
@@ -26,19 +28,30 @@ type Journal struct {
 
 // Append adds a run's segment to the stack's rollback journal. It is idempotent. If the run already has a segment that one is kept, because
 // it says what the run had done when it failed.
+//
+// It returns runlog.ErrFenced if another process has ended the run that ctx acts for. A later run may then have removed the segment, and
+// writing it again would offer to roll back changes that are long settled.
 func (j Journal) Append(ctx context.Context, h runlog.Header, seg state.Segment) error {
-	journal, _, err := j.States.Of(h.State()).LoadJournal(ctx)
-	if err != nil && !state.IsNotFound(err) {
+	files := j.States.Of(h.State())
+	journal, etag, err := files.LoadJournal(ctx)
+	if state.IsNotFound(err) {
+		journal = &state.Journal{StackName: h.Stack.Name, Region: h.Stack.Region}
+	} else if err != nil {
 		return err
 	}
-	if journal != nil {
-		for _, old := range journal.Segments {
-			if old.RunID == h.RunID {
-				return nil
-			}
-		}
+	if slices.ContainsFunc(journal.Segments, func(old state.Segment) bool { return old.RunID == h.RunID }) {
+		return nil
 	}
-	return j.States.Of(h.State()).AppendSegment(ctx, seg)
+	writer, err := j.Runs.UncachedHeader(ctx, acting.Of(ctx).RunID)
+	if err != nil {
+		return err
+	}
+	if writer.Result != "" {
+		return fmt.Errorf("run %s: %w", writer.RunID, runlog.ErrFenced)
+	}
+	journal.Segments = append(journal.Segments, seg)
+	_, err = files.ReplaceJournal(ctx, journal, etag)
+	return err
 }
 
 // Segment converts a run's operations to cdkd's format: those that succeeded, in the order in which they ended, and those that failed. A
