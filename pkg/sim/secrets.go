@@ -50,6 +50,8 @@ type secrets struct {
 	// sealed maps the key of each existing vault entry (an encrypted secret of a run) to the run's ID. It omits entries that were stored
 	// after the run had finished.
 	sealed map[string]string
+	// purged is the set of runs whose vault a process has begun to empty.
+	purged map[string]bool
 }
 
 // secretSource says where a resource gets a secret from.
@@ -252,7 +254,9 @@ func (w *world) watchVault(root, key string, body []byte) {
 	h, _ := w.log.Header(context.Background(), root)
 	w.secrets.mu.Lock()
 	defer w.secrets.mu.Unlock()
-	if body != nil && h.Result == "" {
+	// With --direct, the result is stored in the background, and may arrive after the purge has begun.
+	ended := h.Result != "" || w.writeBehind && w.secrets.purged[root]
+	if body != nil && !ended {
 		w.secrets.sealed[key] = root
 	} else {
 		delete(w.secrets.sealed, key)

@@ -30,6 +30,8 @@ var bugSeeds = []uint64{
 	2026129187, // A nested stack that had failed before its first resource left a rollback journal that nothing deleted.
 	2026130198, // The simulation attributed a recovered state to the wrong account, because its run shared the deployment's execution.
 	2026132433, // The simulation did not let a run release the lock of a closed run whose claim was in its way.
+	2026137383, // A delayed recovery wrote a rollback journal after another process had recovered the run and rolled it back.
+	2026137951, // The simulation took a late vault entry for an early one, because --direct had not stored the run's result yet.
 }
 
 func TestSeedsThatHaveFoundABug(t *testing.T) {

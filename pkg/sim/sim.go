@@ -187,7 +187,7 @@ func newWorld(seed uint64, opts Options) *world {
 		rng: rand.New(rand.NewPCG(seed, 1)), published: map[string]bool{}, creates: map[string]int{},
 		forced: map[string]bool{}, otherToolStacks: map[string]bool{}, touched: map[string]bool{}, seen: map[string]int64{},
 		shown:     map[string]*shownPlan{},
-		secrets:   secrets{renamed: map[string]string{}, sealed: map[string]string{}},
+		secrets:   secrets{renamed: map[string]string{}, sealed: map[string]string{}, purged: map[string]bool{}},
 		approvals: approvals{given: map[string]bool{}},
 		queue:     queue{served: map[string]bool{}},
 		inbox:     inbox{announced: map[string]string{}},

@@ -89,6 +89,14 @@ func (s stableVaultKeys) Get(ctx context.Context, key string) (objectstore.Objec
 	return s.Store.Get(ctx, s.rename(key))
 }
 
+// List implements objectstore.Store. Only a purge lists the vault of a single run.
+func (s stableVaultKeys) List(ctx context.Context, prefix string) ([]objectstore.Info, error) {
+	s.secrets.mu.Lock()
+	s.secrets.purged[anyRunID.FindString(prefix)] = true
+	s.secrets.mu.Unlock()
+	return s.Store.List(ctx, prefix)
+}
+
 // Put implements objectstore.Store.
 func (s stableVaultKeys) Put(ctx context.Context, key string, body []byte, cond objectstore.Condition) (string, error) {
 	return s.Store.Put(ctx, s.rename(key), body, cond)
