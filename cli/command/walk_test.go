@@ -26,6 +26,8 @@ var regressionWalks = []uint64{
 	// This seed found a bug: a nested stack adopted a retained resource and was rolled back, and a later destroy left the nested stack's
 	// state behind.
 	1452,
+	// The plan showed an update for a renamed resource whose name also had a changed export in it. The deploy then refused to replace it.
+	1798600048,
 }
 
 // walkSeeds returns the random seeds for TestRandomWalks. The test's flags can choose them. By default they are a few fixed seeds, and the

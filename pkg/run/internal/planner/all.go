@@ -55,7 +55,7 @@ func (planner Planner) predicting(ctx context.Context, req request.Request) ([]*
 func (planner Planner) acrossStacks(ctx context.Context, req request.Request, plans []*Stack, diags diag.Diagnostics) ([]*Stack, diag.Diagnostics, error) {
 	pr := predict(plans[:deployedCount(req.Stacks)])
 	if pr.unplanned || len(pr.again) > 0 {
-		planner.predicted = pr.replacements
+		planner.predicted = pr.all
 		req.Again = pr.again
 		var err error
 		if plans, diags, err = planner.inOrder(ctx, req, runlog.CommandDeploy); err != nil || diags.HasErrors() {

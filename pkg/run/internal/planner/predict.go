@@ -29,13 +29,26 @@ type prediction struct {
 	// published has the exports and outputs of the stacks so far, by publishedKey.
 	published map[string]predicted
 	// replacements has crossstack.Forecast.Replacements by the ID of the outermost stack.
-	replacements map[string]map[string]schema.Replacement
+	replacements replacements
+	// all also has the replacements that the plans already show. A second plan needs them, because it has more unknown values than the first.
+	all replacements
 	// unplanned is true if the plans lack one of those replacements.
 	unplanned bool
 	// again are the nested stacks whose outputs change although their parents pass the same values.
 	again []string
 	// exports has the exports that change or may change, by the ID of their stack.
 	exports map[string]map[string]schema.Replacement
+}
+
+// replacements has the effect on each resource that is or may be replaced, by the ID of the outermost stack and the resource's path.
+type replacements map[string]map[string]schema.Replacement
+
+func (r replacements) add(p *Stack, logicalID string, effect schema.Replacement) {
+	family := familyID(p.ref())
+	if r[family] == nil {
+		r[family] = map[string]schema.Replacement{}
+	}
+	r[family][crossstack.Path(p.View.Stack, logicalID)] = effect
 }
 
 // predicted is a value after the deploy. If it is unknown, value is nil, and effect is what it does to a create-only property.
@@ -47,7 +60,7 @@ type predicted struct {
 // predict makes the prediction for the plans of a deployment.
 func predict(plans []*Stack) *prediction {
 	pr := &prediction{
-		published: map[string]predicted{}, replacements: map[string]map[string]schema.Replacement{}, exports: map[string]map[string]schema.Replacement{},
+		published: map[string]predicted{}, replacements: replacements{}, all: replacements{}, exports: map[string]map[string]schema.Replacement{},
 	}
 	for _, p := range plans {
 		alone := len(plans) == 1 && len(p.Children) == 0 && (len(p.exported) == 0 || len(p.Outputs.Changes)+len(p.Outputs.Failed) == 0)
@@ -134,7 +147,6 @@ func (pr *prediction) noteReplacements(p *Stack, result diff.Result) {
 			planned[c.LogicalID] = c
 		}
 	}
-	family := familyID(p.ref())
 	for _, c := range result.Changes {
 		effect := schema.ReplaceAlways
 		if c.Action != diff.ActionReplace {
@@ -146,15 +158,13 @@ func (pr *prediction) noteReplacements(p *Stack, result diff.Result) {
 				continue
 			}
 		}
+		pr.all.add(p, c.LogicalID, effect)
 		shown := planned[c.LogicalID].Action == diff.ActionReplace || effect == schema.ReplaceMaybe && planned[c.LogicalID].MayReplace
 		if shown && len(p.Children) == 0 {
 			continue
 		}
 		pr.unplanned = pr.unplanned || !shown
-		if pr.replacements[family] == nil {
-			pr.replacements[family] = map[string]schema.Replacement{}
-		}
-		pr.replacements[family][crossstack.Path(p.View.Stack, c.LogicalID)] = effect
+		pr.replacements.add(p, c.LogicalID, effect)
 	}
 }
 
