@@ -308,6 +308,15 @@ func TestStateMachinesAreTheShippedOnesWithEveryPlaceholderFilled(t *testing.T) 
 		if !json.Valid([]byte(definition)) {
 			t.Errorf("%s: the definition is not JSON", id)
 		}
+		if partial := regexp.MustCompile(`[^"]\$\{\w+\}|\$\{\w+\}[^"]`).FindString(definition); partial != "" {
+			t.Errorf("%s has a placeholder within a string, which SAM's linter does not accept: %s", id, partial)
+		}
+		for name, value := range substitutions {
+			if action, ok := strings.CutPrefix(value, "arn:[AWS::Partition]:states:::"); ok {
+				definition = strings.ReplaceAll(definition, "${"+name+"}", "arn:${Partition}:states:::"+action)
+				delete(substitutions, name)
+			}
+		}
 		if want := map[string]string{"RunMachine": string(statemachine.Run), "SettleMachine": string(statemachine.Settle), "RolloutMachine": string(statemachine.Rollout)}[id]; want != "" {
 			if definition != want {
 				t.Errorf("%s is not the shipped definition", id)
@@ -321,8 +330,8 @@ func TestStateMachinesAreTheShippedOnesWithEveryPlaceholderFilled(t *testing.T) 
 			}
 			definition = strings.Replace(definition, intrinsic, "$.input", 1)
 		}
-		if got := substitutions[statemachine.Partition]; got != "[AWS::Partition]" || strings.Contains(definition, "arn:aws") {
-			t.Errorf("%s calls tasks in the partition %s", id, got)
+		if !strings.Contains(definition, "arn:${Partition}") || strings.Contains(definition, "arn:aws") {
+			t.Errorf("%s does not call its tasks in the stack's partition", id)
 		}
 		for _, partition := range []string{"aws", "aws-cn", "aws-us-gov"} {
 			substitutions[statemachine.Partition] = partition

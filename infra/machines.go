@@ -2,6 +2,7 @@ package main
 
 import (
 	_ "embed"
+	"strings"
 
 	"github.com/aws/aws-cdk-go/awscdk/v2"
 	"github.com/aws/aws-cdk-go/awscdk/v2/awsstepfunctions"
@@ -60,16 +61,36 @@ func managedRule() statement {
 	}}
 }
 
+// integrations names the service integrations that the state machines call.
+var integrations = map[string]string{
+	"InvokeFunction":        "lambda:invoke",
+	"InvokeFunctionAndWait": "lambda:invoke.waitForTaskToken",
+	"StartExecution":        "states:startExecution",
+	"StartExecutionAndWait": "states:startExecution.sync:2",
+}
+
+// substituteIntegrations replaces the ARN of each service integration in a definition with a placeholder, and adds the ARN to substitutions.
+// `sam validate --lint` rejects an ARN in which only the partition is a placeholder.
+func substituteIntegrations(definition string, substitutions map[string]any) string {
+	for name, action := range integrations {
+		arn := `"arn:${` + statemachine.Partition + `}:states:::` + action + `"`
+		if strings.Contains(definition, arn) {
+			definition = strings.ReplaceAll(definition, arn, `"${`+name+`}"`)
+			substitutions[name] = "arn:" + *awscdk.Aws_PARTITION() + ":states:::" + action
+		}
+	}
+	return definition
+}
+
 // newMachine adds a standard state machine for the stack's partition. It logs errors, without the input and output of states.
 func newMachine(s settings, id, name string, definition []byte, substitutions map[string]any, may ...statement) awsstepfunctions.CfnStateMachine {
 	// Names under /aws/vendedlogs/ do not count towards the size of the account's log resource policy
 	// (https://docs.aws.amazon.com/step-functions/latest/dg/bp-cwl.html).
 	log := newLogGroup(s, id+"Log", "/aws/vendedlogs/states/"+*s.name(name))
 	role := newRole(s, id+"Role", "states.amazonaws.com", "Slipway: the state machine "+name, append(may, machineObservability()...)...)
-	substitutions[statemachine.Partition] = awscdk.Aws_PARTITION()
 	return awsstepfunctions.NewCfnStateMachine(s.stack, jsii.String(id), &awsstepfunctions.CfnStateMachineProps{
 		StateMachineName: s.name(name), StateMachineType: jsii.String("STANDARD"), RoleArn: role.AttrArn(),
-		DefinitionString: jsii.String(string(definition)), DefinitionSubstitutions: substitutions,
+		DefinitionString: jsii.String(substituteIntegrations(string(definition), substitutions)), DefinitionSubstitutions: substitutions,
 		TracingConfiguration: &awsstepfunctions.CfnStateMachine_TracingConfigurationProperty{Enabled: true},
 		LoggingConfiguration: &awsstepfunctions.CfnStateMachine_LoggingConfigurationProperty{
 			Level: jsii.String("ERROR"), IncludeExecutionData: false,

@@ -190,15 +190,7 @@ func setUp(t *testing.T, machines *sfn.Client, prefix string, values map[string]
 		case "AWS::StepFunctions::StateMachine":
 			definition := r.Properties.DefinitionString
 			for placeholder, v := range r.Properties.DefinitionSubstitutions {
-				of, _ := v.(map[string]any)
-				value := map[any]string{"AWS::Partition": "aws"}[of["Ref"]]
-				if at, _ := of["Fn::GetAtt"].([]any); len(at) == 2 {
-					value = arns[fmt.Sprint(at[0])]
-				}
-				if value == "" {
-					t.Fatalf("%s: nobody knows %v", id, v)
-				}
-				definition = strings.ReplaceAll(definition, "${"+placeholder+"}", value)
+				definition = strings.ReplaceAll(definition, "${"+placeholder+"}", substitution(t, v, arns))
 			}
 			name := arns[id][strings.LastIndexByte(arns[id], ':')+1:]
 			_, err := machines.CreateStateMachine(t.Context(), &sfn.CreateStateMachineInput{
@@ -247,4 +239,27 @@ func send(t *testing.T, method, address string, body []byte) (int, []byte) {
 		t.Fatal(err)
 	}
 	return response.StatusCode, out
+}
+
+// substitution resolves a value of DefinitionSubstitutions. arns has the ARNs of the template's resources by logical ID.
+func substitution(t *testing.T, v any, arns map[string]string) string {
+	t.Helper()
+	value, _ := v.(string)
+	call, _ := v.(map[string]any)
+	if call["Ref"] == "AWS::Partition" {
+		value = "aws"
+	}
+	if attribute, _ := call["Fn::GetAtt"].([]any); len(attribute) == 2 {
+		value = arns[fmt.Sprint(attribute[0])]
+	}
+	if join, _ := call["Fn::Join"].([]any); len(join) == 2 && join[0] == "" {
+		pieces, _ := join[1].([]any)
+		for _, piece := range pieces {
+			value += substitution(t, piece, arns)
+		}
+	}
+	if value == "" {
+		t.Fatalf("the substitution %v can't be resolved", v)
+	}
+	return value
 }
