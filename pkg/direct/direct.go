@@ -170,7 +170,7 @@ func (p *Plane) engine(account, prefix string, clk clock.Clock, logger *slog.Log
 	p.writeBehind = behind.New(&versionedBucket{Store: p.bucket, cfg: p.cfg}, clk, Kind)
 	p.writeBehind.Lost = memory.Lost
 	return wiring.New(wiring.Config{
-		Mode:    wiring.Direct{Runs: memory, Background: p.writeBehind.Do},
+		Mode:    wiring.Direct{Runs: memory, Background: p.afterTheCaller(clk)},
 		Objects: p.writeBehind,
 		Log:     &objects.Store{Objects: p.writeBehind, Clock: clk},
 		Sealer:  &secret.Chosen{Choose: p.sealer},
@@ -179,6 +179,20 @@ func (p *Plane) engine(account, prefix string, clk clock.Clock, logger *slog.Log
 		Account: account,
 		Prefix:  prefix,
 	})
+}
+
+// callerHeadStart is how long background work waits before it begins.
+const callerHeadStart = 5 * time.Millisecond
+
+// afterTheCaller returns a function that runs work in the background, after a short delay. The write that ends a run waits for the writes
+// that were queued before it. Without the delay, the background work could queue its write first, which would cost a round trip.
+func (p *Plane) afterTheCaller(clk clock.Clock) func(work func()) {
+	return func(work func()) {
+		p.writeBehind.Do(func() {
+			_ = clk.Sleep(context.Background(), callerHeadStart) // Sleep fails only if its context ends.
+			work()
+		})
+	}
 }
 
 // inProcess returns the runner that executes the engine's commands, such as deploys, in this process instead of in Step Functions and

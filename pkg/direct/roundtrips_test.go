@@ -71,7 +71,9 @@ func countingPlaneWithLatency(t *testing.T, requests *atomic.Int32) *Plane {
 	far := intercept.Objects(func(c intercept.Call, do func(objectstore.Store) error) error {
 		began := time.Since(opened)
 		requests.Add(1)
-		time.Sleep(trip)
+		// Concurrent requests would end at the same instant, and the Go scheduler would choose their order. That order decides whether an
+		// unused prefetch is cached or cancelled and repeated. A few nanoseconds that depend on the key make it the same in every run.
+		time.Sleep(trip + time.Duration(len(c.Of)))
 		if *chain {
 			fmt.Printf("%6.2f %-6s %s\n", float64(began)/float64(trip), c.Name, c.Of)
 		}
