@@ -1,24 +1,24 @@
-"""Writes models/: the part of AWS's API models, as botocore ships them, that the SDK providers call.
+"""Writes models/: the part of AWS's API models, as botocore ships them, that Slipway calls.
 
-An operation is kept when its name appears in quotes in the service's package. Run by `make models`.
+An operation is kept when its name appears in quotes in a package that uses the service. Run by `make models`.
 """
 
 import itertools
 import json
 import re
+from collections import defaultdict
 from pathlib import Path
 from typing import Any
 
-from botocore.endpoint_provider import EndpointProvider  # type: ignore[import-untyped]
-from botocore.exceptions import EndpointResolutionError  # type: ignore[import-untyped]
-from botocore.loaders import Loader  # type: ignore[import-untyped]
+from botocore.endpoint_provider import EndpointProvider
+from botocore.exceptions import EndpointResolutionError
+from botocore.loaders import Loader
 
 Doc = dict[str, Any]
 
 HERE = Path(__file__).resolve().parent
-PROVIDERS = HERE.parents[2] / "pkg" / "provider"
-CENSUS = "".join(file.read_text("utf-8") for file in (PROVIDERS / "conformance").glob("census_*_test.go"))
-EVIDENCE = HERE.parent / "evidence"
+ROOT = HERE.parents[2]
+CENSUS = "".join(file.read_text("utf-8") for file in (ROOT / "pkg" / "provider" / "conformance").glob("census_*_test.go"))
 NUMBERS = {"integer", "long", "float", "double"}
 
 
@@ -77,15 +77,24 @@ def cut(loader: Loader, service: str, names: set[str]) -> str:
     return "{" + ",\n".join(parts) + "}\n"
 
 
+def names_by_service() -> dict[str, set[str]]:
+    """Returns the quoted names in the packages that use each service."""
+    packages: dict[Path, str] = defaultdict(str)
+    for folder in ("cli", "functions", "internal", "pkg"):
+        for file in (ROOT / folder).rglob("*.go"):
+            if not file.name.endswith("_test.go"):
+                packages[file.parent] += file.read_text("utf-8")
+    names: dict[str, set[str]] = defaultdict(set)
+    for source in packages.values():
+        for service in re.findall(r'(?:mapped\.Service\(|jsonapi\.New\(cfg, )"([\w-]+)"', source):
+            names[service].update(re.findall(r'"([A-Z]\w+)"', source), re.findall(rf'"{service}", "(\w+)"', CENSUS))
+    return names
+
+
 def main() -> None:
     loader = Loader()
-    for package in sorted([*PROVIDERS.iterdir(), *(PROVIDERS / "internal").iterdir()]):
-        source = "".join(file.read_text("utf-8") for file in package.glob("*.go") if not file.name.endswith("_test.go"))
-        for service in re.findall(r'(?:mapped\.Service\(|jsonapi\.New\(cfg, )"([\w-]+)"', source):
-            names = re.findall(r'"([A-Z]\w+)"', source) + re.findall(rf'"{service}", "(\w+)"', CENSUS)
-            for file in EVIDENCE.glob(f"{service}.go"):
-                names += re.findall(r'"([A-Z]\w+)"', file.read_text("utf-8"))
-            (HERE / "models" / f"{service}.json").write_text(cut(loader, service, set(names)), "utf-8")
+    for service, names in names_by_service().items():
+        (HERE / "models" / f"{service}.json").write_text(cut(loader, service, names), "utf-8")
 
 
 if __name__ == "__main__":
